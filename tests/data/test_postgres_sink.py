@@ -137,6 +137,7 @@ class SinkTest(PostgresTest):
             "intervalstyle = sql_standard",
             "extra_float_digits = 0",
             "datestyle = German",
+            "array_nulls = off",
         ):
             self.target(f"ALTER ROLE reader IN DATABASE {self.database} SET {setting}")
         self.target("GRANT CREATE ON SCHEMA public TO reader")
@@ -161,6 +162,9 @@ class SinkTest(PostgresTest):
             "CREATE TABLE narrow (id int PRIMARY KEY, at date)",
             "CREATE TABLE required (id int PRIMARY KEY, other int NOT NULL)",
             "CREATE VIEW v AS SELECT 1 AS id",
+            "CREATE TABLE deferred (id int PRIMARY KEY DEFERRABLE)",
+            "CREATE SCHEMA own AUTHORIZATION reader CREATE TABLE secured (id int PRIMARY KEY)",
+            "ALTER TABLE own.secured ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY",
         )
         for options, message in (
             ("WITH (connector = 'mysql')", "supported sink connectors: "),
@@ -175,6 +179,8 @@ class SinkTest(PostgresTest):
             (self.options("table = 'nowhere.t'"), 'schema "nowhere" does not exist'),
             (self.options("table = 'v'"), "public.v is not a table"),
             (self.options("table = 'no_key'"), 'CREATE UNIQUE INDEX ON "public"."no_key" ("id")'),
+            (self.options("table = 'deferred'"), '"deferred_pkey" of table public.deferred is deferrable'),
+            (self.options("table = 'own.secured'", "reader"), "row-level security"),
             (self.options("table = 'narrow'"), "is of type date, but the sink writes timestamp with time zone"),
             (self.options("table = 'required'"), 'column "other" of table public.required is NOT NULL'),
         ):
@@ -236,6 +242,40 @@ class SinkTest(PostgresTest):
         self.wait_for_rows("shared", ["1|a|7|2"])
         self.wait_for_rows("bag", ["a", "c"])
 
+    def test_rows_that_no_sink_wrote(self):
+        """Property: a sink does not take the user's rows for those of its predecessor. Fails if it deletes the rows of another
+        table with the same name, or those that were added while its predecessor had read nothing."""
+        node = self.start_node()
+        node.query("CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t VALUES (1)", "CREATE TABLE log (id int)")
+        sinks = (f"CREATE SINK keyed FROM t {self.options()}", f"CREATE SINK copy FROM log {self.options()}")
+        node.query(*sinks)
+        for sink in ("keyed", "copy"):
+            self.wait_for_state(node, sink, "running")
+        node.query("DROP SINK keyed", "DROP SINK copy", "INSERT INTO log VALUES (1)")
+        self.target("DROP TABLE keyed", "CREATE TABLE keyed (id int PRIMARY KEY)")
+        self.target("INSERT INTO keyed VALUES (9)", "INSERT INTO copy VALUES (9)")
+        node.query(*sinks)
+        for table in ("keyed", "copy"):
+            self.wait_for_rows(table, ["1", "9"])
+        self.assertIn('sink "copy" is rebuilt: it keeps the rows', self.execute(node, "TRUNCATE log"))
+
+    def test_replaced_table(self):
+        """Property: a sink stops if its table is exchanged, and the remedy in its error works. Numbers are rounded for integer
+        columns, and a column that is no longer written is reported. Fails if it continued into a table without its rows."""
+        node = self.start_node()
+        self.target("CREATE TABLE s (id int PRIMARY KEY, a bigint, b int)")
+        node.query("CREATE TABLE t (id int PRIMARY KEY, a numeric(10,2), b float8)", "INSERT INTO t VALUES (1, 3, 1.75)")
+        node.query(f"CREATE SINK s FROM t {self.options()}")
+        self.wait_for_rows("s", ["1|3|2"])
+        self.target("ALTER TABLE s RENAME TO old", "CREATE TABLE s (LIKE old INCLUDING ALL)")
+        node.query("INSERT INTO t VALUES (2, 0, 0)")
+        error = self.wait_for_state(node, "s", "failed")["last_error"]
+        self.target("INSERT INTO s TABLE old", re.search("UPDATE .*(?=, and then)", error)[0])
+        node.query("ALTER SINK s RESUME")
+        self.wait_for_rows("s", ["1|3|2", "2|0|0"])
+        warnings = self.execute(node, f"CREATE OR REPLACE SINK s AS SELECT id, a::text FROM t {self.options()}")
+        self.assertRegex(warnings, '"a" is of type bigint, and rejects other text.*"b" is not written')
+
     def test_key_changes_with_the_query(self):
         """Property: a replaced sink gives its table the new key. Fails if the old key remains and rejects rows."""
         node = self.start_node()
@@ -296,7 +336,7 @@ class SinkTest(PostgresTest):
         node.query("CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT id FROM t WHERE id <> 2")
         self.wait_for_rows("s", ["1", "3"])
         warnings = self.execute(node, "CREATE OR REPLACE MATERIALIZED VIEW v AS SELECT id, -id AS negated FROM t WHERE id > 1")
-        self.assertIn('sink "s" starts over', warnings)
+        self.assertIn('sink "s" is rebuilt: table public.s has the rows of an earlier sink', warnings)
         self.wait_for_rows("s", ["2|-2", "2|-2", "3|-3"])
         self.assertIn("sink to postgres", "".join(node.query("SHOW STATISTICS FOR s")))
 

@@ -23,11 +23,12 @@ constexpr Duration kSinkWriteTimeout = 600s;
 constexpr Duration kSinkResponseTimeout = 45s;
 
 // idle_in_transaction_session_timeout ends the transaction of a suspended or disconnected writer, which would block its
-// successor. A commit that is not durable could be lost after the sink has discarded its rows.
+// successor. A commit that is not durable could be lost after the sink has discarded its rows. With row_security
+// off, a policy causes an error instead of hiding rows from a DELETE.
 constexpr std::string_view kBeginSinkTransactionSql =
     "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '20s'; SET LOCAL lock_timeout = '30s';"
     "SET LOCAL TimeZone = 'UTC'; SET LOCAL IntervalStyle = 'postgres'; SET LOCAL extra_float_digits = 3; SET LOCAL jit = off;"
-    "SET CONSTRAINTS ALL IMMEDIATE;"
+    "SET LOCAL array_nulls = on; SET LOCAL row_security = off; SET CONSTRAINTS ALL IMMEDIATE;"
     "SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'";
 // Serializes the DDL of all sinks in a database. The key is "weirsink" in ASCII.
 constexpr std::string_view kLockSinkDdlSql = "SELECT pg_advisory_xact_lock(8603398603444678251)";
@@ -45,7 +46,7 @@ class PostgresSink final : public SinkConnector {
   PostgresSink(Context& context, SinkRows rows, PostgresServer server, postgres::TableName name, ExistingRows existing)
       : context_(context), rows_(std::move(rows)), server_(std::move(server)), existing_(existing), table_{std::move(name)} {}
 
-  Task<Result<std::string>> check(bool can_resume, runtime::StopToken stop) override;
+  Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) override;
   Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override;
   Task<Result<void>> begin(SinkCommit commit, runtime::StopToken stop) override;
   Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) override;
@@ -63,6 +64,8 @@ class PostgresSink final : public SinkConnector {
   // Runs statements without parameters, and explains their error.
   Task<Result<QueryResult>> run(std::string sql);
   std::unexpected<Error> failure(const Error& error) const;
+  // What a new sink does with the rows of the table. Empty if the user has chosen it and nothing is lost or repeated.
+  std::string existing_rows_warning(const SinkProgress& progress) const;
 
   Context& context_;
   const SinkRows rows_;
@@ -88,6 +91,12 @@ std::unexpected<Error> PostgresSink::failure(const Error& error) const {
         fmt::format("table {0} has no primary key or unique index on the sink's key; run CREATE UNIQUE INDEX ON {1} ({2}), "
                     "or drop the table so that the sink creates it",
                     table_.name.text(), table_.name.quoted(), quoted_key_columns(rows_)));
+  }
+  if (state == code_of(SqlState::kCardinalityViolation)) {
+    return fail(SqlState::kCardinalityViolation,
+                fmt::format("table {} treats two of the sink's keys as equal, for example because it rounds them; give its key "
+                            "columns the sink's types, and run ALTER SINK ... RESUME",
+                            table_.name.text()));
   }
   const Error explained = error.within(fmt::format("cannot write to table {}", table_.name.text()));
   const bool is_transient = postgres::is_transient(error) || state == code_of(SqlState::kIdleInTransactionSessionTimeout);
@@ -121,17 +130,27 @@ Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
   const std::string sink = postgres::quote_literal(rows_.name);
   const std::string progress = table_.quoted_progress_table();
   const std::string own_row = fmt::format("table_name = {} AND sink = {}", table, sink);
-  const std::string insert =
-      fmt::format("INSERT INTO {} VALUES ({}, {}, '', 0, '', false) ON CONFLICT DO NOTHING;", progress, table, sink);
+  const std::string relation = table_.regclass();
+  const std::string insert = fmt::format(
+      "INSERT INTO {} AS p VALUES ({}, {}, '', 0, '', false, {}) ON CONFLICT (table_name, sink) DO UPDATE SET "
+      "owns_rows = false, relation = excluded.relation WHERE p.relation <> excluded.relation;",
+      progress, table, sink, relation);
   // The lock waits for a commit that an earlier connection may still be making.
   const std::string lock = fmt::format("SELECT FROM {} WHERE {} FOR UPDATE;", progress, own_row);
   std::string sql = purpose == Purpose::kContinue ? lock : insert + lock;
   if (purpose == Purpose::kCheck) sql = fmt::format("EXPLAIN {} EXPLAIN {}", insert, lock);
   sql += fmt::format(
-      "SELECT commit_id, commit_number, offsets, owns_rows AND NOT EXISTS (SELECT FROM {0} WHERE table_name = {1} "
-      "AND sink <> {2}), EXISTS (SELECT FROM {3}) FROM (SELECT) one LEFT JOIN {0} ON {4}",
-      progress, table, sink, table_.name.quoted(), own_row);
+      "SELECT commit_id, commit_number, offsets, owns_rows AND relation = {5} AND NOT EXISTS (SELECT FROM {0} WHERE table_name = "
+      "{1} AND sink <> {2}), EXISTS (SELECT FROM {3}), relation <> {5} FROM (SELECT) one LEFT JOIN {0} ON {4}",
+      progress, table, sink, table_.name.quoted(), own_row, relation);
   WEIR_CO_TRY(const QueryResult found, co_await run(std::move(sql)));
+  if (purpose == Purpose::kContinue && found.text(0, 5) == "t") {
+    co_return fail(
+        SqlState::kUndefinedTable,
+        fmt::format("table {} was replaced by another table. Drop the sink and create it again; or, if the new table has "
+                    "all rows, run UPDATE {} SET relation = {} WHERE {}, and then ALTER SINK ... RESUME",
+                    table_.name.text(), progress, relation, own_row));
+  }
   has_rows_ = found.text(0, 4) == "t";
   // An emptied table is filled again from the beginning.
   SinkTarget target{{.id = std::string(found.text(0, 0)), .offsets = std::string(has_rows_ ? found.text(0, 2) : "")}};
@@ -171,31 +190,55 @@ Task<Result<SinkTarget>> PostgresSink::prepare(Purpose purpose, runtime::StopTok
         fmt::format("table {} has the key of an earlier query; set existing_rows = 'delete', or drop constraint \"{}\"",
                     table_.name.text(), table_.own_key));
   }
+  if (rows_.key) {
+    WEIR_CO_TRY(const QueryResult deferrable, co_await run(deferrable_key_query(table_, rows_)));
+    if (!deferrable.rows.empty()) {
+      co_return fail(
+          SqlState::kObjectNotInPrerequisiteState,
+          fmt::format("constraint \"{}\" of table {} is deferrable, which ON CONFLICT does not support; replace it with one "
+                      "that is NOT DEFERRABLE",
+                      deferrable.text(0, 0), table_.name.text()));
+    }
+  }
   const Result<std::vector<QueryResult>> explained = co_await connection_->pipeline(explain_statements(table_, rows_));
   if (!explained) co_return failure(explained.error());
   co_return target;
 }
 
-Task<Result<std::string>> PostgresSink::check(bool can_resume, runtime::StopToken stop) {
-  WEIR_CO_TRY(const SinkTarget target, co_await prepare(Purpose::kCheck, std::move(stop)));
-  WEIR_CO_CHECK(co_await run("ROLLBACK"));
+std::string PostgresSink::existing_rows_warning(const SinkProgress& progress) const {
   const std::string table = table_.name.text();
-  if (!has_rows_ || existing_ == ExistingRows::kDelete) co_return std::string();
+  if (existing_ == ExistingRows::kDelete)
+    return fmt::format("all rows of table {} that the new result lacks will be deleted, because existing_rows = 'delete'", table);
   if (replaces_rows_) {
-    co_return fmt::format(
+    return fmt::format(
         "table {} has the rows of an earlier sink of this name. All rows that the new result lacks will be deleted, unless "
         "existing_rows = 'keep' is set",
         table);
   }
-  if (existing_ == ExistingRows::kKeep) co_return std::string();
-  if (can_resume && !target.progress.offsets.empty()) {
-    co_return fmt::format(
-        "it continues after the records that table {} already has. Set existing_rows = 'delete' to write all rows again", table);
+  const bool resumes = rows_.can_resume && !progress.offsets.empty();
+  if (existing_ == ExistingRows::kKeep) {
+    if (resumes || rows_.key || progress.id.empty()) return "";
+    return fmt::format("it may repeat the rows that an earlier sink wrote to table {}, because existing_rows = 'keep'", table);
   }
-  co_return fmt::format(
+  if (resumes) {
+    return fmt::format(
+        "it keeps the rows of table {}, and continues after their records. To make the table equal to the result, create the "
+        "sink again with existing_rows = 'delete'",
+        table);
+  }
+  return fmt::format(
       "table {} is not empty, and its rows are kept{}. Set existing_rows = 'delete' to make the table equal to the result, or "
       "'keep' to confirm",
       table, rows_.key ? " unless the sink writes their keys" : "");
+}
+
+Task<Result<std::string>> PostgresSink::check(bool is_new, runtime::StopToken stop) {
+  WEIR_CO_TRY(const SinkTarget target, co_await prepare(Purpose::kCheck, std::move(stop)));
+  WEIR_CO_CHECK(co_await run("ROLLBACK"));
+  if (!is_new || !has_rows_) co_return std::string();
+  std::string warning = existing_rows_warning(target.progress);
+  if (!warning.empty() && !target.progress.id.empty()) warning += outdated_columns_warning(table_, rows_);
+  co_return warning;
 }
 
 Task<Result<SinkTarget>> PostgresSink::open(bool is_new, runtime::StopToken stop) {
@@ -210,13 +253,16 @@ Task<Result<void>> PostgresSink::begin(SinkCommit commit, runtime::StopToken sto
   connection_->set_timeout(kSinkResponseTimeout);
   is_replacing_ = commit.starts_over && replaces_rows_;
   const std::string owns_rows = commit.starts_over ? fmt::format(", owns_rows = {}", !has_rows_ || replaces_rows_) : "";
+  // The SELECT locks the table, so that its name refers to the same one until the commit.
   WEIR_CO_TRY(
       const QueryResult updated,
-      co_await run(fmt::format("{}; UPDATE {} SET commit_id = {}, commit_number = {}, offsets = {}, committed_at = now(){} "
-                               "WHERE table_name = {} AND sink = {} AND commit_id = {} RETURNING 1",
-                               kBeginSinkTransactionSql, table_.quoted_progress_table(), quote_literal(commit.progress.id),
-                               commit.progress.number, quote_literal(commit.progress.offsets), owns_rows,
-                               quote_literal(table_.name.name), quote_literal(rows_.name), quote_literal(commit.previous_id))));
+      co_await run(fmt::format("{}; SELECT FROM {} LIMIT 0; UPDATE {} SET commit_id = {}, commit_number = {}, offsets = {}, "
+                               "committed_at = now(){} WHERE table_name = {} AND sink = {} AND commit_id = {} AND relation = {} "
+                               "RETURNING 1",
+                               kBeginSinkTransactionSql, table_.name.quoted(), table_.quoted_progress_table(),
+                               quote_literal(commit.progress.id), commit.progress.number, quote_literal(commit.progress.offsets),
+                               owns_rows, quote_literal(table_.name.name), quote_literal(rows_.name),
+                               quote_literal(commit.previous_id), table_.regclass())));
   if (updated.rows.empty()) co_return fail(ErrorCode::kUnavailable, "the sink's row in weir_progress has changed");
   connection_->set_timeout(kSinkWriteTimeout);
   const bool changes_key = commit.starts_over && changes_key_;

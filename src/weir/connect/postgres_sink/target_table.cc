@@ -72,6 +72,8 @@ const TargetColumn* TargetTable::find(std::string_view column) const {
 
 std::string TargetTable::quoted_progress_table() const { return postgres::TableName{name.schema, "weir_progress"}.quoted(); }
 
+std::string TargetTable::regclass() const { return postgres::quote_literal(name.quoted()) + "::regclass"; }
+
 std::string quoted_key_columns(const SinkRows& rows) {
   std::string names;
   for (const size_t column : *rows.key) names += (names.empty() ? "" : ", ") + quote_identifier(rows.schema->fields[column].name);
@@ -115,9 +117,11 @@ std::string adapt_table_sql(const TargetTable& table, const SinkRows& rows) {
   const std::string name = table.name.quoted();
   std::string sql;
   if (!table.has_progress_table) {
+    // A regclass survives a dump and restore, but does not match another table that is given the same name.
     sql = fmt::format(
         "CREATE TABLE {} (table_name text, sink text, commit_id text NOT NULL, commit_number bigint NOT NULL, offsets text NOT "
-        "NULL, owns_rows boolean NOT NULL, committed_at timestamptz, PRIMARY KEY (table_name, sink));",
+        "NULL, owns_rows boolean NOT NULL, relation regclass NOT NULL, committed_at timestamptz, PRIMARY KEY (table_name, "
+        "sink));",
         table.quoted_progress_table());
   }
   std::string columns;
@@ -162,6 +166,30 @@ Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows
                             column.name, table.name.text()));
   }
   return {};
+}
+
+std::string outdated_columns_warning(const TargetTable& table, const SinkRows& rows) {
+  std::string text;
+  for (const TargetColumn& column : table.columns) {
+    const std::optional<size_t> index = rows.schema->find(column.name);
+    if (!index) {
+      text += fmt::format(". Column \"{}\" is not written, so rows that remain keep their values in it", column.name);
+    } else if (rows.schema->fields[*index].type.kind == TypeKind::kText && column.category != 'S') {
+      text += fmt::format(". Column \"{}\" is of type {}, and rejects other text", column.name, column.modified_type);
+    }
+  }
+  return text;
+}
+
+std::string deferrable_key_query(const TargetTable& table, const SinkRows& rows) {
+  std::string names;
+  for (const size_t column : *rows.key)
+    names += (names.empty() ? "" : ", ") + postgres::quote_literal(rows.schema->fields[column].name);
+  return fmt::format(
+      "SELECT conname FROM pg_constraint, LATERAL (SELECT array_agg(attnum) AS key FROM pg_attribute WHERE attrelid = conrelid "
+      "AND "
+      "attname IN ({})) sink WHERE conrelid = {} AND contype IN ('p', 'u') AND condeferrable AND conkey @> key AND conkey <@ key",
+      names, table.regclass());
 }
 
 bool has_same_key(const TargetTable& table, const SinkRows& rows) {

@@ -32,6 +32,8 @@ struct TargetTable {
 
   const TargetColumn* find(std::string_view column) const;
   std::string quoted_progress_table() const;
+  // An SQL expression for the OID of the table that has the name now.
+  std::string regclass() const;
 };
 
 // The queries whose results parse_target_table() takes.
@@ -45,6 +47,10 @@ std::string adapt_table_sql(const TargetTable& table, const SinkRows& rows);
 std::string mark_primary_key_query(const TargetTable& table);
 // Fails if a column is missing or has an unsuitable type, or if the table requires a column that the sink lacks.
 Result<void> check_target_columns(const TargetTable& table, const SinkRows& rows);
+// A sentence, preceded by ". ", for each column that a changed query no longer writes, or writes as text.
+std::string outdated_columns_warning(const TargetTable& table, const SinkRows& rows);
+// Returns the names of the deferrable constraints on the sink's key. ON CONFLICT rejects them only when it writes a row.
+std::string deferrable_key_query(const TargetTable& table, const SinkRows& rows);
 // Whether TargetTable::own_key is exactly the sink's key, or both have none.
 bool has_same_key(const TargetTable& table, const SinkRows& rows);
 // Replaces TargetTable::own_key with the sink's key, as a primary key. The table must be empty.

@@ -102,10 +102,17 @@ class SinkStatementBuilder {
 
   const TargetColumn& target(size_t column) const { return *table_.find(sink_.schema->fields[column].name); }
   std::string name(size_t column) const { return quote_identifier(sink_.schema->fields[column].name); }
-  std::string value(size_t column) const { return fmt::format("r.c{}::{}", column, target(column).type); }
+  // The input function of an integer type rejects fractions, but a cast rounds them.
+  std::string cast(size_t column, const std::string& type) const {
+    const columnar::TypeKind kind = sink_.schema->fields[column].type.kind;
+    const char* const fraction = kind == columnar::TypeKind::kNumeric ? "::numeric" : columnar::is_float(kind) ? "::float8" : "";
+    const bool is_integer = type == "smallint" || type == "integer" || type == "bigint";
+    return fmt::format("r.c{}{}::{}", column, is_integer ? fraction : "", type);
+  }
+  std::string value(size_t column) const { return cast(column, target(column).type); }
   // Rounded as in the table. A string is not truncated, because the table has rejected one that is too long.
   std::string stored_value(size_t column) const {
-    return target(column).category == 'S' ? value(column) : fmt::format("r.c{}::{}", column, target(column).modified_type);
+    return target(column).category == 'S' ? value(column) : cast(column, target(column).modified_type);
   }
   // All rows have their NULLs in the same key columns, so that the condition can use an index.
   bool is_null(size_t key_column) const { return !rows_.empty() && batch_.columns[key_column]->is_null(rows_.front()); }
