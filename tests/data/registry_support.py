@@ -84,9 +84,14 @@ class Server:
 
 
 class RegistryTest(NodeTest):
-    def start_server(self, *arguments, scheme="http"):
+    def create_server(self, *arguments, scheme="http"):
         work = self.enterContext(tempfile.TemporaryDirectory(prefix="weir-registry-", ignore_cleanup_errors=True))
-        server = Server(Path(work), ["--override", "transaction.state.log.num.partitions=1", *arguments], scheme)
+        return Server(Path(work), ["--override", "transaction.state.log.num.partitions=1", *arguments], scheme)
+
+    def start_server(self, *arguments, scheme="http"):
+        return self.run_server(self.create_server(*arguments, scheme=scheme))
+
+    def run_server(self, server):
         server.start()
         self.addCleanup(server.stop)
         self.eventually(server.is_ready, True)

@@ -1,5 +1,7 @@
 #include "weir/engine/view_warnings.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
@@ -66,7 +68,12 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   const auto add = [&](std::string_view text) {
     warnings.push_back(warning_line(fmt::format("{} \"{}\" {}", subject.kind, subject.name, text)));
   };
-  if (status.failure)
+  // The failure of a sink that is retrying is reported with its connector.
+  const bool has_stopped =
+      status.failure && (subject.kind != "sink" || std::ranges::none_of(subject.connectors, [&](const auto& one) {
+                           return one.first == subject.name && one.second.state == connect::State::kRetrying;
+                         }));
+  if (has_stopped)
     add(failure_text(*status.failure, subject, shows_details));
   else if (status.is_catching_up && status.records_lag > 0)
     add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
@@ -79,7 +86,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     const std::string input = shows_details ? fmt::format("reads source \"{}\", which ", name) : "reads a source that ";
     // Nobody reads the rows of a sink, so only its errors matter.
     const bool has_error = connector.state == connect::State::kRetrying || connector.state == connect::State::kFailed;
-    const bool is_covered = is_own && (status.failure || (subject.kind == "sink" && !has_error));
+    const bool is_covered = is_own && (has_stopped || (subject.kind == "sink" && !has_error));
     // The warnings of a paused source start with the reason.
     const bool has_reason = is_own && shows_details && connector.state == connect::State::kPaused && !connector.warnings.empty();
     if (!state.empty() && !is_covered && !has_reason) add(is_own ? state : input + state);

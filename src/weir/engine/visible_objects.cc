@@ -45,6 +45,8 @@ bool VisibleObjects::can_see_definition(const sql::Object& object) const {
 }
 
 bool VisibleObjects::can_see_dependencies(const sql::Object& object, const sql::Catalog& catalog) const {
+  // The errors of a sink name its target, which is part of its definition.
+  if (object.kind == sql::ObjectKind::kSink && !can_see_definition(object)) return false;
   DependencyVisibility known;
   return are_dependencies_visible(*this, object, catalog, known);
 }
