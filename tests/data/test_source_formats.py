@@ -49,6 +49,47 @@ class SourceFormats(NodeTest):
         self.node.produce("notes", [{"key": key, "value": value} for key, value in notes])
         self.assertEqual(self.node.query("SELECT * FROM notes"), ["1|x|new"])
 
+    def test_csv_as_people_save_it(self):
+        """Property: each form gives the clean row, or a warning with its cause. Fails if one is read as other values."""
+        clean = ["a|b c|1234.5"]
+        cases = [
+            ("header = true", ["sep=,", "\ufeffOrigin, Last Stop, FARE", "a, b c, 1234.5", ",,", " , ,"], clean, ""),
+            ("delimiter = ';', decimal = 'comma'", ["a;b c;1.234,5"], clean, ""),
+            ("decimal = 'point'", ['a,b c,"1,234.5"'], clean, ""),
+            ("null = ''", ["a, b,1"], ["a| b|1"], ""),
+            ("delimiter = ';', decimal = 'comma'", ["a;b;1.5"], [], "set decimal = 'point'"),
+            ("delimiter = ';'", ["a;b;1,5"], [], "set decimal = 'comma'"),
+            ("header = true", ["origin;last_stop;fare", '"a";"b";1'], [], "set delimiter = ';'"),
+            ("header = true", ["a\tb\t1"], [], "set delimiter = 'tab'"),
+            ("header = false", ["origin,last_stop,fare"], [], "set header = true"),
+            ("header = true", ["last_stop,origin,fare", "b,a,1"], ["b|a|1"], 'field 1 is "last_stop", but the source has'),
+        ]
+        columns = "origin text, last_stop text, fare numeric"
+        for i, (options, lines, rows, warning) in enumerate(cases):
+            with self.subTest(lines):
+                self.node.create_topic(f"t{i}")
+                self.node.produce(f"t{i}", [{"value": line} for line in lines])
+                self.node.query(f"CREATE SOURCE t{i} ({columns}) WITH (topic = 't{i}', format = 'csv', {options})")
+                done = self.node.psql(f"SELECT * FROM t{i}")
+                self.assertEqual(done.stdout.splitlines(), rows)
+                self.assertRegex(done.stderr, warning or "^$")
+
+    def test_written_values_are_read_back(self):
+        """Property: a sink or table writes what a reader takes for the same row. Fails if JSON null becomes NULL, or -0 is 0."""
+        self.node.query("CREATE TABLE t (id int PRIMARY KEY, j jsonb, r real)", "INSERT INTO t VALUES (1, 'null', '-0')")
+        for name in ("json", "debezium"):
+            self.node.query(
+                f"CREATE SINK out_{name} FROM t WITH (format = '{name}')",
+                f"CREATE SOURCE in_{name} (id int PRIMARY KEY, j jsonb, r real) WITH (topic = 'out_{name}', format = '{name}')",
+            )
+            self.assert_rows(f"in_{name}", ["1|null|-0"])
+        self.node.query(
+            "CREATE TABLE c (a text, b numeric) WITH (format = 'csv', decimal = 'comma')",
+            "INSERT INTO c VALUES (' x', 1.234), ('a', NULL)",
+        )
+        self.assertCountEqual(self.node.query("SELECT * FROM c"), [" x|1.234", "a|"])
+        self.assertIn("set the option null", self.node.psql("INSERT INTO c VALUES (NULL, NULL)").stderr)
+
     def test_debezium_events(self):
         """Property: a view equals the table after each kind of event, also across a crash.
 

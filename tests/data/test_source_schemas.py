@@ -195,6 +195,82 @@ class SourceSchemas(RegistryTest):
         self.assertEqual(self.node.query("SELECT renamed FROM late ORDER BY 1"), ["x", "y"])
         self.assert_rows("v", ["1|x", "2|y"])
 
+    def send_version(self, topic, schema, value):
+        self.send(topic, self.serialize(topic, schema, value))
+
+    def derive(self, name, topic=None):
+        """Returns the warnings."""
+        done = self.node.psql(f"CREATE SOURCE {name} WITH (topic = '{topic or name}', format = 'registry')")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stderr
+
+    def test_renamed_and_nested_fields(self):
+        """Property: aliases of all versions apply, at any depth. Fails if a value becomes NULL or changes its type in silence."""
+        self.start("t")
+        self.send_version("t", avro(a="int", p=avro("P", x="int"), u="string"), {"a": 1, "p": {"x": 1}, "u": "123"})
+        self.derive("t")
+        inner = avro("P", y=("int", {"aliases": ["x"]}), z=("int", {"default": 7}))
+        either = ["null", "string", "int"]
+        self.send_version("t", avro(b=("int", {"aliases": ["a"]}), p=inner, u=either), {"b": 2, "p": {"y": 2, "z": 3}, "u": 123})
+        third = avro(c=("int", {"aliases": ["b"]}), p=avro("P", y="int", z=("int", {"default": 7})), u=either)
+        self.send_version("t", third, {"c": 3, "p": {"y": 3, "z": 4}, "u": None})
+        done = self.node.psql("SELECT a FROM t ORDER BY 1")
+        self.assertEqual(done.stdout.split(), ["1", "2"])
+        self.assertIn('unknown field "c"', done.stderr)
+        self.assertIn('column "u" keeps the type text', self.node.psql("ALTER SOURCE t REFRESH").stderr)
+        self.derive("late", "t")
+        self.node.restart()
+        self.assert_rows("t", ['1|{"x": 1, "z": 7}|123', '2|{"x": 2, "z": 3}|123', '3|{"x": 3, "z": 4}|'])
+        self.assert_rows("late", ['1|{"y": 1, "z": 7}|"123"', '2|{"y": 2, "z": 3}|123', '3|{"y": 3, "z": 4}|'])
+
+    def test_widened_and_unusual_fields(self):
+        """Property: REFRESH widens numbers, and no field is lost. Fails if a record is skipped or a surprise has no warning."""
+        self.start()
+        self.node.command("topic", "create", "t", "--partitions", "1", "--config", "cleanup.policy=compact")
+
+        def send(key_type, key, schema, value):
+            self.send(
+                "t",
+                (
+                    self.serialize("t", avro("Key", id=key_type), {"id": key}, MessageField.KEY),
+                    self.serialize("t", schema, value),
+                ),
+            )
+
+        narrow, wide = (logical("bytes", "decimal", precision=digits, scale=2) for digits in (4, 10))
+        send("int", 1, avro(d=narrow, f="int", _offset="string"), {"d": decimal.Decimal("1.23"), "f": 1, "_offset": "x"})
+        self.assertIn('read as column "_offset_field"', self.derive("t"))
+        second = avro(d=wide, f="double", _offset="string", e=(wide, {"default": "AA=="}))
+        send("long", 2**40, second, {"d": decimal.Decimal("12345.67"), "f": 1.5, "_offset": "y", "e": decimal.Decimal(0)})
+        self.node.psql("ALTER SOURCE t REFRESH")
+        self.assertEqual(
+            self.node.query("SELECT id, d, f, _offset_field FROM t ORDER BY 1"), ["1|1.23|1|x", f"{2**40}|12345.67|1.5|y"]
+        )
+        self.assertIn("looks like base64", self.node.psql("ALTER SOURCE t REFRESH").stderr)
+
+    def test_protobuf_versions_and_other_types(self):
+        """Property: compatible Protobuf types keep their values. Fails if bytes become base64, or another type a row of NULLs."""
+        self.start("t", "pings", "mixed")
+
+        def send(topic, messages, payload):
+            schema = {"schemaType": "PROTOBUF", "schema": 'syntax = "proto3"; ' + messages}
+            reply = Client(self.node.url + "/registry")(f"POST /subjects/{topic}-value/versions", schema)
+            self.send(topic, b"\0" + reply["id"].to_bytes(4) + payload)
+
+        send("t", "message M { string s = 1; int32 e = 2; }", b"\0\x0a\x04abcd\x10\x01")
+        self.derive("t")
+        send("t", "message M { enum E { A = 0; B = 1; } bytes s = 1; E e = 2; }", b"\0\x0a\x04abcd\x10\x01")
+        self.derive("late", "t")
+        self.assert_rows("t", ["abcd|1"] * 2)
+        self.assertEqual(self.node.query("SELECT s FROM late"), ["\\x61626364"] * 2)
+        send("pings", "message Pos { int32 bus = 1; double lat = 2; } message Ping { int32 bus = 1; }", b"\x02\x02\x08\x05")
+        self.assertEqual(self.node.query("SELECT * FROM topics.pings"), ["5"])
+        self.derive("pings")
+        self.assertIn("message = 'Ping'", self.node.psql("SELECT * FROM pings").stderr)
+        self.send("mixed", self.serialize("other", avro("Other", b="int"), {"b": 1}))
+        self.node.query("CREATE SOURCE mixed (a int) WITH (topic = 'mixed', format = 'avro')")
+        self.assertIn("type Other, which has none of the columns", self.node.psql("SELECT * FROM mixed").stderr)
+
     def test_keys_and_change_events(self):
         """Property: only compacted topics and change events are keyed. Fails if events collapse, or a deleted row stays."""
         self.start("events", "changes")
@@ -336,6 +412,8 @@ class SourceSchemas(RegistryTest):
         ):
             self.assertIn("permission denied", psql("reader", statement))
         self.assertEqual(registry.requests, [])
+        server.command("acl", "allow", "reader", "create,write", "topic", "exact")
+        self.assertIn("create topic 'exact-*'", psql("reader", "CREATE TABLE exact AS SELECT 1 AS a"))
         self.assertEqual(psql("reader", "CREATE SOURCE orders WITH (topic = 'orders', format = 'avro')"), "CREATE SOURCE")
         self.assertEqual(psql("reader", "SELECT * FROM orders"), "1")
         # The reader sees these objects, but not their definitions.

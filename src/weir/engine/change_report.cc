@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/engine/view_warnings.h"
+#include "weir/sql/binder/derived_columns.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/explain_growth.h"
 
@@ -66,6 +67,13 @@ std::string expiring_input_warning(const sql::Object& object, const sql::Catalog
       name_of(object.kind), object.name, view);
 }
 
+std::string derived_columns_warning(const sql::Prepared& statement) {
+  const auto* const source = std::get_if<sql::CreateSource>(&statement.what);
+  if (source == nullptr || statement.is_skipped) return "";
+  const sql::ResolutionPtr& resolution = source->object->resolution;
+  return resolution == nullptr || resolution->relations.empty() ? "" : sql::derivation_warnings(resolution->relations.front());
+}
+
 // An object that keeps its state was reported when it was created.
 void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan, StatementResult& result) {
   const sql::ObjectPtr created = sql::object_of(statement);
@@ -83,6 +91,7 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
                    std::vector<StatementResult>& results) {
   for (size_t i = 0; i < prepared.size(); ++i) {
     append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
+    append_warning(results[i].warning, derived_columns_warning(prepared[i]));
     report_new_dataflow(prepared[i], plan, results[i]);
   }
   if (results.empty()) results.push_back({.tag = "", .text = ""});

@@ -49,6 +49,13 @@ std::string generate_topic_name(runtime::Environment& env, std::string_view tabl
   return fmt::format("{}-{:012x}", stem, env.random.word() >> 16);
 }
 
+std::string_view generated_topic_prefix(std::string_view topic) {
+  constexpr size_t kDigits = 12;
+  const size_t dash = topic.find_last_not_of("0123456789abcdef");
+  const bool is_generated = dash != std::string_view::npos && topic[dash] == '-' && topic.size() - dash - 1 == kDigits;
+  return is_generated ? topic.substr(0, dash + 1) : "";
+}
+
 // If the brokers do not answer, creating the table fails too.
 Task<DefaultTopics::Content> DefaultTopics::content_of(std::string topic) {
   const client::Patience patience = context_.patience(kDefaultTopicRequestMax);

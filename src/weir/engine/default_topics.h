@@ -18,6 +18,8 @@ namespace weir::engine {
 
 // A topic name that begins with `table` and has never been used.
 std::string generate_topic_name(runtime::Environment& env, std::string_view table);
+// "orders-" for "orders-0123456789ab". Empty if `topic` does not have the form of a generated name.
+std::string_view generated_topic_prefix(std::string_view topic);
 
 class DefaultTopics {
  public:

@@ -17,6 +17,7 @@ namespace {
 
 constexpr Duration kRegistryRequestTimeMax = 10s;
 constexpr size_t kRegistryResponseBytesMax = 16 << 20;
+constexpr size_t kEarlierVersionsMax = 100;
 
 std::string subject_versions_path(std::string_view subject) {
   std::string path = "/subjects/";
@@ -80,7 +81,8 @@ Task<Result<codec::JsonValue>> RegistryClient::call(const streams::RegistryLocat
     request.target.insert(0, registry::kRootPath);
     response = co_await own_.handle(internal_caller(), std::move(request));
   } else {
-    const Deadline deadline = Deadline::at(std::min(patience.deadline.when, context_.env.executor.now() + kRegistryRequestTimeMax));
+    const Deadline deadline =
+        Deadline::at(std::min(patience.deadline.when, context_.env.executor.now() + kRegistryRequestTimeMax));
     response = co_await send(registry, std::move(request), deadline);
   }
   if (!response) {
@@ -129,6 +131,25 @@ Task<Result<streams::RegisteredSchema>> RegistryClient::by_id(streams::RegistryL
 Task<Result<streams::RegisteredSchema>> RegistryClient::latest(streams::RegistryLocation registry, std::string subject,
                                                                client::Patience patience) {
   co_return co_await fetch(&registry, subject_versions_path(subject) + "/latest", patience);
+}
+
+Task<Result<std::vector<std::shared_ptr<const schema::Schema>>>> RegistryClient::earlier(streams::RegistryLocation registry,
+                                                                                         std::string subject,
+                                                                                         client::Patience patience) {
+  std::vector<std::shared_ptr<const schema::Schema>> schemas;
+  const std::string path = subject_versions_path(subject);
+  const Result<codec::JsonValue> versions = co_await call(&registry, path, "", patience);
+  if (!versions && versions.error().code() == ErrorCode::kNotFound) co_return schemas;
+  if (!versions) co_return fail(versions.error());
+  for (size_t count = versions->items.size(); count > 1 && schemas.size() < kEarlierVersionsMax; --count) {
+    std::string version = fmt::format("{}/{}", path, versions->items[count - 2].whole.value_or(0));
+    const Result<streams::RegisteredSchema> found = co_await fetch(&registry, std::move(version), patience);
+    if (found) schemas.push_back(found->schema);
+    // No record can be read with a version that is missing or invalid.
+    if (!found && found.error().code() != ErrorCode::kNotFound && found.error().code() != ErrorCode::kInvalidArgument)
+      co_return fail(found.error());
+  }
+  co_return schemas;
 }
 
 Task<Result<int32_t>> RegistryClient::add(streams::RegistryLocation registry, std::string subject,

@@ -27,6 +27,9 @@ class RegistryClient final : public streams::SchemaRegistries {
                                                 client::Patience patience) override;
   Task<Result<streams::RegisteredSchema>> latest(streams::RegistryLocation registry, std::string subject,
                                                  client::Patience patience) override;
+  Task<Result<std::vector<std::shared_ptr<const schema::Schema>>>> earlier(streams::RegistryLocation registry,
+                                                                           std::string subject,
+                                                                           client::Patience patience) override;
   Task<Result<int32_t>> add(streams::RegistryLocation registry, std::string subject, std::shared_ptr<const schema::Schema> schema,
                             client::Patience patience) override;
 

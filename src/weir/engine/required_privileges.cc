@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/default_topics.h"
 #include "weir/registry/call.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/statement_rewrite.h"
@@ -36,8 +37,10 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
   const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
   if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(privilege.name)) return "";
+  // A generated name differs in each attempt.
+  const std::string_view prefix = generated_topic_prefix(privilege.name);
   return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
-                     verb_of(privilege.permission), privilege.name);
+                     verb_of(privilege.permission), prefix.empty() ? privilege.name : fmt::format("'{}*'", prefix));
 }
 
 bool is_topic_name(const sql::Object& object) {

@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
-#include <set>
 
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/columnar/json/json_shape.h"
+#include "weir/schema/protobuf/proto_file.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/parser/syntax.h"
@@ -26,8 +27,8 @@ struct TopicSample {
   size_t bytes = 0;
   std::pair<std::string, std::string> newest;  // a key and a value
   TimestampMs newest_at = kNoTimestamp;
-  size_t prefixed = 0;                           // of the others
-  std::set<int32_t, std::greater<>> schema_ids;  // of those
+  size_t prefixed = 0;                                        // of the others
+  std::map<int32_t, std::string, std::greater<>> schema_ids;  // of those, with the start of a payload
 
   bool is_enough() const { return objects + others >= TopicColumns::kSampleRecords || bytes >= TopicColumns::kSampleBytes; }
 };
@@ -36,6 +37,7 @@ namespace {
 
 constexpr Duration kSampleTimeout = 30s;
 constexpr size_t kSampledSchemaIdsMax = 100;
+constexpr size_t kMessageIndexBytesMax = 256;
 constexpr Duration kQuiet = 500ms;  // after this long without a record, only transaction markers remain
 
 Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, std::vector<client::PartitionOffset> ends,
@@ -59,19 +61,25 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
       ++(is_object ? sample->objects : sample->others);
       const int32_t id = is_object ? 0 : streams::schema_id_of(as_text(*record.value));
       sample->prefixed += id > 0 ? 1 : 0;
-      if (id > 0 && sample->schema_ids.size() < kSampledSchemaIdsMax) sample->schema_ids.insert(id);
+      if (id > 0 && sample->schema_ids.size() < kSampledSchemaIdsMax)
+        sample->schema_ids[id] = as_text(*record.value).substr(1 + sizeof id, kMessageIndexBytesMax);
     }
   }
   co_return Result<void>();
 }
 
-streams::SourceDefinition definition_of(std::string topic, const TopicSample& sample, const schema::Schema* newest) {
+streams::SourceDefinition definition_of(std::string topic, const TopicSample& sample, const schema::Schema* newest,
+                                        std::string_view payload = {}) {
   std::vector<columnar::Field> fields = sample.shape.fields();
   streams::SourceDefinition definition;
   if (newest != nullptr) {
     fields.clear();
+    std::string_view message;
+    if (const schema::ProtoFile* const file = newest->proto()) {
+      if (const Result<uint32_t> index = schema::take_message_type(*file, payload)) message = file->messages[*index].name;
+    }
     for (const streams::SchemaColumn& column :
-         streams::columns_of_schema(*newest, "", "_value", false).value_or(streams::SchemaColumns()).columns)
+         streams::columns_of_schema(*newest, message, "_value", false).value_or(streams::SchemaColumns()).columns)
       fields.push_back({column.field.column, column.type});
     definition.format =
         std::make_shared<const streams::RecordFormat>(streams::RecordFormat{{.kind = streams::FormatKind::kRegistry}});
@@ -138,9 +146,9 @@ Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
   TopicSample sample;
   WEIR_CO_CHECK(co_await read_sample(topic, &sample, patience));
   if (2 * sample.prefixed <= sample.objects + sample.others) sample.schema_ids.clear();
-  for (const int32_t id : sample.schema_ids) {
+  for (const auto& [id, payload] : sample.schema_ids) {
     const Result<streams::RegisteredSchema> found = co_await context_.schemas->by_id({}, id, patience);
-    if (found) co_return definition_of(std::move(topic), sample, found->schema.get());
+    if (found) co_return definition_of(std::move(topic), sample, found->schema.get(), payload);
     if (found.error().code() == ErrorCode::kUnavailable) co_return fail(found.error());
   }
   co_return definition_of(std::move(topic), sample, nullptr);

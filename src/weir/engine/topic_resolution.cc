@@ -12,8 +12,8 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/topic_columns.h"
+#include "weir/sql/binder/derived_columns.h"
 #include "weir/sql/binder/direct_topics.h"
-#include "weir/sql/binder/source_format.h"
 #include "weir/streams/schema_registries.h"
 
 namespace weir::engine {
@@ -25,6 +25,13 @@ Task<Result<std::shared_ptr<const schema::Schema>>> schema_of_part(EngineContext
                                                                    bool is_optional, client::Patience patience) {
   if (!part.uses_registry()) co_return part.schema;
   const Result<streams::RegisteredSchema> found = co_await context->schemas->latest(std::move(registry), subject, patience);
+  if (!found && found.error().code() == ErrorCode::kUnavailable && is_optional) {
+    co_return fail(
+        ErrorCode::kUnavailable,
+        fmt::format("cannot check whether the keys have a schema in subject \"{}\": {}. If they have none, set key_format = "
+                    "'json'; to use another subject, set key_format = 'registry' and key_subject",
+                    subject, found.error().message()));
+  }
   if (!found && found.error().code() != ErrorCode::kNotFound) co_return fail(found.error());
   if (!found && is_optional) co_return nullptr;
   if (!found)
@@ -83,6 +90,10 @@ Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql:
   if (!format.key && format.value.uses_registry()) key.kind = streams::FormatKind::kRegistry;
   WEIR_CO_TRY(schemas.value,
               co_await schema_of_part(context, format.registry, format.value, format.value_subject(topic), false, patience));
+  if (format.value.uses_registry() && schemas.value->avro() != nullptr) {
+    WEIR_CO_TRY(schemas.earlier_values,
+                co_await context->schemas->earlier(format.registry, format.value_subject(topic), patience));
+  }
   WEIR_CO_TRY(schemas.key,
               co_await schema_of_part(context, format.registry, key, format.key_subject(topic), !format.key, patience));
   if (schemas.key != nullptr || key.kind == streams::FormatKind::kText) {

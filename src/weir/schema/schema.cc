@@ -52,15 +52,7 @@ class ParsedProtobuf final : public Schema {
   const ProtoFile* proto() const override { return &model_; }
 
   Result<std::string> to_json(std::string_view payload) const override {
-    WEIR_TRY(const std::vector<int32_t> indexes, take_message_indexes(payload));
-    const std::vector<uint32_t>* candidates = &model_.top_level;
-    uint32_t message = 0;
-    for (const int32_t index : indexes) {
-      if (static_cast<size_t>(index) >= candidates->size())
-        return invalid(fmt::format("the schema has no message at index {}", index));
-      message = (*candidates)[static_cast<size_t>(index)];
-      candidates = &model_.messages[message].nested;
-    }
+    WEIR_TRY(const uint32_t message, take_message_type(model_, payload));
     return proto_to_json(model_, message, payload);
   }
 

@@ -51,6 +51,7 @@ std::string format_text(const RecordFormat* format) {
   if (!format->registry.url.empty()) text += " registry " + format->registry.url;
   if (format->value.kind == FormatKind::kCsv || format->key_or_default().kind == FormatKind::kCsv)
     text += fmt::format(" delimiter {} header {} null {}", format->csv.delimiter, format->csv.has_header, format->csv.null_text);
+  if (format->csv.decimal_mark) text += fmt::format(" decimal {}", *format->csv.decimal_mark);
   return text;
 }
 

@@ -53,13 +53,19 @@ struct CsvDialect {
   char delimiter = ',';
   std::string null_text;    // an unquoted field with this text is NULL
   bool has_header = false;  // reading: a record that lists the names of the columns produces no row
+  // The option `decimal`. If it is set, numbers are read as spreadsheets write them, with separators between thousands.
+  std::optional<char> decimal_mark = {};
 };
 
 // What the schema from which a column was derived says about reading other versions of that schema.
 struct ReaderField {
-  std::string column;
-  std::vector<std::string> aliases;  // earlier names of the field
+  std::string column;                // or the field's name in the JSON form of `record`
+  std::vector<std::string> aliases;  // the field's names in other versions
   std::string default_json;          // the value if the writer's schema lacks the field; empty for NULL
+  std::string record = {};           // the full name of the nested Avro record that has the field; empty for a column
+  bool is_required = false;          // it is an Avro field without a default
+  bool is_composite = false;         // the column is jsonb because of its Avro type, so a string is not the text of a document
+  bool is_key = false;               // only keys have the field
 };
 
 // Where a pointer to this is null, keys and values are JSON as in row_record.h.
@@ -69,7 +75,9 @@ struct RecordFormat {
   std::optional<DataFormat> key = {};
   RegistryLocation registry = {};
   CsvDialect csv = {};
-  std::vector<ReaderField> reader_fields = {};  // of the values; not part of format_text()
+  // If the columns were derived from a schema. These are not part of format_text().
+  std::vector<ReaderField> reader_fields = {};
+  std::vector<std::string> type_names = {};  // those that the record or message of the values has had, without a namespace
 
   // Without `key_format`, keys are written as in row_record.h. A reader also accepts keys with a registry's prefix if the values
   // use a registry.

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "weir/client/cluster.h"
 #include "weir/schema/schema.h"
@@ -32,6 +33,10 @@ class SchemaRegistries {
   // The latest version of a subject.
   virtual runtime::Task<Result<RegisteredSchema>> latest(RegistryLocation registry, std::string subject,
                                                          client::Patience patience) = 0;
+  // The versions before the latest, newest first, up to a limit. Empty if the subject does not exist.
+  virtual runtime::Task<Result<std::vector<std::shared_ptr<const schema::Schema>>>> earlier(RegistryLocation registry,
+                                                                                            std::string subject,
+                                                                                            client::Patience patience) = 0;
   // Registers `schema`, which has no references, unless the subject has it already. Returns its ID.
   virtual runtime::Task<Result<int32_t>> add(RegistryLocation registry, std::string subject,
                                              std::shared_ptr<const schema::Schema> schema, client::Patience patience) = 0;

@@ -65,7 +65,10 @@ class AvroDecoder {
         json_.begin_object();
         for (const AvroField& field : type.fields) {
           json_.key(field.name);
-          WEIR_CHECK(value(field.type, depth + 1));
+          if (field.constant_json.empty())
+            WEIR_CHECK(value(field.type, depth + 1));
+          else
+            json_.raw(field.constant_json);
         }
         json_.end_object();
         break;

@@ -44,6 +44,8 @@ struct AvroField {
   std::vector<std::string> aliases;
   uint32_t type = 0;
   std::optional<std::string> default_json;  // null if there is no default, or it is not a value of the type
+  // Set by a reader that adds a field to its copy of the writer's schema: the JSON to write instead of reading a value.
+  std::string constant_json = {};
 };
 
 struct AvroType {

@@ -87,6 +87,9 @@ std::string built_in_proto(std::string_view path);
 // The reasons why `reader` cannot read all messages of `writer`.
 std::vector<std::string> proto_incompatibilities(const ProtoFile& reader, const ProtoFile& writer);
 
+// Removes the message indexes from the start of `payload`, and returns the index of their message in `file.messages`.
+Result<uint32_t> take_message_type(const ProtoFile& file, std::string_view& payload);
+
 // One message of the type `file.messages[message]` as JSON (docs/decoding.md).
 Result<std::string> proto_to_json(const ProtoFile& file, uint32_t message, std::string_view payload);
 

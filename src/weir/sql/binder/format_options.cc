@@ -8,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/codec/csv_options.h"
 #include "weir/schema/schema.h"
 #include "weir/sql/binder/connector_options.h"
 
@@ -100,6 +101,12 @@ class FormatOptionBinder {
     if (null != nullptr) format.csv.null_text = null->value.text;
     if (null != nullptr && null->value.text.find_first_of(std::string("\"\r\n") + format.csv.delimiter) != std::string::npos)
       return invalid(*null, "it must not contain the delimiter, a quote or a line break");
+    WEIR_TRY(const Option* const decimal, applicable("decimal", is_csv, "format = 'csv'"));
+    if (decimal != nullptr) {
+      codec::CsvOptions parsed;
+      if (!parsed.set("decimal", decimal->value.text)) return invalid(*decimal, "expected 'point' or 'comma'");
+      format.csv.decimal_mark = parsed.decimal_mark;
+    }
     WEIR_TRY(const Option* const header, applicable("header", format.value.kind == FormatKind::kCsv, "format = 'csv'"));
     if (header == nullptr) return {};
     format.csv.has_header = header->value.text == "true";

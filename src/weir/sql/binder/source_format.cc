@@ -7,90 +7,16 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/text.h"
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/derived_columns.h"
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/streams/decode/format_decoder.h"
-#include "weir/streams/decode/schema_columns.h"
 #include "weir/streams/row_record.h"
 
 namespace weir::sql {
-namespace {
 
 using streams::FormatKind;
-
-// The properties of a ResolvedRelation. They are stored. The first two are followed by the name of a column.
-constexpr std::string_view kDefaultProperty = "default:";
-constexpr std::string_view kAliasesProperty = "aliases:";  // each is followed by a space
-constexpr const char* kKeySchemaProperty = "key_schema";   // columns are read from keys that have a prefix
-constexpr const char* kChangeEventsProperty = "change_events";
-
-// Adds the column unless the relation has it, possibly under an earlier name. Returns its name in the relation.
-std::string add_schema_column(const streams::SchemaColumn& column, ResolvedRelation& relation) {
-  const std::string& name = column.field.column;
-  const std::string type = name_of(column.type);
-  auto known = std::ranges::find(relation.columns, name, &ResolvedColumn::name);
-  for (const std::string& alias : column.field.aliases) {
-    if (known == relation.columns.end()) known = std::ranges::find(relation.columns, ascii_lower(alias), &ResolvedColumn::name);
-  }
-  if (known != relation.columns.end()) {
-    if ((known->type == "integer" && type == "bigint") || (known->type == "real" && type == "double precision"))
-      known->type = type;
-    return known->name;
-  }
-  if (streams::source_schema({})->find(name)) return name;  // a system column has this name
-  relation.columns.push_back({name, type});
-  if (!column.field.default_json.empty()) relation.properties[std::string(kDefaultProperty) + name] = column.field.default_json;
-  for (const std::string& alias : column.field.aliases) relation.properties[std::string(kAliasesProperty) + name] += alias + " ";
-  return name;
-}
-
-streams::RecordFormatPtr format_for_relation(const ResolvedRelation& relation, streams::RecordFormat format) {
-  if (!format.key && relation.properties.contains(kKeySchemaProperty)) format.key = {.kind = FormatKind::kRegistry};
-  for (const ResolvedColumn& column : relation.columns) {
-    const auto property = [&](std::string_view prefix) {
-      const auto found = relation.properties.find(std::string(prefix) + column.name);
-      return found == relation.properties.end() ? std::string() : found->second;
-    };
-    streams::ReaderField field{column.name, {}, property(kDefaultProperty)};
-    for (std::string rest = property(kAliasesProperty); rest.contains(' '); rest.erase(0, rest.find(' ') + 1))
-      field.aliases.push_back(rest.substr(0, rest.find(' ')));
-    if (!field.aliases.empty() || !field.default_json.empty()) format.reader_fields.push_back(std::move(field));
-  }
-  return std::make_shared<const streams::RecordFormat>(std::move(format));
-}
-
-}  // namespace
-
-Result<ResolvedRelation> relation_of_schemas(const TopicSchemas& schemas, const streams::RecordFormat& format,
-                                             const ResolvedRelation* refreshed) {
-  const auto columns_of_part = [](const schema::Schema* schema, const streams::DataFormat& part, const char* name) {
-    if (schema != nullptr) return streams::columns_of_schema(*schema, part.message, name, true);
-    streams::SchemaColumns plain;
-    if (part.kind == FormatKind::kText) plain.columns.push_back({{name, {}, {}}, {columnar::TypeKind::kText}});
-    return Result<streams::SchemaColumns>(plain);
-  };
-  WEIR_TRY(streams::SchemaColumns value, columns_of_part(schemas.value.get(), format.value, "_value"));
-  WEIR_TRY(streams::SchemaColumns key, columns_of_part(schemas.key.get(), format.key_or_default(), "key"));
-  if (format.value.kind == FormatKind::kDebezium) {
-    value = streams::columns_of_connect_record(schemas.event_value, "after");
-    if (key.columns.empty()) key = streams::columns_of_connect_record(schemas.event_key, "");
-    if (value.columns.empty())
-      return fail(SqlState::kInvalidTableDefinition,
-                  "the topic has no change event with a schema; declare the columns and the primary key");
-  }
-  ResolvedRelation relation = refreshed != nullptr ? *refreshed : ResolvedRelation();
-  for (const streams::SchemaColumn& column : value.columns) add_schema_column(column, relation);
-  if (refreshed != nullptr) return relation;
-  if (value.is_change_event) relation.properties[kChangeEventsProperty] = "true";
-  for (const streams::SchemaColumn& column : key.columns) {
-    const std::string name = add_schema_column({{column.field.column, {}, {}}, column.type}, relation);
-    if (value.is_change_event || schemas.is_compacted) relation.key.push_back(name);
-  }
-  if (schemas.key != nullptr && relation.columns.size() > value.columns.size()) relation.properties[kKeySchemaProperty] = "true";
-  return relation;
-}
 
 Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourceStatement& statement,
                                     streams::SourceDefinition& source) {
@@ -129,10 +55,10 @@ Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourc
   if (statement.key.empty()) {
     for (const std::string& name : relation->key) statement.key.push_back({name, at});
   }
-  if (statement.key.empty() && relation->properties.contains(kChangeEventsProperty))
+  if (statement.key.empty() && has_change_events(*relation))
     return text.error_at(at, SqlState::kInvalidTableDefinition, "the topic holds change events, but its keys have no schema",
                          "add (PRIMARY KEY (column, ...)) before WITH");
-  source.format = format_for_relation(*relation, *format);
+  WEIR_TRY(source.format, format_for_relation(*relation, *format));
   return resolution;
 }
 

@@ -4,31 +4,13 @@
 // Errors: kInvalidArgument.
 #pragma once
 
-#include <memory>
-#include <string>
 #include <vector>
 
-#include "weir/schema/schema.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/resolution.h"
 #include "weir/streams/record_format.h"
 
 namespace weir::sql {
-
-// What is known about a topic whose columns are not declared.
-struct TopicSchemas {
-  std::shared_ptr<const schema::Schema> value;  // null for text and debezium
-  std::shared_ptr<const schema::Schema> key = {};
-  bool is_compacted = false;
-  // For the format debezium: a recent record, whose envelopes declare the columns.
-  std::string event_key = {};
-  std::string event_value = {};
-};
-
-// The relation has a key if the topic is compacted or holds change events. The columns of `refreshed`, which may be null, are
-// kept, and new ones follow them.
-Result<ResolvedRelation> relation_of_schemas(const TopicSchemas& schemas, const streams::RecordFormat& format,
-                                             const ResolvedRelation* refreshed);
 
 // If the statement declares no column that is read from records and `source.format` can describe them, adds them to the
 // statement, with their key, and completes the format. Returns the resolution, which is null unless I/O was needed.

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
@@ -13,6 +14,38 @@ namespace weir::streams {
 
 using columnar::TypeKind;
 using schema::AvroKind;
+
+namespace {
+
+bool has_field_alias(const std::vector<std::string>& aliases, std::string_view name) {
+  return std::ranges::any_of(aliases, [&](const std::string& alias) { return equals_ignore_case(alias, name); });
+}
+
+// Gives the fields of a nested record the reader's names, and adds the defaults of those that it lacks. Returns whether that
+// changed the record.
+bool resolve_nested_record(schema::AvroType& record, std::span<const ReaderField> reader_fields) {
+  std::vector<const ReaderField*> known;
+  for (const ReaderField& field : reader_fields) {
+    if (field.record == record.name || std::ranges::count(record.aliases, field.record) > 0) known.push_back(&field);
+  }
+  bool is_changed = false;
+  for (const ReaderField* const wanted : known) {
+    if (std::ranges::count(record.fields, wanted->column, &schema::AvroField::name) > 0) continue;
+    const auto renamed = std::ranges::find_if(record.fields, [&](const schema::AvroField& field) {
+      return (has_field_alias(wanted->aliases, field.name) || has_field_alias(field.aliases, wanted->column)) &&
+             std::ranges::count(known, field.name, &ReaderField::column) == 0;
+    });
+    if (renamed == record.fields.end() && wanted->default_json.empty()) continue;
+    is_changed = true;
+    if (renamed != record.fields.end())
+      renamed->name = wanted->column;
+    else
+      record.fields.push_back({.name = wanted->column, .aliases = {}, .default_json = {}, .constant_json = wanted->default_json});
+  }
+  return is_changed;
+}
+
+}  // namespace
 
 uint32_t without_null_branch(const schema::AvroSchema& schema, uint32_t type) {
   const schema::AvroType& whole = schema.types[type];
@@ -50,12 +83,47 @@ AvroReader::AvroReader(const schema::AvroSchema& schema, RowWriter& row, std::sp
     return;
   }
   root_.fields = plan_fields(root_.type, RowWriter::kNoColumn, reader_fields);
-  for (const ReaderField& field : reader_fields) {
-    const size_t column = row.find(RowWriter::kNoColumn, field.column);
-    const bool is_missing = std::ranges::find(root_.fields, column, &Step::column) == root_.fields.end();
-    if (column != RowWriter::kNoColumn && is_missing && !field.default_json.empty())
-      defaults_.emplace_back(column, field.default_json);
+  plan_missing_fields(reader_fields);
+  for (size_t i = 0; i < schema.types.size(); ++i) {
+    if (schema.types[i].kind != AvroKind::kRecord) continue;
+    schema::AvroType record = schema.types[i];
+    if (!resolve_nested_record(record, reader_fields)) continue;
+    if (!resolved_) resolved_ = schema;
+    resolved_->types[i] = std::move(record);
   }
+}
+
+// A required field may have been renamed if the writer has an unknown field that cannot simply have been added.
+void AvroReader::plan_missing_fields(std::span<const ReaderField> reader_fields) {
+  const std::vector<schema::AvroField>& fields = schema_.types[without_null_branch(schema_, root_.type)].fields;
+  std::string error;
+  for (size_t i = 0; i < fields.size() && error.empty(); ++i) {
+    if (root_.fields[i].column != RowWriter::kNoColumn || (fields[i].default_json && fields[i].aliases.empty())) continue;
+    error = fmt::format(
+        "it has no default, and the record has the unknown field \"{}\" instead; if the schema has changed, run ALTER SOURCE "
+        "... REFRESH, or declare the columns",
+        fields[i].name);
+  }
+  for (const ReaderField& field : reader_fields) {
+    const size_t column = field.record.empty() ? row_.find(RowWriter::kNoColumn, field.column) : RowWriter::kNoColumn;
+    if (column == RowWriter::kNoColumn) continue;
+    if (const auto step = std::ranges::find(root_.fields, column, &Step::column); step != root_.fields.end())
+      step->is_composite = field.is_composite;
+    else if (field.is_required ? !error.empty() : !field.default_json.empty())
+      missing_.push_back({column, &field, field.is_required ? error : ""});
+  }
+}
+
+std::optional<RecordType> AvroReader::record_type() const {
+  const schema::AvroType& record = schema_.types[without_null_branch(schema_, root_.type)];
+  if (record.kind != AvroKind::kRecord) return std::nullopt;
+  RecordType type{record.name, record.aliases, {}};
+  for (const Step& step : root_.fields) type.columns.push_back(step.column);
+  return type;
+}
+
+Result<std::string> AvroReader::json_since(uint32_t type, ByteView rest) const {
+  return schema::avro_to_json(resolved_ ? *resolved_ : schema_, type, since(rest));
 }
 
 // Names are matched first, then the reader's aliases, then the writer's, which name the fields that a later version renamed.
@@ -76,9 +144,14 @@ std::vector<AvroReader::Step> AvroReader::plan_fields(uint32_t type, size_t pare
   }
   for (size_t i = 0; i < fields.size(); ++i) {
     for (const ReaderField& known : reader_fields) {
-      if (std::ranges::find(known.aliases, fields[i].name) != known.aliases.end()) assign(i, known.column, false);
+      if (known.record.empty() && has_field_alias(known.aliases, fields[i].name)) assign(i, known.column, false);
     }
-    for (const std::string& alias : fields[i].aliases) assign(i, alias, false);
+    for (const std::string& alias : fields[i].aliases) {
+      assign(i, alias, false);
+      for (const ReaderField& known : reader_fields) {
+        if (known.record.empty() && has_field_alias(known.aliases, alias)) assign(i, known.column, false);
+      }
+    }
   }
   return steps;
 }
@@ -217,7 +290,7 @@ bool AvroReader::add_value(uint32_t type, columnar::ColumnBuilder& into) {
   } else {
     skip(type, 0);
   }
-  const Result<std::string> json = schema::avro_to_json(schema_, type, since(rest));
+  const Result<std::string> json = json_since(type, rest);
   if (json && *json == "null") into.add_null();
   const bool is_decimal = node.encoding.kind == FieldEncoding::Kind::kScaledDecimal;
   return json && (*json == "null" || add_json_field(into, *json, is_decimal ? node.encoding : FieldEncoding(), row_.time_unit()));
@@ -252,12 +325,14 @@ void AvroReader::read_step(const Step& step) {
     type = read_branch(nodes_[type]);
     if (nodes_[type].kind == AvroKind::kNull || in_.failed()) return;
   }
-  if (step.fields.empty()) return step.column == RowWriter::kNoColumn ? skip(type, 0) : read_value(type, step.column);
+  const bool is_json = step.is_composite && !row_.has_placeholders();
+  if (step.fields.empty() && !is_json) return step.column == RowWriter::kNoColumn ? skip(type, 0) : read_value(type, step.column);
   const ByteView rest = in_.rest();
+  if (is_json) skip(type, 0);
   for (const Step& field : step.fields) {
     const Node& node = nodes_[field.type];
     const bool is_integer = node.kind == AvroKind::kLong || node.kind == AvroKind::kInt;
-    if (!is_integer && (node.kind != AvroKind::kString || row_.has_placeholders())) {
+    if (field.is_composite || (!is_integer && (node.kind != AvroKind::kString || row_.has_placeholders()))) {
       read_step(field);
     } else if (field.column != RowWriter::kNoColumn && (row_.is_wanted(field.column) || row_.is_row(field.column))) {
       read_value(field.type, field.column);
@@ -268,7 +343,8 @@ void AvroReader::read_step(const Step& step) {
   if (step.column == RowWriter::kNoColumn) return;
   row_.set_present(step.column);
   if (!row_.is_wanted(step.column)) return;
-  const Result<std::string> json = schema::avro_to_json(schema_, type, since(rest));
+  const Result<std::string> json = json_since(type, rest);
+  if (json && *json == "null") return;
   if (!json || !add_json_field(row_.open(step.column), *json, {}, row_.time_unit())) row_.reject(step.column, "invalid data");
 }
 
@@ -283,7 +359,13 @@ Result<void> AvroReader::read(std::string_view payload) {
   }
   start(payload);
   read_step(root_);
-  for (const auto& [column, json] : defaults_) row_.set_json(column, json, {FieldEncoding::Kind::kText});
+  for (const auto& [column, field, error] : missing_) {
+    if (error.empty())
+      row_.set_json(column, field->default_json,
+                    {field->is_composite ? FieldEncoding::Kind::kPlain : FieldEncoding::Kind::kText});
+    else if (row_.is_wanted(column))
+      row_.reject_because(column, error);
+  }
   return end();
 }
 

@@ -1,7 +1,7 @@
 // Reads Avro values of one writer's schema into the columns of a source. Fields are matched to columns once, by name or alias.
 // The fields of other columns are skipped without being converted.
 //
-// Owner: a FormatDecoder. The schema and the RowWriter outlive it. Performs no I/O.
+// Owner: a FormatDecoder. The schema, the RowWriter and the reader's fields outlive it. Performs no I/O.
 //
 // Input: untrusted payloads. The time and the depth are limited as in schema/limits.h.
 //
@@ -10,10 +10,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "weir/base/reader.h"
@@ -42,6 +42,8 @@ class AvroReader {
              bool reads_events);
 
   bool reads_events() const { return reads_events_; }
+  // Nullopt if a value or row is not a record.
+  std::optional<RecordType> record_type() const;
   Result<ChangeEventParts> split_event(std::string_view payload);
   // Reads a value, or a row of a change event.
   Result<void> read(std::string_view payload);
@@ -58,9 +60,18 @@ class AvroReader {
     uint32_t type;
     size_t column = RowWriter::kNoColumn;
     std::vector<Step> fields = {};  // if the type is a record, or an optional one, whose fields are columns
+    bool is_composite = false;      // see ReaderField
+  };
+  // A column that the schema lacks.
+  struct MissingField {
+    size_t column;
+    const ReaderField* field;
+    std::string error;  // if it is empty, the column has the field's default
   };
 
   std::vector<Step> plan_fields(uint32_t type, size_t parent, std::span<const ReaderField> reader_fields) const;
+  void plan_missing_fields(std::span<const ReaderField> reader_fields);
+  Result<std::string> json_since(uint32_t type, ByteView rest) const;
   void start(std::string_view payload);
   Result<void> end() const;
   void read_step(const Step& step);
@@ -74,12 +85,13 @@ class AvroReader {
   std::string_view since(ByteView rest) const { return as_text(rest.first(rest.size() - in_.remaining())); }
 
   const schema::AvroSchema& schema_;
+  std::optional<schema::AvroSchema> resolved_;  // if nested records have other names or more fields in the reader's schema
   RowWriter& row_;
   bool reads_events_;
   std::vector<Node> nodes_;  // by type
   Step root_;
   bool has_columns_ = true;
-  std::vector<std::pair<size_t, std::string>> defaults_;  // the columns that the schema lacks, with their values as JSON
+  std::vector<MissingField> missing_;
 
   Reader in_{ByteView()};
   uint64_t values_left_ = 0;  // a block can declare any number of items that take no bytes

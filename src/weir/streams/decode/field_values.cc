@@ -100,6 +100,18 @@ bool add_scaled_decimal(ColumnBuilder& into, std::string_view json) {
 bool add_string_field(ColumnBuilder& into, std::string_view text, FieldEncoding encoding, EpochUnit unit) {
   const columnar::Type& type = into.type();
   if (encoding.kind == EncodingKind::kDecimal) return add_base64_decimal(into, text, encoding.scale);
+  if (encoding.kind == EncodingKind::kString && type.kind == TypeKind::kBytea) {
+    into.add_text(text);
+    return true;
+  }
+  if (encoding.kind == EncodingKind::kBytes && type.kind != TypeKind::kBytea && type.kind != TypeKind::kJsonb) {
+    const std::optional<Bytes> bytes = base64_decode(text);
+    return bytes && add_text_field(into, as_text(*bytes), unit);
+  }
+  if (encoding.symbols != nullptr && columnar::is_number(type.kind)) {
+    const auto found = std::ranges::find_if(*encoding.symbols, [&](const auto& symbol) { return symbol.second == text; });
+    return found != encoding.symbols->end() && add_integer_field(into, found->first, {}, unit);
+  }
   // Digits alone are also valid base64, but Debezium writes a decimal string with all digits of its scale.
   const bool is_base64 = encoding.kind == EncodingKind::kUndeclared && type.kind == TypeKind::kNumeric && type.precision > 0 &&
                          text.size() % 4 == 0 && !text.contains('.') && !text.contains("Infinity") &&
@@ -238,7 +250,7 @@ bool add_json_field(ColumnBuilder& into, std::string_view json, FieldEncoding en
   if (!columnar::is_json_scalar(json) || (kind == TypeKind::kJsonb && encoding.kind == EncodingKind::kPlain))
     return columnar::detail::add_json_text(into, json);
   if (json.front() != '"') {
-    const std::optional<int64_t> number = integer_in_field(json);
+    const std::optional<int64_t> number = columnar::is_float(kind) && json == "-0" ? std::nullopt : integer_in_field(json);
     return number ? add_integer_field(into, *number, encoding, unit) : columnar::detail::add_json_token(into, json, unit);
   }
   if (json.size() < 2 || json.back() != '"') return false;

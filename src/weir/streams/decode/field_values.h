@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 #include <string_view>
 
 #include "weir/columnar/column.h"
@@ -22,6 +24,8 @@ struct FieldEncoding {
     kPlain,           // itself
     kText,            // a string is the text form of a value of the column's type
     kUndeclared,      // kText, or one of Debezium's encodings if the column's type leaves no doubt
+    kString,          // kText, except that a bytea column takes the bytes of the string
+    kBytes,           // a string is base64
     kDate,            // days since 1970
     kTime,            // ticks since midnight
     kTimestamp,       // ticks since 1970, in UTC
@@ -31,7 +35,8 @@ struct FieldEncoding {
     kScaledDecimal,   // a record with the fields "scale" and "value"
   };
   Kind kind = Kind::kPlain;
-  int32_t scale = 0;  // the digits after the point, of the decimal or of the seconds
+  int32_t scale = 0;                                        // the digits after the point, of the decimal or of the seconds
+  const std::map<int32_t, std::string>* symbols = nullptr;  // of a Protobuf enum, whose number a numeric column takes
 
   bool counts_time() const { return kind >= Kind::kDate && kind <= Kind::kDuration; }
 };

@@ -8,13 +8,15 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
-#include "weir/codec/csv_reader.h"
 #include "weir/columnar/json/json_envelope.h"
 #include "weir/schema/protobuf/proto_file.h"
 #include "weir/schema/value_text.h"
 #include "weir/streams/decode/avro_reader.h"
 #include "weir/streams/decode/change_event.h"
+#include "weir/streams/decode/csv_record_reader.h"
 #include "weir/streams/decode/debezium_json.h"
+#include "weir/streams/decode/proto_reader.h"
+#include "weir/streams/decode/schema_columns.h"
 #include "weir/streams/decode/writer_schemas.h"
 #include "weir/streams/row_record.h"
 #include "weir/streams/source/source_fields.h"
@@ -29,10 +31,14 @@ class FormatDecoder final : public RowDecoder {
         format_(*source.format),
         schemas_(schemas),
         row_(source, columns),
-        json_(source.schema, source.declared, source.time_unit, std::move(columns),
-              source.fields != nullptr ? std::span(source.fields->layout) : std::span<const columnar::JsonColumn>()),
-        value_{format_.value, value_columns(source), false, DebeziumJson(row_)},
-        key_{format_.key_or_default(), key_columns(source), true, DebeziumJson(row_)},
+        json_(source.schema, source.declared, source.time_unit, std::move(columns), record_layout(source)),
+        value_{
+            format_.value, value_columns(source), false, DebeziumJson(row_), {format_.csv, row_, value_columns(source), false}},
+        key_{format_.key_or_default(),
+             key_columns(source),
+             true,
+             DebeziumJson(row_),
+             {format_.csv, row_, key_columns(source), true}},
         reads_keys_(format_.key || !source.key.empty()),
         accepts_key_prefix_(may_have_key_prefix(source)) {}
 
@@ -56,9 +62,15 @@ class FormatDecoder final : public RowDecoder {
  private:
   static constexpr size_t kReadersMax = 1000;  // of one part; beyond that they are compiled again
 
+  struct MessageReader {
+    ProtoReader proto;
+    Result<void> fits;  // see check_type()
+  };
   struct SchemaReader {
     std::shared_ptr<const schema::Schema> schema;
     std::unique_ptr<AvroReader> avro;  // null for other types
+    Result<void> fits = {};
+    std::map<uint32_t, MessageReader> messages = {};
   };
   // The keys or the values.
   struct Part {
@@ -66,6 +78,7 @@ class FormatDecoder final : public RowDecoder {
     std::vector<size_t> columns;
     bool is_key;
     DebeziumJson debezium;
+    CsvRecordReader csv;
     std::map<int32_t, SchemaReader> readers = {};  // by schema ID, or 0 for the option `schema`
     int32_t last_id = -1;
     SchemaReader* last = nullptr;
@@ -106,30 +119,9 @@ class FormatDecoder final : public RowDecoder {
       row_.reject(column, text);
   }
 
-  Result<void> read_csv(const Part& part, std::string_view text) {
-    constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
-    if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
-    WEIR_TRY(const size_t size, codec::split_csv_row(text, format_.csv.delimiter, true, fields_));
-    if (!trim(text.substr(size)).empty()) return schema::invalid(fmt::format("the {} has more than one CSV row", part.name()));
-    const auto is_name = [&](const codec::CsvField& field, size_t column) {
-      return equals_ignore_case(trim(field.text), row_.field(column).name);
-    };
-    const bool is_blank = part.columns.size() > 1 && fields_.size() == 1 && trim(text).empty();
-    if (!part.is_key && (is_blank || (format_.csv.has_header && std::ranges::equal(fields_, part.columns, is_name)))) {
-      weight_ = 0;
-      return {};
-    }
-    if (fields_.size() != part.columns.size())
-      return schema::invalid(
-          fmt::format("the {} has {} CSV fields instead of {}", part.name(), fields_.size(), part.columns.size()));
-    for (size_t i = 0; i < fields_.size(); ++i) {
-      const size_t column = part.columns[i];
-      if (!fields_[i].is_quoted && fields_[i].text == format_.csv.null_text) continue;
-      if (row_.is_row(column) && is_utf8_field(fields_[i].text) && !fields_[i].text.empty())
-        row_.set_json(column, fields_[i].text, {});
-      else if (row_.is_wanted(column) && !add_text_field(row_.open(column), fields_[i].text, row_.time_unit()))
-        row_.reject(column, fields_[i].text);
-    }
+  Result<void> read_csv(Part& part, std::string_view text) {
+    WEIR_TRY(const bool is_row, part.csv.read(text));
+    if (!is_row) weight_ = 0;
     return {};
   }
 
@@ -145,6 +137,29 @@ class FormatDecoder final : public RowDecoder {
     WEIR_TRY(const std::string object, record_fields(*source_.schema, key_.columns, data, std::nullopt));
     if (!is_utf8_field(object)) return schema::invalid("the key is not valid UTF-8");
     return row_.set_fields(RowWriter::kNoColumn, object, plain_);
+  }
+
+  // A topic can hold several types of values. One that is not the source's would become a row of NULLs.
+  Result<void> check_type(const Part& part, const std::optional<RecordType>& type, bool is_message) const {
+    if (part.is_key || !type) return {};
+    const auto is_known = [&](const std::string& name) {
+      return std::ranges::count(format_.type_names, simple_type_name(name)) > 0;
+    };
+    if (is_known(type->name) || std::ranges::any_of(type->aliases, is_known)) return {};
+    const std::string hint = is_message ? fmt::format("create a source with message = '{}' or with its columns", type->name)
+                                        : "create a source with its subject or with its columns";
+    for (const ReaderField& field : format_.reader_fields) {
+      if (!field.record.empty() || field.is_key ||
+          std::ranges::count(type->columns, row_.find(RowWriter::kNoColumn, field.column)) > 0)
+        continue;
+      return schema::invalid(
+          fmt::format("the value is of type {}, which has no field \"{}\"; to read it, {}", type->name, field.column, hint));
+    }
+    const bool may_need_only_key = reads_keys_ && (source_.key.empty() || part.columns.empty());
+    if (may_need_only_key || std::ranges::any_of(type->columns, [](size_t column) { return column != RowWriter::kNoColumn; }))
+      return {};
+    return schema::invalid(
+        fmt::format("the value is of type {}, which has none of the columns; to read it, {}", type->name, hint));
   }
 
   Result<SchemaReader*> reader_for(Part& part, int32_t id) {
@@ -167,6 +182,7 @@ class FormatDecoder final : public RowDecoder {
         reader.avro =
             std::make_unique<AvroReader>(*avro, row_, part.is_key ? std::span<const ReaderField>() : format_.reader_fields,
                                          part.scalar_column(), reads_events);
+        reader.fits = check_type(part, reader.avro->record_type(), false);
       }
       found = part.readers.emplace(id, std::move(reader)).first;
     }
@@ -181,21 +197,30 @@ class FormatDecoder final : public RowDecoder {
       if (id <= 0) return schema::invalid(fmt::format("the {} does not start with a schema registry's prefix", part.name()));
       data.remove_prefix(1 + sizeof id);
     }
-    WEIR_TRY(const SchemaReader* const reader, reader_for(part, id));
+    WEIR_TRY(SchemaReader* const reader, reader_for(part, id));
+    WEIR_CHECK(reader->fits);
     if (AvroReader* const avro = reader->avro.get()) {
       if (!avro->reads_events()) return avro->read(data);
       WEIR_TRY(const ChangeEventParts event, avro->split_event(data));
       return read_event(event, avro);
     }
-    const schema::ProtoFile* const proto = reader->schema->proto();
-    if (proto == nullptr && !part.is_key && trim(data).starts_with('{')) return json_.read(data, *rows_, errors_);
-    const std::optional<uint32_t> message = id == 0 ? find_message(*proto, part.format.message) : std::nullopt;
-    WEIR_TRY(const std::string json, message ? schema::proto_to_json(*proto, *message, data) : reader->schema->to_json(data));
-    const FieldEncodings encodings{.otherwise = {proto != nullptr ? FieldEncoding::Kind::kText : FieldEncoding::Kind::kPlain}};
-    if (json.starts_with('{') || part.scalar_column() == RowWriter::kNoColumn)
-      return row_.set_fields(RowWriter::kNoColumn, json, encodings);
-    row_.set_json(part.scalar_column(), json, encodings.otherwise);
-    return {};
+    if (reader->schema->proto() != nullptr) return read_message(part, *reader, data);
+    if (!part.is_key && trim(data).starts_with('{')) return json_.read(data, *rows_, errors_);
+    WEIR_TRY(const std::string json, reader->schema->to_json(data));
+    return row_.set_value(part.scalar_column(), json, plain_);
+  }
+
+  Result<void> read_message(const Part& part, SchemaReader& reader, std::string_view data) {
+    const schema::ProtoFile& file = *reader.schema->proto();
+    const std::optional<uint32_t> named = part.format.schema != nullptr ? find_message(file, part.format.message) : std::nullopt;
+    WEIR_TRY(const uint32_t message, named ? Result<uint32_t>(*named) : schema::take_message_type(file, data));
+    auto found = reader.messages.find(message);
+    if (found == reader.messages.end()) {
+      const ProtoReader proto(file, message, row_, part.scalar_column());
+      found = reader.messages.emplace(message, MessageReader{proto, check_type(part, proto.record_type(), true)}).first;
+    }
+    WEIR_CHECK(found->second.fits);
+    return found->second.proto.read(data);
   }
 
   Result<void> read_json_event(std::string_view data) {
@@ -256,7 +281,6 @@ class FormatDecoder final : public RowDecoder {
   const bool reads_keys_;
   const bool accepts_key_prefix_;
   const FieldEncodings plain_ = {};
-  std::vector<codec::CsvField> fields_;
 
   // The current record.
   columnar::BatchBuilder* rows_ = nullptr;

@@ -41,18 +41,34 @@ bool is_placeholder_json(std::string_view json) {
 
 }  // namespace
 
+// A field that has the name of a system column has a column with another name.
+std::vector<columnar::JsonColumn> record_layout(const SourceDefinition& source) {
+  std::vector<columnar::JsonColumn> layout;
+  for (size_t i = 0; i < source.declared; ++i)
+    layout.push_back(source.fields != nullptr ? source.fields->layout[i]
+                                              : columnar::JsonColumn{.name = source.schema->fields[i].name});
+  for (const ReaderField& field : source.format->reader_fields) {
+    if (!field.record.empty() || field.aliases.empty()) continue;
+    const std::optional<size_t> column = source.schema->find(field.column);
+    if (column && source.schema->find(field.aliases.front()).value_or(0) >= source.declared)
+      layout[*column].name = field.aliases.front();
+  }
+  return layout;
+}
+
 RowWriter::RowWriter(const SourceDefinition& source, std::span<const size_t> columns)
     : schema_(source.schema), time_unit_(source.time_unit), columns_(source.declared + 1), projected_(source.declared) {
   using Kind = columnar::JsonColumn::Kind;
+  const std::vector<columnar::JsonColumn> layout = record_layout(source);
   for (size_t i = 0; i < source.declared; ++i) {
-    const columnar::JsonColumn place =
-        source.fields != nullptr ? source.fields->layout[i] : columnar::JsonColumn{.name = field(i).name};
+    const columnar::JsonColumn& place = layout[i];
     projected_[i] = place.kind != Kind::kNone && std::ranges::binary_search(columns, i) ? 1 : 0;
     (projected_[i] != 0 ? filled_ : omitted_).push_back(i);
     ColumnInfo& parent = columns_[place.parent.value_or(source.declared)];
     if (place.kind == Kind::kPresence) parent.presence = i;
     if (place.kind != Kind::kValue && place.kind != Kind::kObject) continue;
     parent.by_name.emplace(place.name, i);
+    if (!place.parent) parent.by_name.emplace(field(i).name, i);
     parent.by_lowercase_name.insert_or_assign(ascii_lower(place.name), i);
     parent.by_lowercase_name.emplace(ascii_lower(schema_name_of(place.name)), i);
   }
@@ -86,11 +102,15 @@ void RowWriter::clear(size_t column) {
   std::erase_if(*errors_, [&](const columnar::FieldError& error) { return error.column == column; });
 }
 
-void RowWriter::reject(size_t column, std::string_view value) {
-  open(column).add_null();
+void RowWriter::reject(size_t column, std::string_view value, std::string_view hint) {
   const columnar::Type& type = field(column).type;
-  errors_->push_back({column, fmt::format("field {}: cannot parse {} as {}{}", field(column).name, field_excerpt(value),
-                                          name_of(type), columnar::detail::json_value_hint(type.kind, value, time_unit_))});
+  reject_because(column, fmt::format("cannot parse {} as {}{}{}", field_excerpt(value), name_of(type),
+                                     columnar::detail::json_value_hint(type.kind, value, time_unit_), hint));
+}
+
+void RowWriter::reject_because(size_t column, std::string_view reason) {
+  open(column).add_null();
+  errors_->push_back({column, fmt::format("field {}: {}", field(column).name, reason)});
 }
 
 void RowWriter::reject_row(size_t column, std::string_view value) {
@@ -111,14 +131,16 @@ bool RowWriter::take_placeholder(size_t column, std::string_view json) {
   return true;
 }
 
-void RowWriter::set_json(size_t column, std::string_view json, FieldEncoding encoding) {
+void RowWriter::set_json(size_t column, std::string_view json, FieldEncoding encoding,
+                         const std::map<size_t, FieldEncoding>& nested) {
   if (json == "null" || take_placeholder(column, json)) return;
   if (is_row(column)) {
     // A JSON column of a database arrives as a string.
     std::string unquoted;
     const bool is_quoted = encoding.kind != FieldEncoding::Kind::kPlain && json.size() > 2 && json.front() == '"';
     if (is_quoted && !columnar::append_unescaped(unquoted, json.substr(1, json.size() - 2))) return reject_row(column, json);
-    if (!set_fields(column, is_quoted ? unquoted : json, {.otherwise = is_quoted ? FieldEncoding() : encoding}))
+    if (!set_fields(column, is_quoted ? std::string_view(unquoted) : json,
+                    is_quoted ? FieldEncodings() : FieldEncodings{encoding, nested}))
       return reject_row(column, json);
     set_present(column);
   }
@@ -139,10 +161,17 @@ Result<void> RowWriter::set_fields(size_t parent, std::string_view json, const F
     if (column == kNoColumn && parent == kNoColumn && name == columnar::kJsonNullsField) set_json_nulls(members.value());
     if (column == kNoColumn) continue;
     const auto declared = encodings.by_column.find(column);
-    set_json(column, members.value(), declared == encodings.by_column.end() ? encodings.otherwise : declared->second);
+    const FieldEncoding encoding = declared == encodings.by_column.end() ? encodings.otherwise : declared->second;
+    set_json(column, members.value(), encoding, encodings.by_column);
   }
   if (members.is_complete()) return {};
   return fail(ErrorCode::kInvalidArgument, fmt::format("expected a JSON object, not {}", field_excerpt(json)));
+}
+
+Result<void> RowWriter::set_value(size_t scalar_column, std::string_view json, const FieldEncodings& encodings) {
+  if (json.starts_with('{') || scalar_column == kNoColumn) return set_fields(kNoColumn, json, encodings);
+  set_json(scalar_column, json, encodings.otherwise);
+  return {};
 }
 
 void RowWriter::set_json_nulls(std::string_view names) {

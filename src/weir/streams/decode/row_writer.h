@@ -24,6 +24,16 @@ struct FieldEncodings {
   std::map<size_t, FieldEncoding> by_column = {};
 };
 
+// The Avro record or Protobuf message that a value has.
+struct RecordType {
+  std::string name;                  // the full name
+  std::vector<std::string> aliases;  // full names
+  std::vector<size_t> columns;       // for each field, its column or RowWriter::kNoColumn
+};
+
+// Where each declared column of a source with a format is in a record.
+std::vector<columnar::JsonColumn> record_layout(const SourceDefinition& source);
+
 class RowWriter {
  public:
   static constexpr size_t kNoColumn = SIZE_MAX;  // as a parent, the record itself
@@ -50,13 +60,17 @@ class RowWriter {
     return rows_->column(column);
   }
   // Reports that `value` does not fit a wanted column.
-  void reject(size_t column, std::string_view value);
+  void reject(size_t column, std::string_view value, std::string_view hint = {});
+  // Reports that the value of a wanted column is not known.
+  void reject_because(size_t column, std::string_view reason);
   // Records that a ROW is not NULL.
   void set_present(size_t row_column);
-  // Sets any column, or the fields of a ROW. `json` is valid UTF-8.
-  void set_json(size_t column, std::string_view json, FieldEncoding encoding);
+  // Sets any column, or the fields of a ROW. `json` is valid UTF-8. `nested` has the fields whose encoding differs.
+  void set_json(size_t column, std::string_view json, FieldEncoding encoding, const std::map<size_t, FieldEncoding>& nested = {});
   // Sets the fields of `parent`. Errors: kInvalidArgument if `json` is not an object.
   Result<void> set_fields(size_t parent, std::string_view json, const FieldEncodings& encodings);
+  // Sets the fields of the record. A value that is not an object fills `scalar_column`, unless that is kNoColumn.
+  Result<void> set_value(size_t scalar_column, std::string_view json, const FieldEncodings& encodings);
 
   // In a change event, Debezium's placeholder is not a value. It leaves its column unset, and is listed in unavailable().
   void expect_placeholders() { has_placeholders_ = true; }

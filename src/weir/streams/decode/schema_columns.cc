@@ -110,14 +110,60 @@ std::string column_default_of(const schema::AvroSchema& model, const schema::Avr
   return schema::avro_to_json(model, without_null_branch(model, field.type), bytes).value_or("");
 }
 
+// Kafka Connect has written the default of a decimal in base64. Avro reads such a string as the bytes of another number.
+bool has_base64_decimal_default(const schema::AvroType& type, const schema::AvroField& field) {
+  const std::string_view text = field.default_json ? trim(*field.default_json, "\"") : "";
+  return type.logical == schema::AvroLogical::kDecimal && text.ends_with('=') && base64_decode(text).has_value();
+}
+
+void add_avro_column(const schema::AvroSchema& model, const schema::AvroField& field, SchemaColumns& result) {
+  const schema::AvroType& written = model.types[without_null_branch(model, field.type)];
+  const Type type = sql_type_of_avro(model, field.type);
+  ReaderField column{field.name, field.aliases, column_default_of(model, field)};
+  column.is_required = !field.default_json;
+  column.is_composite = type.kind == TypeKind::kJsonb && written.kind != schema::AvroKind::kString;
+  if (has_base64_decimal_default(written, field)) {
+    result.warnings.push_back(fmt::format(
+        "the default {} of field \"{}\" looks like base64, but in Avro each character is one byte, so records without the field "
+        "have the value {}. Zero is \"\\u0000\"",
+        *field.default_json, field.name, column.default_json));
+  }
+  result.columns.push_back({std::move(column), type});
+}
+
+// The fields of all records that the fields of `root` can contain.
+std::vector<ReaderField> nested_avro_fields(const schema::AvroSchema& model, const schema::AvroType& root) {
+  std::vector<ReaderField> nested;
+  std::set<uint32_t> seen;
+  std::vector<uint32_t> open;
+  for (const schema::AvroField& field : root.fields) open.push_back(field.type);
+  while (!open.empty()) {
+    const uint32_t index = open.back();
+    open.pop_back();
+    if (!seen.insert(index).second) continue;
+    const schema::AvroType& type = model.types[index];
+    open.insert(open.end(), type.children.begin(), type.children.end());
+    for (const schema::AvroField& field : type.fields) {
+      open.push_back(field.type);
+      nested.push_back(
+          {field.name, field.aliases, field.default_json == "null" ? "null" : column_default_of(model, field), type.name});
+    }
+  }
+  return nested;
+}
+
 SchemaColumns columns_of_avro(const schema::AvroSchema& model, std::string_view scalar_name, bool unwraps_events) {
   const schema::AvroField* const row = unwraps_events ? change_event_row(model) : nullptr;
   const schema::AvroType& root = model.types[without_null_branch(model, row != nullptr ? row->type : model.root)];
   SchemaColumns result{.columns = {}, .is_change_event = row != nullptr};
-  if (root.kind != schema::AvroKind::kRecord)
+  if (root.kind != schema::AvroKind::kRecord) {
     result.columns.push_back({{std::string(scalar_name), {}, {}}, sql_type_of_avro(model, model.root)});
-  for (const schema::AvroField& field : root.fields)
-    result.columns.push_back({{field.name, field.aliases, column_default_of(model, field)}, sql_type_of_avro(model, field.type)});
+    return result;
+  }
+  for (const schema::AvroField& field : root.fields) add_avro_column(model, field, result);
+  result.nested_fields = nested_avro_fields(model, root);
+  result.type_names.emplace_back(simple_type_name(root.name));
+  for (const std::string& alias : root.aliases) result.type_names.emplace_back(simple_type_name(alias));
   return result;
 }
 
@@ -204,6 +250,7 @@ Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::strin
   if (const schema::ProtoFile* const file = schema.proto()) {
     const std::optional<uint32_t> index = find_message(*file, message);
     if (!index) return schema::invalid(fmt::format("the schema has no message \"{}\"", message));
+    result.type_names.emplace_back(simple_type_name(file->messages[*index].name));
     for (const schema::ProtoField& field : file->messages[*index].fields) {
       const Type type = sql_type_of_proto(*file, field);
       result.columns.push_back({{field.name, {}, {}}, field.is_repeated ? sql_array_or_jsonb(type) : type});

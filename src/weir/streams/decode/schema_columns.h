@@ -21,9 +21,15 @@ struct SchemaColumn {
 };
 
 struct SchemaColumns {
-  std::vector<SchemaColumn> columns;  // names are lowercase unless two would be equal
-  bool is_change_event = false;       // the columns are those of the row in Debezium's envelope
+  std::vector<SchemaColumn> columns;            // names are lowercase unless two would be equal
+  bool is_change_event = false;                 // the columns are those of the row in Debezium's envelope
+  std::vector<ReaderField> nested_fields = {};  // of the Avro records within the columns
+  std::vector<std::string> type_names = {};     // the simple name of the record or message, and its aliases
+  std::vector<std::string> warnings = {};
 };
+
+// "Order" for "shop.Order".
+inline std::string_view simple_type_name(std::string_view name) { return name.substr(name.rfind('.') + 1); }
 
 // `message` is as in DataFormat. A schema that is not a record has one column, `scalar_name`. Unless `unwraps_events` is
 // set, the envelope of a change event is a record like any other.

@@ -45,11 +45,10 @@ Result<DataEncoderPtr> make_avro_encoder(std::shared_ptr<const schema::Schema> s
 // indexes.
 Result<DataEncoderPtr> make_proto_encoder(std::shared_ptr<const schema::Schema> schema, std::string_view message,
                                           bool has_indexes, const EncodedColumns& columns);
-DataEncoderPtr make_csv_encoder(const CsvDialect& dialect, const EncodedColumns& columns);
+DataEncoderPtr make_csv_encoder(const CsvDialect& dialect, const EncodedColumns& columns, bool is_key);
 DataEncoderPtr make_text_encoder(const EncodedColumn& column);
-// The JSON object of a row in a Debezium change event. With `is_read_back`, a value that a reader would take for another is an
-// error.
-DataEncoderPtr make_debezium_row_encoder(const EncodedColumns& columns, bool is_read_back);
+// The JSON object of a row in a Debezium change event.
+DataEncoderPtr make_debezium_row_encoder(const EncodedColumns& columns);
 
 // The rest is for the implementations.
 

@@ -72,13 +72,11 @@ Result<void> RowEncoder::bind(Part& part, bool is_key, std::shared_ptr<const sch
   const DataFormat format = is_key ? format_.key_or_default() : format_.value;
   const EncodedColumns columns = columns_of(is_key);
   if (format.kind == FormatKind::kJson || format.kind == FormatKind::kDebezium) {
-    if (writes_change_events()) part.encoder = make_debezium_row_encoder(columns, layout_.is_table && !is_key);
+    if (writes_change_events()) part.encoder = make_debezium_row_encoder(columns);
     return {};
   }
   if (format.kind == FormatKind::kCsv) {
-    CsvDialect dialect = format_.csv;
-    if (is_key) dialect.has_header = false;
-    part.encoder = make_csv_encoder(dialect, columns);
+    part.encoder = make_csv_encoder(format_.csv, columns, is_key);
     return {};
   }
   if (format.kind == FormatKind::kText) {
@@ -123,7 +121,7 @@ Result<std::string> RowEncoder::key(std::span<const columnar::Value> row) const 
 
 Result<std::string> RowEncoder::value(std::span<const columnar::Value> row) const {
   if (value_.encoder != nullptr) return encode(value_, row);
-  return layout_.is_table ? table_record_value(*layout_.schema, row) : record_value(*layout_.schema, row);
+  return record_value(*layout_.schema, row);
 }
 
 std::string RowEncoder::change_event(std::string_view operation, std::string_view before, std::string_view after,

@@ -1,9 +1,13 @@
 // Writes rows as a line of CSV, as plain text, or as the row object of a Debezium change event.
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
 #include "weir/codec/json_writer.h"
+#include "weir/columnar/json/json_reader.h"
+#include "weir/streams/decode/csv_record_reader.h"
 #include "weir/streams/encode/data_encoder.h"
 #include "weir/streams/row_record.h"
 
@@ -16,31 +20,45 @@ using columnar::Value;
 // RFC 4180, without a line break at the end. As in PostgreSQL's COPY, quotes tell a string from NULL.
 class CsvEncoder final : public DataEncoder {
  public:
-  CsvEncoder(CsvDialect dialect, EncodedColumns columns)
-      : dialect_(std::move(dialect)), columns_(std::move(columns)), special_(std::string("\"\r\n") + dialect_.delimiter) {}
+  CsvEncoder(CsvDialect dialect, EncodedColumns columns, bool is_key)
+      : dialect_(std::move(dialect)),
+        columns_(std::move(columns)),
+        special_(std::string("\"\r\n") + dialect_.delimiter),
+        is_key_(is_key) {
+    for (const EncodedColumn& column : columns_) names_.push_back(column.name);
+  }
 
   Result<void> encode(std::span<const Value> row, std::string& out) const override {
-    bool is_like_header = dialect_.has_header;
+    std::vector<codec::CsvField> fields;
     for (const EncodedColumn& column : columns_) {
-      if (&column != columns_.data()) out += dialect_.delimiter;
-      if (row[column.index].is_null()) {
-        is_like_header = is_like_header && equals_ignore_case(trim(dialect_.null_text), column.name);
-        out += dialect_.null_text;
-        continue;
-      }
-      const Result<std::string> text = portable_text(row[column.index]);
+      const Value& value = row[column.index];
+      Result<std::string> text = value.is_null() ? Result<std::string>(dialect_.null_text) : portable_text(value);
       if (!text) return unwritable_column(column, text.error());
-      is_like_header = is_like_header && equals_ignore_case(trim(*text), column.name);
-      append_field(out, *text);
+      if (!value.is_null() && columnar::is_number(value.type.kind))
+        std::ranges::replace(*text, '.', dialect_.decimal_mark.value_or('.'));
+      fields.push_back({std::move(*text)});
     }
-    if (is_like_header) return unwritable("a row that consists of the column names would be read as a header");
+    const bool is_like_header = !is_key_ && resembles_csv_header(fields, names_);
+    if (is_like_header && dialect_.has_header)
+      return unwritable("a row that consists mostly of column names would be read as a header");
+    const auto is_null = [&](const EncodedColumn& column) { return row[column.index].is_null(); };
+    if (!is_key_ && columns_.size() > 1 && trim(dialect_.null_text).empty() && std::ranges::all_of(columns_, is_null))
+      return unwritable("a row of NULLs would be read as an empty row; set the option null, for example to '\\N'");
+    for (size_t i = 0; i < fields.size(); ++i) {
+      if (i > 0) out += dialect_.delimiter;
+      if (is_null(columns_[i]))
+        out += dialect_.null_text;
+      else
+        append_field(out, fields[i].text, is_like_header);
+    }
     return {};
   }
 
  private:
-  void append_field(std::string& out, std::string_view text) const {
-    const bool is_bare = !text.empty() && text != dialect_.null_text && text.find_first_of(special_) == std::string_view::npos &&
-                         trim(text, " \t") == text && !text.starts_with("\xEF\xBB\xBF");
+  void append_field(std::string& out, std::string_view text, bool must_quote) const {
+    const bool is_bare = !must_quote && !text.empty() && text != dialect_.null_text &&
+                         text.find_first_of(special_) == std::string_view::npos && trim(text) == text &&
+                         !text.starts_with("\xEF\xBB\xBF") && !text.starts_with("sep=");
     if (is_bare) {
       out += text;
       return;
@@ -53,6 +71,8 @@ class CsvEncoder final : public DataEncoder {
   CsvDialect dialect_;
   EncodedColumns columns_;
   std::string special_;
+  bool is_key_;
+  std::vector<std::string> names_;
 };
 
 class PlainTextEncoder final : public DataEncoder {
@@ -74,45 +94,38 @@ class PlainTextEncoder final : public DataEncoder {
 
 class DebeziumRowEncoder final : public DataEncoder {
  public:
-  DebeziumRowEncoder(EncodedColumns columns, bool is_read_back) : columns_(std::move(columns)), is_read_back_(is_read_back) {}
+  explicit DebeziumRowEncoder(EncodedColumns columns) : columns_(std::move(columns)) {}
 
   Result<void> encode(std::span<const Value> row, std::string& out) const override {
     codec::JsonWriter json;
     json.begin_object();
+    std::vector<std::string_view> json_nulls;
     for (const EncodedColumn& column : columns_) {
       const Value& value = row[column.index];
-      if (const Result<void> checked = check(value); !checked) return unwritable_column(column, checked.error());
+      const auto* const text = std::get_if<std::string>(&value.datum);
+      if (text != nullptr && value.type.kind == TypeKind::kText && !is_utf8(*text))
+        return unwritable_column(column, unwritable("the text is not valid UTF-8").error());
+      if (text != nullptr && value.type.kind == TypeKind::kJsonb && *text == "null") json_nulls.emplace_back(column.name);
       json.key(column.name).raw(record_json_of(value));
     }
+    if (!json_nulls.empty() && std::ranges::count(columns_, columnar::kJsonNullsField, &EncodedColumn::name) == 0)
+      json.key(columnar::kJsonNullsField).array(json_nulls);
     out += json.end_object().take();
     return {};
   }
 
  private:
-  Result<void> check(const Value& value) const {
-    const auto* const text = std::get_if<std::string>(&value.datum);
-    if (text == nullptr) return {};
-    if (value.type.kind == TypeKind::kText && !is_utf8(*text)) return unwritable("the text is not valid UTF-8");
-    if (!is_read_back_) return {};
-    if (value.type.kind == TypeKind::kJsonb && *text == "null")
-      return unwritable("a change event cannot tell JSON null from NULL");
-    return {};
-  }
-
   EncodedColumns columns_;
-  bool is_read_back_;
 };
 
 }  // namespace
 
-DataEncoderPtr make_csv_encoder(const CsvDialect& dialect, const EncodedColumns& columns) {
-  return std::make_unique<CsvEncoder>(dialect, columns);
+DataEncoderPtr make_csv_encoder(const CsvDialect& dialect, const EncodedColumns& columns, bool is_key) {
+  return std::make_unique<CsvEncoder>(dialect, columns, is_key);
 }
 
 DataEncoderPtr make_text_encoder(const EncodedColumn& column) { return std::make_unique<PlainTextEncoder>(column); }
 
-DataEncoderPtr make_debezium_row_encoder(const EncodedColumns& columns, bool is_read_back) {
-  return std::make_unique<DebeziumRowEncoder>(columns, is_read_back);
-}
+DataEncoderPtr make_debezium_row_encoder(const EncodedColumns& columns) { return std::make_unique<DebeziumRowEncoder>(columns); }
 
 }  // namespace weir::streams

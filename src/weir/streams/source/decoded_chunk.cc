@@ -25,9 +25,11 @@ std::string decoding_text(const SourceDefinition& source) {
   if (const RecordFormat* const format = source.format.get()) {
     text += fmt::format(" login {} {} {}", format->registry.user, format->registry.password, format->registry.ca_file);
     for (const ReaderField& field : format->reader_fields) {
-      text += fmt::format("\n{} default {}", field.column, field.default_json);
+      text += fmt::format("\n{} {} {:d}{:d}{:d} default {}", field.record, field.column, field.is_required, field.is_composite,
+                          field.is_key, field.default_json);
       for (const std::string& alias : field.aliases) text += " alias " + alias;
     }
+    for (const std::string& name : format->type_names) text += "\ntype " + name;
   }
   if (source.range.since_ms) text += fmt::format(" since {}", *source.range.since_ms);
   for (const columnar::Field& field : source.schema->fields)
