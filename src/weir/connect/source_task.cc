@@ -15,7 +15,7 @@ constexpr Duration kSourceRequestTimeMax = 60s;
 constexpr Duration kSourceAbortTimeMax = 2s;  // otherwise the next writer aborts the transaction, or it times out
 constexpr Duration kSourceIdleTime = 1s;
 // The least time between two commits of small batches. It limits their cost for the broker and the views.
-constexpr Duration kSourceCommitInterval = 25ms;
+constexpr Duration kSourceCommitInterval = 40ms;
 constexpr size_t kSourceBatchBytes = size_t{2} << 20;
 
 client::TransactionOptions source_transaction_options(const std::string& source) {

@@ -18,6 +18,10 @@ namespace {
 
 constexpr Duration kStallLogPause = 1s;
 constexpr int kEventsPerLookMax = 256;  // the rest comes with the next look
+constexpr uint32_t kWatchedEvents = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
+// After this many input events without a waiter, a descriptor stops reporting input until one is armed. Otherwise every packet
+// would wake the loop while a reader pauses to collect a batch.
+constexpr int kUnawaitedInputsMax = 8;
 
 MonoTime read_clock() {
   timespec time;
@@ -35,7 +39,7 @@ struct FdWatch::Core {
     bool ready = false;  // an edge came while nobody waited
     bool over = false;   // the peer ended or the descriptor failed: a call will say so, and no further edge will come
   };
-  explicit Core(RealLoop& loop) : loop(loop) {}
+  Core(RealLoop& loop, int fd) : loop(loop), fd(fd) {}
   void tell(Direction direction, bool open) {
     Slot& slot = slots[direction];
     FdWaiter* waiter = slot.waiter;
@@ -46,6 +50,8 @@ struct FdWatch::Core {
   }
 
   RealLoop& loop;
+  int fd;
+  int unawaited_inputs = 0;
   Slot slots[2];
   bool closed = false;
   bool deferred = false;  // armed for what came before: its waiter runs with the next look
@@ -101,7 +107,14 @@ struct RealLoop::Reactor {
     for (int i = 0; i < count; ++i) note(*static_cast<FdWatch::Core*>(events[i].data.ptr), events[i].events);
     bury();
   }
-  static void note(FdWatch::Core& core, uint32_t what) {
+  void set_events(FdWatch::Core& core, uint32_t events) const {
+    epoll_event event{.events = events, .data = {.ptr = &core}};
+    WEIR_ASSERT(::epoll_ctl(epoll, EPOLL_CTL_MOD, core.fd, &event) == 0, errno);
+  }
+  void note(FdWatch::Core& core, uint32_t what) const {
+    if (!core.closed && (what & EPOLLIN) != 0 && core.slots[FdWatch::kRead].waiter == nullptr &&
+        ++core.unawaited_inputs == kUnawaitedInputsMax)
+      set_events(core, kWatchedEvents & ~EPOLLIN);
     constexpr uint32_t kOver = EPOLLHUP | EPOLLERR;
     // A peer that only stopped sending still receives.
     if ((what & (kOver | EPOLLRDHUP)) != 0) core.slots[FdWatch::kRead].over = true;
@@ -226,10 +239,10 @@ void RealLoop::note_turn(Duration length) {
   stalls_logged_ = counters_.stalls;
 }
 
-FdWatch::FdWatch(RealLoop& loop, int fd) : core_(new Core(loop)), fd_(fd) {
-  // Both directions at once and for good: arming is no system call.
+FdWatch::FdWatch(RealLoop& loop, int fd) : core_(new Core(loop, fd)), fd_(fd) {
+  // Both directions at once: arming is usually no system call.
   epoll_event event{};
-  event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
+  event.events = kWatchedEvents;
   event.data.ptr = core_;
   if (::epoll_ctl(loop.reactor_->epoll, EPOLL_CTL_ADD, fd, &event) != 0) {
     ::close(fd);
@@ -252,6 +265,8 @@ void FdWatch::arm(Direction direction, FdWaiter& waiter) {
   WEIR_ASSERT(slot.waiter == nullptr && !waiter.is_armed());
   slot.waiter = &waiter;
   waiter.place_ = &slot.waiter;
+  if (direction == kRead && std::exchange(core_->unawaited_inputs, 0) >= kUnawaitedInputsMax)
+    core_->loop.reactor_->set_events(*core_, kWatchedEvents);
   if (slot.ready && !core_->deferred) {
     core_->deferred = true;
     core_->loop.reactor_->deferred.push_back(core_);
