@@ -7,7 +7,12 @@ import { text, until } from './fixture.mjs';
 import { kNeedsNode, RealNode } from './node.mjs';
 
 const shows = (page, pattern) =>
-  until(page, (source) => new RegExp(source, 's').test(document.querySelector('.connectors tbody').innerText), pattern.source, pattern.source);
+  until(
+    page,
+    (source) => new RegExp(source, 's').test(document.querySelector('.connectors tbody').innerText),
+    pattern.source,
+    pattern.source,
+  );
 
 describe('connectors', kNeedsNode, () => {
   const node = new RealNode();
@@ -17,7 +22,9 @@ describe('connectors', kNeedsNode, () => {
   before(async () => {
     fixture = await node.start();
     writeFileSync(file, '{"n": 1}\n{"n": "two"}\n{"n": 3}\n');
-    await node.sql(`CREATE SOURCE app (n int) WITH (connector = 'file', path = '${file}', format = 'json', on_error = 'dead_letter')`);
+    await node.sql(
+      `CREATE SOURCE app (n int) WITH (connector = 'file', path = '${file}', format = 'json', on_error = 'dead_letter')`,
+    );
   });
   afterEach(() => fixture?.close_pages());
   after(() => node.stop());

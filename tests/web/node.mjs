@@ -18,7 +18,13 @@ export class RealNode {
   async start() {
     const port = Number(await free_port());
     const listeners = [`weir.http.listener=127.0.0.1:${port + 2}`, `weir.postgres.listener=127.0.0.1:${port + 3}`];
-    const options = ['--data-dir', join(this.home, 'data'), '--port', String(port), ...listeners.flatMap((one) => ['--override', one])];
+    const options = [
+      '--data-dir',
+      join(this.home, 'data'),
+      '--port',
+      String(port),
+      ...listeners.flatMap((one) => ['--override', one]),
+    ];
     this.#process = spawn(program, ['serve', ...options], { env: { HOME: this.home }, stdio: 'ignore' });
     this.url = `http://127.0.0.1:${port + 2}`;
     const fixture = await Fixture.open({ url: this.url });

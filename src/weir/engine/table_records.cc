@@ -28,7 +28,8 @@ size_t RowRecord::batch_bytes() const {
 }
 
 Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::SourceDefinition table) {
-  streams::RowLayout layout{.name = table.name, .topic = table.topic, .schema = table.schema, .columns = table.declared};
+  streams::RowLayout layout{
+      .name = table.name, .topic = table.topic, .schema = table.schema, .columns = table.declared, .is_table = true};
   if (!table.key.empty()) layout.key = table.key;
   streams::RecordFormat format = table.format != nullptr ? *table.format : streams::RecordFormat();
   Result<streams::RegisteredEncoder> made = co_await streams::table_encoder(

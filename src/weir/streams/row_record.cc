@@ -114,6 +114,10 @@ bool can_be_key(const columnar::Type& type) {
 }
 
 std::string record_value(const columnar::Schema& schema, std::span<const Value> row) {
+  return row_object(schema, row).end_object().take();
+}
+
+std::string table_record_value(const columnar::Schema& schema, std::span<const Value> row) {
   codec::JsonWriter json = row_object(schema, row);
   std::vector<std::string_view> names;
   for (size_t i = 0; i < row.size(); ++i) {

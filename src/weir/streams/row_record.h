@@ -22,8 +22,11 @@ bool can_be_key(const columnar::Type& type);
 
 // Like json_of(), but a bytea is base64, which JSON libraries and Kafka Connect expect.
 std::string record_json_of(const columnar::Value& value);
-// Encodes the first row.size() columns of `schema`. JSON nulls are listed in columnar::kJsonNullsField.
+// Encodes the first row.size() columns of `schema`.
 std::string record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
+// Like record_value(), but marks JSON nulls (columnar::kJsonNullsField), because a table must read back exactly the values that
+// it wrote.
+std::string table_record_value(const columnar::Schema& schema, std::span<const columnar::Value> row);
 std::string record_key(const columnar::Schema& schema, std::span<const columnar::Value> row, std::span<const size_t> key);
 
 // Merges a record into one JSON object: the fields of its value, then those of its key. `value` is nullopt for a tombstone.

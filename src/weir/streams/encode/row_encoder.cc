@@ -121,7 +121,7 @@ Result<std::string> RowEncoder::key(std::span<const columnar::Value> row) const 
 
 Result<std::string> RowEncoder::value(std::span<const columnar::Value> row) const {
   if (value_.encoder != nullptr) return encode(value_, row);
-  return record_value(*layout_.schema, row);
+  return layout_.is_table ? table_record_value(*layout_.schema, row) : record_value(*layout_.schema, row);
 }
 
 std::string RowEncoder::change_event(std::string_view operation, std::string_view before, std::string_view after,

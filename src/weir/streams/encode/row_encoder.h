@@ -24,6 +24,7 @@ struct RowLayout {
   columnar::SchemaPtr schema;
   size_t columns = 0;  // the leading columns of `schema` that are written
   std::optional<std::vector<size_t>> key = {};
+  bool is_table = false;
 };
 
 // The schema of the keys or of the values in a registry.

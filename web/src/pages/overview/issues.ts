@@ -47,7 +47,9 @@ const of_connector = (object: Row): Issue[] => {
   if (!status) return [];
   const subject = `The ${String(object.kind)} ${String(object.name)}`;
   if (!has_error(status))
-    return status.warnings.length ? [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: status.warnings.join(' ') }] : [];
+    return status.warnings.length
+      ? [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: status.warnings.join(' ') }]
+      : [];
   const remedy = status.last_error ?? 'The reason is visible to its owner.';
   return status.state === 'failed'
     ? [{ tone: 'bad', problem: `${subject} has stopped.`, remedy }]
