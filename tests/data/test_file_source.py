@@ -77,6 +77,9 @@ class Lines(FileSourceTest):
             f"CREATE SOURCE c (n int, t text) WITH (connector = 'file', path = '{self.dir}/a.csv', format = 'csv', header = true)"
         )
         self.eventually(self.lines, ["one", ""])
+        self.eventually(lambda: [self.connector()[key] for key in ("state", "lag_bytes")], ["running", 3])
+        append(self.dir / "a.csv", "4,c\r5,d\r")
+        self.eventually(lambda: "CR alone" in str(self.connector("c")["warnings"]), True)
         append(self.log, "ee\n")
         self.eventually(self.lines, ["one", "", "three"])
         self.eventually(lambda: self.lines("fresh"), ["three"])

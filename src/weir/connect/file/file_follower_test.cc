@@ -119,6 +119,95 @@ TEST_F(FileFollowerTest, reports_losses) {
   EXPECT_THAT(follower_->position().loss, testing::HasSubstr("the line at byte 5"));
 }
 
+// Property: a truncation is noticed if the new file starts with the bytes that were read, also after a restart. Fails if the
+// lines of the copy are skipped.
+TEST_F(FileFollowerTest, finds_the_copy_behind_an_equal_header) {
+  for (const std::string copy : {"app.log.2", "app.log.1"}) {
+    append("app.log", "h\n");
+    EXPECT_EQ(drain(), "h\n");
+    if (copy == "app.log.1") restart();
+    append("app.log", "x\n");
+    copy_and_truncate(copy);
+    append("app.log", "h\ny\n");
+    EXPECT_EQ(drain(), "x\nh\ny\n");
+    copy_and_truncate(copy + "0");
+  }
+  EXPECT_EQ(follower_->position().loss, "");
+}
+
+// Property: where equal bytes hide whether the file was rotated, the source says so. Fails if it is silent or repeats lines.
+TEST_F(FileFollowerTest, reports_a_rotation_that_it_cannot_exclude) {
+  append("app.log", "h\n");
+  EXPECT_EQ(drain(), "h\n");
+  restart();
+  append("new", "h\na\n");
+  rename("new", "app.log");
+  EXPECT_EQ(drain(), "a\n");
+  EXPECT_THAT(follower_->position().loss, testing::HasSubstr("was replaced"));
+  copy_and_truncate("app.log.1");
+  append("app.log", "h\na\nb\n");
+  EXPECT_EQ(drain(), "b\n");
+  EXPECT_THAT(follower_->position().loss, testing::HasSubstr("starts with all of its copy"));
+}
+
+// Property: a late write to the source's file hides no later file, and one to a finished file is reported. Fails if a file is
+// skipped or repeated.
+TEST_F(FileFollowerTest, survives_late_writes) {
+  append("app.log", "a\n");
+  EXPECT_EQ(drain(), "a\n");
+  rename("app.log", "app.log.20");
+  std::string expected = "late\n";
+  for (int number = 12; number > 0; --number) {
+    append("app.log." + std::to_string(number), std::to_string(number) + "\n");
+    expected += std::to_string(number) + "\n";
+  }
+  append("app.log.20", "late\n");
+  append("app.log", "c\n");
+  restart();
+  EXPECT_EQ(drain(), expected + "c\n");
+  EXPECT_EQ(follower_->position().loss, "");
+  append("app.log.1", "too late\n");
+  append("app.log", "d\n");
+  EXPECT_EQ(drain(), "d\n");
+  EXPECT_THAT(follower_->position().loss, testing::HasSubstr("app.log.1\" was written to after"));
+}
+
+// Property: a compressed file is reported unless its lines were read or precede the source. Fails on silence or a false warning.
+TEST_F(FileFollowerTest, reports_unread_compressed_files) {
+  append("app.log.9.gz", "old");
+  append("app.log", "a\n");
+  ASSERT_TRUE(follower_->start(dir_ + "app.log", false));
+  EXPECT_EQ(drain(), "a\n");
+  append("app.log.4.gz", "of a");
+  std::filesystem::remove(dir_ + "app.log");
+  append("app.log", "b\n");
+  EXPECT_EQ(drain(), "b\n");
+  EXPECT_EQ(follower_->position().loss, "");
+  restart();
+  rename("app.log", "app.log.3");
+  append("app.log.2.gz", "of c");
+  append("app.log.1", "d\n");
+  append("app.log", "e\n");
+  EXPECT_EQ(drain(), "d\ne\n");
+  EXPECT_THAT(follower_->position().loss, testing::HasSubstr("app.log.2.gz\" is compressed"));
+}
+
+// Property: a last line without a newline is lag, and later a warning that names CR line ends. Fails if it is hidden.
+TEST_F(FileFollowerTest, reports_an_unterminated_line) {
+  const auto read_at = [&](int64_t now_ns) { return follower_->read(dir_ + "app.log", 100, now_ns).value(); };
+  append("app.log", "a\nbc");
+  EXPECT_EQ(read_at(0).lag_bytes, 2U);
+  EXPECT_EQ(read_at(1).warning, "");
+  EXPECT_THAT(read_at(FileFollower::kUnterminatedNs).warning, testing::EndsWith("no newline follows them"));
+  append("app.log", "\nd\re\r");
+  EXPECT_THAT(read_at(0).warning, testing::HasSubstr("CR alone"));
+  rename("app.log", "app.log.1");
+  append("app.log", "f\n");
+  EXPECT_EQ(drain(), "d\re\r\nf\n");
+  EXPECT_THAT(follower_->position().loss, testing::HasSubstr("CR alone"));
+  EXPECT_EQ(read_at(0).lag_bytes, 0U);
+}
+
 // Property: only numbered and dated versions of a file count as rotated. Fails if another log would be mixed in.
 TEST(RotatedName, needs_a_number_or_a_date) {
   for (const char* name : {"app.log.1", "app.log-20260329", "app.log.2026-03-29", "app.12.log", "app-2026-03-29T10.log"})

@@ -66,4 +66,10 @@ bool is_rotated_name(std::string_view name, std::string_view live) {
          is_rotation_suffix(middle, middle.starts_with('.') ? 1 : kDateDigitsMin);
 }
 
+std::string_view without_compression_suffix(std::string_view name) {
+  for (const std::string_view suffix : {".gz", ".bz2", ".xz", ".zst", ".lz4", ".lz", ".lzma", ".lzo", ".br", ".zip", ".7z", ".Z"})
+    if (name.ends_with(suffix)) return name.substr(0, name.size() - suffix.size());
+  return name;
+}
+
 }  // namespace weir::connect

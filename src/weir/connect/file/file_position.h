@@ -24,7 +24,7 @@ struct FileCursor {
 struct FilePosition {
   std::string path;  // as the user wrote it
   FileCursor cursor = {};
-  int64_t modified_ns = 0;                // of the file that was read last; rotated files that are older have been read
+  int64_t modified_ns = 0;                // rotated files that are older have been read or reported
   std::vector<FileCursor> finished = {};  // the ends of the most recent rotated files, whose times may be later or equal
   bool is_in_long_line = false;           // the bytes up to the next newline are skipped
   std::string loss = {};                  // describes the last time that lines were or may have been lost
@@ -37,5 +37,7 @@ Result<FilePosition> parse_file_position(std::string_view text);
 // Whether `name` is that of an uncompressed, rotated version of the file `live`. For app.log these are app.log.1,
 // app.log-20260329, app.1.log and app-2026-03-29.log, but not app-2.log, which may be the log of another process.
 bool is_rotated_name(std::string_view name, std::string_view live);
+// Returns `name` without an extension such as .gz, or all of it if it has none.
+std::string_view without_compression_suffix(std::string_view name);
 
 }  // namespace weir::connect

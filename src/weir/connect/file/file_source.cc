@@ -75,13 +75,14 @@ class FileSource final : public SourceConnector {
   }
 
   void update_status(Status& status) override {
-    is_reading_existing_lines_ = is_reading_existing_lines_ && lag_bytes_ != 0;
+    is_reading_existing_lines_ = is_reading_existing_lines_ && lag_bytes_ != unterminated_bytes_;
     status.state = is_reading_existing_lines_ ? State::kSnapshotting : State::kRunning;
     status.lag_bytes = lag_bytes_;
     status.lag_ms = lag_bytes_ == 0 ? 0 : -1;
     status.dead_letters += std::exchange(long_lines_, 0);
     status.warnings.clear();
     if (is_missing_) status.warnings.push_back(fmt::format("waiting for \"{}\", which does not exist", options_.path));
+    if (!warning_.empty()) status.warnings.push_back(warning_);
     if (!follower_->position().loss.empty()) status.warnings.push_back(follower_->position().loss);
   }
 
@@ -113,6 +114,8 @@ class FileSource final : public SourceConnector {
     }
     batch.position = text_of(follower_->position());
     lag_bytes_ = static_cast<int64_t>(lines.lag_bytes);
+    unterminated_bytes_ = static_cast<int64_t>(lines.unterminated_bytes);
+    warning_ = lines.warning;
     long_lines_ += lines.long_lines;
     is_missing_ = lines.is_missing;
     return batch;
@@ -123,6 +126,8 @@ class FileSource final : public SourceConnector {
   std::optional<FileFollower> follower_;
   std::string returned_position_;
   int64_t lag_bytes_ = -1;
+  int64_t unterminated_bytes_ = 0;
+  std::string warning_;
   uint64_t long_lines_ = 0;  // not yet in the status
   bool is_missing_ = false;
   bool is_reading_existing_lines_ = true;
