@@ -115,7 +115,7 @@ class Capturing(PostgresSourceTest):
 
     def test_values_out_of_range(self):
         # Property: a row with a value that Weir cannot hold is omitted and reported, and text_columns reads it. Fails if the
-        # row keeps its previous value, or gets another one.
+        # row keeps its previous value, gets another one, or leaves a sink's table without a warning.
         changes = ["n = 'NaN'", "n = 1e40", f"n = 0.{'3' * 45}", "d = 'infinity'", "a = '{{1},{2}}'"]
         changes += ["ts = '-infinity'", "a = '[0:0]={1}'"]
         self.pg(
@@ -124,15 +124,49 @@ class Capturing(PostgresSourceTest):
         )
         self.create_source("t")
         self.node.query("CREATE MATERIALIZED VIEW v AS SELECT * FROM db.t")
+        url = self.server.url(self.database, "postgres")
+        self.node.query(f"CREATE SINK copied FROM db.t WITH (connector = 'postgres', url = '{url}')")
         self.assert_same("SELECT * FROM {}t")
         self.pg(*(f"UPDATE t SET {change} WHERE id = {i + 1}" for i, change in enumerate(changes)))
         for relation in ("db.t", "v"):
             select = f"SELECT * FROM {relation}"
             self.eventually(lambda select=select: self.node.query(select), self.pg("SELECT * FROM t WHERE id = 0"))
-            self.assertIn("skipped", self.node.psql(select).stderr)
-        self.node.query("DROP MATERIALIZED VIEW v")
+            self.assertRegex(self.node.psql(select).stderr, "skipped.*text_columns")
+        self.eventually(lambda: self.pg("SELECT id FROM copied"), ["0"])
+        warning = 'sink "copied" skipped 7 records.*cannot parse.*text_columns'
+        self.assertRegex(self.node.psql("SHOW CONNECTORS").stderr, warning)
+        self.assertRegex("".join(self.node.objects()["copied"]["connector"]["warnings"]), warning)
+        self.node.query("DROP MATERIALIZED VIEW v; DROP SINK copied")
         self.create_source("t", ", text_columns = 't.n, t.d, t.ts, t.a'", verb="CREATE OR REPLACE")
         self.assert_same("SELECT * FROM {}t")
+
+    def test_renamed_columns(self):
+        # Property: a source and its dependents move to a renamed column in one request, or by loading their corrected file. Fails
+        # if each is refused because of the other, or if a request leaves a view invalid.
+        self.pg("CREATE TABLE t (id int PRIMARY KEY, a int); INSERT INTO t VALUES (1, 5)")
+        url = self.server.url(self.database, "postgres")
+        source = f"CREATE SOURCE db WITH (connector = 'postgres', url = '{url}', tables = 't')"
+        view = "MATERIALIZED VIEW v AS SELECT sum({}) AS total FROM db.t"
+        file = self.node.work / "unit.sql"
+
+        def load(column):
+            file.write_text(f"{source}; CREATE {view.format(column)};")
+            self.node.command("sql", "load", file)
+
+        load("a")
+        self.pg("ALTER TABLE t RENAME a TO b", "INSERT INTO t VALUES (2, 6)")
+        self.assertRaisesRegex(Failure, '"typo" does not exist', load, "typo")
+        load("b")
+        self.eventually(lambda: self.node.query("SELECT * FROM v"), ["11"])
+        self.node.query("CREATE VIEW w AS SELECT b FROM db.t")
+        self.pg("ALTER TABLE t RENAME b TO c", "INSERT INTO t VALUES (3, 7)")
+        self.assertRaisesRegex(Failure, 'or DROP for "v", "w"', self.node.query, "ALTER SOURCE db REFRESH")
+        request = f"ALTER SOURCE db REFRESH; CREATE OR REPLACE {view.format('c')}"
+        self.assertRaisesRegex(Failure, 'or DROP for "w"', self.node.query, request)
+        self.node.query(f"{request}; DROP VIEW w")
+        self.eventually(lambda: self.node.query("SELECT * FROM v"), ["18"])
+        self.node.restart()
+        self.eventually(lambda: self.node.query("SELECT * FROM v"), ["18"])
 
     def test_toast(self):
         # Property: a large value survives updates of other columns and of the key, with both replica identities, in the last

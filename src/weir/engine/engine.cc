@@ -111,6 +111,15 @@ Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector
 
 streams::MemoryUsage Engine::memory_usage() const { return state_->context.budget.usage(); }
 
+namespace {
+
+// The target of a sink lacks the rows that the sink omits, so its connector has the sink's warnings, which include its own.
+void copy_warnings_to_connector(ObjectStatus& status) {
+  if (status.kind == "sink" && status.connector && !status.job.issues.empty()) status.connector->warnings = status.warnings;
+}
+
+}  // namespace
+
 std::vector<ObjectStatus> Engine::objects() const {
   std::vector<ObjectStatus> found;
   for (const ObjectEntry& entry : state_->store.objects().file.objects) {
@@ -121,6 +130,7 @@ std::vector<ObjectStatus> Engine::objects() const {
     status.warnings = view_warnings(subject, true);
     status.job = std::move(subject.status);
     status.connector = connector_status(state_->jobs, entry.name);
+    copy_warnings_to_connector(status);
     if (status.connector) status.dead_letters = status.connector->dead_letters;
     if (job == nullptr) continue;
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
@@ -149,7 +159,10 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
       one.redact_sources();
   }
   std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &caller);
-  for (size_t i = 0; i < found.size(); ++i) found[i].warnings = std::move(warnings[i]);
+  for (size_t i = 0; i < found.size(); ++i) {
+    found[i].warnings = std::move(warnings[i]);
+    copy_warnings_to_connector(found[i]);
+  }
   co_return found;
 }
 

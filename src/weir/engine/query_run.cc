@@ -270,9 +270,9 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   if (failure) co_return fail(*failure);
   if (!ended) co_return ended;
   if (status.bad_records > 0) {
-    warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}", status.bad_records,
+    warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}{}", status.bad_records,
                                   status.bad_records == 1 ? "record that does not match" : "records that do not match",
-                                  status.last_bad_record)));
+                                  status.last_bad_record, skipped_records_remedy_)));
   }
   co_return Result<void>();
 }

@@ -11,6 +11,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "weir/client/cluster.h"
@@ -73,6 +74,8 @@ class QueryRun {
   // Warnings that the result is incomplete, for example because records were skipped.
   const std::string& warning() const { return warning_; }
   void warn(std::string_view lines);
+  // `remedy` continues the warning about skipped records.
+  void set_skipped_records_remedy(std::string remedy) { skipped_records_remedy_ = std::move(remedy); }
 
  private:
   class TopicInput;  // the dataflow of the job that reads the topics
@@ -104,6 +107,7 @@ class QueryRun {
   QueryRows rows_;
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;
+  std::string skipped_records_remedy_;
   int64_t remaining_records_ = -1;
   bool discards_input_ = false;  // further records are discarded
   std::string warning_;

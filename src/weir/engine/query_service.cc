@@ -294,7 +294,10 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
           Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
       sources.emplace_back(*source).name = name;
-      if (WarningSubject read = warnings_.subject(relation); !read.connectors.empty()) views.push_back(std::move(read));
+      WarningSubject read = warnings_.subject(relation);
+      if (std::string remedy = skipped_records_remedy(read); !remedy.empty())
+        query->set_skipped_records_remedy(std::move(remedy));
+      if (!read.connectors.empty()) views.push_back(std::move(read));
     } else {
       WEIR_CO_TRY(const streams::View* const view,
                   co_await wait_for_view(name, leaf_of(*statement->plan, name)->schema, control));

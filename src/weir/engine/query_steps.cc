@@ -72,7 +72,8 @@ Task<Result<StatementResult>> QueryService::show_connectors(const auth::Caller* 
     if (!status || (visible && !visible->describable.contains(name))) continue;
     if (visible && !visible->can_see_dependencies(*object, catalog)) status->last_error.clear();
     rows.rows.push_back(connector_row(name, std::string(sql::name_of(object->kind)), *status));
-    if (!status->warnings.empty()) subjects.push_back(warnings_.subject(name));
+    const bool omits_rows = object->kind == sql::ObjectKind::kSink && !jobs_.status(name).issues.empty();
+    if (omits_rows || !status->warnings.empty()) subjects.push_back(warnings_.subject(name));
   }
   rows.warning = co_await warnings_.text(std::move(subjects), caller);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};

@@ -36,6 +36,7 @@ std::string issue_text(const RowIssue& issue, const WarningSubject& subject, boo
   if (!shows_details) return text;
   if (!issue.reason.empty()) text += "; last reason: " + issue.reason;
   if (!issue.location.empty()) text += fmt::format(" ({})", issue.location);
+  if (issue.kind == RowIssue::Kind::kSkipped) text += skipped_records_remedy(subject);
   return text;
 }
 
@@ -47,6 +48,14 @@ std::string failure_text(const Error& failure, const WarningSubject& subject, bo
 }
 
 }  // namespace
+
+std::string skipped_records_remedy(const WarningSubject& subject) {
+  const bool reads_postgres = std::ranges::any_of(
+      subject.connectors, [&](const auto& one) { return one.first != subject.name && one.second.connector == "postgres"; });
+  return reads_postgres ? "; to read a PostgreSQL value that Weir's type cannot hold, list its column in the source's option "
+                          "text_columns"
+                        : "";
+}
 
 std::string warning_line(std::string_view text) {
   std::string line;

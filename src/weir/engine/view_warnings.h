@@ -26,6 +26,9 @@ struct WarningSubject {
 // `shows_details` they contain only counts: no record text, offsets, topics or names of other objects.
 std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
 
+// Continues a warning about records that `subject` has skipped. Empty unless it reads a PostgreSQL source.
+std::string skipped_records_remedy(const WarningSubject& subject);
+
 // Returns `text` with control characters and invalid UTF-8 escaped. This is needed because error messages quote records, which
 // may have been truncated in the middle of a character.
 std::string warning_line(std::string_view text);

@@ -6,6 +6,7 @@
 
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/direct_topics.h"
+#include "weir/sql/binder/replace.h"
 #include "weir/sql/binder/source_tables.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
@@ -56,15 +57,21 @@ const Identifier* created_name(const Statement& statement) {
   return statement.is_explain ? nullptr : std::visit(name_in, statement.what);
 }
 
-Result<void> apply(const StatementContext& context, const Prepared& prepared, Catalog& catalog) {
+Result<void> apply(const StatementContext& context, const Prepared& prepared, Catalog& catalog, InvalidDependents& invalid) {
   if (prepared.is_skipped) return {};
+  invalid.statement = context.at;
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
-    for (const std::string& name : drop->names) catalog.remove(name);
+    for (const std::string& name : drop->names) {
+      catalog.remove(name);
+      invalid.causes.erase(name);
+    }
     if (catalog.resolutions() != nullptr) catalog.resolutions()->dropped.insert(drop->names.begin(), drop->names.end());
   } else if (const auto* rename = std::get_if<RenameObject>(&prepared.what)) {
+    // The statements before a rename take effect on their own.
+    WEIR_CHECK(check_dependents(context.text, catalog, invalid));
     rename_object(catalog, rename->from, rename->to);
   } else if (const ObjectPtr object = object_of(prepared)) {
-    if (catalog.find(object->name) != nullptr) return replace(context, object, catalog);
+    if (catalog.find(object->name) != nullptr) return replace(context, object, catalog, invalid);
     catalog.add(object);
   }
   return {};
@@ -107,6 +114,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
   TokenStream in(source);
   Catalog after = catalog;
   std::vector<Prepared> all;
+  InvalidDependents invalid;
   size_t result_bytes = 0;
   while (true) {
     WEIR_TRY(std::optional<Statement> statement, parse_statement(in));
@@ -133,12 +141,14 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
       return source.error_at(statement->at, SqlState::kProgramLimitExceeded,
                              fmt::format("the output of EXPLAIN and SHOW exceeds {} MiB", kTextResultBytesMax >> 20),
                              "send the statements separately");
-    const Result<void> applied = apply(context, prepared, after);
+    const Result<void> applied = apply(context, prepared, after, invalid);
     WEIR_CHECK(PlanningCancelScope::check());
     WEIR_CHECK(applied);
     all.push_back(std::move(prepared));
-    WEIR_CHECK(apply_source_tables(context, after, all));
+    WEIR_CHECK(apply_source_tables(context, after, all, invalid));
   }
+  WEIR_CHECK(PlanningCancelScope::check());
+  WEIR_CHECK(check_dependents(source, after, invalid));
   catalog = std::move(after);
   return all;
 }

@@ -1,4 +1,6 @@
 // CREATE OR REPLACE and ALTER SOURCE ... REFRESH: the objects that depend on the old definition must be valid with the new one.
+#include "weir/sql/binder/replace.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
@@ -7,6 +9,7 @@
 #include "weir/sql/binder/direct_topics.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/print.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/resolution.h"
 
@@ -22,7 +25,7 @@ ObjectPtr object_of(const Prepared& prepared) {
   return nullptr;
 }
 
-Result<void> replace(const StatementContext& context, const ObjectPtr& object, Catalog& catalog) {
+Result<void> replace(const StatementContext& context, const ObjectPtr& object, Catalog& catalog, InvalidDependents& invalid) {
   const std::vector<std::string> readers = catalog.dependents(object->name);
   for (const std::string& read : object->reads) {
     if (read != object->name && std::ranges::find(readers, read) == readers.end()) continue;
@@ -33,32 +36,56 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
   }
   std::vector<std::string> order = catalog.dependency_order();
   std::erase_if(order, [&](const std::string& name) { return std::ranges::find(readers, name) == readers.end(); });
-  std::vector<std::string> texts;
+  std::vector<ObjectPtr> previous;
   const auto stored = std::make_shared<Resolutions>();
   for (const std::string& reader : order) {
-    texts.push_back(catalog.find(reader)->text);
-    if (ResolutionPtr resolution = catalog.find(reader)->resolution) stored->known[{texts.back(), false}] = std::move(resolution);
+    const Object& old = *previous.emplace_back(catalog.find(reader));
+    if (old.resolution != nullptr) stored->known[{old.text, false}] = old.resolution;
     catalog.remove(reader);
   }
   catalog.add(object);
+  invalid.causes.erase(object->name);
+  const bool is_resolved_source = object->kind == ObjectKind::kSource && object->resolution != nullptr;
+  const std::string source = is_resolved_source ? object->name : object->parent;
   const std::shared_ptr<Resolutions> current = catalog.resolutions();
   catalog.set_resolutions(stored);
   for (size_t i = 0; i < order.size(); ++i) {
-    SourceText text(texts[i]);
+    SourceText text(previous[i]->text);
     text.set_budget(context.text.budget());
-    if (text.budget() != nullptr) text.budget()->begin_statement(texts[i].size());
+    if (text.budget() != nullptr) text.budget()->begin_statement(previous[i]->text.size());
     const columnar::FoldingScope folding(text.budget() != nullptr ? std::optional(kFoldedBytesMax) : std::nullopt);
     WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
     const StatementContext again{text, catalog, statement->at};
     const Result<Prepared> bound = bind_with_topics(again, *statement);
-    if (!bound) {
-      const std::string reader = fmt::format("\"{}\" depends on \"{}\" and would become invalid", order[i], object->name);
-      return fail(without_position(bound.error()).within(reader).with(SqlState::kDependentObjectsStillExist));
+    catalog.add(bound ? object_of(*bound) : previous[i]);
+    if (bound) {
+      invalid.causes.erase(order[i]);
+      continue;
     }
-    catalog.add(object_of(*bound));
+    const std::string reader = fmt::format("\"{}\" depends on \"{}\" and would become invalid", order[i], object->name);
+    const Error error = without_position(bound.error()).within(reader).with(SqlState::kDependentObjectsStillExist);
+    invalid.causes.emplace(order[i], InvalidDependents::Cause{error, invalid.statement, source});
   }
   catalog.set_resolutions(current);
   return {};
+}
+
+Result<void> check_dependents(const SourceText& text, const Catalog& catalog, const InvalidDependents& invalid) {
+  if (invalid.causes.empty()) return {};
+  const InvalidDependents::Cause* first = &invalid.causes.begin()->second;
+  std::string names;
+  for (const std::string& name : catalog.dependency_order()) {
+    const auto found = invalid.causes.find(name);
+    if (found == invalid.causes.end()) continue;
+    if (names.empty()) first = &found->second;
+    names += (names.empty() ? "" : ", ") + print_quoted_name(name);
+  }
+  if (first->source.empty()) return fail(first->error);
+  return text.error_at(
+      first->at, SqlState::kDependentObjectsStillExist, std::string(summary_of(first->error)),
+      fmt::format("follow this statement, in the same request, with CREATE OR REPLACE or DROP for {}; or correct "
+                  "their file, and load it with ALTER SOURCE {} REFRESH before their statements",
+                  names, print_quoted_name(first->source)));
 }
 
 // The statement of the source is bound again with a new resolution, and replaces the source.

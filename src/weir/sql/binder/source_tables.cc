@@ -26,7 +26,8 @@ std::string statement_of_table(const std::string& source, const ResolvedRelation
                      print_string(topic == table.properties.end() ? "" : topic->second));
 }
 
-Result<Prepared> define_source_table(const std::string& source, const ResolvedRelation& table, Catalog& catalog) {
+Result<Prepared> define_source_table(const std::string& source, const ResolvedRelation& table, Catalog& catalog,
+                                     InvalidDependents& invalid) {
   const std::string sql = statement_of_table(source, table);
   const SourceText text(sql);
   WEIR_TRY(std::optional<Statement> statement, parse_first_statement(text));
@@ -36,7 +37,7 @@ Result<Prepared> define_source_table(const std::string& source, const ResolvedRe
   const StatementContext context{text, catalog, statement->at};
   WEIR_TRY(Prepared prepared, bind_statement(context, create));
   if (old == nullptr) catalog.add(object_of(prepared));
-  if (old != nullptr) WEIR_CHECK(replace(context, object_of(prepared), catalog));
+  if (old != nullptr) WEIR_CHECK(replace(context, object_of(prepared), catalog, invalid));
   prepared.is_implicit = true;
   return prepared;
 }
@@ -50,7 +51,8 @@ Result<void> reject_source_table(const StatementContext& context, const Identifi
                                "change that source instead; its option \"tables\" lists the tables");
 }
 
-Result<void> apply_source_tables(const StatementContext& context, Catalog& catalog, std::vector<Prepared>& all) {
+Result<void> apply_source_tables(const StatementContext& context, Catalog& catalog, std::vector<Prepared>& all,
+                                 InvalidDependents& invalid) {
   const ObjectPtr source = all.back().is_skipped ? nullptr : object_of(all.back());
   // When stored statements are planned, each table has its own.
   if (source == nullptr || catalog.resolutions() == nullptr || catalog.resolutions()->is_stored) return {};
@@ -59,7 +61,7 @@ Result<void> apply_source_tables(const StatementContext& context, Catalog& catal
   std::set<std::string> tables;
   for (size_t i = 0; source->source_connector != nullptr && i < source->resolution->relations.size(); ++i) {
     const ResolvedRelation& table = source->resolution->relations[i];
-    Result<Prepared> defined = define_source_table(source->name, table, catalog);
+    Result<Prepared> defined = define_source_table(source->name, table, catalog, invalid);
     if (!defined) {
       return context.text.error_at(context.at, sql_state_of(defined.error()),
                                    fmt::format("table \"{}.{}\": {}", source->name, table.name, summary_of(defined.error())));
