@@ -63,6 +63,7 @@ class Capturing(PostgresSourceTest):
             "bigint": "9223372036854775807",
             "oid": "4294967295",
             "real": "1.1",
+            "float4": "-0",
             "float8": "-Infinity",
             "double precision": "0.30000000000000004",
             "numeric": "12345678901234567890.123456789012345678",
@@ -301,6 +302,31 @@ class Capturing(PostgresSourceTest):
         self.node.start()
         self.assertIn("its replication slot, which retains WAL", self.node.psql("DROP SOURCE db").stderr)
         self.assertEqual(re.findall(r"\S*\bdb\b\S*", self.node.command("topic", "list", "--all")), ["db.c.t"])
+
+    def test_undone_changes(self):
+        # Property: a change of the catalog is noticed although it was undone before the next check. Fails if a row that
+        # changed without events stays outdated.
+        for table in "pq":
+            self.pg(
+                f"CREATE TABLE {table} (id int PRIMARY KEY) PARTITION BY LIST (id)",
+                f"CREATE TABLE {table}1 PARTITION OF {table} FOR VALUES IN (1, 2); INSERT INTO {table} VALUES (1), (2)",
+            )
+        self.pg("CREATE TABLE t (id int PRIMARY KEY, n numeric(6,2)); INSERT INTO t VALUES (1, 1.26), (2, 2)")
+        self.create_source("p, q, t")
+        alter = f"ALTER PUBLICATION {self.slots('slot_name')[0]} SET"
+        for changes in (
+            "CREATE TABLE p3 PARTITION OF p FOR VALUES IN (3); INSERT INTO p VALUES (3); DROP TABLE p3;"
+            " ALTER TABLE q DETACH PARTITION q1; DELETE FROM q1 WHERE id = 1;"
+            " ALTER TABLE q ATTACH PARTITION q1 FOR VALUES IN (1, 2);"
+            " ALTER TABLE t ALTER n TYPE numeric(6,1); ALTER TABLE t ALTER n TYPE numeric(6,2); DELETE FROM p WHERE id = 1",
+            f"{alter} (publish = 'insert'); DELETE FROM t WHERE id = 2; {alter} (publish = 'insert, update, delete, truncate')",
+        ):
+            self.wait_for_state("running")
+            self.node.query("ALTER SOURCE db PAUSE")
+            self.pg(*changes.split(";"))
+            self.node.query("ALTER SOURCE db RESUME")
+            for table in "pqt":
+                self.assert_same(f"SELECT * FROM {{}}{table}")
 
 
 class Security(PostgresSourceTest):

@@ -30,6 +30,8 @@ Task<Result<std::unique_ptr<postgres::Connection>>> connect_to_postgres(Context*
   // A proxy without a server, or a server that crashes, closes the connection during startup.
   if (!connection && connection.error().code() == ErrorCode::kMalformedFrame)
     co_return fail(Error(ErrorCode::kUnavailable, connection.error().message()).within(failure));
+  if (!connection && !postgres::sqlstate_of(connection.error()).empty())
+    co_return fail(connection.error().within("cannot connect to PostgreSQL"));
   // The message of a refused connection has the address already.
   if (!connection && connection.error().code() != ErrorCode::kConnectionRefused)
     co_return fail(connection.error().within(failure));

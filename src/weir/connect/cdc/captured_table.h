@@ -14,8 +14,9 @@ struct CapturedTable {
   postgres::TableName name;
   uint32_t oid = 0;
   bool is_partitioned = false;
-  bool is_owned = false;  // the source's user has the privileges of the owner
-  RowFormat format = {};  // without generated columns
+  std::string partitions = {};  // the OIDs of the leaves: ",16390,16395,"
+  bool is_owned = false;        // the source's user has the privileges of the owner
+  RowFormat format = {};        // without generated columns
   std::vector<std::string> generated_columns = {};
   std::string key_format = {};  // changes with the JSON text of the keys
   // Changes when rows may have changed without events: with the columns, the key, the partitions or the publication.

@@ -17,21 +17,23 @@ using postgres::quote_identifier;
 using postgres::quote_literal;
 
 // One row for each listed table. The arguments are the list as VALUES, and the publication. pg_partition_tree() would take locks.
+// The xmin of a catalog row also reveals a change that has been undone since the last query.
 constexpr std::string_view kTablesQuery = R"(
 WITH RECURSIVE listed AS (
   SELECT n, c.oid FROM (VALUES {0}) v(n, schema_name, table_name)
   LEFT JOIN pg_namespace s ON s.nspname = schema_name LEFT JOIN pg_class c ON c.relnamespace = s.oid AND c.relname = table_name
-), tree(root, oid) AS (
-  SELECT oid, oid FROM listed JOIN pg_class USING (oid) WHERE relkind = 'p'
-  UNION ALL SELECT root, inhrelid FROM tree JOIN pg_inherits ON inhparent = tree.oid
+), tree(root, oid, attachments) AS (
+  SELECT oid, oid, '' FROM listed JOIN pg_class USING (oid) WHERE relkind = 'p'
+  UNION ALL SELECT root, inhrelid, attachments || ':' || pg_inherits.xmin::text FROM tree JOIN pg_inherits ON inhparent = tree.oid
 ), leaves AS (
-  SELECT root, string_agg(oid || ':' || relfilenode, ',' ORDER BY oid) AS files,
+  SELECT root, string_agg(oid || ':' || relfilenode || attachments, ',' ORDER BY oid) AS files,
+    ',' || string_agg(oid::text, ',') || ',' AS partitions,
     min(oid::regclass::text) FILTER (WHERE relkind <> 'r' OR relpersistence <> 'p' OR relreplident NOT IN ('d', 'f')) AS unsupported
   FROM tree JOIN pg_class USING (oid) WHERE relkind <> 'p' GROUP BY root
 )
 SELECT c.oid, relkind, relpersistence, relreplident, pg_has_role(relowner, 'USAGE'),
   has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE'), row_security_active(c.oid), unsupported,
-  concat_ws(' ', c.oid, files, p.oid, pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot, r.oid), scale(0::money::numeric)
+  concat_ws(' ', c.oid, files, p.oid, p.xmin, r.oid), scale(0::money::numeric), partitions
 FROM listed LEFT JOIN pg_class c USING (oid) LEFT JOIN leaves ON root = c.oid
 LEFT JOIN pg_publication p ON pubname = {1} LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = c.oid
 ORDER BY n)";
@@ -45,7 +47,8 @@ enum TablesQueryColumn : uint8_t {
   kHasRowSecurity,
   kUnsupportedPartition,
   kTableVersion,
-  kMoneyScale
+  kMoneyScale,
+  kPartitions
 };
 
 // One row for each column, with domains and arrays resolved to their base type. The argument is the list of OIDs. The key is the
@@ -59,7 +62,7 @@ WITH RECURSIVE resolved(attrelid, attnum, base, modifier, dimensions) AS (
   FROM resolved JOIN pg_type t ON t.oid = base WHERE typtype = 'd' OR typinput = 'array_in'::regproc
 )
 SELECT attrelid, attnum, attname, atttypid, atttypmod, base, modifier, CASE WHEN typdelim = ',' THEN dimensions ELSE 2 END,
-  attgenerated <> '', array_position(indkey[0:indnkeyatts - 1], attnum)
+  attgenerated <> '', array_position(indkey[0:indnkeyatts - 1], attnum), pg_attribute.xmin
 FROM resolved JOIN pg_attribute USING (attrelid, attnum) JOIN pg_type t ON t.oid = base JOIN pg_class c ON c.oid = attrelid
 LEFT JOIN pg_index ON indrelid = attrelid AND indimmediate AND indisvalid AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
 WHERE typtype <> 'd' AND typinput <> 'array_in'::regproc
@@ -74,10 +77,9 @@ enum ColumnsQueryColumn : uint8_t {
   kBaseModifier,
   kDimensions,
   kIsGenerated,
-  kKeyPosition
+  kKeyPosition,
+  kColumnVersion
 };
-
-constexpr uint32_t kVarcharOid = 1043;
 
 Result<void> check_table(const QueryResult& tables, size_t row, const Settings& settings) {
   const postgres::TableName& name = settings.tables[row];
@@ -143,10 +145,8 @@ Result<void> read_columns(CapturedTable& table, const QueryResult& columns, cons
     if (is_key) key[number(kKeyPosition)] = table.format.fields.size();
     const RelationColumn column{name, static_cast<uint32_t>(number(kDeclaredType)),
                                 static_cast<int32_t>(number(kDeclaredModifier))};
-    // A new length of a varchar changes no value.
-    version += fmt::format(" {} {} {} {} {} {}", number(kColumnNumber), name, column.type,
-                           column.type == kVarcharOid ? 0 : column.modifier, static_cast<int>(type.type.kind),
-                           columns.text(row, kKeyPosition));
+    version += fmt::format(" {} {} {} {} {} {}", number(kColumnNumber), name, column.type, columns.text(row, kColumnVersion),
+                           static_cast<int>(type.type.kind), columns.text(row, kKeyPosition));
     table.format.add(column, type);
   }
   if (key.empty()) {
@@ -178,6 +178,7 @@ Result<std::vector<CapturedTable>> tables_of(const QueryResult& tables, const Qu
         {.name = name,
          .oid = static_cast<uint32_t>(integer_of(tables.text(row, kTableOid))),
          .is_partitioned = tables.text(row, kRelkind) == "p",
+         .partitions = std::string(tables.text(row, kPartitions)),
          .is_owned = tables.text(row, kIsOwned) == "t",
          .source_fields = source_fields(settings.source, settings.server.address.database, name.schema, name.name)});
     WEIR_CHECK(read_columns(captured.back(), columns, settings, settings.relation_name(row),

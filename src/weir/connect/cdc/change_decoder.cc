@@ -50,6 +50,7 @@ bool ChangeDecoder::bind(uint32_t oid, Relation& relation) const {
 Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView bytes) {
   WEIR_CHECK(parse_pgoutput(bytes, message_));
   origin_.lsn = lsn;
+  const std::optional<size_t> root = message_.kind == MessageKind::kType ? std::nullopt : std::exchange(announced_root_, {});
   switch (message_.kind) {
     case MessageKind::kBegin:
       is_in_transaction_ = true;
@@ -66,7 +67,13 @@ Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView 
     case MessageKind::kRelation: {
       Relation& relation = relations_[message_.relation];
       relation.columns = message_.columns;
-      if (!bind(message_.relation, relation)) return Outcome::kReadCatalog;
+      const bool is_current = bind(message_.relation, relation);
+      if (relation.table && tables_[*relation.table].is_partitioned) announced_root_ = relation.table;
+      // The partition of a change is announced after its root. An unknown one may have been removed since, with its rows.
+      const bool is_unknown_partition =
+          root && !relation.table && !tables_[*root].partitions.contains("," + std::to_string(message_.relation) + ",");
+      if (is_unknown_partition) position_.tables[*root].fingerprint = 0;
+      if (!is_current || is_unknown_partition) return Outcome::kReadCatalog;
       break;
     }
     case MessageKind::kInsert:

@@ -45,7 +45,7 @@ class ChangeDecoder {
   enum class Outcome : uint8_t {
     kContinue,
     kEndBatch,     // after a chunk or a TRUNCATE
-    kReadCatalog,  // a table's columns differ from those of set_tables()
+    kReadCatalog,  // a table's columns or partitions differ from those of set_tables()
   };
 
   // `position` has an entry for each table, in the order of set_tables().
@@ -99,6 +99,7 @@ class ChangeDecoder {
   Position position_;
   std::vector<CapturedTable> tables_;
   std::map<uint32_t, Relation> relations_;  // by OID
+  std::optional<size_t> announced_root_;    // the partitioned table of the previous Relation message
   SnapshotMerge merge_;
   PgoutputMessage message_;
   bool is_in_transaction_ = false;

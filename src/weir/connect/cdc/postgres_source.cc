@@ -190,9 +190,16 @@ class PostgresSource final : public SourceConnector {
     return "";
   }
 
-  // Makes the errors transient that a new slot cures.
+  // Makes the errors transient that a new slot cures, and explains those that it cures only after a repair.
   Task<Error> recover(Error error) {
     const std::string_view state = postgres::sqlstate_of(error);
+    if (state == "22021" || state == "22P05") {
+      co_return Error(
+          SqlState::kObjectNotInPrerequisiteState,
+          fmt::format("a value in a captured table cannot be converted to UTF-8: {}; correct it in PostgreSQL and run "
+                      "SELECT pg_drop_replication_slot('{}') there, then ALTER SOURCE {} RESUME reads all tables again",
+                      error.message(), settings_.slot, settings_.source));
+    }
     // 42704: the slot is missing, or the publication was missing at some point of the WAL. 55000: the slot is invalid.
     if (state != "42704" && state != "55000") co_return error;
     (void)co_await drop_slot(connection_.get(), &settings_);

@@ -138,8 +138,10 @@ Task<Result<void>> prepare_publication(postgres::Connection* connection, const S
     WEIR_CO_TRY(const QueryResult published, co_await connection->query(published_query));
     for_administrator = publication_repairs(*settings, published, *tables);
     if (for_administrator.empty() && (!is_permitted || published.rows.size() == tables->size())) co_return Result<void>();
-    statements =
-        fmt::format("ALTER PUBLICATION {0} SET TABLE {1}; ALTER PUBLICATION {0} SET {2}", name, list, kPublicationOptions);
+    statements = fmt::format("ALTER PUBLICATION {} SET TABLE {}", name, list);
+    // Setting the options changes the fingerprint of every table.
+    if (published.text(0, 0) != "t" || published.text(0, 1) != "t")
+      statements += fmt::format("; ALTER PUBLICATION {} SET {}", name, kPublicationOptions);
   }
   if (!is_permitted) {
     co_return fail(SqlState::kInsufficientPrivilege,

@@ -85,7 +85,8 @@ void append_scalar(std::string& out, const ValueType& type, std::string_view tex
     case Encoding::kString: break;
     case Encoding::kBoolean: out += text == "t" ? "true" : "false"; return;
     case Encoding::kNumber:
-      if (text.empty() || !is_decimal_digit(text.back())) break;  // NaN or Infinity
+      // NaN, Infinity, or a sign that readers of JSON discard.
+      if (text.empty() || !is_decimal_digit(text.back()) || text == "-0") break;
       out += text;
       return;
     case Encoding::kMoney: return append_money(out, text, static_cast<size_t>(type.money_scale));
