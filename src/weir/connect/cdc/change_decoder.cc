@@ -158,9 +158,9 @@ Result<void> ChangeDecoder::on_row_change() {
 
 void ChangeDecoder::write(size_t table, Operation operation, std::string_view key, std::string_view before,
                           std::string_view after) {
-  const TableProgress& progress = position_.tables[table];
-  if (progress.is_snapshotting) merge_.on_change(origin_.xid, table, key);
-  append_event(batch_, {table, operation, key, before, after, progress.generation}, tables_[table].source_fields, origin_);
+  if (position_.tables[table].is_snapshotting) merge_.on_change(origin_.xid, table, key);
+  append_event(batch_, {table, operation, key, before, after, generation_of_change(table)}, tables_[table].source_fields,
+               origin_);
 }
 
 void ChangeDecoder::defer(const Relation& relation, Operation operation) {
@@ -177,7 +177,7 @@ void ChangeDecoder::defer(const Relation& relation, Operation operation) {
   row.operation = operation;
   row.key = key_;
   row.before = before_;
-  row.generation = position_.tables[row.table].generation;
+  row.generation = generation_of_change(row.table);
   row.origin = origin_;
   if (position_.tables[row.table].is_snapshotting) merge_.on_change(origin_.xid, row.table, key_);
 }
@@ -209,6 +209,15 @@ SourceBatch ChangeDecoder::take_batch() {
   incomplete_.clear();
   incomplete_bytes_ = 0;
   return merged;
+}
+
+// A change that precedes the snapshot does not prove that its row still exists: it may have been removed without an event, as
+// with its partition. If it exists, a chunk writes it again.
+int64_t ChangeDecoder::generation_of_change(size_t table) const {
+  const TableProgress& progress = position_.tables[table];
+  const bool is_older =
+      progress.is_snapshotting && progress.has_older_rows && progress.cursor.empty() && merge_.precedes_horizon(origin_.xid);
+  return progress.generation - (is_older ? 1 : 0);
 }
 
 // The clock makes a generation differ from those of an earlier source with the same topics.
@@ -269,7 +278,7 @@ void ChangeDecoder::delete_stale_row(size_t table, std::string_view key) {
 
 void ChangeDecoder::end_cleanup(size_t table) {
   position_.tables[table].is_cleanup_due = false;
-  position_.tables[table].has_older_rows = false;
+  position_.tables[table].has_older_rows = position_.tables[table].is_snapshotting;
 }
 
 }  // namespace weir::connect::cdc

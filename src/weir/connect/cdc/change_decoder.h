@@ -94,6 +94,7 @@ class ChangeDecoder {
   void write_chunk(const Chunk& chunk);
   void write(size_t table, Operation operation, std::string_view key, std::string_view before, std::string_view after);
   void defer(const Relation& relation, Operation operation);
+  int64_t generation_of_change(size_t table) const;
   void next_generation(size_t table);
 
   Position position_;

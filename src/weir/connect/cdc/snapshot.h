@@ -53,6 +53,10 @@ class SnapshotMerge {
   bool has_horizon() const { return horizon_.has_value(); }
   // `xid` was assigned after the last restart().
   void set_horizon(uint64_t xid) { horizon_ = xid; }
+  // Whether every chunk that is read from now on sees this received transaction.
+  bool precedes_horizon(uint32_t xid) const {
+    return !horizon_ || static_cast<int32_t>(static_cast<uint32_t>(*horizon_) - xid) > 0;
+  }
   // Forgets the changes that `visibility` sees, because every later chunk sees them too.
   void observe(const Visibility& visibility);
   bool may_read_chunk() const { return horizon_ && latest_ && latest_->xmin > *horizon_; }
