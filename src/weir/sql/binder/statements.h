@@ -58,7 +58,4 @@ bool is_append_only(const streams::PlanNode& plan, const Catalog& catalog);
 // no-op.
 Result<bool> check_name_conflict(const StatementContext& context, const Identifier& name, ObjectKind kind, CreateMode creation);
 
-// Replaces the object of the same name and binds its dependents again. Fails if one of them would become invalid.
-Result<void> replace(const StatementContext& context, const ObjectPtr& object, Catalog& catalog);
-
 }  // namespace weir::sql
