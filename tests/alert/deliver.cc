@@ -79,7 +79,7 @@ runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {
                                .smtp_from = setting(settings, "smtp_from", "Weir <weir@shop.example>"),
                                .smtp_password_file = setting(settings, "smtp_password_file", ""),
                                .ca_file = setting(settings, "ca_file", ""),
-                               .outbound = alert::OutboundRules::parse(setting(settings, "outbound", "loopback")).value(),
+                               .outbound = http::OutboundRules::parse(setting(settings, "outbound", "loopback")).value(),
                                .timeout = std::chrono::milliseconds(std::atoi(setting(settings, "timeout_ms", "5000").c_str()))};
   client::Cluster cluster(env, {.bootstrap = {{"127.0.0.1", 9092}}});  // never used
   streams::Job job(env, cluster, {}, {}, {});
