@@ -86,7 +86,10 @@ class LakeTest(NodeTest):
         self.eventually(stored, count)
 
     def rows(self):
-        return self.table().scan().to_arrow().to_pylist()
+        try:
+            return self.table().scan().to_arrow().to_pylist()
+        except FileNotFoundError:  # the table was replaced during the scan
+            return self.table().scan().to_arrow().to_pylist()
 
     def expect_each_event_once(self):
         self.wait_for_rows(self.produced)
