@@ -26,6 +26,8 @@ constexpr size_t kDecodeTaskBytes = 4 << 20;
 constexpr size_t kDecodeThreadsMax = 4;
 // Less than this is decoded on the shard, because the handoff would cost more than a few percent.
 constexpr size_t kDecodeHandoffBytesMin = 256 << 10;
+// A record counts as at least this many bytes, because a compact format takes as long to decode as its JSON.
+constexpr size_t kDecodeRecordBytesMin = 96;
 constexpr size_t kChunkBytesMax = 2 << 20;
 // The share of a dataflow's memory limit for the records of one chunk.
 constexpr uint64_t kChunkMemoryShare = 8;
@@ -257,13 +259,16 @@ Task<void> TopicReader::decode_and_deliver() {
     });
   });
   std::vector<DecodedChunkPtr> chunks(records.size());
-  const size_t tasks = std::clamp<size_t>(collected_bytes_ / (2 * kDecodeHandoffBytesMin), 1, decode_threads());
+  size_t work_bytes = 0;
+  for (const RecordSlice& slice : collected_) work_bytes += slice.records.size() * kDecodeRecordBytesMin;
+  work_bytes = std::max(work_bytes, collected_bytes_);
+  const size_t tasks = std::clamp<size_t>(work_bytes / (2 * kDecodeHandoffBytesMin), 1, decode_threads());
   for (size_t task = 0; task < tasks; ++task) {
     if (task == decoders_.size()) decoders_.push_back(std::make_unique<ChunkDecoder>(decodings_, memory_max));
     const size_t begin = records.size() * task / tasks;
     const size_t count = records.size() * (task + 1) / tasks - begin;
     const DecodeTask part{decoders_[task].get(), std::span<const ChunkRecords>(records).subspan(begin, count),
-                          std::span(chunks).subspan(begin, count), collected_bytes_ / tasks};
+                          std::span(chunks).subspan(begin, count), work_bytes / tasks};
     if (count > 0) decode_tasks_.spawn(&TopicReader::decode, this, part);
   }
   (void)co_await decode_tasks_.join();
