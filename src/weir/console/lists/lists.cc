@@ -53,11 +53,13 @@ Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
 
 Task<Result<engine::ViewRows>> Lists::objects() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
-  ListRows rows({"name", "kind", "rows", "state", "reason", "warning"});
+  ListRows rows({"name", "kind", "rows", "state", "reason", "warning", "connector", "dead_letters"});
   for (const engine::ObjectStatus& object : objects) {
     if (object.kind == "index") continue;  // a part of its view
     rows.text(object.name).text(object.kind).integer(static_cast<int64_t>(object.rows)).text(std::string(state_of(object)));
     rows.text_or_null(reason_of(object)).text_or_null(fmt::format("{}", fmt::join(object.warnings, "\n")));
+    rows.json(object.connector ? json_of_connector(*object.connector) : "null");
+    rows.integer_or_null(object.dead_letters ? static_cast<int64_t>(*object.dead_letters) : -1);
   }
   co_return std::move(rows).take();
 }

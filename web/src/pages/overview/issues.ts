@@ -1,7 +1,7 @@
 // The issues that need attention, most severe first. Each states the problem, its effect and the remedy.
 import { bytes, count, duration, number_of, percent, plural } from '../../lib/format.js';
 import type { Row } from '../../live/panels.js';
-import { connector_of, has_error } from './connectors.js';
+import { connector_of } from './connectors.js';
 
 export interface Issue {
   tone: 'warn' | 'bad';
@@ -42,18 +42,16 @@ const of_object = (object: Row): Issue[] =>
       ]
     : [];
 
-const of_connector = (object: Row): Issue[] => {
+// Null unless the object's connector has an error, or a warning while it runs.
+const of_connector = (object: Row): Issue[] | null => {
   const status = connector_of(object);
-  if (!status) return [];
+  if (!status) return null;
   const subject = `The ${String(object.kind)} ${String(object.name)}`;
-  if (!has_error(status))
-    return status.warnings.length
-      ? [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: status.warnings.join(' ') }]
-      : [];
   const remedy = status.last_error ?? 'The reason is visible to its owner.';
-  return status.state === 'failed'
-    ? [{ tone: 'bad', problem: `${subject} has stopped.`, remedy }]
-    : [{ tone: 'warn', problem: `${subject} is retrying.`, remedy }];
+  if (status.state === 'failed') return [{ tone: 'bad', problem: `${subject} has stopped.`, remedy }];
+  if (status.state === 'retrying') return [{ tone: 'warn', problem: `${subject} is retrying.`, remedy }];
+  if (object.state === 'stopped' || !status.warnings.length) return null;
+  return [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: status.warnings.join(' ') }];
 };
 
 const of_alert = (alert: Row): Issue[] =>
@@ -70,7 +68,7 @@ const of_alert = (alert: Row): Issue[] =>
 
 export const issues_of = (seen: { node: Row | undefined; groups: Row[]; objects: Row[]; alerts: Row[] }): Issue[] =>
   [
-    ...seen.objects.flatMap((object) => (object.state === 'stopped' ? of_object(object) : of_connector(object))),
+    ...seen.objects.flatMap((object) => of_connector(object) ?? of_object(object)),
     ...seen.alerts.flatMap(of_alert),
     ...of_disk(seen.node),
     ...seen.groups.flatMap(of_group),
