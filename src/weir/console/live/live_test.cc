@@ -266,7 +266,8 @@ TEST_F(LiveTest, streams_lists_and_reports_errors) {
   EXPECT_GE(browser.panels["f"].size(), 3u);
   EXPECT_EQ(
       browser.panels["o"]["users"],
-      "{\"name\":\"users\",\"kind\":\"materialized view\",\"rows\":1,\"state\":\"up to date\",\"reason\":null,\"warning\":null}");
+      "{\"name\":\"users\",\"kind\":\"materialized view\",\"rows\":1,\"state\":\"up to date\",\"reason\":null,\"warning\":null,"
+      "\"connector\":null,\"dead_letters\":null}");
   EXPECT_EQ(browser.resets.size(), 4u) << "a view that does not exist is omitted";
   engine.set("missing", 1, 1);
   engine.publish();
