@@ -330,15 +330,23 @@ void AvroReader::read_step(const Step& step) {
   const ByteView rest = in_.rest();
   if (is_json) skip(type, 0);
   for (const Step& field : step.fields) {
-    const Node& node = nodes_[field.type];
-    const bool is_integer = node.kind == AvroKind::kLong || node.kind == AvroKind::kInt;
-    if (field.is_composite || (!is_integer && (node.kind != AvroKind::kString || row_.has_placeholders()))) {
+    if (field.is_composite || !field.fields.empty()) {
       read_step(field);
-    } else if (field.column != RowWriter::kNoColumn && (row_.is_wanted(field.column) || row_.is_row(field.column))) {
-      read_value(field.type, field.column);
-    } else if (const int64_t number = in_.varlong(); !is_integer) {
-      in_.skip(static_cast<size_t>(number));
+      continue;
     }
+    const uint32_t branch = nodes_[field.type].is_optional ? read_branch(nodes_[field.type]) : field.type;
+    const AvroKind kind = nodes_[branch].kind;
+    if (in_.failed()) return;
+    if (branch != field.type && kind == AvroKind::kNull) continue;
+    if (field.column != RowWriter::kNoColumn &&
+        (row_.is_wanted(field.column) || row_.is_row(field.column) || row_.has_placeholders()))
+      read_value(branch, field.column);
+    else if (kind == AvroKind::kLong || kind == AvroKind::kInt)
+      in_.varlong();
+    else if (kind == AvroKind::kString || kind == AvroKind::kBytes)
+      read_bytes();
+    else
+      skip(branch, 0);
   }
   if (step.column == RowWriter::kNoColumn) return;
   row_.set_present(step.column);
