@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 from postgres_support import PostgresTest, running_postgres
+from support import Failure
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-sink.md"
 DATABASES = (f"db{number}" for number in itertools.count())
@@ -44,8 +45,10 @@ class SinkTest(PostgresTest):
 
     def wait_for_rows(self, table, expected, columns="*"):
         def rows():
-            exists = self.target(f"SELECT to_regclass($${table}$$) IS NOT NULL") == ["t"]
-            return sorted(self.target(f"SELECT {columns} FROM {table}")) if exists else None
+            try:
+                return sorted(self.target(f"SELECT {columns} FROM {table}"))
+            except Failure as error:  # the sink creates the table and its columns with a commit
+                return str(error)
 
         self.eventually(rows, sorted(expected))
 
