@@ -22,7 +22,7 @@ std::vector<uint32_t> rows_that(const Column& condition, Selection selected, Tes
 }
 
 template <size_t width>
-struct Bytes {
+struct FixedWidthValue {
   std::byte bytes[width];
 };
 
@@ -82,12 +82,12 @@ Column ColumnMerger::finish(RowErrors& errors) const {
     if (source_indexes_[row] == 0 || sources_[source_indexes_[row] - 1].is_null(row)) frame.set_null(row);
   }
   switch (fixed_width(type_.kind)) {
-    case 1: copy<Bytes<1>>(result); break;
-    case 2: copy<Bytes<2>>(result); break;
-    case 4: copy<Bytes<4>>(result); break;
-    case 8: copy<Bytes<8>>(result); break;
-    case sizeof(Interval): copy<Bytes<sizeof(Interval)>>(result); break;
-    case sizeof(Numeric): copy<Bytes<sizeof(Numeric)>>(result); break;
+    case 1: copy<FixedWidthValue<1>>(result); break;
+    case 2: copy<FixedWidthValue<2>>(result); break;
+    case 4: copy<FixedWidthValue<4>>(result); break;
+    case 8: copy<FixedWidthValue<8>>(result); break;
+    case sizeof(Interval): copy<FixedWidthValue<sizeof(Interval)>>(result); break;
+    case sizeof(Numeric): copy<FixedWidthValue<sizeof(Numeric)>>(result); break;
     default: {
       const ValueLimit limit = value_limit();
       for (uint32_t row = 0; row < source_indexes_.size(); ++row) {
