@@ -10,6 +10,12 @@ const wait_for_script: Plugin = {
   },
 };
 
+// npm run dev: requests other than for pages and sources go to the node at $WEIR_URL.
+const node = {
+  target: process.env.WEIR_URL ?? 'http://localhost:8080',
+  bypass: ({ headers }: { headers: { accept?: string } }) => (headers.accept?.includes('text/html') ? '/index.html' : undefined),
+};
+
 export default defineConfig({
   base: './', // the console works below any path; see src/lib/base_path.ts
   plugins: [svelte(), wait_for_script],
@@ -19,5 +25,6 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     reportCompressedSize: false,
   },
+  server: { host: '127.0.0.1', port: 5173, proxy: { '^/(api|registry|sql|topics|views|rebalances)': node } },
   worker: { format: 'es' },
 });

@@ -4,7 +4,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { text, until } from './fixture.mjs';
-import { kNeedsNode, RealNode } from './node.mjs';
+import { RealNode } from './node.mjs';
 
 const shows = (page, pattern) =>
   until(
@@ -14,7 +14,7 @@ const shows = (page, pattern) =>
     pattern.source,
   );
 
-describe('connectors', kNeedsNode, () => {
+describe('connectors', () => {
   const node = new RealNode();
   const file = join(node.home, '<b>app.log');
   let fixture;

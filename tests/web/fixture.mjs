@@ -4,13 +4,14 @@ import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { MockNode, serve } from '../../web/dev/mock_node.mjs';
+import { start_shop } from './shop.mjs';
 
 const require = createRequire(import.meta.url); // honors NODE_PATH, unlike import
 const puppeteer = require('puppeteer-core');
 export const axe_source = require('axe-core').source;
 
-const kTimeout = 30_000; // ms
+export const program = process.env.WEIR_WEB_PROGRAM;
+const kTimeout = 60_000; // ms
 
 // Pins the fonts, so that text renders as on a typical machine wherever the test runs.
 const fonts = `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
@@ -51,6 +52,7 @@ export class Fixture {
 
   static #browser;
   static #dir;
+  static #shop;
 
   // All tests share one browser, which takes seconds to start.
   static async #start() {
@@ -60,19 +62,21 @@ export class Fixture {
   }
   static async end() {
     await (await Fixture.#browser)?.close();
+    await Fixture.stop_shop();
     if (Fixture.#dir) rmSync(Fixture.#dir, { recursive: true, force: true });
   }
 
-  // Uses the node at `url` or --url, or starts a mock node.
-  static async open({ mocked = false, url = process.env.WEIR_WEB_URL, browser } = {}) {
+  // The shop uses CPU time, so stop it after the last suite that needs it.
+  static async stop_shop() {
+    await (await Fixture.#shop)?.stop();
+    Fixture.#shop = undefined;
+  }
+
+  // Uses the node at `url` or --url, or else a node with the demo shop.
+  static async open({ url = process.env.WEIR_WEB_URL, browser } = {}) {
     const fixture = new Fixture();
     fixture.browser = browser ?? (await (Fixture.#browser ??= Fixture.#start()));
-    fixture.url = url?.replace(/\/$/, '');
-    if (mocked || !fixture.url) {
-      fixture.mock = new MockNode();
-      fixture.server = await serve(fixture.mock, process.env.WEIR_WEB_PAGES);
-      fixture.url = fixture.server.url;
-    }
+    fixture.url = (url || (await (Fixture.#shop ??= start_shop(program, await free_port()))).url).replace(/\/$/, '');
     return fixture;
   }
 
@@ -83,8 +87,6 @@ export class Fixture {
 
   async close() {
     await this.close_pages();
-    await this.server?.stop();
-    clearInterval(this.mock?.timer);
   }
 
   // Opens a page in its own profile. `problems` collects what only the developer console would show: errors, blocked content and
@@ -124,9 +126,23 @@ export class Fixture {
 export const until = (page, holds, what, ...args) => {
   const asked = `(() => { try { return (${holds})(...${JSON.stringify(args)}); } catch { return false; } })()`;
   return page.waitForFunction(asked, { timeout: kTimeout, polling: 100 }).catch(async () => {
-    const text = await page.evaluate(() => document.body.innerText.slice(0, 1500));
+    const text = await page.evaluate(() => (document.querySelector('dialog[open]') ?? document.body).innerText.slice(0, 1500));
     throw new Error(`timed out waiting until ${what}; page text:\n${text}\n${page.problems.join('\n')}`);
   });
+};
+
+// Calls `holds` until it resolves to a true value, and returns that. It may throw meanwhile.
+export const eventually = async (holds, what) => {
+  const deadline = Date.now() + kTimeout;
+  for (let cause; ; await new Promise((done) => setTimeout(done, 100))) {
+    try {
+      const value = await holds();
+      if (value) return value;
+    } catch (error) {
+      cause = error;
+    }
+    if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`, { cause });
+  }
 };
 
 export const log_in = async (page, user, password) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { text, until } from './fixture.mjs';
-import { kNeedsNode, RealNode } from './node.mjs';
+import { RealNode } from './node.mjs';
 
 const link = (sql) => '/sql#' + encodeURIComponent(sql);
 const click = (page, selector, label) =>
@@ -11,7 +11,7 @@ const has_rows = (page) =>
   until(page, () => / in [\d.]+ s/.test(document.querySelector('#ostat').innerText), 'the query has ended');
 const is_held = (page) => until(page, () => document.querySelector('#held'), 'the page says that the statement was not run');
 
-describe('links and CSV', kNeedsNode, () => {
+describe('links and CSV', () => {
   const node = new RealNode();
   let fixture;
 

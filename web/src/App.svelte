@@ -9,17 +9,12 @@
   import Footer from './parts/Footer.svelte';
   import Shortcuts from './parts/Shortcuts.svelte';
   import ConnectionBanner from './parts/ConnectionBanner.svelte';
-  import Alerts from './pages/Alerts.svelte';
-  import Inbox from './pages/Inbox.svelte';
+  import Page from './parts/Page.svelte';
+  import Search from './parts/Search.svelte';
   import Login from './pages/Login.svelte';
-  import Overview from './pages/Overview.svelte';
-  import Shop from './pages/Shop.svelte';
-  import Sql from './pages/Sql.svelte';
-  import Topics from './pages/Topics.svelte';
 
-  const screens = { shop: Shop, overview: Overview, topics: Topics, sql: Sql, alerts: Alerts, inbox: Inbox };
-  const Screen = $derived(screens[route.page]);
   let keys = $state<Shortcuts>();
+  let search = $state<Search>();
 
   $effect(() => {
     if (!login.is_logged_in) return;
@@ -27,8 +22,8 @@
     return login.sees_node ? live.subscribe([kFlow]) : undefined;
   });
   $effect(() => {
-    const title = route.page === 'shop' ? 'Shop' : pages.find(({ name }) => name === route.page)!.title;
-    document.title = (login.is_logged_in === false ? 'Log in' : title) + ' - Weir';
+    const { title } = pages.find(({ name }) => name === route.page)!;
+    document.title = (login.is_logged_in === false ? 'Log in' : route.id ? `${route.id} - ${title}` : title) + ' - Weir';
   });
   $effect(() => {
     document.documentElement.dataset.state = live.lost != null ? 'lost' : 'ok';
@@ -36,7 +31,7 @@
 </script>
 
 {#if login.is_logged_in}
-  <Bar />
+  <Bar search={() => search?.show()} />
   <ThroughputStrip />
   <p class="sr" aria-live="polite">{announcer.text}</p>
   <main>
@@ -44,10 +39,11 @@
     {#each live.panel_errors as why (why)}
       <div class="stop" role="alert"><p><strong class="bad">Part of this page could not be loaded.</strong> {why}</p></div>
     {/each}
-    <Screen />
+    <Page />
   </main>
   <Footer keys={() => keys?.show()} />
   <Shortcuts bind:this={keys} />
+  <Search bind:this={search} />
 {:else if login.is_logged_in === false}
   <Bar />
   <ThroughputStrip />

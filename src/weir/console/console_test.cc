@@ -17,7 +17,7 @@ TEST_F(ConsoleTest, serves_the_page_only_to_browsers) {
   EXPECT_EQ(get("/", {{"Accept", "*/*"}}).body, "plain /");
   EXPECT_EQ(get("/").body, "plain /");
   EXPECT_EQ(get("/metrics", {{"Accept", kBrowser}}).body, "plain /metrics");
-  for (const char* path : {"/overview", "/shop", "/alerts", "/alerts/17", "/inbox", "/inbox/17"})
+  for (const char* path : {"/overview", "/dashboards/plant", "/alerts", "/alerts/17", "/inbox", "/inbox/17"})
     EXPECT_EQ(get(path).body, "<!doctype html>") << path;
 }
 

@@ -14,8 +14,14 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view kPage = "/index.html";
-constexpr std::string_view kPaths[] = {"/overview", "/topics",      "/topics/{name}", "/sql",       "/shop",
-                                       "/alerts",   "/alerts/{id}", "/inbox",         "/inbox/{id}"};
+// The same pages as in web/src/lib/route.svelte.ts.
+constexpr std::string_view kPaths[] = {"/overview",   "/topics",         "/topics/{name}",
+                                       "/groups",     "/groups/{name}",  "/nodes",
+                                       "/nodes/{id}", "/pipelines",      "/pipelines/{name}",
+                                       "/sql",        "/dashboards",     "/dashboards/{name}",
+                                       "/alerts",     "/alerts/{id}",    "/inbox",
+                                       "/inbox/{id}", "/schemas",        "/schemas/{name}",
+                                       "/security",   "/security/{name}"};
 constexpr std::string_view kHashed = "/assets/";
 
 // Allows exactly what assets.h documents.
@@ -56,6 +62,7 @@ void StaticPages::add_routes(http::Router& router) {
   router.add("GET", "/", *this, &StaticPages::root);
   if (assets_.empty()) return;
   for (const std::string_view path : kPaths) router.add("GET", path, *this, &StaticPages::page);
+  router.add("GET", "/shop", *this, &StaticPages::former_dashboard);
   for (const Asset& asset : assets_) {
     if (asset.path != kPage) router.add("GET", asset.path, *this, &StaticPages::file);
   }
@@ -68,6 +75,11 @@ Task<http::Response> StaticPages::root(http::Request request) {
   http::Response response = co_await plain_.handle(std::move(request));
   response.fields.push_back({"Vary", "Accept"});
   co_return response;
+}
+
+// The location is relative, so that it is also correct below a base path.
+Task<http::Response> StaticPages::former_dashboard(http::Request /*request*/) {
+  co_return http::Response{.status = 302, .content_type = "text/plain", .fields = {{"Location", "dashboards/shop"}}, .body = {}};
 }
 
 Task<http::Response> StaticPages::page(http::Request request) { co_return serve_asset(request, kPage); }

@@ -20,6 +20,7 @@ class StaticPages {
  private:
   runtime::Task<http::Response> root(http::Request request);
   runtime::Task<http::Response> page(http::Request request);
+  runtime::Task<http::Response> former_dashboard(http::Request request);
   runtime::Task<http::Response> file(http::Request request);
   http::Response serve_asset(const http::Request& request, std::string_view path) const;
 

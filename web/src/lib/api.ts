@@ -1,19 +1,63 @@
-// Sends a GET request to the node and parses the JSON response. A connection failure is returned like any other error.
+// Requests to the node's JSON API. A connection failure is returned like any other error.
 import { authorized_fetch } from './login.svelte.js';
 
-export type ApiResult<T> = { value: T } | { error: string };
+export interface ApiError {
+  error: string;
+  status: number; // the HTTP status; 0 if there was no response
+  sqlstate?: string;
+}
+export type ApiResult<T> = { value: T } | ApiError;
 
-const kTimeout = 10_000; // ms
+const kReadTimeout = 15_000; // ms
+const kWriteTimeout = 120_000; // ms
 
-export const get_json = async <T>(path: string): Promise<ApiResult<T>> => {
+interface Request {
+  method: string;
+  type?: string;
+  body?: string;
+}
+
+const request = async <T>(path: string, { method, type, body }: Request): Promise<ApiResult<T>> => {
+  const is_read = method === 'GET';
   try {
     const response = await authorized_fetch(path, {
-      headers: { accept: 'application/json' },
-      signal: AbortSignal.timeout(kTimeout),
+      method,
+      headers: { accept: 'application/json', ...(type ? { 'content-type': type } : {}) },
+      body,
+      signal: AbortSignal.timeout(is_read ? kReadTimeout : kWriteTimeout),
     });
-    const value = (await response.json()) as T & { error?: string };
-    return response.ok ? { value } : { error: value.error ?? `Request failed with HTTP status ${response.status}.` };
+    const text = await response.text();
+    if (response.ok) return { value: (text ? JSON.parse(text) : null) as T };
+    // The schema registry calls its error `message`. A proxy's error page is not JSON.
+    const is_json = response.headers.get('content-type')?.includes('json');
+    const { error, message, sqlstate } = (is_json ? JSON.parse(text) : {}) as Record<string, string | undefined>;
+    return {
+      error: error ?? message ?? `Request failed with HTTP status ${response.status}.`,
+      status: response.status,
+      sqlstate,
+    };
   } catch {
-    return { error: 'Cannot connect to Weir. Try again later.' };
+    const error = is_read
+      ? 'Cannot connect to Weir. Try again later.'
+      : 'Weir did not respond. The change may or may not have been made.';
+    return { error, status: 0 };
   }
 };
+
+export const get_json = <T>(path: string): Promise<ApiResult<T>> => request(path, { method: 'GET' });
+
+export const send_json = <T>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: unknown): Promise<ApiResult<T>> =>
+  request(path, body === undefined ? { method } : { method, type: 'application/json', body: JSON.stringify(body) });
+
+// The response of POST /sql; see docs/http.md, "SQL".
+export interface SqlResponse {
+  results: { tag: string; text: string; columns?: unknown[]; rows?: unknown[]; warning?: string; notice?: string }[];
+  unit?: string;
+  changes?: { name: string; kind: string; action: string; loses_records?: boolean }[];
+}
+
+// Executes statements that may change something. For queries, see query.ts.
+export const run_sql = (sql: string, { dry_run = false } = {}): Promise<ApiResult<SqlResponse>> =>
+  request(dry_run ? '/sql?dry_run=true' : '/sql', { method: 'POST', type: 'application/sql', body: sql });
+
+export const error_of = (result: ApiResult<unknown>): string | null => ('error' in result ? result.error : null);

@@ -1,66 +1,121 @@
-// Client-side routing. The server returns the same document for every console path.
+// Client-side routing. The server returns the same document for every console path (src/weir/console/static_pages.cc).
 import { base_path } from './base_path.js';
 
-export type PageName = 'overview' | 'topics' | 'sql' | 'shop' | 'alerts' | 'inbox';
-
-export const pages: { name: PageName; title: string; key: string }[] = [
+export const pages = [
   { name: 'overview', title: 'Overview', key: 'o' },
   { name: 'topics', title: 'Topics', key: 't' },
+  { name: 'groups', title: 'Groups', key: 'g' },
+  { name: 'nodes', title: 'Nodes', key: 'n' },
+  { name: 'pipelines', title: 'Pipelines', key: 'p' },
   { name: 'sql', title: 'SQL', key: 's' },
-  { name: 'shop', title: 'Dashboards', key: 'd' },
+  { name: 'dashboards', title: 'Dashboards', key: 'd' },
   { name: 'alerts', title: 'Alerts', key: 'a' },
   { name: 'inbox', title: 'Inbox', key: 'i' },
-];
+  { name: 'schemas', title: 'Schemas', key: 'c' },
+  { name: 'security', title: 'Security', key: 'u' },
+] as const;
+
+export type PageName = (typeof pages)[number]['name'];
+
+// The path of a page, or of one of its objects, for `route.go`. Browsers remove "." and ".." from paths, so those go into the query.
+export const path_of = (page: PageName, id?: string | number | null): string => {
+  if (id == null) return '/' + page;
+  return /^\.{0,2}$/.test(String(id)) ? `/${page}?id=${id}` : `/${page}/${encodeURIComponent(id)}`;
+};
+// Like `path_of`, for the `href` of a link.
+export const href_of = (page: PageName, id?: string | number | null): string => base_path + path_of(page, id);
 
 interface Place {
   page: PageName;
   id: string | null;
+  search: string;
   rest: string; // the URL fragment: page state, which is not sent to the server
 }
 
 const local_path = (pathname: string): string => (pathname.startsWith(base_path + '/') ? pathname.slice(base_path.length) : '');
+const page_named = (name: string | undefined): PageName | undefined => pages.find((page) => page.name === name)?.name;
+
+const decoded = (text: string): string => {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+};
 
 const read = (): Place => {
   const [name, id] = local_path(location.pathname).split('/').filter(Boolean);
-  const page = pages.find((p) => p.name === name);
-  const rest = location.hash.slice(1);
-  return page ? { page: page.name, id: id ? decodeURIComponent(id) : null, rest } : { page: 'shop', id: null, rest };
+  const { search, hash } = location;
+  // eslint-disable-next-line svelte/prefer-svelte-reactivity
+  const named = id ? decoded(id) : new URLSearchParams(search).get('id');
+  return { page: page_named(name) ?? 'overview', id: named, search, rest: hash.slice(1) };
 };
 
 class Route {
   #at = $state.raw(read());
 
-  get page(): PageName {
-    return this.#at.page;
-  }
-  get id(): string | null {
-    return this.#at.id;
-  }
-  get rest(): string {
-    return this.#at.rest;
-  }
+  // Each of these changes only when its own part of the URL does.
+  readonly page: PageName = $derived(this.#at.page);
+  readonly id: string | null = $derived(this.#at.id);
+  readonly rest: string = $derived(this.#at.rest);
+  readonly #search = $derived(this.#at.search);
+  // To change a parameter, call `set_query`.
+  // eslint-disable-next-line svelte/prefer-svelte-reactivity
+  readonly query: URLSearchParams = $derived(new URLSearchParams(this.#search));
+
+  // If set, it is called before another page or object is opened, and returns false to stay. For unsaved changes.
+  may_leave: (() => boolean) | null = null;
+  #url = location.href;
 
   // `instead` replaces the current history entry, as for a selection within a page.
   go(path: string, instead = false): void {
     const url = base_path + path;
-    if (url !== location.pathname + location.hash) history[instead ? 'replaceState' : 'pushState'](null, '', url);
+    if (this.#stays(url.split(/[?#]/)[0]!)) return;
+    if (url !== location.pathname + location.search + location.hash)
+      history[instead ? 'replaceState' : 'pushState'](null, '', url);
     const before = this.#at.page;
-    this.#at = read();
+    this.#update();
     if (before !== this.#at.page) scrollTo(0, 0);
   }
 
+  // Sets query parameters, and removes those whose value is null.
+  set_query(values: Record<string, string | null>, instead = true): void {
+    // eslint-disable-next-line svelte/prefer-svelte-reactivity
+    const query = new URLSearchParams(location.search);
+    for (const [name, value] of Object.entries(values)) {
+      if (value == null) query.delete(name);
+      else query.set(name, value);
+    }
+    const search = query.toString();
+    this.go(local_path(location.pathname) + (search ? '?' + search : '') + location.hash, instead);
+  }
+
+  #stays(pathname: string): boolean {
+    // eslint-disable-next-line svelte/prefer-svelte-reactivity
+    return pathname !== new URL(this.#url).pathname && this.may_leave?.() === false;
+  }
+
+  #update(): void {
+    this.#url = location.href;
+    this.#at = read();
+  }
+
   constructor() {
-    addEventListener('popstate', () => (this.#at = read()));
+    addEventListener('popstate', () =>
+      this.#stays(location.pathname) ? history.pushState(null, '', this.#url) : this.#update(),
+    );
     // Links within the console switch pages without a reload. Clicks with a modifier key are left to the browser.
     addEventListener('click', (event) => {
       const to = (event.target as Element).closest('a');
       if (!to || event.defaultPrevented || event.button || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
         return;
-      const path = local_path(to.pathname);
-      const known = to.origin === location.origin && pages.some((p) => p.name === path.split('/')[1]);
-      if (!known || to.target || to.hasAttribute('download')) return;
+      if (to.hasAttribute('target') || to.hasAttribute('download')) return;
+      // eslint-disable-next-line svelte/prefer-svelte-reactivity
+      const url = new URL(to.getAttribute('href') ?? '', location.href); // an SVG link has no `pathname`
+      const path = local_path(url.pathname);
+      if (url.origin !== location.origin || !page_named(path.split('/')[1])) return;
       event.preventDefault();
-      this.go(path + to.hash);
+      this.go(path + url.search + url.hash);
     });
   }
 }

@@ -9,16 +9,18 @@
   import { live } from '../live/live.svelte.js';
   import Icon from './Icon.svelte';
 
+  let { search }: { search?: () => void } = $props();
+
   const flows = $derived.by(() => {
     if (!login.sees_node) return '';
     if (live.lost != null) return live.is_unreachable ? 'Disconnected' : 'Reconnecting';
     if (inflow.rate == null) return '';
-    return inflow.total ? `${count(inflow.rate)} records per second` : 'No records received yet';
+    return inflow.total ? `${count(inflow.rate)} records/s` : 'No records yet';
   });
 </script>
 
 <header class="bar">
-  <a class="mark" href="{base_path}/shop" aria-label="Weir, start page">
+  <a class="mark" href="{base_path}/overview" aria-label="Weir, start page">
     <svg width="24" height="16" viewBox="0 0 24 16" aria-hidden="true">
       <path d="M0 5h24v3h-6.2L15.4 14H8.6L6.2 8H0z" fill="currentColor" opacity=".38" /><path d="M0 7.5h6.5L9 14h6l2.5-6.5H24" fill="none" stroke="currentColor" stroke-width="2" />
     </svg>weir</a>
@@ -31,7 +33,8 @@
   {/if}
   <div class="tools">
     {#if login.is_logged_in}
-      <p id="inflow" class="opt">{flows}</p>
+      <p id="inflow" class="opt" class:crowded={login.user}>{flows}</p>
+      <button class="b" onclick={search} aria-label="Search" aria-keyshortcuts="Control+K" title="Search (Ctrl K)"><Icon name="search" /></button>
       {#if login.user}
         <p class="reader" title="Logged in as {login.user}"><span class="sr">Logged in as</span> {login.user}</p>
         <button class="b" onclick={() => void login.log_out()}>Log out</button>

@@ -46,6 +46,7 @@
 <dialog bind:this={dialog} aria-labelledby="keys-title">
   <h2 id="keys-title">Keyboard shortcuts</h2>
   <div class="keys">
+    <kbd>Ctrl K</kbd><span>Search</span>
     <kbd>p</kbd><span>Pause or resume live updates</span>
     <kbd>/</kbd><span>Focus the filter</span>
     <kbd>← →</kbd><span>Read a chart point by point</span>
