@@ -18,6 +18,7 @@ weir_optimize(cli -O0 -O2 "cli/(consume|format|input_|line_|produce|record_|dump
 weir_optimize(connect -Oz -O2 "connect/(source_task|source_connector|file/file_source|cdc/(change_decoder|events|pgoutput|snapshot|stale_keys|table_reader|values)|sink/(net_changes|source_offsets)|postgres_sink/write_statements)\\.cc$")
 weir_optimize(lake -Oz -O2 "lake/(parquet_column|data_files)\\.cc$")
 weir_optimize(postgres -Oz -O2 "postgres/(connection|replication)\\.cc$")
+weir_optimize(admin -Oz)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
 foreach(module backup console coordinator metadata raft registry s3 schema shell sql)

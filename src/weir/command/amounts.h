@@ -1,21 +1,13 @@
-// Amounts as people read them. Pure.
+// The formatting functions of base/amounts.h, under the names that the commands use.
 #pragma once
 
-#include <cstdint>
-#include <string>
-#include <string_view>
-
-#include "weir/base/time.h"
+#include "weir/base/amounts.h"
 
 namespace weir::command {
 
-// "1.2 MiB", "12 KiB", "512 B".
-std::string bytes_text(double bytes);
-// "1,234,567".
-std::string count_text(uint64_t count);
-// "1 topic", "12 topics".
-std::string counted(uint64_t count, std::string_view what);
-// "12.3 s", "4 min 5 s", "2 h 3 min"; "850 us", "1.2 ms" below a second.
-std::string duration_text(Duration duration);
+using weir::bytes_text;
+using weir::count_text;
+using weir::counted;
+using weir::duration_text;
 
 }  // namespace weir::command

@@ -1,19 +1,22 @@
-#include "weir/command/amounts.h"
+#include "weir/base/amounts.h"
 
 #include <iterator>
 
 #include <fmt/format.h>
 
-namespace weir::command {
+namespace weir {
 
 std::string bytes_text(double bytes) {
   constexpr std::string_view kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
   size_t unit = 0;
   for (; bytes >= 1000 && unit + 1 < std::size(kUnits); ++unit) bytes /= 1024;
-  return unit == 0 || bytes >= 99.95 ? fmt::format("{:.0f} {}", bytes, kUnits[unit]) : fmt::format("{:.1f} {}", bytes, kUnits[unit]);
+  return unit == 0 || bytes >= 99.95 ? fmt::format("{:.0f} {}", bytes, kUnits[unit])
+                                     : fmt::format("{:.1f} {}", bytes, kUnits[unit]);
 }
 
-std::string counted(uint64_t count, std::string_view what) { return fmt::format("{} {}{}", count_text(count), what, count == 1 ? "" : "s"); }
+std::string counted(uint64_t count, std::string_view what) {
+  return fmt::format("{} {}{}", count_text(count), what, count == 1 ? "" : "s");
+}
 
 std::string count_text(uint64_t count) {
   std::string text = fmt::to_string(count);
@@ -31,4 +34,4 @@ std::string duration_text(Duration duration) {
   return fmt::format("{} h {} min", whole / 3600, whole / 60 % 60);
 }
 
-}  // namespace weir::command
+}  // namespace weir

@@ -1,12 +1,12 @@
-#include "weir/command/amounts.h"
+#include "weir/base/amounts.h"
 
 #include <gtest/gtest.h>
 
-namespace weir::command {
+namespace weir {
 namespace {
 
-// Property: amounts have three or so digits and a unit that fits. Fails when a unit is left at 1000 of the one below, or a count of
-// one is a plural.
+// Property: amounts have three or so digits and a unit that fits. Fails when a unit is left at 1000 of the one below, or a count
+// of one is a plural.
 TEST(Amounts, read_well) {
   EXPECT_EQ(bytes_text(512), "512 B");
   EXPECT_EQ(bytes_text(1023), "1.0 KiB");
@@ -25,4 +25,4 @@ TEST(Amounts, read_well) {
 }
 
 }  // namespace
-}  // namespace weir::command
+}  // namespace weir

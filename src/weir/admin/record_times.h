@@ -1,0 +1,57 @@
+// Finds the timestamps of the records at given offsets, from which the lag of a group in time is computed.
+//
+// Owner: the caller, which keeps one for each client::Cluster. Calls may overlap.
+//
+// Invariants: a lookup fetches at most kFetchedBytesMax from each leader and ends after kRequestTimeout. Results are cached, so
+// a group that does not advance costs nothing, and a lookup that reached a limit is continued by the next one.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "weir/admin/partitions.h"
+
+namespace weir::admin {
+
+class RecordTimes {
+ public:
+  static constexpr size_t kFetchedBytesMax = 8 << 20;
+  static constexpr size_t kCachedMax = 200'000;
+  static constexpr size_t kEndSamplesMax = 300;  // for each partition
+
+  using Positions = std::map<PartitionKey, std::set<Offset>>;
+
+  // Fetches the records at `positions` that are not cached. This needs the READ permission on their topics.
+  Task<void> look_up(client::Cluster* cluster, const std::vector<client::TopicPtr>* topics, Positions positions);
+  // Records the end offset of a partition. The samples give an estimate for a record that could not be fetched.
+  void add_end_sample(const client::Topic& topic, PartitionIndex partition, Offset end, TimestampMs now);
+  // Returns the age of the first record from `offset` to `end`: 0 if there are only transaction markers, nullopt if unknown.
+  std::optional<int64_t> age_ms(const client::Topic& topic, PartitionIndex partition, Offset offset, Offset end,
+                                TimestampMs now) const;
+
+ private:
+  // The first record at or after an offset. If `timestamp` is kNoTimestamp, there is none before `offset`.
+  struct Found {
+    Offset offset;
+    TimestampMs timestamp = kNoTimestamp;
+  };
+  struct PartitionTimes {
+    Uuid topic_id;
+    std::map<Offset, Found> records;
+    std::deque<std::pair<TimestampMs, Offset>> ends;
+  };
+
+  PartitionTimes& times_of(const client::Topic& topic, PartitionIndex partition);
+  static Task<void> fetch_from(RecordTimes* self, client::Cluster* cluster, const std::vector<client::TopicPtr>* topics,
+                               BrokerId leader, Positions positions);
+
+  std::map<PartitionKey, PartitionTimes> partitions_;
+  size_t cached_ = 0;  // records and samples added since the cache was last cleared
+};
+
+}  // namespace weir::admin
