@@ -49,7 +49,7 @@ class AlertDataflow final : public streams::Dataflow {
   void inherit(const AlertDataflow& predecessor);
 
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
-  std::vector<Firing> firings(size_t limit) const { return firings_.newest(limit); }
+  std::vector<Firing> firings(size_t limit, const FiringFilter& filter = {}) const { return firings_.newest(limit, filter); }
   std::optional<Firing> firing(uint64_t id) const;
   size_t unsent() const { return firings_.pending_count(); }
   Outbox& outbox() { return outbox_; }

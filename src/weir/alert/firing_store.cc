@@ -19,6 +19,16 @@ FiringKey key_at(std::string_view storage_key) {
   return {~time_of(storage_key), static_cast<uint64_t>(time_of(storage_key.substr(kTimeBytes)))};
 }
 
+// The first byte of a record is its state.
+bool record_matches(std::string_view storage_key, std::string_view bytes, const FiringFilter& filter) {
+  using enum FiringFilter::Messages;
+  if ((filter.states >> static_cast<uint8_t>(bytes.front()) & 1U) == 0) return false;
+  if (filter.messages == kIgnored) return true;
+  return std::ranges::any_of(parse_record(key_at(storage_key), bytes, false).firing.messages, [&](const Message& message) {
+    return filter.messages == kAny || message.is_email == (filter.messages == kEmail);
+  });
+}
+
 }  // namespace
 
 FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& metadata)
@@ -70,12 +80,14 @@ std::vector<const Table*> FiringStore::all_tables() const {
   return {&waiting_, &pending_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
 }
 
-std::vector<Firing> FiringStore::newest(size_t limit) const {
+std::vector<Firing> FiringStore::newest(size_t limit, const FiringFilter& filter) const {
+  const std::string after = storage_key_of({filter.after_appeared, filter.after_id});
   std::vector<std::pair<std::string_view, std::string_view>> found;
   for (const Table* table : all_tables()) {
     size_t left = limit;
-    table->scan({}, [&](std::string_view storage_key, std::string_view bytes) {
+    table->scan(after, [&](std::string_view storage_key, std::string_view bytes) {
       if (left == 0) return false;
+      if (storage_key == after || !record_matches(storage_key, bytes, filter)) return true;
       --left;
       found.emplace_back(storage_key, bytes);
       return true;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "weir/alert/bounded_table.h"
+#include "weir/alert/firing_filter.h"
 #include "weir/alert/firing_record.h"
 
 namespace weir::alert {
@@ -35,7 +36,7 @@ class FiringStore {
   size_t pending_count() const { return pending_.size(); }
 
   // Returns the newest firings. Evidence and message bodies are omitted, because lists are read often.
-  std::vector<Firing> newest(size_t limit) const;
+  std::vector<Firing> newest(size_t limit, const FiringFilter& filter = {}) const;
   std::optional<Firing> find(uint64_t id) const;
   // Converts a stored record to the form that is returned to readers, omitting webhook headers.
   Firing to_firing(FiringRecord record) const;

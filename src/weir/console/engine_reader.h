@@ -30,7 +30,7 @@ class EngineReader {
   // Waits for a visible change after change number `change`, and returns the new number. Errors: kDeadlineExceeded.
   virtual Task<Result<uint64_t>> changed(uint64_t change, Duration within) = 0;
   // Returns firings, newest first. An empty `alert` selects all alerts. Message bodies may be omitted.
-  virtual Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit) = 0;
+  virtual Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) = 0;
   virtual Task<Result<alert::Firing>> firing(uint64_t id) = 0;
 };
 

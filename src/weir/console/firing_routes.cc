@@ -70,7 +70,7 @@ Task<http::Response> FiringRoutes::list(http::Request request) {
   const std::string* const asked = request.parameter("limit");
   const Result<size_t> limit = asked == nullptr ? Result<size_t>(kFiringsDefault) : parse_limit(*asked, kFiringsMax);
   if (!limit) co_return http::json_error(limit.error());
-  auto firings = co_await engine_.firings(alert == nullptr ? "" : *alert, *limit);
+  auto firings = co_await engine_.firings(alert == nullptr ? "" : *alert, *limit, {});
   if (!firings) co_return http::json_error(firings.error());
   const size_t count = firings->size();
   co_return list_response(std::make_unique<FiringList>(std::move(*firings)), count);

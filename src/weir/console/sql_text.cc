@@ -27,7 +27,7 @@ bool is_query(std::string_view sql) {
   const std::vector<sql::Token> tokens = sql::tokens_of(sql);
   const sql::Token& first = tokens.front();
   if (!first.is_word("select") && !first.is_word("with") && !first.is_word("values") && !first.is_word("subscribe") &&
-      !first.is_symbol("("))
+      !first.is_word("backtest") && !first.is_symbol("("))
     return false;
   const auto end = std::ranges::find_if(tokens, [](const sql::Token& token) { return token.is_symbol(";"); });
   return std::all_of(end, tokens.end(),

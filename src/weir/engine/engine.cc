@@ -261,7 +261,8 @@ Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runti
   co_return state.context.notifier.change;
 }
 
-Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit, auth::Caller caller) {
+Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit, auth::Caller caller,
+                                                 alert::FiringFilter filter) {
   State& state = *state_;
   std::vector<std::string> names;
   for (const ObjectEntry& entry : state.store.objects().file.objects) {
@@ -272,11 +273,11 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
     const RunningJob* const job = state.jobs.serving(name);
     const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
-    std::vector<alert::Firing> some = part->firings(limit);
+    std::vector<alert::Firing> some = part->firings(limit, filter);
     std::ranges::move(some, std::back_inserter(found));
   }
   std::ranges::sort(found, [](const alert::Firing& a, const alert::Firing& b) {
-    return std::pair(b.appeared, b.id) < std::pair(a.appeared, a.id);
+    return std::pair(b.appeared, static_cast<int64_t>(a.id)) < std::pair(a.appeared, static_cast<int64_t>(b.id));
   });
   if (found.size() > limit) found.resize(limit);
   if (state.privileges.is_restricted(caller)) {

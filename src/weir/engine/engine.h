@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "weir/alert/firing.h"
+#include "weir/alert/firing_filter.h"
 #include "weir/client/cluster.h"
 #include "weir/connect/status.h"
 #include "weir/engine/engine_options.h"
@@ -159,7 +160,8 @@ class Engine {
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 
   // Returns firings, newest first. If `alert` is empty, returns the firings of all alerts.
-  Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller());
+  Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller(),
+                                           alert::FiringFilter filter = {});
   // Errors: kNotFound.
   Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller caller = internal_caller());
 

@@ -56,6 +56,9 @@ class QueryService final : private SelectRunner {
                                         Consumer consume) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
+  // query_backtest.cc
+  Task<Result<void>> run_backtest(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
+                                  QueryControl* control);
   // query_steps.cc
   Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
                                         QueryControl* control);

@@ -44,7 +44,7 @@ bool is_create_table_as(const std::vector<Token>& tokens) {
 StatementKind kind_of(const std::vector<Token>& tokens) {
   const Token& word = tokens.front();
   if (word.is_word("select") || word.is_word("with") || word.is_word("values") || word.is_word("subscribe") ||
-      word.is_symbol("("))
+      word.is_word("backtest") || word.is_symbol("("))
     return StatementKind::kQuery;
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
   constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh"};

@@ -92,6 +92,7 @@ Outline outline_of(std::string_view text) {
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
     outline.has_query =
         outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
+        std::holds_alternative<BacktestStatement>((*statement)->what) ||
         std::holds_alternative<InsertStatement>((*statement)->what) ||
         std::holds_alternative<UpdateStatement>((*statement)->what) || ((*statement)->is_explain && !outline.topics.empty()) ||
         std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||

@@ -4,6 +4,7 @@
 // and a hint. Only the first error is reported, and then no statement of the text is prepared.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -85,6 +86,7 @@ struct SetComment {
 struct RefreshView {
   std::string name;
 };
+struct Backtest;  // backtest.h
 // An ad hoc query. The result has the first `names.size()` columns of the plan; the others are only for sorting.
 struct SelectRows {
   struct Order {
@@ -100,6 +102,8 @@ struct SelectRows {
   uint64_t offset = 0;
   streams::ScanRange scan_range = {};  // the range to scan, if the query reads a topic
   columnar::TimestampUs now = 0;       // the time of the request
+  // BACKTEST ALERT: the only input of the plan is the report of this backtest.
+  std::shared_ptr<const Backtest> backtest = {};
 };
 // The options of EXPLAIN that apply to a plan that runs.
 struct ExplainStyle {

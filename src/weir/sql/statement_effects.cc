@@ -32,7 +32,7 @@ const Identifier* name_created_by(const Statement& statement) {
 
 bool only_reads(const Statement& statement) {
   if (std::holds_alternative<SelectStatement>(statement.what) || std::holds_alternative<ShowStatement>(statement.what) ||
-      std::holds_alternative<SubscribeStatement>(statement.what))
+      std::holds_alternative<SubscribeStatement>(statement.what) || std::holds_alternative<BacktestStatement>(statement.what))
     return true;
   return statement.is_explain && name_created_by(statement) != nullptr;
 }

@@ -66,7 +66,7 @@ Task<Result<engine::ViewRows>> Lists::objects() {
 
 Task<Result<engine::ViewRows>> Lists::alerts() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
-  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings("", kCountedMax));
+  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings("", kCountedMax, {}));
   const int64_t midnight = clock_.wall_ms() * 1000 / kDayUs * kDayUs;
   std::map<std::string, FiringCounts> counts;
   for (const alert::Firing& firing : firings) {
@@ -103,7 +103,7 @@ Task<Result<engine::ViewRows>> Lists::firings(engine::Engine::ReadQuery query) {
     else
       limit = kCountedMax;
   }
-  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings(std::move(alert), limit));
+  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings(std::move(alert), limit, {}));
   co_return rows_of_firings(firings);
 }
 

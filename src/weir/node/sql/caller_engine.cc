@@ -104,9 +104,9 @@ Task<Result<uint64_t>> CallerEngine::changed(uint64_t change, Duration within) {
   co_return co_await host_.call([&] { return engine->changed(change, host_.deadline_in(within)); });
 }
 
-Task<Result<std::vector<alert::Firing>>> CallerEngine::firings(std::string alert, size_t limit) {
+Task<Result<std::vector<alert::Firing>>> CallerEngine::firings(std::string alert, size_t limit, alert::FiringFilter filter) {
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
-  co_return co_await host_.call([&] { return engine->firings(alert, limit, caller_); });
+  co_return co_await host_.call([&] { return engine->firings(alert, limit, caller_, filter); });
 }
 
 Task<Result<alert::Firing>> CallerEngine::firing(uint64_t id) {

@@ -137,7 +137,7 @@ Task<Result<WaitForChange::Response>> ChildService::handle(WaitForChange call) {
 
 Task<Result<ListFirings::Response>> ChildService::handle(ListFirings call) {
   CallerEngine engine = engine_for(std::move(call.caller));
-  WEIR_CO_TRY(std::vector<alert::Firing> firings, co_await engine.firings(std::move(call.alert), call.limit));
+  WEIR_CO_TRY(std::vector<alert::Firing> firings, co_await engine.firings(std::move(call.alert), call.limit, call.filter));
   for (alert::Firing& firing : firings) {
     check_formatting(firing);
     for (alert::Message& message : firing.messages) message.body.clear();

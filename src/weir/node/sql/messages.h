@@ -72,6 +72,7 @@ struct ListFirings {
   auth::Caller caller;
   std::string alert;
   size_t limit = 0;
+  alert::FiringFilter filter = {};
 };
 struct GetFiring {
   using Response = alert::Firing;

@@ -42,9 +42,9 @@ Task<Result<uint64_t>> RemoteEngine::changed(uint64_t change, Duration within) {
   co_return base + number;
 }
 
-Task<Result<std::vector<alert::Firing>>> RemoteEngine::firings(std::string alert, size_t limit) {
+Task<Result<std::vector<alert::Firing>>> RemoteEngine::firings(std::string alert, size_t limit, alert::FiringFilter filter) {
   if (supervisor_.is_unused()) co_return std::vector<alert::Firing>();
-  co_return co_await call(ListFirings{caller_, std::move(alert), limit});
+  co_return co_await call(ListFirings{caller_, std::move(alert), limit, filter});
 }
 
 Task<Result<alert::Firing>> RemoteEngine::firing(uint64_t id) {

@@ -25,6 +25,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const InsertSta
 Result<Prepared> bind_statement(const StatementContext& context, const UpdateStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateViewStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateAlertStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const BacktestStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateSinkStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const DropStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const OwnerStatement& statement);

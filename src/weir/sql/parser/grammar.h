@@ -54,6 +54,9 @@ Result<Statement> parse_comment(TokenStream& in);
 Result<Statement> parse_create_schema(TokenStream& in);
 Result<Statement> parse_refresh_view(TokenStream& in);
 
+// parse_backtest.cc
+Result<Statement> parse_backtest(TokenStream& in, ParseState& state);
+
 // parse_explain.cc, after EXPLAIN
 Result<Statement> parse_explain(TokenStream& in, ParseState& state);
 
@@ -62,6 +65,8 @@ Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& s
 Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateMode creation);
 Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state, CreateMode creation);
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation);
+// The part of CREATE ALERT after the name.
+Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState& state, CreateAlertStatement alert);
 // (name = value, ...) after WITH. A syntax error lists `examples` as option names.
 Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples);
 

@@ -25,12 +25,16 @@ Result<NotificationCall> parse_notification(TokenStream& in) {
 
 }  // namespace
 
-// The clauses after the query may appear in any order, each at most once.
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateAlertStatement alert;
   WEIR_CHECK(parse_if_not_exists(in, creation));
   alert.creation = creation;
   WEIR_TRY(alert.name, parse_object_name(in, "an alert name"));
+  return parse_alert_definition(in, state, std::move(alert));
+}
+
+// The clauses after the query may appear in any order, each at most once.
+Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState& state, CreateAlertStatement alert) {
   if (in.take_words("with")) {
     WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
   }

@@ -236,6 +236,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.is_at("update") || in.is_at("delete")) return parse_update(in, state);
   if (in.is_at("drop")) return parse_drop(in);
   if (in.is_at("show")) return parse_show(in, state);
+  if (in.is_at("backtest")) return parse_backtest(in, state);
   if (in.is_at("subscribe")) return parse_subscribe(in, state);
   if (in.is_at("describe") || in.is_at("desc")) return parse_describe(in, state);
   constexpr std::string_view kBeginnings[] = {"create", "drop",   "explain", "show",   "describe",

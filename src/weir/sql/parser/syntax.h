@@ -290,6 +290,14 @@ struct CreateAlertStatement {
   std::vector<NotificationCall> notifications;
   CreateMode creation = CreateMode::kPlain;
 };
+// BACKTEST ALERT
+struct BacktestStatement {
+  CreateAlertStatement alert;  // only the name is set for a stored alert; otherwise the name may be empty
+  bool is_stored = false;
+  ExprPtr since;  // null if omitted, like the next two
+  ExprPtr until;
+  ExprPtr limit;
+};
 struct CreateIndexStatement {
   Identifier name;  // empty if it was omitted
   Identifier view;
@@ -366,10 +374,11 @@ struct ExplainOptions {
 struct Statement {
   Span at;                  // without the semicolon
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
-  std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, DropStatement, ShowStatement,
-               CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement, OwnerStatement, PauseStatement,
-               CreateConnectorStatement, SnapshotStatement, CreateIndexStatement, RefreshStatement, SubscribeStatement,
-               CreateTableAsStatement, RenameStatement, CommentStatement, CreateSchemaStatement, RefreshViewStatement>
+  std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, BacktestStatement,
+               DropStatement, ShowStatement, CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement,
+               OwnerStatement, PauseStatement, CreateConnectorStatement, SnapshotStatement, CreateIndexStatement,
+               RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement, CommentStatement,
+               CreateSchemaStatement, RefreshViewStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

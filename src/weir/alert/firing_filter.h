@@ -1,0 +1,20 @@
+// Selects firings before a limit is applied, so that a list never lacks a firing because newer ones do not match.
+//
+// Lists are ordered by the time at which the row appeared, newest first, then by the ID as a signed number.
+#pragma once
+
+#include <cstdint>
+
+namespace weir::alert {
+
+struct FiringFilter {
+  enum class Messages : uint8_t { kIgnored, kAny, kEmail, kWebhook };
+
+  uint32_t states = UINT32_MAX;            // one bit for each Firing::State
+  Messages messages = Messages::kIgnored;  // the firing has a message of this kind
+  // Only the firings that follow this one in the list. The default precedes all firings.
+  int64_t after_appeared = INT64_MAX;
+  uint64_t after_id = 0;
+};
+
+}  // namespace weir::alert
