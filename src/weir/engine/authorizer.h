@@ -19,6 +19,7 @@ struct RequiredPrivilege {
   std::string name;  // the name of a topic or an object
   // The object that the user named, if `name` is reached only through it. Empty if the user named `name` itself.
   std::string via_object = {};
+  bool is_on_cluster = false;  // the permission is on the cluster, and `name` is the system view that requires it
   friend bool operator==(const RequiredPrivilege&, const RequiredPrivilege&) = default;
 };
 

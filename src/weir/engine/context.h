@@ -17,6 +17,7 @@ class SchemaRegistries;
 namespace weir::engine {
 
 class ConnectorSources;
+class SystemViews;
 
 struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
@@ -31,6 +32,7 @@ struct EngineContext {
   ChangeNotifier notifier = {};
   streams::SchemaRegistries* schemas = nullptr;  // set by Engine
   ConnectorSources* sources = nullptr;           // set by Engine
+  SystemViews* system_views = nullptr;           // set by Engine
   runtime::StopSource stop = {};
 };
 

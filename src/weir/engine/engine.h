@@ -78,6 +78,18 @@ struct StatementDescription {
   std::vector<columnar::Type> parameters;
 };
 
+// The place of an object in the flow of data.
+struct ObjectFlow {
+  std::vector<std::string> inputs = {};  // the relations that it reads, including "topics.NAME" and system views
+  std::string topic = {};                // that a source or a table reads, or a sink writes
+  std::string dead_letter_topic = {};
+  bool is_paused = false;
+  // Of its own dataflow, which ObjectStatus::job does not tell apart; -1 if it has none.
+  int64_t input_rows = -1;  // since its job was opened
+  int64_t memory_bytes = -1;
+  int64_t spilled_bytes = -1;
+};
+
 struct ObjectStatus {
   std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "index"
   std::string name;
@@ -90,6 +102,7 @@ struct ObjectStatus {
   std::vector<std::string> warnings = {};         // why the result is incomplete, worded for the caller (view_warnings.h)
   std::optional<connect::Status> connector = {};  // of a source or a sink that has one
   std::optional<uint64_t> dead_letters = {};      // since startup; nullopt if the object has no dead-letter topic or connector
+  ObjectFlow flow = {};
 
   // Redacts the status for a user who may not see the object's inputs.
   void redact_sources() {

@@ -82,6 +82,8 @@ class RunningJob {
   // Connects input `input` of spec() to its view in `upstream`, once that view is complete. A null `upstream` disconnects the
   // input.
   void subscribe(size_t input, RunningJob* upstream);
+  // Connects input `input` to the system view of its name, once that has been sampled.
+  void subscribe_to_system_view(size_t input);
   void unsubscribe(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
   void unsubscribe_all() { inputs_.close(); }
   // Whether the job has consumed changes that an upstream job has lost.

@@ -27,9 +27,10 @@ class Job;
 class View;
 
 struct UpstreamView {
-  View* view = nullptr;  // null if there is no view to subscribe to
-  const Job* job = nullptr;
+  View* view = nullptr;               // null if there is no view to subscribe to
+  const Job* job = nullptr;           // null for a view that no job maintains, which is always current and is never stored
   std::optional<Error> stopped = {};  // why the view's job is not running
+  bool is_required = false;           // the job does not start from its stored rows while `view` is null
 };
 
 class JobInputs {
@@ -50,6 +51,8 @@ class JobInputs {
 
   // Subscribes to a view, unless its layout differs from that of the input.
   void attach(size_t input, UpstreamView upstream);
+  // The input's copy of the view's rows, in the format of stored_rows.h.
+  const Table& stored_rows(size_t input) const;
   // Unsubscribes from the views of `job`.
   void detach(const Job& job);
   // Unsubscribes from all views, once the job has ended.
