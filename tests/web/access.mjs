@@ -1,29 +1,16 @@
 // Accessibility, page weight and the content security policy.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { axe_source, Fixture, text, until } from './fixture.mjs';
+import { check_page } from './check_page.mjs';
+import { Fixture, text, until } from './fixture.mjs';
 
 const kFirstScreenMax = 350 * 1024; // bytes transferred
-const pages = [
-  '/overview',
-  '/topics',
-  '/topics/shop.events',
-  '/sql#SELECT%20*%20FROM%20views_per_user',
-  '/shop',
-  '/alerts',
-  '/inbox',
-];
-
-const findings = async (page) => {
-  await page.evaluate(axe_source);
-  const { violations } = await page.evaluate(() => globalThis.axe.run(document, { resultTypes: ['violations'] }));
-  return violations.map(
-    ({ id, impact, nodes }) =>
-      `${impact} ${id}: ${nodes
-        .map(({ html }) => html)
-        .slice(0, 3)
-        .join(' ')}`,
-  );
+const kPages = {
+  'shop-overview': '/overview',
+  'shop-topic': '/topics/shop.events',
+  'shop-sql': '/sql#SELECT%20*%20FROM%20views_per_user',
+  'shop-dashboard': '/dashboards/shop',
+  'shop-alerts': '/alerts',
 };
 
 describe('access', () => {
@@ -33,19 +20,12 @@ describe('access', () => {
   after(() => fixture.close());
 
   // Fails if axe reports a violation, or a page is wider than the screen.
-  for (const path of pages) {
-    for (const theme of ['light', 'dark']) {
-      for (const width of [1280, 390]) {
-        test(`axe: ${path} ${theme} ${width}`, async () => {
-          const page = await fixture.page(path, { theme, width, still: true });
-          await until(page, () => document.querySelector('main table tbody tr'), 'there are rows');
-          assert.deepEqual(await findings(page), []);
-          const over = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth);
-          assert.equal(over, 0, 'the page can be scrolled sideways');
-          assert.deepEqual(page.problems, []);
-        });
-      }
-    }
+  for (const [name, path] of Object.entries(kPages)) {
+    test(`axe: ${path}`, async () => {
+      const page = await fixture.page(path);
+      await until(page, () => document.querySelector('main table tbody tr'), 'there are rows');
+      await check_page(page, name);
+    });
   }
 
   // Fails if a font, library or image exceeds the size budget. The event stream is excluded, because it never ends.
@@ -58,21 +38,22 @@ describe('access', () => {
     let bytes = 0;
     wire.on('Network.loadingFinished', ({ encodedDataLength }) => (bytes += encodedDataLength));
     await page.goto(fixture.url + '/shop', { waitUntil: 'load' });
-    await new Promise((done) => setTimeout(done, 500));
+    await until(page, () => document.querySelector('main canvas'), 'the charts are drawn');
+    assert.equal(new URL(page.url()).pathname, '/dashboards/shop');
     assert.ok(bytes > 10_000 && bytes <= kFirstScreenMax, `${bytes} bytes`);
   });
 
   // Fails if the node's policy allows inline code or requests to another host.
   test('the content policy is strict', async () => {
     const policy =
-      (await fetch(fixture.url + '/shop', { headers: { accept: 'text/html' } })).headers.get('content-security-policy') ?? '';
+      (await fetch(fixture.url + '/overview', { headers: { accept: 'text/html' } })).headers.get('content-security-policy') ?? '';
     assert.match(policy, /default-src 'none'/);
     assert.doesNotMatch(policy, /unsafe|\*|https?:/);
   });
 
   // Fails if a page requires a mouse, or the focus is not visible.
   test('works with the keyboard alone', async () => {
-    const page = await fixture.page('/shop');
+    const page = await fixture.page('/overview');
     await page.keyboard.type('ga');
     await until(
       page,

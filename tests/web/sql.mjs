@@ -4,7 +4,9 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Fixture, number, text, texts, until } from './fixture.mjs';
+import { click } from './check_page.mjs';
+import { eventually, Fixture, number, text, texts, until } from './fixture.mjs';
+import { RealNode } from './node.mjs';
 
 const kEditor = '.ed >>> .cm-content';
 const kSource = 'topics.shop.events';
@@ -31,7 +33,7 @@ describe('sql', () => {
   let fixture;
   before(async () => (fixture = await Fixture.open()));
   afterEach(() => fixture.close_pages());
-  after(() => fixture.close());
+  after(() => Fixture.stop_shop()); // no later suite uses it
 
   // Fails if rows are missing, altered or ordered differently from the node's response.
   test('rows match the API', async () => {
@@ -52,7 +54,7 @@ describe('sql', () => {
   // Fails if all rows are in the DOM at once, or later rows cannot be reached by keyboard.
   test('a large result is virtualized', async () => {
     const page = await fixture.page('/sql');
-    await type(page, `SELECT _partition, _offset FROM ${kSource} LIMIT 5000`);
+    await type(page, 'SELECT n FROM generate_series(1, 5000) AS n');
     await run(page);
     await ended(page);
     assert.match(await text(page, '#ostat'), /^5,000 rows/);
@@ -156,42 +158,47 @@ describe('sql', () => {
   });
 });
 
-// These tests need a slow node, or modify the node.
-describe('sql on a mock node', () => {
+describe('sql that changes the node or runs long', () => {
+  const node = new RealNode();
   let fixture;
-  before(async () => (fixture = await Fixture.open({ mocked: true })));
+  before(async () => {
+    fixture = await node.start();
+    await node.produce('numbers', [{ n: 1 }]);
+    await node.sql(`CREATE SOURCE numbers (n bigint) WITH (topic = 'numbers', format = 'json');
+                    CREATE MATERIALIZED VIEW total AS SELECT sum(n) AS total FROM numbers;
+                    CREATE VIEW unused AS SELECT n FROM numbers`);
+  });
   afterEach(() => fixture.close_pages());
-  after(() => fixture.close());
+  after(() => node.stop());
 
-  // Fails if no progress is shown before the query ends, or Stop leaves the query running.
-  test('a long query shows its progress and can be stopped', async () => {
+  // Fails if no rows are shown before the query ends, or Stop leaves the query running.
+  test('a running query shows its rows and can be stopped', async () => {
+    const running = async () => (await node.sql("SELECT query FROM pg_stat_activity WHERE query LIKE 'SUBSCRIBE%'")).length;
     const page = await fixture.page('/sql');
-    await type(page, `SELECT user_id, product FROM ${kSource} WHERE event = 'purchase'`);
+    await type(page, 'SUBSCRIBE total');
     await run(page);
-    await until(
-      page,
-      () => /rows so far.*of 2\d\d.k\s+records read/s.test(document.querySelector('#ostat')?.innerText),
-      'the progress is shown',
-    );
-    assert.ok(await page.$('.rows .pick'), 'rows are shown already');
-    await page.$$eval('.acts button', (all) => all.find((button) => button.innerText === 'Stop').click());
+    await until(page, () => /so far/.test(document.querySelector('#ostat').innerText), 'the progress is shown');
+    await until(page, () => document.querySelector('.rows .pick'), 'rows are shown already');
+    assert.equal(await running(), 1);
+    await click(page, 'Stop');
     await until(page, () => /Stopped/.test(document.querySelector('#ostat').innerText), 'it has stopped');
     await until(page, () => document.querySelector('.acts .main').innerText === 'Run', 'another can be run');
+    await eventually(async () => (await running()) === 0, 'the node has ended the query');
     assert.deepEqual(page.problems, []);
   });
 
   // Fails if a statement without rows shows no result, or the plan belongs to different SQL.
   test('shows DDL results and plans', async () => {
     const page = await fixture.page('/sql');
-    await type(page, 'DROP VIEW nothing');
+    await type(page, 'DROP VIEW unused');
     await run(page);
     await until(page, () => document.querySelector('.done'), 'it is done');
     assert.equal(await text(page, '.done'), 'DROP VIEW, done.');
-    await type(page, `SELECT product FROM ${kSource} LIMIT 1`);
+    await type(page, 'SELECT n * 417 FROM numbers');
     await run(page);
     await ended(page);
-    await page.focus('#t-rows');
-    await page.keyboard.press('ArrowRight');
-    await until(page, () => /select product/.test(document.querySelector('#p-plan pre')?.innerText), 'the plan is shown');
+    await page.focus('#t-plan');
+    await page.keyboard.press('Enter');
+    await until(page, () => /417/.test(document.querySelector('#p-plan pre')?.innerText), 'the plan is shown');
   });
 });

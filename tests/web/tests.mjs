@@ -1,14 +1,15 @@
-// Runs all console tests. Fault tests use the mock node; the others use the node at --url, if one is given.
+// Runs all console tests. The first files use the demo shop, or the node at --url; the others start their own nodes.
 import { after } from 'node:test';
 import { Fixture } from './fixture.mjs';
 import './browser.mjs';
-import './sql.mjs';
 import './facts.mjs';
 import './access.mjs';
+import './sql.mjs';
 import './login.mjs';
 import './proxy.mjs';
 import './links.mjs';
 import './connectors.mjs';
 import './faults.mjs';
+import './search.mjs';
 
 after(() => Fixture.end());
