@@ -2,7 +2,7 @@
 // second is shown immediately. While the page is paused, updates are buffered and shown on resume.
 import { login } from '../lib/login.svelte.js';
 import { link } from './link.js';
-import { apply, kFlow, sorted, type Epoch, type Row, type Rows } from './panels.js';
+import { apply, is_dashboard, kFlow, sorted, type Epoch, type Row, type Rows } from './panels.js';
 import type { Message } from './stream.js';
 
 const kUpdateInterval = 1000; // ms
@@ -22,6 +22,7 @@ class Live {
   #errors = new Map<string, string>();
   #changed = new Set<string>();
   #subscriptions = new Map<string, number>();
+  #listeners = new Map<string, (change: unknown) => void>();
   #request_pending = false;
   #message: Message | null = null;
   #painted = 0;
@@ -50,6 +51,17 @@ class Live {
         else this.#subscriptions.delete(panel);
       }
       this.#send_subscriptions();
+    };
+  }
+
+  // Subscribes to a dashboard. `receive` gets each change as it arrives, also while the page is paused.
+  listen(source: string, receive: (change: unknown) => void): () => void {
+    const panel = `${source}#${Math.random()}`;
+    this.#listeners.set(panel, receive);
+    const unsubscribe = this.subscribe([panel]);
+    return () => {
+      this.#listeners.delete(panel);
+      unsubscribe();
     };
   }
 
@@ -84,6 +96,8 @@ class Live {
     this.#disconnected_at = message.connected ? 0 : this.#disconnected_at || Date.now();
     let first = false;
     for (const [panel, change] of Object.entries(message.panels)) {
+      this.#listeners.get(panel)?.(change);
+      if (is_dashboard(panel)) continue;
       first ||= !this.#rows.has(panel);
       const rows = this.#rows.get(panel) ?? new Map();
       this.#rows.set(panel, rows);

@@ -27,6 +27,11 @@ export interface Event extends Epoch {
 // Throughput per second, for the whole period that the node retains.
 export const kFlow = '~throughput;order=-second;limit=1200';
 
+// The source of a dashboard. Its changes depend on the ones before, so they are passed on and not stored. Each subscription ends
+// in "#" and an id of its own, which makes the stream start again with the whole dashboard.
+export const kDashboard = '~dashboard';
+export const is_dashboard = (panel: string): boolean => panel.startsWith(kDashboard + ';');
+
 export const apply = (rows: Rows, change: Change): void => {
   if (change.reset) rows.clear();
   for (const key of change.deleted ?? []) rows.delete(key);

@@ -3,10 +3,11 @@
 //
 // Invariants:
 // - The client reconnects with Last-Event-ID for as long as the set of panels is unchanged.
-// - Unused panels stay in the set, up to kPanelsMax, so that switching between pages does not open a new stream.
+// - Unused panels stay in the set, up to kPanelsMax, so that switching between pages does not open a new stream. An unused
+//   dashboard is removed at once, because the node runs its queries.
 import { base_path } from '../lib/base_path.js';
 import { EventClient } from './event_client.js';
-import { apply, type Change, type Epoch, type Event, type Rows } from './panels.js';
+import { apply, is_dashboard, type Change, type Epoch, type Event, type Rows } from './panels.js';
 
 const kPanelsMax = 24;
 const kRetryDelay = 5_000; // ms before a rejected stream is reopened
@@ -54,6 +55,11 @@ export class Stream {
 
   leave(reader: Reader): void {
     this.#readers.delete(reader);
+    // The reader may join again in the same turn.
+    queueMicrotask(() => {
+      const needed = this.#needed();
+      if (this.#requested.some((panel) => is_dashboard(panel) && !needed.has(panel))) this.#open();
+    });
   }
 
   // Sets the credentials. Drops cached rows, so that a new user sees none of the previous user's data.
@@ -82,14 +88,21 @@ export class Stream {
     }
   }
 
+  #needed(): Set<string> {
+    return new Set([...this.#readers].flatMap((reader) => reader.panels));
+  }
+
   #open(): void {
     clearTimeout(this.#retry_timer);
     this.#source?.close();
-    const needed = new Set([...this.#readers].flatMap((reader) => reader.panels));
-    this.#recent = this.#recent.filter((panel, i) => needed.has(panel) || i >= this.#recent.length - kPanelsMax);
+    const needed = this.#needed();
+    const is_kept = (panel: string, i: number) => !is_dashboard(panel) && i >= this.#recent.length - kPanelsMax;
+    this.#recent = this.#recent.filter((panel, i) => needed.has(panel) || is_kept(panel, i));
     this.#requested = [...this.#recent];
     for (const panel of this.#rows.keys()) if (!this.#requested.includes(panel)) this.#rows.delete(panel);
-    const query = new URLSearchParams(this.#requested.map((panel, i) => ['panel', `p${i}=${panel}`]));
+    if (!this.#requested.length) return;
+    const source_of = (panel: string) => (is_dashboard(panel) ? panel.split('#')[0] : panel);
+    const query = new URLSearchParams(this.#requested.map((panel, i) => ['panel', `p${i}=${source_of(panel)}`]));
     const rejected = (status: number) => {
       this.#rejected = status === 401;
       this.#connected = false;
@@ -121,11 +134,12 @@ export class Stream {
     for (const [id, change] of Object.entries(panels ?? {})) {
       const panel = this.#requested[Number(id.slice(1))];
       if (!panel) continue;
+      named[panel] = change;
+      if (is_dashboard(panel)) continue;
       const rows = this.#rows.get(panel) ?? new Map();
       this.#rows.set(panel, rows);
       apply(rows, change);
       this.#errors.set(panel, change.error);
-      named[panel] = change;
     }
     this.#notify(named);
   }
