@@ -1,0 +1,34 @@
+<!-- A template filled in from the first row. Without a template, the values of that row. -->
+<script lang="ts">
+  import { live } from '../../live/live.svelte.js';
+  import Warning from '../../parts/Warning.svelte';
+  import type { PanelBodyProps } from '../model.js';
+  import { fill, placeholders } from '../template.js';
+  import { column_format, format_cell } from '../values.js';
+  import Scroller from './Scroller.svelte';
+
+  let { title, options, columns, rows, headline = false }: PanelBodyProps & { headline?: boolean } = $props();
+
+  const value_of = (name: string): string => {
+    const i = columns.findIndex((column) => column.name === name);
+    return i < 0 ? '-' : format_cell(rows[0]?.[i], columns[i]!, column_format(options, name), live.now);
+  };
+  const lines = $derived(options.template == null ? fill(columns.map(({ name }) => value_of(name)).join(' '), value_of) : fill(options.template, value_of));
+  const unknown = $derived(columns.length ? placeholders(options.template ?? '').filter((name) => !columns.some((column) => column.name === name)) : []);
+</script>
+
+{#snippet paragraphs()}
+  {#each lines as parts, i (i)}
+    <p class={headline ? 'say' : 'text'}>{#each parts as { text, is_value }, n (n)}{#if is_value}<b>{text}</b>{:else}{text}{/if}{/each}</p>
+  {/each}
+{/snippet}
+
+{#if headline}{@render paragraphs()}{:else}<Scroller label={title}>{@render paragraphs()}</Scroller>{/if}
+<Warning text={unknown.map((name) => `The template names the column ${name}, which the result does not have.`).join('\n')} />
+{#if rows.length > 1}<Warning text="Only the first of {rows.length} rows is shown." />{/if}
+
+<style>
+  p { overflow-wrap: anywhere; }
+  .text + .text { margin-top: var(--s1); }
+  .text b { color: var(--water); font-weight: 600; }
+</style>

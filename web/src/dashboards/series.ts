@@ -1,0 +1,159 @@
+// Maps the columns of a result to the series of a chart. Both the long form (time, name, value) and the wide form (time, a, b) are
+// recognized; see docs/dashboards.md, "Result columns".
+import { count, plural } from '../lib/format.js';
+import type { Cell, Column } from '../lib/query.js';
+import type { TimeRange } from './model.js';
+import { is_identifier, is_numeric, is_time, number_in, time_in } from './values.js';
+
+export interface Series {
+  name: string;
+  x: number[]; // ascending
+  y: (number | null)[];
+}
+export interface ChartData {
+  axis: 'time' | 'number' | 'label';
+  labels: string[]; // on an axis of labels, x is an index of this list
+  x: number[]; // of all series, ascending
+  series: Series[];
+  outside: TimeRange | null; // the extent of the rows, if none of them is in the time range
+  notes: string[]; // what is not drawn
+}
+
+const kMaxSeries = 500;
+const kMaxStacked = 25;
+
+const by_name = new Intl.Collator('en', { numeric: true }).compare;
+
+interface Roles {
+  x: number; // -1: the row number
+  names: number[];
+  values: number[];
+}
+
+const distinct = (rows: Cell[][], key: (row: Cell[]) => unknown): number => new Set(rows.map(key)).size;
+
+const roles_of = (columns: Column[], rows: Cell[][]): Roles => {
+  const all = columns.map((_, i) => i);
+  const time = columns.findIndex(is_time);
+  const x = time >= 0 ? time : columns.length > 1 ? 0 : -1;
+  const rest = all.filter((i) => i !== x && !is_time(columns[i]!));
+  const numbers = rest.filter((i) => is_numeric(columns[i]!));
+  let values = numbers.filter((i) => !is_identifier(columns[i]!));
+  if (!values.length) values = rest.filter((i) => columns[i]!.type === 'boolean');
+  if (!values.length) values = numbers.slice(-1);
+  // An integer column names the series if it is what distinguishes the rows that have the same x.
+  const [first = 0] = values;
+  if (x >= 0 && values.length === 2 && rest.length === 2 && /int/.test(columns[first]!.type)) {
+    const repeats = distinct(rows, (row) => row[x]) <= rows.length / 2;
+    if (repeats && distinct(rows, (row) => `${row[x]} ${row[first]}`) === rows.length) values = values.slice(1);
+  }
+  return { x, values, names: rest.filter((i) => !values.includes(i)) };
+};
+
+// Turns one row of numbers into a row per column, as bars and funnels need.
+export const unpivot = (columns: Column[], rows: Cell[][]): [Column[], Cell[][]] => {
+  if (rows.length !== 1 || !columns.every((column) => is_numeric(column) && !is_identifier(column))) return [columns, rows];
+  const pair = [
+    { name: 'name', type: 'text' },
+    { name: 'value', type: 'numeric' },
+  ];
+  return [pair, columns.map(({ name }, i) => [name, rows[0]![i] ?? null])];
+};
+
+// With `as_labels`, a numeric first column is read as labels. `range` applies to a time axis only.
+export const to_series = (columns: Column[], rows: Cell[][], range: TimeRange | null = null, as_labels = false): ChartData => {
+  const roles = roles_of(columns, rows);
+  const first = columns[roles.x];
+  const axis = first && is_time(first) ? 'time' : as_labels || (first && !is_numeric(first)) ? 'label' : 'number';
+  const labels = new Map<string, number>();
+  const times = new Map<Cell | undefined, number | null>();
+  const x_of = (row: Cell[], i: number): number | null => {
+    const cell = first ? row[roles.x] : String(i + 1);
+    if (axis === 'number') return number_in(cell);
+    if (axis === 'time') return (times.has(cell) ? times : times.set(cell, time_in(cell))).get(cell)!;
+    const label = cell ?? 'null';
+    return (labels.has(label) ? labels : labels.set(label, labels.size)).get(label)!;
+  };
+
+  const points = new Map<string, Map<number, number | null>>();
+  const extent = { from: Infinity, to: -Infinity };
+  let [unplaced, repeated, not_finite] = [0, 0, 0];
+  const value_names = roles.values.map((i, n) => {
+    const { name } = columns[i]!;
+    return roles.values.slice(0, n).some((other) => columns[other]!.name === name) ? `${name} ${n + 1}` : name;
+  });
+  rows.forEach((row, i) => {
+    const x = x_of(row, i);
+    if (x == null) return void ++unplaced;
+    [extent.from, extent.to] = [Math.min(extent.from, x), Math.max(extent.to, x)];
+    if (axis === 'time' && range && (x < range.from || x > range.to)) return;
+    const prefix = roles.names.map((column) => row[column] ?? 'null');
+    roles.values.forEach((column, n) => {
+      const name = (prefix.length && roles.values.length === 1 ? prefix : [...prefix, value_names[n]]).join(' · ');
+      const own = (points.has(name) ? points : points.set(name, new Map())).get(name)!;
+      const y = number_in(row[column]);
+      if (y == null && row[column] != null) ++not_finite;
+      if (!n && own.has(x)) ++repeated;
+      own.set(x, y);
+    });
+  });
+
+  const names = roles.names.length ? [...points.keys()].sort(by_name) : [...points.keys()];
+  const series = names.slice(0, kMaxSeries).map((name) => {
+    const own = points.get(name)!;
+    const x = [...own.keys()].sort((a, b) => a - b);
+    return { name, x, y: x.map((at) => own.get(at) ?? null) };
+  });
+  const notes = [
+    !roles.values.length && columns.length > 0 && 'The result has no numeric column to draw.',
+    names.length > kMaxSeries && `Only ${kMaxSeries} of ${count(names.length)} series are drawn.`,
+    unplaced > 0 && `Not drawn: ${plural(unplaced, 'row')} without a valid ${first?.name}.`,
+    not_finite > 0 && `Not drawn: ${plural(not_finite, 'value')} of NaN or infinity.`,
+    repeated > 0 && `Not drawn: ${plural(repeated, 'row')} with the same ${first?.name} and series as a later row. Use GROUP BY.`,
+  ].filter((note) => note !== false);
+  const x = [...new Set(series.flatMap((one) => one.x))].sort((a, b) => a - b);
+  const outside = !x.length && roles.values.length && extent.from <= extent.to ? extent : null;
+  return { axis, labels: [...labels.keys()], x, series, outside, notes };
+};
+
+// The index of the element of an ascending list that is nearest to `value`, or -1 if the list is empty.
+export const nearest = (list: number[], value: number): number => {
+  let [low, high] = [0, list.length - 1];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (list[middle]! < value) low = middle + 1;
+    else high = middle;
+  }
+  return high > 0 && value - list[high - 1]! < list[high]! - value ? high - 1 : high;
+};
+
+export const value_at = ({ x, y }: Series, at: number): number | null => {
+  const i = nearest(x, at);
+  return x[i] === at ? y[i]! : null;
+};
+
+export const known_values = ({ y }: Series): number[] => y.filter((value) => value != null);
+
+export const extent_of = (values: Iterable<number | null>): [number, number] => {
+  let [least, most] = [Infinity, -Infinity];
+  for (const value of values) if (value != null) [least, most] = [Math.min(least, value), Math.max(most, value)];
+  return [least, most];
+};
+
+// The median distance between neighbouring points, and whether most points are that far apart.
+export const spacing_of = (x: number[]): { step: number; regular: boolean } => {
+  const steps = Float64Array.from(x.slice(1), (at, i) => at - x[i]!).sort();
+  const step = steps[(steps.length - 1) >> 1] ?? 0;
+  return { step, regular: steps.length > 2 && steps[steps.length >> 2]! >= 0.8 * step };
+};
+
+// Gives all series the same x, as stacking needs. The series beyond the limit are summed.
+export const aligned = (series: Series[], x: number[]): Series[] => {
+  const kept = series.length > kMaxStacked ? series.slice(0, kMaxStacked - 1) : series;
+  const result = kept.map((one) => ({ name: one.name, x, y: x.map((at) => value_at(one, at)) }));
+  if (kept === series) return result;
+  const sums = new Map<number, number>();
+  for (const one of series.slice(kept.length))
+    one.y.forEach((y, i) => y != null && sums.set(one.x[i]!, (sums.get(one.x[i]!) ?? 0) + y));
+  return [...result, { name: `${series.length - kept.length} others`, x, y: x.map((at) => sums.get(at) ?? null) }];
+};
