@@ -1,0 +1,119 @@
+// The live definition and results of one dashboard. Changes are shown in the next animation frame, unless the page is paused.
+//
+//   const data = new DashboardData();
+//   $effect(() => data.subscribe(name, { range, variables }));
+//   ... data.definition, data.panel(0)?.rows, data.choices('room')?.rows
+import { untrack } from 'svelte';
+import { SvelteMap } from 'svelte/reactivity';
+import { authorized_fetch } from '../lib/login.svelte.js';
+import { live } from '../live/live.svelte.js';
+import { kDashboard } from '../live/panels.js';
+import type { Dashboard, TimeRange } from './model.js';
+import { changed_result, type DashboardChange, type PanelData } from './panel_changes.js';
+
+export type { PanelData };
+
+export interface Selection {
+  range?: TimeRange | { last: number } | 'all' | null; // ms; by default, the dashboard's time_range
+  variables?: Record<string, string | null>; // null is SQL's NULL; an absent variable has its default
+}
+
+const parameters_of = ({ range, variables }: Selection): string[] => {
+  const parts: string[] = [];
+  if (range === 'all') parts.push('last=all');
+  else if (range && 'last' in range) parts.push(`last=${Math.round(range.last)}`);
+  else if (range) parts.push(`from=${Math.floor(range.from)}`, `to=${Math.ceil(range.to)}`);
+  for (const [name, value] of Object.entries(variables ?? {})) {
+    const escaped = encodeURIComponent(name);
+    parts.push(value === null ? `null=${escaped}` : `var.${escaped}=${encodeURIComponent(value)}`);
+  }
+  return parts;
+};
+
+export class DashboardData {
+  definition = $state.raw<Dashboard | null>(null); // null until it is known, and after an error
+  error = $state<string | null>(null); // why the dashboard cannot be read
+  status = $state<number | null>(null); // the HTTP status of that error: 404 if the dashboard does not exist
+  #shown = new SvelteMap<string, PanelData>();
+
+  #name = '';
+  #received: DashboardChange | null = null; // a definition or an error that is not shown yet
+  #results: Record<string, PanelData> = {};
+
+  // Returns null until the first result, and for a panel without a query. `index` is the position in definition.panels.
+  panel(index: number): PanelData | null {
+    return this.#shown.get(String(index)) ?? null;
+  }
+
+  // The result of a variable's query. Its first column has the choices.
+  choices(variable: string): PanelData | null {
+    return this.#shown.get(`:${variable}`) ?? null;
+  }
+
+  // Returns the function that unsubscribes, for use in $effect. Another selection discards the results, but not the definition.
+  subscribe(name: string, selection: Selection = {}): () => void {
+    const source = [kDashboard, `name=${encodeURIComponent(name)}`, ...parameters_of(selection)].join(';');
+    let frame = 0;
+    let is_first = true; // the first results are shown even while the page is paused
+    const paint = () => {
+      const is_held = live.paused && !is_first;
+      frame = is_held ? requestAnimationFrame(paint) : 0;
+      if (is_held) return;
+      this.#show();
+      is_first &&= this.definition?.panels.some((panel, i) => panel.sql && !this.panel(i)) ?? true;
+    };
+    untrack(() => {
+      this.#receive(name === this.#name && this.definition ? { definition: this.definition } : {}, true);
+      this.#name = name;
+      this.#show();
+    });
+    const stop = live.listen(source, (change) => {
+      this.#receive(change as DashboardChange);
+      frame ||= requestAnimationFrame(paint);
+    });
+    return () => {
+      stop();
+      cancelAnimationFrame(frame);
+    };
+  }
+
+  // Runs the queries of a CREATE DASHBOARD statement once, without storing it. An invalid statement sets `error`.
+  async preview(sql: string, selection: Selection = {}, signal?: AbortSignal): Promise<void> {
+    let change: DashboardChange;
+    try {
+      const response = await authorized_fetch(`/api/dashboards/preview?${parameters_of(selection).join('&')}`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/sql' },
+        body: sql,
+        signal,
+      });
+      change = { status: response.status, ...((await response.json()) as DashboardChange) };
+    } catch {
+      change = { error: 'Cannot connect to Weir. Try again later.', status: 503 };
+    }
+    if (signal?.aborted) return;
+    this.#receive(change);
+    this.#show();
+  }
+
+  #receive(change: DashboardChange, is_reset = Boolean(change.definition || change.error)): void {
+    if (is_reset) {
+      this.#received = change;
+      this.#results = {};
+    }
+    for (const [id, result] of Object.entries(change.results ?? {}))
+      this.#results[id] = changed_result(this.#results[id], result);
+  }
+
+  #show(): void {
+    if (this.#received) {
+      const { definition = null, error = null, status = null } = this.#received;
+      if (JSON.stringify(definition) !== JSON.stringify(this.definition)) this.definition = definition;
+      this.error = error;
+      this.status = error ? status : null;
+      this.#received = null;
+    }
+    for (const id of [...this.#shown.keys()]) if (!this.#results[id]) this.#shown.delete(id);
+    for (const [id, result] of Object.entries(this.#results)) this.#shown.set(id, result);
+  }
+}
