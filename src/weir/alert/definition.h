@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/alert/silence.h"
 #include "weir/streams/plan.h"
 
 namespace weir::alert {
@@ -11,11 +12,19 @@ namespace weir::alert {
 struct Notification {
   enum class Kind : uint8_t { kEmail, kWebhook };
   struct Argument {
-    std::string name;  // email: to, subject, body; webhook: url, body, and header_NAME for each header
+    std::string name;  // such as to, subject, url, body or header_NAME; docs/alerts.md lists them
     std::string text;  // a template with {{column}} placeholders
   };
   Kind kind = Kind::kEmail;
   std::vector<Argument> arguments;
+};
+
+// When the notifications are sent. It is not part of the plan, so an alert keeps its state when the policy changes.
+struct NotificationPolicy {
+  bool sends_resolved = false;
+  std::vector<size_t> group_by;  // columns of the plan
+  int64_t group_wait_us = 0;     // 0 without grouping
+  int64_t hourly_limit = 0;      // 0 for no limit
 };
 
 struct Definition {
@@ -28,6 +37,8 @@ struct Definition {
   streams::TimestampUs notify_from_us = streams::kNoTime;
   std::vector<Notification> notifications;  // if empty, firings are only listed
   std::string text;                         // the statement as written
+  NotificationPolicy policy = {};
+  std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_silences()
 };
 
 }  // namespace weir::alert

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -29,19 +30,26 @@ struct Message {
   // A webhook's headers, as name and value. They may contain credentials, so they are never returned to readers of firings.
   std::vector<std::pair<std::string, std::string>> headers;
   bool has_default_body = false;  // Weir generated the webhook body, so it contains no secret
+  std::string html = {};          // e-mails only: the HTML alternative of `body`; empty for none
 };
 
 using Row = std::vector<std::pair<std::string, columnar::Value>>;
 
 struct Firing {
   enum class State : uint8_t {
-    kWaiting,    // the row exists and the delay is running
-    kCancelled,  // the row was removed during the delay; nothing is sent
-    kPending,    // in the outbox; retried after failures
-    kSent,       // accepted by the server; without a mail server, only in the inbox
-    kMissed,     // not sent, because it was due more than an hour earlier
-    kFailed,     // rejected permanently, or undeliverable for a day
+    kWaiting,     // the row exists and the delay is running
+    kCancelled,   // the row was removed during the delay; nothing is sent
+    kPending,     // in the outbox; retried after failures
+    kSent,        // accepted by the server; without a mail server, only in the inbox
+    kMissed,      // not sent, because it was due more than an hour earlier
+    kFailed,      // rejected permanently, or undeliverable for a day
+    kSilenced,    // not sent, because a silence matched its row
+    kQueued,      // waits for the message of its group
+    kGrouped,     // listed in the message of the firing `reported_in`
+    kSuppressed,  // not sent because of the hourly limit; counted in the summary `reported_in`
   };
+  // Messages that do not announce a row are listed like firings.
+  enum class Kind : uint8_t { kFiring, kResolution, kSummary, kTest };
   uint64_t id = 0;
   std::string alert;
   Row row;  // the row when it appeared; replaced when it fires
@@ -54,6 +62,21 @@ struct Firing {
   std::vector<Message> messages;
   std::vector<Evidence> evidence;
   std::vector<std::string> topics = {};  // the topics of the evidence; a name is empty if the user may not read that topic
+  Kind kind = Kind::kFiring;
+  uint64_t count = 1;           // the number of firings that its messages report
+  uint64_t reported_in = 0;     // the ID of the entry whose messages report this firing, if that is another entry
+  TimestampUs resolved_at = 0;  // the event time at which the row disappeared; 0 if it has not, or without SEND RESOLVED
 };
+
+inline std::string_view name_of(Firing::State state) {
+  constexpr std::string_view kNames[] = {"waiting", "cancelled", "pending", "sent",    "missed",
+                                         "failed",  "silenced",  "queued",  "grouped", "suppressed"};
+  return kNames[static_cast<size_t>(state)];
+}
+
+inline std::string_view name_of(Firing::Kind kind) {
+  constexpr std::string_view kNames[] = {"firing", "resolution", "summary", "test"};
+  return kNames[static_cast<size_t>(kind)];
+}
 
 }  // namespace weir::alert

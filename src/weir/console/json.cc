@@ -9,23 +9,6 @@
 #include "weir/engine/view_warnings.h"
 
 namespace weir::console {
-namespace {
-
-std::string_view name_of(alert::Firing::State state) {
-  using enum alert::Firing::State;
-  switch (state) {
-    case kWaiting: return "waiting";
-    case kCancelled: return "cancelled";
-    case kPending: return "pending";
-    case kSent: return "sent";
-    case kMissed: return "missed";
-    case kFailed: return "failed";
-  }
-  return "";
-}
-
-}  // namespace
-
 std::optional<std::string_view> null_if_empty(std::string_view text) { return text.empty() ? std::nullopt : std::optional(text); }
 
 void append_fields(std::string& json, std::string_view more) {

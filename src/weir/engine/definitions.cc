@@ -37,23 +37,6 @@ bool is_inlined_view(const PlanNode& step, const std::vector<std::string>& excep
   return step.kind == PlanNode::Kind::kView && !step.name.empty() && std::ranges::find(except, step.name) == except.end();
 }
 
-alert::Definition alert_of(const sql::CreateAlert& made) {
-  alert::Definition definition{
-      .name = made.object->name,
-      .plan = made.plan,
-      .key = made.key,
-      .delay_us = made.delay_us,
-      .cooldown_us = made.cooldown_us,
-      .text = made.object->text,
-  };
-  for (const sql::CreateAlert::Notification& notification : made.notifications) {
-    alert::Notification& added = definition.notifications.emplace_back();
-    added.kind = notification.is_email ? alert::Notification::Kind::kEmail : alert::Notification::Kind::kWebhook;
-    for (const auto& [name, text] : notification.arguments) added.arguments.push_back({name, text});
-  }
-  return definition;
-}
-
 std::string field_text(const columnar::Field& field) { return fmt::format("{}::{}", field.name, columnar::name_of(field.type)); }
 
 std::string schema_text(const columnar::Schema& schema) {
@@ -113,6 +96,24 @@ std::string dataflow_text(const DataflowDefinition& dataflow) {
 }
 
 }  // namespace
+
+alert::Definition alert_of(const sql::CreateAlert& made) {
+  alert::Definition definition{
+      .name = made.object->name,
+      .plan = made.plan,
+      .key = made.key,
+      .delay_us = made.delay_us,
+      .cooldown_us = made.cooldown_us,
+      .text = made.object->text,
+      .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit},
+  };
+  for (const sql::CreateAlert::Notification& notification : made.notifications) {
+    alert::Notification& added = definition.notifications.emplace_back();
+    added.kind = notification.is_email ? alert::Notification::Kind::kEmail : alert::Notification::Kind::kWebhook;
+    for (const auto& [name, text] : notification.arguments) added.arguments.push_back({name, text});
+  }
+  return definition;
+}
 
 const streams::PlanPtr& DataflowDefinition::plan() const {
   if (const auto* const view = std::get_if<streams::ViewDefinition>(&definition)) return view->plan;

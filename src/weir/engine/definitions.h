@@ -36,6 +36,8 @@ std::string state_signature(const DataflowDefinition& dataflow);
 // are ignored.
 std::string result_signature(const DataflowDefinition& dataflow);
 
+alert::Definition alert_of(const sql::CreateAlert& made);
+
 // The sources and dataflows that a list of statements defines.
 class Definitions {
  public:

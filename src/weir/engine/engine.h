@@ -25,6 +25,7 @@
 
 #include "weir/alert/firing.h"
 #include "weir/alert/firing_filter.h"
+#include "weir/alert/silence.h"
 #include "weir/client/cluster.h"
 #include "weir/connect/status.h"
 #include "weir/engine/engine_options.h"
@@ -103,6 +104,8 @@ struct ObjectStatus {
   std::optional<connect::Status> connector = {};  // of a source or a sink that has one
   std::optional<uint64_t> dead_letters = {};      // since startup; nullopt if the object has no dead-letter topic or connector
   ObjectFlow flow = {};
+  bool is_paused = false;                     // by ALTER ... PAUSE
+  std::vector<alert::Silence> silences = {};  // of an alert: those that have not expired
 
   // Redacts the status for a user who may not see the object's inputs.
   void redact_sources() {

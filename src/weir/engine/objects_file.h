@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/alert/silence.h"
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
 
@@ -71,6 +72,7 @@ struct ObjectEntry {
   std::optional<Pause> pause = {};
   std::map<std::string, std::string> comments = {};        // as in sql::Object
   std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
+  std::vector<alert::Silence> silences = {};               // of an alert; some may have expired
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

@@ -74,6 +74,8 @@ class RunningJob {
   streams::JobStatus status() const;
   streams::JobStatus status(std::string_view dataflow) const;
   std::vector<streams::StepStatistics> statistics(std::string_view dataflow) const { return job_->statistics(dataflow); }
+  // Applies the silences of the alerts in `wanted`, which has the same dataflows as spec().
+  void set_silences(const JobSpec& wanted);
   // Forces an epoch even if there is no new input.
   void wake() const { job_->wake(); }
 

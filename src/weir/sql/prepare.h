@@ -42,6 +42,26 @@ struct CreateAlert {
   int64_t delay_us = 0;
   int64_t cooldown_us = 0;
   std::vector<Notification> notifications;
+  bool sends_resolved = false;
+  std::vector<size_t> group_by = {};  // columns of the plan
+  int64_t group_wait_us = 0;          // 0 without grouping
+  int64_t hourly_limit = 0;           // 0 for no limit
+};
+// ALTER ALERT ... SILENCE; or UNSILENCE, which has neither `duration_us` nor `until_us`.
+struct SetSilence {
+  std::string name;
+  std::string comment;
+  std::optional<int64_t> duration_us = {};
+  std::optional<int64_t> until_us = {};
+  bool ends_all = false;
+  // Columns, each with its values as text, or with none for NULL. Both are sorted.
+  std::vector<std::pair<std::string, std::vector<std::string>>> matches = {};
+};
+struct TestAlert {
+  std::string name;
+  bool is_resolved = false;
+  std::optional<CreateAlert> unsaved = {};                        // nullopt for a stored alert
+  std::vector<std::pair<std::string, columnar::Value>> row = {};  // the values that the statement gives
 };
 struct CreateSink {
   ObjectPtr object;
@@ -154,7 +174,7 @@ struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
-               RenameObject, SetComment, RefreshView>
+               RenameObject, SetComment, RefreshView, SetSilence, TestAlert>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

@@ -115,6 +115,12 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
 
 }  // namespace
 
+Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema) {
+  if (const std::optional<size_t> column = schema.find(name.text)) return *column;
+  return text.error_at(name.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" of the alert does not exist", name.text),
+                       suggest_names(name.text, names_of(schema)));
+}
+
 Result<Prepared> bind_statement(const StatementContext& context, const CreateAlertStatement& statement) {
   const SourceText& text = context.text;
   WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kAlert, statement.creation));

@@ -39,6 +39,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const RenameSta
 Result<Prepared> bind_statement(const StatementContext& context, const CommentStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateSchemaStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const RefreshViewStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const SilenceStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const TestAlertStatement& statement);
+
+// Resolves a column of an alert's query.
+Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema);
 
 // The object that a CREATE statement defines, or null for other statements.
 ObjectPtr object_of(const Prepared& prepared);

@@ -57,6 +57,11 @@ Result<Statement> parse_refresh_view(TokenStream& in);
 // parse_backtest.cc
 Result<Statement> parse_backtest(TokenStream& in, ParseState& state);
 
+// parse_alert_control.cc
+bool is_at_silence(const TokenStream& in);
+Result<Statement> parse_silence(TokenStream& in);
+Result<Statement> parse_test_alert(TokenStream& in, ParseState& state);
+
 // parse_explain.cc, after EXPLAIN
 Result<Statement> parse_explain(TokenStream& in, ParseState& state);
 

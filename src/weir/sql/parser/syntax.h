@@ -288,7 +288,31 @@ struct CreateAlertStatement {
   std::optional<Identifier> delay;
   std::optional<Identifier> cooldown;
   std::vector<NotificationCall> notifications;
+  std::optional<Span> send_resolved;
+  std::vector<Identifier> group_by;
+  std::optional<Identifier> group_wait;
+  std::optional<Identifier> hourly_limit;  // a number as written
   CreateMode creation = CreateMode::kPlain;
+};
+struct ColumnValues {
+  Identifier column;
+  std::vector<Identifier> values;  // constants as text; empty for NULL
+};
+// ALTER ALERT ... SILENCE; or UNSILENCE, which has neither `duration` nor `until`.
+struct SilenceStatement {
+  Identifier name;
+  bool if_exists = false;
+  std::optional<Identifier> duration;
+  std::optional<Identifier> until;
+  bool has_condition = false;
+  std::vector<ColumnValues> matches;
+  Identifier comment;
+};
+struct TestAlertStatement {
+  Identifier name;
+  bool is_resolved = false;
+  std::vector<ColumnValues> row;
+  std::optional<CreateAlertStatement> unsaved;
 };
 // BACKTEST ALERT
 struct BacktestStatement {
@@ -378,7 +402,7 @@ struct Statement {
                DropStatement, ShowStatement, CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement,
                OwnerStatement, PauseStatement, CreateConnectorStatement, SnapshotStatement, CreateIndexStatement,
                RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement, CommentStatement,
-               CreateSchemaStatement, RefreshViewStatement>
+               CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME
