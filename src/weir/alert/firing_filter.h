@@ -7,14 +7,19 @@
 
 namespace weir::alert {
 
+struct Firing;
+
 struct FiringFilter {
   enum class Messages : uint8_t { kIgnored, kAny, kEmail, kWebhook };
 
   uint32_t states = UINT32_MAX;            // one bit for each Firing::State
+  uint32_t kinds = UINT32_MAX;             // one bit for each Firing::Kind
   Messages messages = Messages::kIgnored;  // the firing has a message of this kind
   // Only the firings that follow this one in the list. The default precedes all firings.
   int64_t after_appeared = INT64_MAX;
   uint64_t after_id = 0;
 };
+
+bool matches_filter(const Firing& firing, const FiringFilter& filter);
 
 }  // namespace weir::alert
