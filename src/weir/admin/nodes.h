@@ -16,6 +16,12 @@
 
 namespace weir::admin {
 
+inline constexpr std::string_view kNoQuorumProblem =
+    "no active controller: a majority of the controller quorum is down or unreachable, so leaders cannot fail over and metadata "
+    "cannot change";
+inline constexpr std::string_view kNoQuorumAdvice =
+    "start the nodes that are down or repair the network; see \"The controller quorum is lost\" in docs/runbooks.md";
+
 enum class NodeState : uint8_t {
   kUp,
   kUnreachable,  // not fenced, but it did not respond in time
@@ -57,6 +63,10 @@ struct ClusterSnapshot {
 
   bool has_lost_quorum() const { return !quorum && quorum.error().code() == ErrorCode::kNotController; }
 };
+
+// The result has no voters if the brokers do not report them. Errors: kNotController if no controller responds in time; errors
+// from client::ClusterAdmin.
+Task<Result<client::QuorumState>> read_quorum(client::Cluster* cluster, client::Patience patience);
 
 // Errors: those of read_topics().
 Task<Result<ClusterSnapshot>> read_cluster(client::Cluster* cluster, SnapshotParts parts);

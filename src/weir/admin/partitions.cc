@@ -1,7 +1,6 @@
 #include "weir/admin/partitions.h"
 
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -33,6 +32,8 @@ Task<void> read_offsets_at(client::Cluster* cluster, BrokerId leader, protocol::
 client::Patience within(client::Cluster& cluster, Duration timeout) {
   return {Deadline::at(cluster.environment().executor.now() + timeout), {}};
 }
+
+std::string reason_of(const Error& error) { return error.message().empty() ? error.describe() : error.message(); }
 
 Task<Result<void>> call_broker(client::Cluster* cluster, BrokerId broker, rpc::Call call, client::Patience patience,
                                int16_t version_max) {

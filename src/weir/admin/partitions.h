@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -19,6 +20,8 @@ using runtime::Task;
 inline constexpr Duration kRequestTimeout = 3s;
 
 client::Patience within(client::Cluster& cluster, Duration timeout = kRequestTimeout);
+// Returns the message of the error, or its name if it has none.
+std::string reason_of(const Error& error);
 // Sends one request to one broker, without retries.
 Task<Result<void>> call_broker(client::Cluster* cluster, BrokerId broker, rpc::Call call, client::Patience patience,
                                int16_t version_max = INT16_MAX);

@@ -2,12 +2,11 @@
 //
 // Owner: the caller, which keeps one for each client::Cluster. Calls may overlap.
 //
-// Invariants: a lookup fetches at most kFetchedBytesMax from each leader and ends after kRequestTimeout. Results are cached, so
-// a group that does not advance costs nothing, and a lookup that reached a limit is continued by the next one.
+// Invariants: a lookup fetches at most kFetchedBytesMax from each leader and starts no request after a second. Results are
+// cached, so a group that does not advance costs nothing, and a lookup that reached a limit is continued by the next one.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -15,14 +14,15 @@
 #include <vector>
 
 #include "weir/admin/partitions.h"
+#include "weir/codec/compression.h"
 
 namespace weir::admin {
 
 class RecordTimes {
  public:
   static constexpr size_t kFetchedBytesMax = 8 << 20;
-  static constexpr size_t kCachedMax = 200'000;
-  static constexpr size_t kEndSamplesMax = 300;  // for each partition
+  static constexpr size_t kUnusedRecordsMax = 64;  // for each partition
+  static constexpr size_t kEndSamplesMax = 300;    // for each partition
 
   using Positions = std::map<PartitionKey, std::set<Offset>>;
 
@@ -42,16 +42,17 @@ class RecordTimes {
   };
   struct PartitionTimes {
     Uuid topic_id;
-    std::map<Offset, Found> records;
-    std::deque<std::pair<TimestampMs, Offset>> ends;
+    std::map<Offset, Found> records = {};
+    std::vector<std::pair<TimestampMs, Offset>> ends = {};
+    MonoTime denied_until = {};
   };
 
   PartitionTimes& times_of(const client::Topic& topic, PartitionIndex partition);
-  static Task<void> fetch_from(RecordTimes* self, client::Cluster* cluster, const std::vector<client::TopicPtr>* topics,
-                               BrokerId leader, Positions positions);
+  static Task<void> fetch_from(RecordTimes* self, client::Cluster* cluster, BrokerId leader, Positions positions);
+  // Returns whether `bytes` contains a record at or after `offset`.
+  static bool add_batches(PartitionTimes& times, Offset offset, ByteView bytes, codec::Codecs& codecs);
 
   std::map<PartitionKey, PartitionTimes> partitions_;
-  size_t cached_ = 0;  // records and samples added since the cache was last cleared
 };
 
 }  // namespace weir::admin
