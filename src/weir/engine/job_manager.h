@@ -34,6 +34,7 @@ class JobManager {
   streams::JobStatus status(std::string_view name) const;
   const std::map<uint64_t, std::unique_ptr<RunningJob>>& jobs() const { return jobs_; }
   const ConnectorSources& sources() const { return *context_.sources; }
+  const SystemViews& system_views() const { return *context_.system_views; }
   bool has_failed_job() const { return has_failed_job_; }
   // The number of times that a job was opened.
   uint64_t opened_jobs() const { return opened_jobs_; }
