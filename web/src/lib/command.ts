@@ -13,6 +13,10 @@ export const weir_command = (...words: (string | number)[]): string => {
   return ['weir', ...all.map((word) => shell_word(String(word)))].join(' ');
 };
 
+// A command whose argument is a name. A name that starts with a hyphen must follow the options.
+export const named_command = (command: string[], name: string, ...options: (string | number)[]): string =>
+  name.startsWith('-') ? weir_command(...command, ...options, '--', name) : weir_command(...command, name, ...options);
+
 export const sql_command = (sql: string): string => `weir sql -c ${shell_word(sql)}`;
 
 // A string literal of SQL. For identifiers, see names.ts.

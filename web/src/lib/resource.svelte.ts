@@ -1,7 +1,7 @@
 // A JSON resource that is requested repeatedly for as long as a component is mounted.
 import { untrack } from 'svelte';
 import { live } from '../live/live.svelte.js';
-import { get_json } from './api.js';
+import { error_of, get_json, send_json } from './api.js';
 
 const kInterval = 3000; // ms between a response and the next request
 
@@ -30,6 +30,13 @@ export class Resource<T> {
     this.value = result.value;
     this.error = null;
     this.received = live.now;
+  }
+
+  // Sends a change, then requests the resource again. Resolves to the error of the change, or to null.
+  async change(...request: Parameters<typeof send_json>): Promise<string | null> {
+    const error = error_of(await send_json(...request));
+    if (error == null) await this.refresh();
+    return error;
   }
 
   // Starts polling `path`, and returns the function that stops it.

@@ -10,7 +10,11 @@ export interface Message {
   bytes?: number;
 }
 export interface FullMessage extends Message {
-  headers: [name: string, value: string | null][];
+  headers: [name: string, value: string | null, base64?: string][];
+  // The stored bytes, if they are not valid UTF-8 or were decoded with a schema.
+  key_base64?: string;
+  value_base64?: string;
+  value_schema_id?: number;
   key_decode_error?: string;
   value_decode_error?: string;
 }
@@ -32,14 +36,14 @@ export interface Topic {
   histogram: Histogram | null;
 }
 
-const path = (topic: string) => '/api/topics/' + encodeURIComponent(topic);
+export const topic_path = (topic: string) => '/api/topics/' + encodeURIComponent(topic);
 // `partition` restricts the histogram to one partition; "" counts all of them.
 export const fetch_topic = (topic: string, buckets: number, partition = ''): Promise<ApiResult<Topic>> =>
-  get_json(`${path(topic)}?buckets=${buckets}${partition && '&partition=' + partition}`);
+  get_json(`${topic_path(topic)}?buckets=${buckets}${partition && '&partition=' + partition}`);
 export const fetch_messages = (topic: string, options: Record<string, string>): Promise<ApiResult<Messages>> =>
-  get_json(`${path(topic)}/records?${new URLSearchParams(options).toString()}`);
+  get_json(`${topic_path(topic)}/records?${new URLSearchParams(options).toString()}`);
 export const fetch_message = (topic: string, place: string): Promise<ApiResult<FullMessage>> =>
-  get_json(`${path(topic)}/records/${place.replace(':', '/')}`);
+  get_json(`${topic_path(topic)}/records/${place.replace(':', '/')}`);
 
 export const place_of = ({ partition, offset }: Message): string => `${partition}:${offset}`;
 

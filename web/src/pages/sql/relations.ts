@@ -4,7 +4,8 @@ import { describe, type Column } from '../../lib/query.js';
 import { live } from '../../live/live.svelte.js';
 import { kObjects } from '../../live/objects.svelte.js';
 
-export const kTopicNames = '~topics;order=name';
+export const kTopicsMax = 10_000; // the most rows that a live panel can have
+export const kTopicNames = `~topics;order=name;limit=${kTopicsMax}`;
 
 export interface Relation {
   name: string; // quoted for SQL

@@ -39,7 +39,7 @@
 <form class="ask-log" onsubmit={send}>
   <label class="where">
     <span class="sr">Show records where</span><span class="m muted" aria-hidden="true">where</span>
-    <input type="text" data-filter bind:value={where} placeholder="event = 'view' AND price > 10" spellcheck="false" autocomplete="off" autocapitalize="off" />
+    <input type="text" data-filter bind:value={where} placeholder="status = 'ok' AND value > 10" spellcheck="false" autocomplete="off" autocapitalize="off" />
   </label>
   <select aria-label="Partition" bind:value={partition}>
     <option value="">All partitions</option>

@@ -1,140 +1,66 @@
-<!-- The record browser for one topic: search, inspect and follow. The search parameters are stored in the URL. -->
+<!-- The page of one topic: its actions, and tabs for its records, partitions, groups and configuration. -->
 <script lang="ts">
-  import { untrack } from 'svelte';
-  import Command from '../../parts/Command.svelte';
-  import SqlError from '../../parts/SqlError.svelte';
-  import VirtualTable from '../../parts/VirtualTable.svelte';
-  import { base_path } from '../../lib/base_path.js';
-  import { curl } from '../../lib/curl.js';
-  import { count, duration, number_of, plural, short, time } from '../../lib/format.js';
-  import { parse_error_position } from '../../lib/error_position.js';
-  import { route } from '../../lib/route.svelte.js';
-  import { place_of } from '../../lib/topic.js';
+  import ActionDialog from '../../parts/ActionDialog.svelte';
+  import Tabs from '../../parts/Tabs.svelte';
+  import { error_of, send_json } from '../../lib/api.js';
+  import { named_command } from '../../lib/command.js';
+  import { count, number_of, short } from '../../lib/format.js';
+  import { href_of, route } from '../../lib/route.svelte.js';
+  import { topic_path } from '../../lib/topic.js';
   import type { Row } from '../../live/panels.js';
-  import Form from './Form.svelte';
-  import Record from './Record.svelte';
-  import RecordHistogram from './RecordHistogram.svelte';
-  import { url_of, kLinesBefore, parse_search_params, editable_sql_of, type SearchParams } from './search_params.js';
-  import { Search } from './search.svelte.js';
+  import Configuration from './Configuration.svelte';
+  import Groups from './Groups.svelte';
+  import Partitions from './Partitions.svelte';
+  import Produce from './Produce.svelte';
+  import Records from './Records.svelte';
+  import { editable_sql_of, parse_search_params } from './search_params.js';
 
   let { name, now }: { name: string; now: Row | undefined } = $props();
 
-  // svelte-ignore state_referenced_locally
-  const search = new Search(name); // the component is recreated for each topic
+  const tabs = $derived(
+    ['Records', 'Partitions', 'Groups', 'Configuration'].map((title, i) => {
+      const id = title.toLowerCase();
+      return { id, title, href: href_of('topics', name) + (i ? `?tab=${id}` : '') };
+    }),
+  );
+  const tab = $derived(tabs.find(({ id }) => id === route.query.get('tab'))?.id ?? 'records');
 
-  // The search is read from the URL, so a link leads to the same records.
-  const current = $derived(JSON.stringify(parse_search_params(route.rest)));
-  $effect(() => {
-    const params = JSON.parse(current) as SearchParams;
-    untrack(() => void search.begin(params));
-    return () => untrack(() => search.stop());
-  });
-  const submit = (params: SearchParams) => {
-    if (JSON.stringify(params) === current) void search.begin(params);
-    else route.go(url_of(name, params));
+  let dialog = $state<'produce' | 'delete' | null>(null);
+  let revision = $state(0);
+  const close = () => (dialog = null);
+  const remove = async () => {
+    const error = error_of(await send_json('DELETE', topic_path(name)));
+    if (error == null) route.go('/topics');
+    return error;
   };
-
-  // The record in the URL, or the first one.
-  const in_url = $derived(new URLSearchParams(route.rest).get('record'));
-  const chosen = $derived(in_url ?? (search.found[0] && !search.following ? place_of(search.found[0]) : null));
-  const index = $derived.by(() => {
-    const at = search.found.findIndex((message) => place_of(message) === chosen);
-    return at < 0 ? null : at;
-  });
-  const choose = (at: number) => route.go(url_of(name, search.params, place_of(search.found[at]!)), true);
-
-  const day = 86_400_000; // ms
-  const many_days = $derived(search.histogram != null && search.histogram.until - search.histogram.since > day);
-  const when = (at: number | null) => {
-    if (at == null) return '-';
-    return many_days ? new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'short' }) + ' ' + time(at) : time(at, 1);
-  };
-  let width = $state(0); // of the window
-  const is_narrow = $derived(width <= 760);
-  const widths = $derived([many_days ? 140 : 100, ...(is_narrow ? [] : [128]), 112, null]);
-
-  // New records appear automatically until one is selected, which pauses the list.
-  $effect(() => {
-    if (search.following && !in_url && search.waiting.length) search.show_waiting();
-  });
-  const follow = () => {
-    if (search.following) return search.stop();
-    if (in_url) route.go(url_of(name, search.params), true);
-    void search.follow();
-  };
-
-  const fix = $derived(search.error == null ? null : parse_error_position(search.error));
-  const apply_fix = () => {
-    const { where } = search.params;
-    const begin = where.slice(fix!.column);
-    submit({ ...search.params, where: where.slice(0, fix!.column) + begin.replace(/^[\w.]+/, fix!.nearest!) });
-  };
-  // Without a condition, scrolling to the end loads more records.
-  const older = () => {
-    if (!finds && search.more && !search.running) void search.load_more();
-  };
-  const is_empty = $derived(!search.running && search.histogram == null && search.error == null && !search.found.length);
-  const looked_at = $derived.by(() => {
-    const is_all = !search.running && !search.more && search.done >= search.total;
-    return `${is_all ? 'all' : `${short(search.done)} of`} ${short(search.total)}`;
-  });
-  const finds = $derived(search.params.where.trim() !== '');
 </script>
 
-<svelte:window bind:innerWidth={width} />
-
 <div class="head">
-  <h1><a href="{base_path}/topics">Topics</a> / <code>{name}</code></h1>
-  <div class="row"><a class="b" href="{base_path}/sql#{encodeURIComponent(editable_sql_of(name, search.params))}">Open in SQL</a></div>
+  <h1><a href={href_of('topics')}>Topics</a> / <code>{name}</code></h1>
   {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained.</p>
-  {:else if is_empty}<p class="say">This topic has no records yet.</p>
-  {:else}<p class="say">Records of <code>{name}</code></p>{/if}
+  {:else}<p class="say">Topic <code>{name}</code></p>{/if}
+  <div class="actions">
+    <button class="b" onclick={() => (dialog = 'produce')}>Produce a record</button>
+    <a class="b" href="{href_of('sql')}#{encodeURIComponent(editable_sql_of(name, parse_search_params(route.rest)))}">Open in SQL</a>
+    <button class="b" onclick={() => (dialog = 'delete')}>Delete topic</button>
+  </div>
 </div>
 
-<Form params={search.params} partitions={number_of(now?.partitions) ?? 0} {submit} {follow} following={search.following} />
+<Tabs label="Parts of the topic" {tabs} current={tab} />
+{#if tab === 'partitions'}<Partitions {name} />
+{:else if tab === 'groups'}<Groups {name} />
+{:else if tab === 'configuration'}<Configuration {name} />
+{:else}<Records {name} {now} {revision} />{/if}
 
-{#if search.error != null}
-  <SqlError error={search.error} skip={kLinesBefore} />
-  {#if fix?.nearest}<p class="fix"><button class="b" onclick={apply_fix}>Use {fix.nearest}</button></p>{/if}
-{:else if is_empty}
-  <div class="blank">
-    <p>Choose Follow, then send a record. It appears here immediately.</p>
-    <Command text={`${curl(`/topics/${name}`)} -d '{"event":"view","user_id":7}'`} />
-  </div>
-{:else}
-  <p class="prog" role="status">
-    {#if search.following}
-      Following. New records appear at the top. Select one to pause the list.
-    {:else if finds}
-      <b>{count(search.found.length)}</b> found in {looked_at}
-      records{#if search.full}. The result was truncated; narrow the condition{:else if !search.running && search.took}, in {duration(search.took)}{/if}.
-    {:else}
-      <b>{count(search.found.length)}</b> of {plural(search.total, 'record')}, {search.params.start === 'newest' ? 'newest' : 'oldest'} first.
-    {/if}
-    {#if search.running && finds}<button class="l" onclick={() => search.stop()}>Stop</button>
-    {:else if search.more && finds}<button class="l" onclick={() => search.load_more()}>Continue</button>{/if}
-  </p>
-  <RecordHistogram {search} choose={(at) => submit({ ...search.params, start: 'time', at: String(at) })} />
-
-  <div class="duo" class:opened={in_url}>
-    <section aria-label="Records found">
-      {#if search.following && search.waiting.length}
-        <button class="b newer" onclick={() => search.show_waiting()}>Show {plural(search.waiting.length, 'newer record')}</button>
-      {/if}
-      <VirtualTable label="Records" count={search.found.length} {widths} chosen={index} {choose} end={older}>
-        {#snippet head()}
-          <th class="pad" scope="col">Time</th>{#if !is_narrow}<th scope="col">Partition, offset</th>{/if}
-          <th scope="col">Key</th><th scope="col">Value</th>
-        {/snippet}
-        {#snippet row(at)}
-          {@const message = search.found[at]!}
-          <td class="pad m">{when(message.time)}</td>
-          {#if !is_narrow}<td class="m muted">{message.partition} : {count(message.offset)}</td>{/if}
-          <td class="m" class:muted={message.key == null}>{message.key ?? 'null'}</td>
-          <td class="m" class:muted={message.value == null}>{message.value?.slice(0, 300) ?? 'null'}</td>
-        {/snippet}
-      </VirtualTable>
-    </section>
-    {#if chosen}<Record topic={name} place={chosen} />{/if}
-  </div>
+{#if dialog === 'produce'}<Produce {name} done={() => ++revision} {close} />{/if}
+{#if dialog === 'delete'}
+  <ActionDialog title="Delete topic" verb="Delete" confirm={name} command={named_command(['topic', 'delete'], name)} run={remove} {close}>
+    <p>All records of <code>{name}</code> are deleted permanently. Consumers, views and alerts that read it receive no more records.</p>
+  </ActionDialog>
 {/if}
+
+<style>
+  .head { margin-bottom: var(--s3); overflow-wrap: anywhere; }
+  .actions { display: flex; flex-wrap: wrap; gap: var(--s2); grid-area: 1 / 2 / 3; align-self: start; }
+  @media (max-width: 960px) { .actions { grid-area: auto / 1 / auto / -1; margin-top: var(--s2); } }
+</style>

@@ -1,0 +1,27 @@
+<!-- The groups that read a topic, with their lag in it. -->
+<script lang="ts">
+  import FilteredTable from '../../parts/FilteredTable.svelte';
+  import ResourceError from '../../parts/ResourceError.svelte';
+  import Warning from '../../parts/Warning.svelte';
+  import { count } from '../../lib/format.js';
+  import { poll } from '../../lib/resource.svelte.js';
+  import { href_of } from '../../lib/route.svelte.js';
+  import { topic_path } from '../../lib/topic.js';
+
+  let { name }: { name: string } = $props();
+
+  const kWarningsMax = 3;
+  const resource = poll<{ groups: { name: string; state: string; lag: number | null }[]; warnings: string[] }>(() => topic_path(name) + '/groups');
+</script>
+
+<ResourceError {resource} what="The groups" />
+{#if resource.value}
+  {@const { groups, warnings } = resource.value}
+  {#if warnings.length}<Warning text={['This list may be incomplete:', ...warnings.slice(0, kWarningsMax)].join('\n')} />{/if}
+  <FilteredTable label="groups" items={groups} text_of={(group) => group.name} empty="No group that you may see has members or committed offsets in this topic.">
+    {#snippet head()}<th>Group</th><th>State</th><th class="n">Lag in this topic</th>{/snippet}
+    {#snippet row(group)}
+      <td class="m"><a href={href_of('groups', group.name)}>{group.name}</a></td><td>{group.state}</td><td class="n">{count(group.lag)}</td>
+    {/snippet}
+  </FilteredTable>
+{/if}

@@ -1,0 +1,81 @@
+<!-- The dialog that stores the rows of a CSV or JSON file in a topic, which it creates if necessary. -->
+<script lang="ts">
+  import ActionDialog from '../../parts/ActionDialog.svelte';
+  import Field from '../../parts/Field.svelte';
+  import Progress from '../../parts/Progress.svelte';
+  import { send_json } from '../../lib/api.js';
+  import { named_command, shell_word } from '../../lib/command.js';
+  import { curl } from '../../lib/curl.js';
+  import { bytes } from '../../lib/format.js';
+  import type { Row } from '../../live/panels.js';
+  import { kTopicHint, kTopicPattern } from './topic_input.js';
+  import { kFileTypes, topic_of_file, type_of_file, upload, type FileType, type Uploaded } from './upload.js';
+
+  interface Props {
+    file: File | null;
+    topics: Row[] | null;
+    done: (result: Uploaded) => void;
+    close: () => void;
+  }
+  let { file = $bindable(), topics, done, close }: Props = $props();
+
+  let name = $state('');
+  let type = $state<FileType>('text/csv');
+  let key = $state('');
+  $effect(() => {
+    if (file) [name, type] = [topic_of_file(file.name), type_of_file(file.name)];
+  });
+
+  let known = $state<string | null>(null); // a topic that exists, but may not be listed yet
+  let sending = $state.raw<{ bytes: number; stop: AbortController } | null>(null);
+  const exists = $derived(name === known || !!topics?.some((topic) => topic.name === name));
+  const path = $derived(`/topics/${encodeURIComponent(name || 'NAME')}${key && '?key=' + encodeURIComponent(key)}`);
+  // One partition keeps the rows in the order of the file.
+  const command = $derived(
+    (exists ? '' : named_command(['topic', 'create'], name || 'NAME', '--partitions', 1) + ' &&\n') +
+      `${curl(path)} -H 'Content-Type: ${type}' --data-binary ${shell_word('@' + (file?.name ?? 'FILE'))}`,
+  );
+
+  const run = async () => {
+    const [topic, target, source, format] = [name, path, file!, type];
+    if (!source.size) return 'The file is empty.';
+    if (!exists) {
+      const created = await send_json('POST', '/api/topics', { name: topic, partitions: 1 });
+      if (!('error' in created) || created.status === 409) known = topic;
+      if ('error' in created) return created.error;
+    }
+    const stop = new AbortController();
+    sending = { bytes: 0, stop };
+    const result = await upload(topic, target, source, format, (bytes) => (sending = { bytes, stop }), stop.signal);
+    sending = null;
+    // After a partial upload the dialog closes, because repeating the upload would duplicate records.
+    if (result.error && result.stored === 0) return result.error;
+    done(result);
+    return null;
+  };
+</script>
+
+<ActionDialog title="Upload a file" verb="Upload" disabled={!file} {command} {run} {close}>
+  <div class="drop">
+    <Field label="File" hint={file ? `${file.name}, ${bytes(file.size)}` : 'Choose or drop a CSV, TSV, JSON or NDJSON file. Each row becomes a record.'}>
+      <input type="file" accept=".csv,.tsv,.tab,.txt,.json,.ndjson,.jsonl" onchange={(event) => (file = event.currentTarget.files?.[0] ?? file)} />
+    </Field>
+  </div>
+  <Field label="Topic" hint={exists && !sending ? 'This topic exists. The records are appended to it.' : kTopicHint}>
+    <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={name} />
+  </Field>
+  <Field label="Format" hint={type.startsWith('text/') ? 'The delimiter, the encoding and the column types are detected.' : ''}>
+    <select bind:value={type}>{#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
+  </Field>
+  <Field label="Key field" hint="Optional: the column whose value becomes the record's key."><input type="text" spellcheck="false" bind:value={key} /></Field>
+  {#if sending && file}
+    <div>
+      <Progress done={sending.bytes} total={file.size} label="Upload" />
+      <p class="row note">{bytes(sending.bytes)} of {bytes(file.size)} sent <button type="button" class="l push" onclick={() => sending?.stop.abort()}>Stop</button></p>
+    </div>
+  {/if}
+</ActionDialog>
+
+<style>
+  .drop { padding: var(--s4); border: 1px dashed var(--edge); border-radius: var(--r2); }
+</style>
