@@ -21,9 +21,9 @@ export const copy = async (text: string): Promise<boolean> => {
   }
 };
 
-export const save = (name: string, type: string, text: string): void => {
+export const save = (name: string, type: string, content: BlobPart): void => {
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([text], { type }));
+  link.href = URL.createObjectURL(new Blob([content], { type }));
   link.download = name;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);

@@ -1,5 +1,4 @@
 // Time series for charts: timestamps in ms, and one value for each.
-import type { Row } from '../live/panels.js';
 import { number_of } from './format.js';
 
 export interface Series {
@@ -16,30 +15,6 @@ export const time_of = (value: unknown): number | null => {
 };
 
 export const kMinute = 60_000;
-
-// The count over the minute before each point, computed from windows of `width` ms. A missing window counts as zero. The last
-// point is at `now`, and includes a proportional share of the window that only partly overlaps its minute.
-export const per_minute = (rows: Row[], column: string, width: number, now: number): Series => {
-  const counts = new Map<number, number>();
-  for (const row of rows) counts.set(time_of(row.window_start) ?? 0, number_of(row[column]) ?? 0);
-  const series: Series = { at: [], value: [] };
-  if (!counts.size) return series;
-  const count = (start: number) => counts.get(start) ?? 0;
-  const windows = kMinute / width;
-  const open = Math.floor(now / width) * width;
-  let sum = 0;
-  const first = Math.min(...counts.keys());
-  for (let start = first; start < open; start += width) {
-    sum += count(start) - count(start - windows * width);
-    if (start - first < (windows - 1) * width) continue; // less than a full minute of data
-    series.at.push(start + width);
-    series.value.push(sum);
-  }
-  sum += count(open) - count(open - windows * width) * ((now - open) / width);
-  series.at.push(now);
-  series.value.push(Math.max(0, Math.round(sum)));
-  return series;
-};
 
 const kBucketWidth = 10_000; // ms averaged into one point
 

@@ -1,0 +1,26 @@
+<!-- A text panel with the option `headline`, shown as the sentence at the top of the page. -->
+<script lang="ts">
+  import Warning from '../parts/Warning.svelte';
+  import PanelMenu from './PanelMenu.svelte';
+  import TextPanel from './kinds/TextPanel.svelte';
+  import type { Panel } from './model.js';
+  import type { PanelData } from './panel_data.svelte.js';
+
+  let { panel, result }: { panel: Panel; result: PanelData | null } = $props();
+
+  let element = $state<HTMLElement>();
+</script>
+
+<div class="headline">
+  <div bind:this={element}>
+    <TextPanel kind="text" title={panel.title} options={panel.options} columns={result?.columns ?? []} rows={result?.rows ?? []} headline />
+    {#if result?.error}<p class="bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>{/if}
+    <Warning text={result?.warnings.join('\n')} />
+  </div>
+  <PanelMenu {panel} {result} {element} />
+</div>
+
+<style>
+  .headline { display: flex; grid-column: 1; align-items: center; gap: var(--s2); }
+  @media (max-width: 760px) { .headline { grid-column: 1 / -1; justify-content: space-between; } }
+</style>

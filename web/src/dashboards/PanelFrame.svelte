@@ -1,0 +1,84 @@
+<!-- A panel on a dashboard: its title, age, warnings and menu, around its body. It fills its parent. -->
+<script lang="ts">
+  import type { Snippet } from 'svelte';
+  import { firing_of } from '../lib/firing.js';
+  import { seconds } from '../lib/format.js';
+  import { href_of } from '../lib/route.svelte.js';
+  import { live } from '../live/live.svelte.js';
+  import Icon from '../parts/Icon.svelte';
+  import PanelBody from './PanelBody.svelte';
+  import PanelMenu from './PanelMenu.svelte';
+  import { firing_cells, firings_panel, kFiringColumns } from './firings.js';
+  import Scroller from './kinds/Scroller.svelte';
+  import type { Panel } from './model.js';
+  import type { PanelData } from './panel_data.svelte.js';
+  import type { Range } from './selection.js';
+  import { is_time } from './values.js';
+
+  interface Props {
+    panel: Panel;
+    result: PanelData | null; // null while it is loading, and if the panel has no query
+    range?: Range;
+    choose?: (range: Range) => void;
+    tools?: Snippet; // replaces the age and the menu
+  }
+  let { panel, result: queried, range = 'all', choose, tools }: Props = $props();
+
+  const id = $props.id();
+  let element = $state<HTMLElement>();
+
+  const firings = $derived(panel.kind === 'firings' ? live.rows(firings_panel(panel.options))?.map(firing_of).map(firing_cells) : null);
+  const result = $derived(firings ? { columns: kFiringColumns, rows: firings, updated: live.lost ?? live.now, warnings: [], error: null } : queried);
+  const columns = $derived(result?.columns ?? []);
+  const rows = $derived(result?.rows ?? []);
+  const has_time = $derived(columns.some(is_time));
+
+  // `live.now` advances once per second, and a result can be newer.
+  const now = $derived(Math.max(live.now, result?.updated ?? 0));
+  const axis = $derived(range === 'all' || !has_time ? null : 'last' in range ? { from: now - range.last, to: now } : range);
+</script>
+
+<section class="s panel" class:stale={live.epoch?.stopped} role="group" aria-labelledby={id} bind:this={element}>
+  <header>
+    <h2 {id} title={panel.title}>{panel.title}</h2>
+    <span class="description muted" title={panel.options.description}>{panel.options.description ?? ''}</span>
+    <div class="panel-tools">
+      {#if tools}
+        {@render tools()}
+      {:else}
+        {#if panel.kind === 'firings'}<a class="note" href={href_of('alerts')} data-no-picture>All alerts</a>{/if}
+        {#if result?.updated}<span class="age note" class:bad={live.lost != null} data-no-picture>{seconds(now - result.updated)} old</span>{/if}
+        <PanelMenu {panel} {result} {element} />
+      {/if}
+    </div>
+  </header>
+  <div class="content">
+    {#if result?.error}
+      <Scroller label="Error of {panel.title}"><p class="error bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p></Scroller>
+    {:else if panel.sql && !result}
+      <p class="muted">{live.lost == null ? 'Loading…' : 'Waiting for the connection…'}</p>
+    {:else if !rows.length && axis && panel.sql && choose && panel.kind !== 'text' && panel.kind !== 'table'}
+      <p class="muted">No rows in this time range. <button class="l" onclick={() => choose('all')}>Show all time</button></p>
+    {:else}
+      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} range={axis} zoom={choose} />
+    {/if}
+  </div>
+  {#if result?.warnings.length}
+    <p class="warnings note warn" title={result.warnings.join('\n')}><Icon name="warn" /><span>{result.warnings.join(' ')}</span></p>
+  {/if}
+</section>
+
+<style>
+  .panel { display: flex; flex-direction: column; height: 100%; }
+  .panel > header { flex: none; gap: var(--s2); }
+  h2, .description { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  .description { flex: 1 1 0; }
+  .panel-tools { display: flex; flex: none; align-items: center; gap: var(--s2); white-space: nowrap; }
+  .content { display: flex; flex: 1; flex-direction: column; min-height: 0; }
+  .error { font-size: var(--t2); overflow-wrap: anywhere; }
+  .warnings { display: flex; gap: var(--s1); margin-top: var(--s1); }
+  .warnings span { display: -webkit-box; overflow: hidden; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2; }
+  .warn { color: var(--warn); }
+  .bad { color: var(--bad); }
+  @media (max-width: 860px) { :global(.small) .panel > header { gap: var(--s1); } :global(.small) .panel-tools { gap: 0; } }
+</style>

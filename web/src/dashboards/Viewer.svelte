@@ -1,0 +1,81 @@
+<!-- One dashboard with its live results. The time range and the variables are in the URL. -->
+<script lang="ts">
+  import { href_of, route } from '../lib/route.svelte.js';
+  import { live } from '../live/live.svelte.js';
+  import Freshness from '../parts/Freshness.svelte';
+  import Stopped from '../parts/Stopped.svelte';
+  import Headline from './Headline.svelte';
+  import PanelFrame from './PanelFrame.svelte';
+  import PanelGrid from './PanelGrid.svelte';
+  import RangePicker from './RangePicker.svelte';
+  import VariablePicker from './VariablePicker.svelte';
+  import { flag_option } from './model.js';
+  import { DashboardData } from './panel_data.svelte.js';
+  import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
+
+  let { name }: { name: string } = $props();
+
+  const data = new DashboardData();
+  const requested = $derived(range_in(route.query));
+  const chosen = $derived(requested === 'invalid' ? null : requested);
+  const variables = $derived(variables_in(route.query));
+  $effect(() => data.subscribe(name, { range: chosen, variables }));
+
+  const dashboard = $derived(data.definition);
+  const title = $derived(dashboard?.options.title || name);
+  const range: Range = $derived(chosen ?? (dashboard?.time_range_ms ? { last: dashboard.time_range_ms } : 'all'));
+  const panels = $derived(dashboard?.panels.map((panel, index) => ({ ...panel, index })) ?? []);
+  const headlines = $derived(panels.filter(({ kind, options }) => kind === 'text' && flag_option(options, 'headline')));
+  const href = $derived(href_of('dashboards', name));
+
+  const choose = (next: Range | null) => route.set_query(range_parameters(next), false);
+</script>
+
+<div class="head">
+  <h1><a href={href_of('dashboards')}>Dashboards</a> / {headlines.length ? title : name}</h1>
+  {#if dashboard}
+    <div class="controls">
+      {#each dashboard.variables as variable (variable.name)}
+        <VariablePicker
+          {variable}
+          value={route.query.get(kVariablePrefix + variable.name)}
+          choices={data.choices(variable.name)}
+          choose={(value) => route.set_query({ [kVariablePrefix + variable.name]: value }, false)}
+        />
+      {/each}
+      <RangePicker {range} {choose} />
+      <a class="b" href="{href}{href.includes('?') ? '&' : '?'}edit">Edit</a>
+    </div>
+    {#each headlines as panel (panel.index)}<Headline {panel} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
+    <Freshness />
+  {:else if data.error}
+    <p class="say">{data.status === 404 ? 'This dashboard does not exist.' : 'This dashboard could not be loaded.'}</p>
+  {:else if live.lost != null}
+    <p class="say">Waiting for the connection.</p>
+  {/if}
+</div>
+
+{#if data.error}
+  <div class="stop">
+    <p role="alert">{data.error}</p>
+    <p>
+      {#if route.query.size}<a {href}>Reset the time range and the variables</a> · {/if}<a href={href_of('dashboards')}>Show all dashboards</a>
+    </p>
+  </div>
+{:else if dashboard}
+  <Stopped />
+  {#if requested === 'invalid'}
+    <div class="stop"><p role="alert">The time range in the URL is not valid. The dashboard's default range is shown.</p></div>
+  {/if}
+  <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
+    {#snippet cell(panel)}<PanelFrame {panel} result={data.panel(panel.index)} {range} {choose} />{/snippet}
+  </PanelGrid>
+  {#if !panels.length}<p class="muted">This dashboard has no panels yet. Select Edit to add one.</p>{/if}
+{/if}
+
+<style>
+  .head { grid-template-columns: minmax(0, 1fr) fit-content(65%); }
+  h1, .say { overflow-wrap: anywhere; }
+  .controls { display: flex; flex-wrap: wrap; align-items: center; justify-content: flex-end; gap: var(--s2); }
+  @media (max-width: 760px) { h1, .controls { grid-column: 1 / -1; justify-content: flex-start; } .controls { order: 1; margin-top: var(--s2); } }
+</style>
