@@ -25,6 +25,7 @@ export interface Dashboard {
   unit: string | null;
   sql: string;
   options: Options; // title, time_range
+  time_range_ms?: number | null; // the option time_range; null is all time
   variables: Variable[];
   panels: Panel[];
 }
@@ -91,7 +92,14 @@ const kValues: OptionName[] = [...kCommon, 'unit', 'decimals'];
 const kScaled: OptionName[] = [...kValues, 'thresholds', 'min', 'max'];
 const kSeries = 'A time, then either one numeric column per series, or a series name and a value.';
 
-const kind = (label: string, width: number, height: number, options: OptionName[], columns: string, needs_query = true): KindSpec => ({
+const kind = (
+  label: string,
+  width: number,
+  height: number,
+  options: OptionName[],
+  columns: string,
+  needs_query = true,
+): KindSpec => ({
   label,
   columns,
   needs_query,
@@ -101,14 +109,39 @@ const kind = (label: string, width: number, height: number, options: OptionName[
 });
 
 export const kKindSpecs: Record<Kind, KindSpec> = {
-  number: kind('Number', 3, 4, [...kValues, 'thresholds'], 'A value. With a time column, the latest value and its trend; with a second value, the change from it.'),
+  number: kind(
+    'Number',
+    3,
+    4,
+    [...kValues, 'thresholds'],
+    'A value. With a time column, the latest value and its trend; with a second value, the change from it.',
+  ),
   line: kind('Line', 6, 8, [...kScaled, 'separate'], kSeries),
   area: kind('Area', 6, 8, [...kScaled, 'separate', 'stacked'], kSeries),
-  bar: kind('Bar', 6, 8, [...kScaled, 'stacked'], 'A label or a time, then either one numeric column per series, or a series name and a value.'),
+  bar: kind(
+    'Bar',
+    6,
+    8,
+    [...kScaled, 'stacked'],
+    'A label or a time, then either one numeric column per series, or a series name and a value.',
+  ),
   funnel: kind('Funnel', 6, 6, kValues, 'One row with a numeric column per step, or one row per step with its name and value.'),
-  heatmap: kind('Heatmap', 6, 8, kScaled, 'A time or a label for the columns, a label for the rows, and a value; or one numeric column per row.'),
+  heatmap: kind(
+    'Heatmap',
+    6,
+    8,
+    kScaled,
+    'A time or a label for the columns, a label for the rows, and a value; or one numeric column per row.',
+  ),
   table: kind('Table', 6, 8, [...kValues, 'units', 'thresholds', 'bars'], 'Any columns.'),
-  text: kind('Text', 6, 3, [...kCommon, 'template', 'headline', 'units', 'decimals'], 'The first row provides the values of the template.', false),
+  text: kind(
+    'Text',
+    6,
+    3,
+    [...kCommon, 'template', 'headline', 'units', 'decimals'],
+    'The first row provides the values of the template.',
+    false,
+  ),
   firings: kind('Recent firings', 4, 8, [...kCommon, 'alert', 'limit', 'template'], 'No query.', false),
 };
 

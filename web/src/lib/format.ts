@@ -33,11 +33,6 @@ export const percent = (part: number | null, of: number | null = 1): string => {
   return (value === 0 ? '0' : value >= 9.95 ? value.toFixed(0) : value.toPrecision(2)) + thin + '%';
 };
 
-export const money = (value: unknown): string => {
-  const number = number_of(value);
-  return number == null ? '-' : (number < 0 ? '-€' : '€') + whole.format(Math.abs(number));
-};
-
 export const bytes = (value: unknown): string => {
   let number = number_of(value);
   if (number == null) return '-';

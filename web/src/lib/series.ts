@@ -14,8 +14,6 @@ export const time_of = (value: unknown): number | null => {
   return Number.isNaN(time) ? null : time;
 };
 
-export const kMinute = 60_000;
-
 const kBucketWidth = 10_000; // ms averaged into one point
 
 // Records per second. A second without a row counts as zero. The last point is `rate`, the figure shown next to the chart.
