@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/engine/dashboard_query.h"
 #include "weir/engine/engine.h"
 
 namespace weir::console {
@@ -27,6 +28,7 @@ class EngineReader {
   virtual Task<Result<std::vector<engine::ObjectStatus>>> objects() = 0;
   // Runs all queries in one step of the engine, so views of one unit are consistent. Each query has its own result.
   virtual Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) = 0;
+  virtual Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) = 0;
   // Waits for a visible change after change number `change`, and returns the new number. Errors: kDeadlineExceeded.
   virtual Task<Result<uint64_t>> changed(uint64_t change, Duration within) = 0;
   // Returns firings, newest first. An empty `alert` selects all alerts. Message bodies may be omitted.

@@ -107,6 +107,9 @@ class FakeEngine final : public EngineAccess {
     }
     co_return results;
   }
+  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery /*query*/) override {
+    co_return fail(ErrorCode::kNotFound, "no dashboards");
+  }
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override {
     const Deadline deadline = Deadline::at(executor_.now() + within);
     while (change_ <= change) WEIR_CO_CHECK(co_await waiting_.wait(executor_, deadline));

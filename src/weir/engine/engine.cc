@@ -8,6 +8,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector_report.h"
 #include "weir/engine/connector_sources.h"
+#include "weir/engine/dashboard_reader.h"
 #include "weir/engine/ddl_executor.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
@@ -50,6 +51,7 @@ struct Engine::State {
   JobManager jobs{context, store};
   ObjectWarnings warnings{store, privileges, jobs};
   QueryService queries{context, store, privileges, names, jobs};
+  DashboardReader dashboards{context, store, privileges, names, jobs, queries};
   DdlExecutor ddl{context, store, privileges, names, jobs};
 };
 
@@ -252,6 +254,10 @@ Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& 
   WEIR_CHECK(read_view(control, [&] { found.rows = view->read(request); }));
   WEIR_TRY(found.memory, control.reserve_result(value_rows_bytes(found.rows)));
   return found;
+}
+
+Task<Result<DashboardRows>> Engine::read_dashboard(DashboardQuery query, auth::Caller caller) {
+  return state_->dashboards.read(std::move(query), std::move(caller));
 }
 
 Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runtime::StopToken stop) {

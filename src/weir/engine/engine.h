@@ -42,6 +42,8 @@ namespace weir::engine {
 
 using runtime::Task;
 
+struct DashboardQuery;  // dashboard_query.h
+struct DashboardRows;
 struct Request;  // request.h
 
 struct ViewRows {
@@ -92,7 +94,7 @@ struct ObjectFlow {
 };
 
 struct ObjectStatus {
-  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "index"
+  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "index", "dashboard"
   std::string name;
   std::string unit;
   std::string sql;
@@ -172,6 +174,8 @@ class Engine {
   Task<Result<ViewRows>> read(ReadQuery query, auth::Caller caller = internal_caller());
   // Reads all views in one step, so views of one unit are consistent with each other. Each read succeeds or fails separately.
   Task<std::vector<Result<ViewRows>>> read_all(std::vector<ReadQuery> queries, auth::Caller caller);
+  // Returns the definition of a dashboard or the results of its queries. Errors: kNotFound, kTopicAuthorizationFailed.
+  Task<Result<DashboardRows>> read_dashboard(DashboardQuery query, auth::Caller caller);
   // Resolves with the new change number once readers can see a change after `change`. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 

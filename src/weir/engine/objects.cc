@@ -29,7 +29,7 @@ sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
   using sql::ObjectKind;
   auto object = std::make_shared<sql::Object>();
   for (const ObjectKind kind : {ObjectKind::kTable, ObjectKind::kView, ObjectKind::kMaterializedView, ObjectKind::kAlert,
-                                ObjectKind::kSink, ObjectKind::kIndex}) {
+                                ObjectKind::kSink, ObjectKind::kIndex, ObjectKind::kDashboard}) {
     if (sql::name_of(kind) == entry.kind) object->kind = kind;
   }
   object->name = entry.name;

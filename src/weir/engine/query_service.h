@@ -42,13 +42,14 @@ class QueryService final : private SelectRunner {
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
 
+  // Adds the topics to `catalog`. Errors include kTopicAuthorizationFailed.
+  Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
+                                                                  const auth::Caller* caller);
+
   // Ends all queries.
   Task<void> close();
 
  private:
-  // Adds the topics to `catalog`. Errors include kTopicAuthorizationFailed.
-  Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
-                                                                  const auth::Caller* caller);
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
   // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);

@@ -21,6 +21,7 @@ std::string_view name_of(ObjectKind kind) {
     case ObjectKind::kSystemTable: return "system table";
     case ObjectKind::kSink: return "sink";
     case ObjectKind::kIndex: return "index";
+    case ObjectKind::kDashboard: return "dashboard";
   }
   WEIR_UNREACHABLE(static_cast<int>(kind));
 }

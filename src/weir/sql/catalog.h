@@ -18,7 +18,7 @@ struct ConnectorOptions;
 
 namespace weir::sql {
 
-enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable, kIndex };
+enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable, kIndex, kDashboard };
 std::string_view name_of(ObjectKind kind);       // "materialized view"
 std::string kind_with_article(ObjectKind kind);  // "an alert"
 
@@ -31,6 +31,7 @@ struct TableConstraints {
 // The hidden key of a table with append_only = false and no PRIMARY KEY.
 inline constexpr std::string_view kRowIdColumn = "_row_id";
 
+struct Dashboard;    // dashboard.h
 struct Resolution;   // resolution.h
 struct Resolutions;  // resolution.h
 
@@ -39,8 +40,8 @@ struct Object {
   std::string name;
   std::string text;                // the statement as written, without the semicolon
   std::vector<std::string> reads;  // the objects that it refers to
-  // The plan that replaces its name in FROM: a kSource node, the plan of a view, or a kView node. Null for alerts, sinks
-  // and indexes.
+  // The plan that replaces its name in FROM: a kSource node, the plan of a view, or a kView node. Null for alerts, sinks,
+  // indexes and dashboards.
   streams::PlanPtr plan;
   size_t hidden = 0;                // system tables: the number of trailing columns that * omits
   std::vector<size_t> key;          // materialized views, and tables with a PRIMARY KEY; the columns of an index
@@ -62,6 +63,7 @@ struct Object {
   // A source with a connector. If it has tables, it has no plan and no topic, and each table is a source that reads it.
   std::shared_ptr<const streams::ConnectorOptions> source_connector = {};
   std::string parent = {};  // of such a table: the name of the source
+  std::shared_ptr<const Dashboard> dashboard = {};
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 

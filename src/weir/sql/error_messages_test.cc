@@ -140,7 +140,7 @@ constexpr Mistake kMistakes[] = {
     {"CREATE VIEW v »(a) AS SELECT user_id FROM events", "column lists are not supported in CREATE VIEW",
      "name the columns in the query: SELECT ... AS name"},
     {"CREATE »MATERIALISED VIEW v AS SELECT user_id FROM events", "syntax error at or near \"MATERIALISED\"",
-     "expected SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK or ALERT; did you mean \"materialized\"?"},
+     "expected SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT or DASHBOARD; did you mean \"materialized\"?"},
     {"CREATE OR REPLACE TABLE t »AS SELECT * FROM carts", "CREATE OR REPLACE TABLE AS is not supported",
      "create the table with another name, then use ALTER TABLE ... RENAME TO"},
     {"CREATE TABLE t (a int, PRIMARY KEY (»b))", "column \"b\" named in key does not exist", "available names: a"},
@@ -208,7 +208,8 @@ constexpr Mistake kMistakes[] = {
     {"DROP MATERIALIZED VIEW »cart", "materialized view \"cart\" does not exist", "did you mean \"carts\"?"},
     {"DROP TABLE »carts", "\"carts\" is not a table", "use DROP MATERIALIZED VIEW carts"},
     {"SHOW »TRIGGERS", "syntax error at or near \"TRIGGERS\"",
-     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, CONNECTORS, STATISTICS or CREATE and a name"},
+     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, STATISTICS or CREATE "
+     "and a name"},
     {"SHOW CREATE »cart", "object \"cart\" does not exist", "did you mean \"carts\"?"},
     {"EXPLAIN (»BUFFERS) SELECT 1", "EXPLAIN option \"buffers\" is not supported",
      "supported options: ANALYZE, VERBOSE, COSTS, FORMAT"},

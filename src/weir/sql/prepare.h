@@ -71,6 +71,9 @@ struct CreateSink {
 struct CreateIndex {
   ObjectPtr object;
 };
+struct CreateDashboard {
+  ObjectPtr object;
+};
 struct DropObjects {
   std::vector<std::string> names;   // includes dependents with CASCADE; each object precedes its dependencies
   std::vector<std::string> absent;  // with IF EXISTS: the names that do not exist
@@ -174,7 +177,7 @@ struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
-               RenameObject, SetComment, RefreshView, SetSilence, TestAlert>
+               RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

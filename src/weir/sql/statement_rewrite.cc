@@ -60,8 +60,8 @@ void keep_dead_letter_topic(TextEdits& edits, const std::vector<Option>& options
 // Replaces the references of a query to one relation. A WITH query of the same name hides the relation.
 class RelationRenamer {
  public:
-  RelationRenamer(std::string_view text, std::string_view from, std::string_view to, TextEdits& edits)
-      : text_(text), from_(from), to_(to), edits_(edits) {}
+  RelationRenamer(std::string_view text, std::string_view from, std::string_view to, TextEdits& edits, bool is_dashboard = false)
+      : text_(text), from_(from), to_(to), edits_(edits), is_dashboard_(is_dashboard) {}
 
   void rename_in(const Select& query) {
     visit(query);
@@ -69,7 +69,8 @@ class RelationRenamer {
     // The old name stays as an alias if it may qualify a column, or if the new one may mean something else.
     const bool needs_alias = std::ranges::any_of(tokens_of(text_), [&](const Token& token) {
       const bool is_name = token.kind == TokenKind::kName || token.kind == TokenKind::kQuotedName;
-      return is_name && (token.text == from_ || token.text == to_) && !edits_.replaces(token.at.begin);
+      return is_name && (token.text == from_ || token.text == to_) && !edits_.replaces(token.at.begin) &&
+             (!is_dashboard_ || (token.at.begin >= query.at.begin && token.at.begin < query.at.end));
     });
     if (!needs_alias) return;
     for (const uint32_t end : unaliased_) edits_.insert(end, " AS " + print_name(from_));
@@ -139,6 +140,7 @@ class RelationRenamer {
   std::string_view from_;
   std::string_view to_;
   TextEdits& edits_;
+  bool is_dashboard_;  // the text has other queries, whose names do not matter
   std::vector<std::string_view> with_names_;
   std::vector<uint32_t> unaliased_;  // where the references without an alias end
 };
@@ -191,6 +193,13 @@ std::string with_renamed_object(std::string_view statement, std::string_view fro
     query = &sink->query;
   } else if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) {
     query = &alert->query;
+  } else if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
+    rename(dashboard->name);
+    const auto rename_in = [&](const std::optional<SelectStatement>& one) {
+      if (one) RelationRenamer(statement, from, to, edits, true).rename_in(one->query);
+    };
+    for (const VariableDeclaration& variable : dashboard->variables) rename_in(variable.query);
+    for (const PanelDeclaration& panel : dashboard->panels) rename_in(panel.query);
   }
   if (query != nullptr) RelationRenamer(statement, from, to, edits).rename_in(*query);
   return edits.apply(statement);

@@ -5,22 +5,13 @@
 
 #include <fmt/format.h>
 
-#include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/sql_error.h"
+#include "weir/engine/dashboard_json.h"
 
 namespace weir::console {
 namespace {
-
-using columnar::TypeKind;
-
-void add_cell(std::string& out, const columnar::Value& value) {
-  const std::string json = columnar::json_of(value);
-  const bool is_json = value.type.kind == TypeKind::kJsonb || value.type.kind == TypeKind::kArray;
-  const bool stands = value.is_null() || (json.starts_with('"') && !is_json);
-  out += stands ? json : codec::json_string(json);
-}
 
 columnar::Batch batch_of(columnar::SchemaPtr schema, const std::vector<std::vector<columnar::Value>>& rows, size_t& next) {
   columnar::BatchBuilder builder(std::move(schema));
@@ -86,7 +77,7 @@ void QueryLines::take_rows(std::string& out, const columnar::Batch& batch) {
     out.append(between).append("[");
     for (size_t column = 0; column < batch.columns.size(); ++column) {
       if (column > 0) out += ',';
-      add_cell(out, batch.columns[column]->value(row_));
+      engine::append_json_cell(out, batch.columns[column]->value(row_));
     }
     out += ']';
     ++row_;

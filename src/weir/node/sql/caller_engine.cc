@@ -99,6 +99,12 @@ Task<std::vector<Result<engine::ViewRows>>> CallerEngine::read(std::vector<engin
   co_return co_await host_.call([&] { return (*engine)->read_all(std::move(queries), caller_); });
 }
 
+Task<Result<engine::DashboardRows>> CallerEngine::read_dashboard(engine::DashboardQuery query) {
+  if (!query.draft.empty()) WEIR_CO_CHECK(check_statement(query.draft));
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
+  co_return co_await host_.call([&] { return engine->read_dashboard(std::move(query), caller_); });
+}
+
 Task<Result<uint64_t>> CallerEngine::changed(uint64_t change, Duration within) {
   WEIR_CO_TRY(engine::Engine* const engine, host_.current_engine());
   co_return co_await host_.call([&] { return engine->changed(change, host_.deadline_in(within)); });

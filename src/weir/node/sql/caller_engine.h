@@ -41,6 +41,7 @@ class CallerEngine final : public console::EngineAccess {
                                                       std::shared_ptr<engine::Request> request) override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
+  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override;
   Task<Result<alert::Firing>> firing(uint64_t id) override;

@@ -130,6 +130,11 @@ Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {
   co_return views;
 }
 
+Task<Result<ReadDashboard::Response>> ChildService::handle(ReadDashboard call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  co_return co_await engine.read_dashboard(std::move(call.query));
+}
+
 Task<Result<WaitForChange::Response>> ChildService::handle(WaitForChange call) {
   CallerEngine engine(host_);
   co_return co_await engine.changed(call.change, call.within);

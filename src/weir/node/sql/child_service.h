@@ -43,6 +43,7 @@ class ChildService {
   Task<Result<ListObjects::Response>> handle(ListObjects call);
   Task<Result<GetMetrics::Response>> handle(GetMetrics call);
   Task<Result<ReadViews::Response>> handle(ReadViews call);
+  Task<Result<ReadDashboard::Response>> handle(ReadDashboard call);
   Task<Result<WaitForChange::Response>> handle(WaitForChange call);
   Task<Result<ListFirings::Response>> handle(ListFirings call);
   Task<Result<GetFiring::Response>> handle(GetFiring call);

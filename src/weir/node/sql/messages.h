@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "weir/engine/dashboard_query.h"
 #include "weir/engine/engine.h"
 #include "weir/http/message.h"
 #include "weir/node/options.h"
@@ -61,6 +62,11 @@ struct ReadViews {
   auth::Caller caller;
   std::vector<engine::Engine::ReadQuery> queries;
 };
+struct ReadDashboard {
+  using Response = engine::DashboardRows;
+  auth::Caller caller;
+  engine::DashboardQuery query;
+};
 struct WaitForChange {
   using Response = uint64_t;
   uint64_t change = 0;
@@ -108,7 +114,7 @@ struct OpenSession {
 };
 
 using ChildRequest = std::variant<WaitForEngine, ListObjects, GetMetrics, ReadViews, WaitForChange, ListFirings, GetFiring,
-                                  CancelSession, RelayHttp, OpenSession>;
+                                  CancelSession, RelayHttp, OpenSession, ReadDashboard>;
 
 // --- from the SQL process to the broker ---
 

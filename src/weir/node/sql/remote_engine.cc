@@ -34,6 +34,12 @@ Task<std::vector<Result<engine::ViewRows>>> RemoteEngine::read(std::vector<engin
   co_return std::move(*views);
 }
 
+Task<Result<engine::DashboardRows>> RemoteEngine::read_dashboard(engine::DashboardQuery query) {
+  if (!supervisor_.is_unused() || !query.draft.empty()) co_return co_await call(ReadDashboard{caller_, std::move(query)});
+  if (query.name.empty()) co_return engine::DashboardRows{.definition = R"({"dashboards":[]})"};
+  co_return fail(ErrorCode::kNotFound, fmt::format("dashboard \"{}\" does not exist", query.name));
+}
+
 Task<Result<uint64_t>> RemoteEngine::changed(uint64_t change, Duration within) {
   const std::shared_ptr<SqlInstance> instance = co_await supervisor_.wait_for_engine(within);
   if (instance == nullptr) co_return fail(supervisor_.is_unused() ? ErrorCode::kDeadlineExceeded : ErrorCode::kUnavailable);

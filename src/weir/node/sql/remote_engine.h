@@ -24,6 +24,7 @@ class RemoteEngine final : public console::EngineReader {
   bool is_ready() const override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
+  Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
   // Change numbers increase monotonically across restarts of the process.
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override;

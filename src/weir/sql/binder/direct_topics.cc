@@ -26,6 +26,7 @@ Result<Prepared> bind_any_statement(const StatementContext& context, const State
 const Identifier* stored_query_name(const Statement& statement) {
   if (const auto* const view = std::get_if<CreateViewStatement>(&statement.what)) return &view->name;
   if (const auto* const sink = std::get_if<CreateSinkStatement>(&statement.what)) return &sink->name;
+  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&statement.what)) return &dashboard->name;
   const auto* const alert = std::get_if<CreateAlertStatement>(&statement.what);
   return alert == nullptr ? nullptr : &alert->name;
 }

@@ -33,6 +33,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
 Result<Prepared> bind_statement(const StatementContext& context, const RefreshStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateIndexStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const CreateDashboardStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const SubscribeStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateTableAsStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const RenameStatement& statement);

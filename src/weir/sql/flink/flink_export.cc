@@ -48,6 +48,8 @@ class FlinkScript {
       text_ += "\n" + flink_comment(
                           fmt::format("Skipped: alert \"{}\". Alerts stay in Weir, where they can read topics that Flink writes.",
                                       alert->object->name));
+    } else if (const auto* const dashboard = std::get_if<CreateDashboard>(&statement.what)) {
+      text_ += "\n" + flink_comment(fmt::format("Skipped: dashboard \"{}\".", dashboard->object->name));
     } else if (statement.tag == "CREATE INDEX") {
       errors_.emplace_back(flink::unsupported(statement.tag).error().message());
     } else {

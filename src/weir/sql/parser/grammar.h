@@ -26,6 +26,7 @@ struct ParseState {
   std::string_view expected_next;  // the tokens that could continue the statement, for a syntax error at its end
   std::vector<std::pair<Expr*, Identifier>> window_references;  // unresolved OVER references, pending a WINDOW clause
   std::vector<std::string>* topics = nullptr;                   // see `parse_statement`
+  const std::vector<VariableBinding>* variables = nullptr;      // null outside a dashboard
 };
 
 // parse_statement.cc
@@ -74,6 +75,14 @@ Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& sta
 Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState& state, CreateAlertStatement alert);
 // (name = value, ...) after WITH. A syntax error lists `examples` as option names.
 Result<std::vector<Option>> parse_options(TokenStream& in, std::string_view examples);
+
+// parse_dashboard.cc
+Result<CreateDashboardStatement> parse_create_dashboard(TokenStream& in, ParseState& state, CreateMode creation);
+// A query that extends to the end of `in`.
+Result<SelectStatement> parse_dashboard_query(TokenStream& in, const std::vector<VariableBinding>& variables,
+                                              std::vector<std::string>* topics);
+// :name
+Result<ExprPtr> parse_variable_reference(TokenStream& in, const ParseState& state);
 
 // parse_connector.cc
 // Like parse_create_source(), and separates the options of a connector.

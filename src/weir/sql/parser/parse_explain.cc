@@ -110,6 +110,8 @@ Result<Statement> parse_explained_subject(TokenStream& in, ParseState& state, bo
                        "explain its query");
   if (std::holds_alternative<CreateIndexStatement>(explained.what))
     return in.error_at(create, SqlState::kFeatureNotSupported, "an index has no plan", "explain a query that reads its view");
+  if (std::holds_alternative<CreateDashboardStatement>(explained.what))
+    return in.error_at(create, SqlState::kFeatureNotSupported, "a dashboard has no plan", "explain the query of a panel");
   // Treat it as OR REPLACE, so that an existing object can be explained too.
   if (auto* source = std::get_if<CreateSourceStatement>(&explained.what)) source->creation = CreateMode::kOrReplace;
   if (auto* table = std::get_if<CreateTableStatement>(&explained.what)) table->creation = CreateMode::kOrReplace;

@@ -366,6 +366,7 @@ Result<ExprPtr> parse_suffixes(TokenStream& in, ParseState& state, ExprPtr expr)
 Result<ExprPtr> parse_primary(TokenStream& in, ParseState& state) {
   const Token& here = in.peek();
   if (is_at_current_time(in, state)) return parse_current_time(in);
+  if (state.variables != nullptr && here.is_symbol(":")) return parse_variable_reference(in, state);
   if (const UnsupportedSyntax* known = unsupported_expression(in.rest()))
     return in.error_at(here, known->state, known->summary, known->hint);
   if (here.kind == TokenKind::kParameter) {

@@ -124,7 +124,8 @@ bool is_at_as_of(const TokenStream& in) {
     return !is_name || (!in.peek(4).is_symbol(",") && !in.peek(4).is_symbol(")"));
   }
   if (first.kind != TokenKind::kName)
-    return first.kind == TokenKind::kString || first.kind == TokenKind::kParameter || first.kind == TokenKind::kNumber;
+    return first.kind == TokenKind::kString || first.kind == TokenKind::kParameter || first.kind == TokenKind::kNumber ||
+           first.is_symbol(":");
   constexpr std::string_view kExpressionWords[] = {"timestamp",         "cast",         "case",          "null",
                                                    "current_timestamp", "current_date", "localtimestamp"};
   if (is_among(kExpressionWords, first.text)) return true;

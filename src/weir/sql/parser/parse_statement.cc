@@ -17,8 +17,8 @@ struct KindWords {
   std::string_view many;
 };
 constexpr KindWords kKinds[] = {
-    {"source", "sources"}, {"table", "tables"}, {"view", "views"},   {"materialized view", "materialized views"},
-    {"alert", "alerts"},   {"sink", "sinks"},   {"index", "indexes"}};
+    {"source", "sources"}, {"table", "tables"}, {"view", "views"},    {"materialized view", "materialized views"},
+    {"alert", "alerts"},   {"sink", "sinks"},   {"index", "indexes"}, {"dashboard", "dashboards"}};
 
 Result<Statement> parse_drop(TokenStream& in) {
   ParseState no_topics;
@@ -120,7 +120,7 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
   if (in.take_words("create")) {
     const bool is_name_only = in.peek(1).kind == TokenKind::kEnd || in.peek(1).is_symbol(";");
     for (const KindWords& kind : kKinds) {
-      if ((is_name_only && kind.one == "index") || in.take_words(kind.one)) break;
+      if ((is_name_only && (kind.one == "index" || kind.one == "dashboard")) || in.take_words(kind.one)) break;
     }
     WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
   } else if (in.take_words("connectors")) {
@@ -199,12 +199,14 @@ Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   for (const KindWords& kind : kKinds) {
     if (in.take_words(is_plural ? kind.many : kind.one)) return std::string(kind.one);
   }
-  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK or ALERT";
+  constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT or DASHBOARD";
   constexpr std::string_view kMany =
-      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, CONNECTORS, STATISTICS or CREATE and a name";
-  constexpr std::string_view kWords[] = {"source",  "table",  "view",  "index", "sink",   "materialized", "alert",
-                                         "sources", "tables", "views", "sinks", "alerts", "indexes",      "statistics"};
-  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(7);
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, STATISTICS or CREATE and a "
+      "name";
+  constexpr std::string_view kWords[] = {"source", "table",     "view",       "index",     "sink",  "materialized",
+                                         "alert",  "dashboard", "sources",    "tables",    "views", "sinks",
+                                         "alerts", "indexes",   "statistics", "dashboards"};
+  const auto words = is_plural ? std::span(kWords).subspan(5) : std::span(kWords).first(8);
   const std::string_view meant = in.peek().kind == TokenKind::kName ? nearest(in.peek().text, words) : "";
   return in.unexpected(fmt::format("{}{}", is_plural ? kMany : kOne, meant.empty() ? "" : "; " + did_you_mean(meant)));
 }
@@ -284,6 +286,8 @@ Result<Statement> parse_create(TokenStream& in, ParseState& state) {
     WEIR_TRY(statement.what, parse_create_sink(in, state, creation));
   } else if (kind == "alert") {
     WEIR_TRY(statement.what, parse_create_alert(in, state, creation));
+  } else if (kind == "dashboard") {
+    WEIR_TRY(statement.what, parse_create_dashboard(in, state, creation));
   } else if (kind == "index") {
     WEIR_TRY(statement.what, parse_create_index(in, state, creation));
   } else {

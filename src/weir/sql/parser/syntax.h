@@ -322,6 +322,31 @@ struct BacktestStatement {
   ExprPtr until;
   ExprPtr limit;
 };
+// A variable of a dashboard with its value. The parser replaces :name with a literal.
+struct VariableBinding {
+  std::string name;
+  std::optional<TypeName> type = {};      // nullopt: inferred from each use, as for a quoted literal
+  std::optional<std::string> value = {};  // nullopt for NULL
+};
+struct VariableDeclaration {
+  Identifier name;
+  std::optional<TypeName> type;
+  std::optional<Identifier> default_value;
+  std::optional<SelectStatement> query;  // lists the choices
+};
+struct PanelDeclaration {
+  Identifier kind;
+  Identifier title;
+  std::vector<Option> options;
+  std::optional<SelectStatement> query;
+};
+struct CreateDashboardStatement {
+  Identifier name;
+  std::vector<Option> options;
+  std::vector<VariableDeclaration> variables;
+  std::vector<PanelDeclaration> panels;
+  CreateMode creation = CreateMode::kPlain;
+};
 struct CreateIndexStatement {
   Identifier name;  // empty if it was omitted
   Identifier view;
@@ -402,7 +427,7 @@ struct Statement {
                DropStatement, ShowStatement, CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement,
                OwnerStatement, PauseStatement, CreateConnectorStatement, SnapshotStatement, CreateIndexStatement,
                RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement, CommentStatement,
-               CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement>
+               CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement, CreateDashboardStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

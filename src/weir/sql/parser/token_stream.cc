@@ -19,6 +19,13 @@ TokenStream::TokenStream(const SourceText& text) : text_(text), tokens_(tokens_o
   WEIR_ASSERT(tokens_.back().kind == TokenKind::kEnd || tokens_.back().kind == TokenKind::kError);
 }
 
+TokenStream::TokenStream(const SourceText& text, std::span<const Token> tokens)
+    : text_(text), tokens_(tokens.begin(), tokens.end()) {
+  WEIR_ASSERT(!tokens.empty());
+  const uint32_t end = tokens.back().at.end;
+  if (tokens.back().kind != TokenKind::kError) tokens_.push_back({TokenKind::kEnd, {end, end}, ""});
+}
+
 const Token& TokenStream::take() {
   WEIR_ASSERT(position_ < tokens_.size(), position_);
   return tokens_[position_++];

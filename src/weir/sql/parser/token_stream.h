@@ -24,6 +24,8 @@ namespace weir::sql {
 class TokenStream {
  public:
   explicit TokenStream(const SourceText& text);
+  // A stream of some of the tokens of `text`. `tokens` is not empty.
+  TokenStream(const SourceText& text, std::span<const Token> tokens);
 
   const SourceText& text() const { return text_; }
   const Token& peek(size_t ahead = 0) const;

@@ -108,7 +108,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                                    fmt::format("relation \"{}\" does not exist", name.text), hint);
   }
   if (object->plan == nullptr) {
-    if (object->kind != ObjectKind::kAlert && object->kind != ObjectKind::kSink && object->kind != ObjectKind::kIndex) {
+    if (object->kind != ObjectKind::kAlert && object->kind != ObjectKind::kSink && object->kind != ObjectKind::kIndex &&
+        object->kind != ObjectKind::kDashboard) {
       return text_.error_at(
           name.at, SqlState::kObjectNotInPrerequisiteState,
           fmt::format("cannot select from {} \"{}\" because it could not be loaded", name_of(object->kind), name.text),

@@ -1,0 +1,58 @@
+// A request for the definition of a dashboard or for the results of its queries, and its response. Both are plain values.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "weir/base/time.h"
+
+namespace weir::engine {
+
+struct DashboardQuery {
+  // One of the dashboard's queries. It does not run if its inputs still have `version`.
+  struct Wanted {
+    size_t index = 0;
+    uint64_t version = 0;
+  };
+
+  std::string name = {};   // empty, without `draft`, to list the dashboards
+  std::string draft = {};  // a CREATE DASHBOARD statement to use instead of a stored dashboard
+  // The time range: either both bounds, or `last_ms`, of which 0 means all time. By default it is the dashboard's.
+  std::optional<int64_t> from_ms = {};
+  std::optional<int64_t> to_ms = {};
+  std::optional<int64_t> last_ms = {};
+  std::vector<std::pair<std::string, std::optional<std::string>>> variables = {};  // nullopt is NULL
+  uint64_t definition_version = 0;  // if the definition has another version, it is returned and no query runs
+  std::vector<Wanted> wanted = {};
+  bool checks_permissions = false;  // even if no input has changed
+  Duration time_max{0};             // the queries that take longer are canceled
+};
+
+struct PanelRows {
+  size_t index = 0;
+  uint64_t version = 0;  // of its inputs
+  bool is_timed_out = false;
+  Duration time{0};                    // until it finished, concurrently with the others
+  int64_t updated_ms = 0;              // when its newest input last changed; 0 if unknown
+  std::string columns = {};            // JSON
+  std::vector<std::string> rows = {};  // each a JSON array
+  std::string warning = {};            // one per line
+  std::string error = {};
+};
+
+struct DashboardRows {
+  struct Query {
+    std::string id;  // the index of a panel, or ":name" for a variable
+    bool reads_topics = false;
+  };
+
+  uint64_t definition_version = 0;
+  std::string definition = {};          // JSON, also for the list; empty if the caller has this version
+  std::vector<Query> queries = {};      // set with `definition`
+  std::vector<PanelRows> results = {};  // of the queries that ran
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,145 @@
+#include "weir/sql/binder/panel_options.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+
+#include <fmt/format.h>
+
+#include "weir/base/is_among.h"
+#include "weir/base/text.h"
+#include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/scope.h"
+
+namespace weir::sql {
+namespace {
+
+enum class PanelValue : uint8_t { kText, kInteger, kNumber, kBoolean, kThresholds, kColumns, kUnits, kTemplate };
+
+struct PanelOptionRule {
+  std::string_view name;
+  std::string_view kinds;  // empty for all panels
+  PanelValue value = PanelValue::kText;
+  int min = 0;
+  int max = 0;
+};
+
+constexpr PanelOptionRule kPanelOptionRules[] = {
+    {"title", "dashboard"},
+    {"time_range", "dashboard"},
+    {"width", "", PanelValue::kInteger, 1, 12},
+    {"height", "", PanelValue::kInteger, 2, 30},
+    {"description", ""},
+    {"unit", "number line area bar funnel heatmap table"},
+    {"units", "table text", PanelValue::kUnits},
+    {"decimals", "number line area bar funnel heatmap table text", PanelValue::kInteger, 0, 10},
+    {"thresholds", "number line area bar heatmap table", PanelValue::kThresholds},
+    {"min", "line area bar heatmap", PanelValue::kNumber},
+    {"max", "line area bar heatmap", PanelValue::kNumber},
+    {"stacked", "area bar", PanelValue::kBoolean},
+    {"separate", "line area", PanelValue::kBoolean},
+    {"bars", "table", PanelValue::kColumns},
+    {"template", "text", PanelValue::kTemplate},
+    {"template", "firings"},
+    {"headline", "text", PanelValue::kBoolean},
+    {"alert", "firings"},
+    {"limit", "firings", PanelValue::kInteger, 1, 100},
+};
+
+std::optional<double> panel_number(std::string_view text) {
+  text = trim(text);
+  if (text.starts_with('+')) text.remove_prefix(1);
+  double number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return error == std::errc() && end == text.data() + text.size() && std::isfinite(number) ? std::optional(number) : std::nullopt;
+}
+
+std::vector<std::string_view> panel_list_items(std::string_view text) {
+  std::vector<std::string_view> items;
+  if (trim(text).empty()) return items;
+  for (size_t begin = 0; begin <= text.size();) {
+    const size_t end = std::min(text.find(',', begin), text.size());
+    items.push_back(trim(text.substr(begin, end - begin)));
+    begin = end + 1;
+  }
+  return items;
+}
+
+// [operator] number [level]
+bool is_panel_threshold(std::string_view item) {
+  if (item.starts_with('<') || item.starts_with('>')) item.remove_prefix(item.substr(1).starts_with('=') ? 2 : 1);
+  if (item.ends_with("warning") || item.ends_with("critical")) item.remove_suffix(item.ends_with("warning") ? 7 : 8);
+  return !item.contains('e') && !item.contains('E') && panel_number(item).has_value();
+}
+
+// The columns that a value names.
+std::vector<std::string_view> columns_in_option(PanelValue kind, std::string_view value) {
+  if (kind == PanelValue::kColumns) return panel_list_items(value);
+  std::vector<std::string_view> names;
+  if (kind == PanelValue::kUnits) {
+    for (const std::string_view item : panel_list_items(value)) names.push_back(trim(item.substr(0, item.rfind(':'))));
+  }
+  for (size_t at = 0; kind == PanelValue::kTemplate && (at = value.find("{{", at)) != std::string_view::npos;) {
+    const size_t end = value.find("}}", at);
+    if (end == std::string_view::npos) break;
+    names.push_back(trim(value.substr(at + 2, end - at - 2)));
+    at = end;
+  }
+  return names;
+}
+
+// Describes a valid value. Empty if `value` is one.
+std::string expected_panel_value(const PanelOptionRule& rule, std::string_view value) {
+  constexpr std::string_view kBooleans[] = {"true", "false", "on", "off", "yes", "no", "1", "0"};
+  const std::optional<double> number = panel_number(value);
+  const std::vector<std::string_view> items = panel_list_items(value);
+  if (rule.value == PanelValue::kInteger &&
+      (!number || *number != std::floor(*number) || *number < rule.min || *number > rule.max))
+    return fmt::format("an integer from {} to {}", rule.min, rule.max);
+  if (rule.value == PanelValue::kNumber && !number) return "a number";
+  if (rule.value == PanelValue::kBoolean && !is_among(kBooleans, ascii_lower(value))) return "true or false";
+  if (rule.value == PanelValue::kThresholds && !std::ranges::all_of(items, is_panel_threshold))
+    return "a list such as '> 70 warning, > 90 critical'";
+  if (rule.value == PanelValue::kUnits && !std::ranges::all_of(items, [](std::string_view item) { return item.contains(':'); }))
+    return "a list such as 'price: €, size: bytes'";
+  return "";
+}
+
+}  // namespace
+
+Result<Dashboard::Options> bind_panel_options(const SourceText& text, std::string_view kind, const std::vector<Option>& options,
+                                              const std::vector<std::string>& columns) {
+  Dashboard::Options bound;
+  for (const Option& option : options) {
+    const std::string& name = option.name.text;
+    const PanelOptionRule* rule = nullptr;
+    std::vector<std::string_view> known;
+    for (const PanelOptionRule& one : kPanelOptionRules) {
+      if (one.kinds.empty() ? kind == "dashboard" : !one.kinds.contains(kind)) continue;
+      known.push_back(one.name);
+      if (one.name == name) rule = &one;
+    }
+    if (rule == nullptr)
+      return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                           fmt::format("{}{} have no option \"{}\"", kind, kind == "dashboard" ? "s" : " panels", name),
+                           suggest_names(name, std::move(known)));
+    if (find_option(options, name) != &option)
+      return text.error_at(option.name.at, SqlState::kSyntaxError, fmt::format("option \"{}\" specified more than once", name));
+    if (const std::string expected = expected_panel_value(*rule, option.value.text); !expected.empty())
+      return text.error_at(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} must be {}", name, expected));
+    for (const std::string_view column : columns_in_option(rule->value, option.value.text)) {
+      if (std::ranges::find(columns, column) != columns.end()) continue;
+      return text.error_at(option.value.at, SqlState::kUndefinedColumn,
+                           fmt::format("\"{}\" in option {} is not a column of the query", column, name),
+                           columns.empty() ? "add AS SELECT ..." : suggest_names(column, {columns.begin(), columns.end()}));
+    }
+    bound.emplace_back(name, option.value.text);
+  }
+  const Option* const min = find_option(options, "min");
+  const Option* const max = find_option(options, "max");
+  if (min != nullptr && max != nullptr && *panel_number(min->value.text) >= *panel_number(max->value.text))
+    return text.error_at(max->value.at, SqlState::kInvalidParameterValue, "max must be greater than min");
+  return bound;
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,102 @@
+#include "weir/sql/dashboard.h"
+
+#include <algorithm>
+
+#include "weir/columnar/value_limit.h"
+#include "weir/sql/binder/bind_select.h"
+#include "weir/sql/parser/grammar.h"
+#include "weir/sql/planner/columns.h"
+#include "weir/sql/planner/planning_budget.h"
+
+namespace weir::sql {
+namespace {
+
+using columnar::TypeKind;
+
+// The bounds of all time: the years 1 and 9999.
+constexpr columnar::TimestampUs kEarliestRangeUs = -62'135'596'800'000'000;
+constexpr columnar::TimestampUs kLatestRangeUs = 253'402'214'400'000'000;
+
+std::optional<size_t> first_time_column(const Query& query) {
+  for (size_t i = 0; i < query.names.size(); ++i) {
+    const TypeKind kind = query.plan->schema->fields[i].type.kind;
+    if (kind == TypeKind::kTimestamptz || kind == TypeKind::kTimestamp || kind == TypeKind::kDate) return i;
+  }
+  return std::nullopt;
+}
+
+Result<PlanPtr> within_time_range(const PlanPtr& plan, size_t column, const DashboardSelection& selection) {
+  WEIR_TRY(const ExpressionPtr time, columnar::make_cast(column_of(*plan->schema, column), {TypeKind::kTimestamptz}));
+  std::vector<ExpressionPtr> conditions;
+  for (const auto& [comparison, bound] : {std::pair(">=", selection.from_us), std::pair("<=", selection.to_us)}) {
+    if (bound) conditions.push_back(checked_call(comparison, {time, columnar::make_literal({{TypeKind::kTimestamptz}, *bound})}));
+  }
+  return filtered(plan, conditions);
+}
+
+// Reverses an order that begins with ascending times. A query without an order is sorted by its time and its text columns.
+bool order_newest_first(Query& query, size_t time) {
+  if (query.order.empty()) {
+    query.order.push_back({time, {}});
+    for (size_t i = 0; i < query.names.size(); ++i) {
+      if (query.plan->schema->fields[i].type.kind == TypeKind::kText) query.order.push_back({i, {}});
+    }
+  }
+  if (query.order.front().column != time || query.order.front().order.is_descending) return false;
+  for (ResultOrder& by : query.order) {
+    by.order.is_descending = !by.order.is_descending;
+    by.order.has_nulls_first = !by.order.has_nulls_first;
+  }
+  return true;
+}
+
+}  // namespace
+
+std::vector<VariableBinding> time_range_variables(columnar::TimestampUs from_us, columnar::TimestampUs to_us) {
+  const TypeName type{.name = "timestamptz", .parameters = {}, .at = {}};
+  return {{"time_from", type, columnar::text_of({{TypeKind::kTimestamptz}, from_us})},
+          {"time_to", type, columnar::text_of({{TypeKind::kTimestamptz}, to_us})}};
+}
+
+Result<PreparedPanel> bind_panel_query(const StatementContext& context, const SelectStatement& statement, std::string_view kind,
+                                       const DashboardSelection& selection) {
+  QueryPlanner planner(context.text, context.catalog);
+  WEIR_TRY(QueryPlanner::AdHocQuery planned, planner.plan_ad_hoc(statement));
+  PreparedPanel panel;
+  const bool is_chart = !kind.empty() && kind != "table" && kind != "text" && kind != "funnel";
+  const std::optional<size_t> time = is_chart ? first_time_column(planned.query) : std::nullopt;
+  panel.is_filtered = time && (kind == "line" || kind == "area" || kind == "heatmap");
+  if (panel.is_filtered && selection.from_us) {
+    WEIR_TRY(planned.query.plan, within_time_range(planned.query.plan, *time, selection));
+  }
+  panel.is_reversed = time && !planned.limit && planned.offset == 0 && order_newest_first(planned.query, *time);
+  planned.limit = std::min<uint64_t>(planned.limit.value_or(UINT64_MAX), kDashboardRowsMax + 1);
+  WEIR_TRY(SelectRows rows, select_rows_of(context, statement, std::move(planned)));
+  rows.is_ordered = rows.is_ordered || panel.is_reversed;
+  panel.statement = {"SELECT", std::move(rows), false, planner.reads()};
+  return panel;
+}
+
+Result<PreparedPanel> prepare_panel(const Dashboard& dashboard, const Dashboard::Query& query,
+                                    const DashboardSelection& selection, const Catalog& catalog, columnar::TimestampUs now) {
+  SourceText text(query.sql, nullptr, now, catalog.user());
+  PlanningBudget budget(query.sql.size());
+  budget.begin_statement(query.sql.size());
+  text.set_budget(&budget);
+  const columnar::ValueLimitScope values(columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax});
+  const columnar::FoldingScope folding{std::optional(kFoldedBytesMax)};
+  std::vector<VariableBinding> variables = time_range_variables(
+      selection.from_us.value_or(kEarliestRangeUs), selection.to_us.value_or(selection.from_us ? now : kLatestRangeUs));
+  for (const Dashboard::Variable& variable : dashboard.variables) {
+    VariableBinding& binding = variables.emplace_back(variable.binding);
+    for (const auto& [name, value] : selection.variables) {
+      if (name == binding.name) binding.value = value;
+    }
+  }
+  TokenStream in(text);
+  std::vector<std::string> topics;
+  WEIR_TRY(const SelectStatement statement, parse_dashboard_query(in, variables, &topics));
+  return bind_panel_query({text, catalog, statement.query.at}, statement, query.kind, selection);
+}
+
+}  // namespace weir::sql
