@@ -6,6 +6,7 @@
 #include "weir/codec/json_writer.h"
 #include "weir/console/lists/list_rows.h"
 #include "weir/engine/connector_report.h"
+#include "weir/engine/dashboard_json.h"
 #include "weir/engine/view_warnings.h"
 
 namespace weir::console {
@@ -16,14 +17,7 @@ void append_fields(std::string& json, std::string_view more) {
   json.insert(json.rfind('}'), "," + std::string(more.substr(1, more.size() - 2)));
 }
 
-std::string json_of_columns(const columnar::Schema& schema) {
-  codec::JsonWriter json;
-  json.begin_array();
-  for (const columnar::Field& field : schema.fields) {
-    json.begin_object().field("name", field.name).field("type", columnar::name_of(field.type)).end_object();
-  }
-  return json.end_array().take();
-}
+std::string json_of_columns(const columnar::Schema& schema) { return engine::columns_json(schema); }
 
 RowWriter::RowWriter(const columnar::Schema& schema) {
   for (const columnar::Field& field : schema.fields) names_.push_back(codec::json_string(field.name) + ":");
