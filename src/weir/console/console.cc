@@ -12,6 +12,7 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
       sql_(sql),
       firing_routes_(engine, cluster),
       topic_routes_(cluster),
+      dashboard_routes_(engine),
       live_(env, engine, lists_, user_),
       tasks_(env.executor) {
   tasks_.spawn(&Console::publish_samples, this);
@@ -21,6 +22,7 @@ void Console::add_routes(http::Router& router) {
   sql_.add_routes(router);
   firing_routes_.add_routes(router);
   topic_routes_.add_routes(router);
+  dashboard_routes_.add_routes(router);
   live_.add_routes(router);
   router.add("GET", "/api/about", *this, &Console::get_node_info);
 }

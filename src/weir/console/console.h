@@ -12,6 +12,7 @@
 #pragma once
 
 #include "weir/console/console_user.h"
+#include "weir/console/dashboard_routes.h"
 #include "weir/console/firing_routes.h"
 #include "weir/console/lists/node_sampler.h"
 #include "weir/console/live/live.h"
@@ -38,6 +39,7 @@ class Console {
   SqlRoutes& sql_;
   FiringRoutes firing_routes_;
   TopicRoutes topic_routes_;
+  DashboardRoutes dashboard_routes_;
   Live live_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

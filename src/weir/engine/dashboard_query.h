@@ -27,7 +27,7 @@ struct DashboardQuery {
   std::vector<std::pair<std::string, std::optional<std::string>>> variables = {};  // nullopt is NULL
   uint64_t definition_version = 0;  // if the definition has another version, it is returned and no query runs
   std::vector<Wanted> wanted = {};
-  bool checks_permissions = false;  // even if no input has changed
+  bool checks_permissions = false;  // for the dashboard, even if no query runs
   Duration time_max{0};             // the queries that take longer are canceled
 };
 

@@ -1,6 +1,7 @@
 #include "weir/engine/dashboard_reader.h"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 
 #include <fmt/format.h>
@@ -161,7 +162,10 @@ Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run
     set_panel_rows(*results->front().rows, run->is_reversed, run->result);
   } else {
     run->result.is_timed_out = reading->stop.stop_requested();
-    run->result.error = sql::summary_of(results.error());
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(reading->query.time_max).count();
+    run->result.error = run->result.is_timed_out
+                            ? fmt::format("the query took longer than {} s; compute it in a materialized view", seconds)
+                            : sql::summary_of(results.error());
   }
   run->result.time = self->context_.env.executor.now() - reading->began;
 }
@@ -186,9 +190,6 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
     found.definition = dashboard_json(*reading.object, reading.unit, reading.shows_sql);
     for (const sql::Dashboard::Query& one : dashboard.queries) found.queries.push_back({one.id, one.reads_topics});
     co_return found;
-  }
-  if (reading.query.checks_permissions) {
-    for (DashboardQuery::Wanted& wanted : reading.query.wanted) wanted.version = 0;
   }
   reading.now_ms = context_.env.clock.wall_ms();
   std::vector<Run> runs;

@@ -16,6 +16,8 @@ namespace {
 
 // The minimum interval between events in which only the status has changed.
 constexpr Duration kStatusInterval = 1s;
+// The feed of a dashboard has its own pace, to which an event about another panel must not add a whole interval.
+constexpr Duration kDashboardEventIntervalMin = 10ms;
 
 std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
   return time == streams::kNoTime || time == 0 ? std::nullopt : std::optional(time / 1000);
@@ -25,24 +27,29 @@ std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
 
 class Live::Browser final : public http::EventFeed {
  public:
-  Browser(Live& live, ClientPanels shown, uint64_t seen) : live_(live), shown_(std::move(shown)), seen_(seen) {}
+  Browser(Live& live, ClientPanels shown, ClientDashboards dashboards, uint64_t seen)
+      : live_(live), shown_(std::move(shown)), dashboards_(std::move(dashboards)), seen_(seen) {}
   ~Browser() override {
     for (const auto& [id, subscription] : shown_) live_.unsubscribe(*subscription);
+    for (const auto& [id, feed] : dashboards_) live_.dashboards_.unsubscribe(*feed);
+    live_.browsers_ -= dashboards_.size();
   }
 
   Task<Result<http::Event>> next(Deadline deadline, runtime::StopToken gone) override {
     runtime::Executor& executor = live_.env_.executor;
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, sent_at_ + kEventIntervalMin, gone));
+    const Duration interval = dashboards_.empty() ? kEventIntervalMin : kDashboardEventIntervalMin;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, sent_at_ + interval, gone));
     for (;;) {
       codec::JsonWriter panels;
       panels.begin_object().key("panels").begin_object();
       bool has_changes = false;
-      for (const auto& [id, subscription] : shown_) {
-        const std::string changes = subscription->panel.changes_since(seen_);
-        if (changes.empty()) continue;
+      const auto add = [&](const std::string& id, const std::string& changes) {
+        if (changes.empty()) return;
         panels.key(id).raw(changes);
         has_changes = true;
-      }
+      };
+      for (const auto& [id, subscription] : shown_) add(id, subscription->panel.changes_since(seen_));
+      for (const auto& [id, feed] : dashboards_) add(id, feed->state.changes_since(seen_));
       std::string head = live_.status_json(shown_);
       if (has_changes || (head != head_ && executor.now() - sent_at_ >= kStatusInterval)) {
         seen_ = live_.revision_;
@@ -58,6 +65,7 @@ class Live::Browser final : public http::EventFeed {
  private:
   Live& live_;
   ClientPanels shown_;
+  ClientDashboards dashboards_;
   uint64_t seen_;
   MonoTime sent_at_;
   std::string head_;
@@ -81,6 +89,7 @@ void Live::list_changed(std::string_view name) { lists_due_.at(name).set(); }
 
 Task<void> Live::close() {
   stop_.request_stop();
+  co_await dashboards_.close();
   (void)co_await tasks_.join();
 }
 
@@ -103,8 +112,17 @@ Task<http::Response> Live::open(http::Request request) {
     co_return http::json_error(400, fmt::format("expected 1 to {} panels: ?panel=ID=SOURCE&panel=...", kPanelsMax));
   }
   ClientPanels shown;
-  for (const PanelSpec& spec : specs) shown.emplace_back(spec.id, subscribe(spec));
-  co_return http::event_stream(env_.executor, std::make_unique<Browser>(*this, std::move(shown), last_seen_revision(request)));
+  ClientDashboards dashboards;
+  for (const PanelSpec& spec : specs) {
+    if (spec.dashboard)
+      dashboards.emplace_back(spec.id, dashboards_.subscribe(spec.text, *spec.dashboard));
+    else
+      shown.emplace_back(spec.id, subscribe(spec));
+  }
+  browsers_ += dashboards.size();
+  subscribed_.set();
+  co_return http::event_stream(
+      env_.executor, std::make_unique<Browser>(*this, std::move(shown), std::move(dashboards), last_seen_revision(request)));
 }
 
 Live::SubscriptionPtr Live::subscribe(const PanelSpec& spec) {

@@ -6,7 +6,7 @@
 // - Nothing is read while there are no subscribers.
 // - Browsers with identical panels share one subscription, which is read once per change.
 // - Events are not queued per browser. Each event carries all changes since the previous one, and is sent at most once per
-//   kEventIntervalMin.
+//   kEventIntervalMin, or more often if the browser shows a dashboard.
 // - Reading for all browsers takes at most a fifth of the engine's time.
 #pragma once
 
@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "weir/console/lists/lists.h"
+#include "weir/console/live/dashboard_feeds.h"
 #include "weir/console/live/panel.h"
 #include "weir/console/live/panel_spec.h"
 #include "weir/http/router.h"
@@ -56,6 +57,7 @@ class Live {
   };
   using SubscriptionPtr = std::shared_ptr<Subscription>;
   using ClientPanels = std::vector<std::pair<std::string, SubscriptionPtr>>;  // with the browser's panel ids
+  using ClientDashboards = std::vector<std::pair<std::string, DashboardFeeds::FeedPtr>>;
   class Browser;
   // The status of a view or an alert.
   struct Health {
@@ -100,6 +102,7 @@ class Live {
   runtime::Event subscribed_;   // set when a browser subscribes
   runtime::Event views_due_;
   std::map<std::string_view, runtime::Event> lists_due_;
+  DashboardFeeds dashboards_{env_, engine_, user_, revision_, updated_};
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

@@ -39,6 +39,7 @@ Task<void> Live::watch_engine(Live* self) {
     if (change) {
       self->engine_change_ = *change;
       self->views_due_.set();
+      self->dashboards_.engine_changed();
     }
     const bool is_unavailable = !change && change.error().code() != ErrorCode::kDeadlineExceeded;
     if (!is_unavailable && executor.now() - self->health_read_ >= kHealthPace) co_await self->read_health();

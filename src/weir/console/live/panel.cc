@@ -75,6 +75,8 @@ bool Panel::set_error(std::string message, uint64_t revision) {
 std::string Panel::changes_since(uint64_t seen) const {
   if (changed_ <= seen) return "";
   const bool is_reset = seen < history_start_;
+  const std::pair revisions(is_reset ? 0 : seen, changed_);
+  if (revisions == formatted_revisions_) return formatted_;
   codec::JsonWriter json;
   json.begin_object();
   if (is_reset) json.field("reset", true);
@@ -93,7 +95,8 @@ std::string Panel::changes_since(uint64_t seen) const {
   }
   json.key("deleted").array(deleted).key("gone").array(deleted);  // "gone" is the former name
   if (!error_.empty()) json.field("error", error_);
-  return json.end_object().take();
+  formatted_revisions_ = revisions;
+  return formatted_ = json.end_object().take();
 }
 
 }  // namespace weir::console

@@ -47,6 +47,9 @@ class Panel {
   uint64_t changed_ = 0;                                    // the revision of the last change
   std::string error_;
   streams::Frontier frontier_;
+  // The last result of changes_since(), which most browsers share, and the revisions that it leads from and to.
+  mutable std::string formatted_;
+  mutable std::pair<uint64_t, uint64_t> formatted_revisions_;
 };
 
 }  // namespace weir::console

@@ -4,7 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/console/dashboard_routes.h"
 #include "weir/console/view_routes.h"
+#include "weir/http/text.h"
 
 namespace weir::console {
 namespace {
@@ -17,12 +19,26 @@ std::unexpected<Error> invalid_panel(std::string_view text) {
           text));
 }
 
+// "name=plant;last=60000;var.room=hall%201"
+Result<engine::DashboardQuery> parse_dashboard_source(std::string text) {
+  std::ranges::replace(text, ';', '&');
+  const std::optional<std::vector<http::Field>> parameters = http::parse_query(text);
+  if (!parameters) return fail(ErrorCode::kInvalidArgument, "the parameters of a dashboard must be percent-encoded");
+  WEIR_TRY(engine::DashboardQuery query, dashboard_query_of(*parameters));
+  if (query.name.empty()) return fail(ErrorCode::kInvalidArgument, "expected ~dashboard;name=NAME");
+  return query;
+}
+
 }  // namespace
 
 Result<PanelSpec> parse_panel(std::string_view text) {
   const size_t id_end = text.find('=');
   if (id_end == 0 || id_end == std::string_view::npos) return invalid_panel(text);
   PanelSpec spec{.id = std::string(text.substr(0, id_end)), .text = std::string(text.substr(id_end + 1)), .query = {}};
+  if (constexpr std::string_view kDashboard = "~dashboard;"; spec.text.starts_with(kDashboard)) {
+    WEIR_TRY(spec.dashboard, parse_dashboard_source(spec.text.substr(kDashboard.size())));
+    return spec;
+  }
   spec.query.limit = kPanelRowsDefault;
   std::string_view rest = spec.text;
   for (bool is_first = true; is_first || !rest.empty(); is_first = false) {

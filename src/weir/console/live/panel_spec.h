@@ -3,9 +3,11 @@
 // Format: docs/http.md, "Live updates".
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "weir/engine/dashboard_query.h"
 #include "weir/engine/engine.h"
 
 namespace weir::console {
@@ -17,6 +19,7 @@ struct PanelSpec {
   std::string id;    // chosen by the browser
   std::string text;  // without the id, so identical panels have the same text
   engine::Engine::ReadQuery query;
+  std::optional<engine::DashboardQuery> dashboard = {};  // instead of `query`
 
   // Whether the source is a built-in list instead of a view.
   bool is_list() const { return query.view.starts_with('~'); }

@@ -1,0 +1,91 @@
+#include "weir/console/dashboard_routes.h"
+
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "weir/console/live/dashboard_feeds.h"
+#include "weir/console/sql_error.h"
+#include "weir/console/sql_text.h"
+#include "weir/http/json_response.h"
+#include "weir/http/text.h"
+
+namespace weir::console {
+namespace {
+
+constexpr int64_t kRangeBoundMaxMs = 60'000'000'000'000;  // 1,900 years
+
+Result<int64_t> range_milliseconds(const http::Field& parameter) {
+  const std::string& text = parameter.value;
+  const bool is_length = parameter.name == "last";
+  if (is_length && text == "all") return 0;
+  int64_t ms = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
+  const bool is_integer = error == std::errc() && end == text.data() + text.size();
+  if (is_integer && ms >= (is_length ? 1 : -kRangeBoundMaxMs) && ms <= kRangeBoundMaxMs) return ms;
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("{} must be {}, within 1,900 years, not \"{}\"", parameter.name,
+                          is_length ? "all or a number of milliseconds" : "milliseconds since 1970", text));
+}
+
+}  // namespace
+
+Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>& parameters) {
+  engine::DashboardQuery query;
+  for (const http::Field& parameter : parameters) {
+    const auto& [name, value] = parameter;
+    if (const std::string both = name + "=" + value; http::sanitize_utf8(both) != both || both.contains('\0'))
+      return fail(ErrorCode::kInvalidArgument, "the parameters of a dashboard must be UTF-8 without zero bytes");
+    if (name == "name") {
+      query.name = value;
+    } else if (name.starts_with("var.")) {
+      query.variables.emplace_back(name.substr(4), value);
+    } else if (name == "null") {
+      query.variables.emplace_back(value, std::nullopt);
+    } else if (name == "from" || name == "to" || name == "last") {
+      WEIR_TRY(const int64_t ms, range_milliseconds(parameter));
+      (name == "from" ? query.from_ms : name == "to" ? query.to_ms : query.last_ms) = ms;
+    } else {
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("unknown parameter \"{}\"; expected from, to, last, var.NAME or null", name));
+    }
+  }
+  if ((query.from_ms || query.to_ms) && (!query.from_ms || !query.to_ms || *query.from_ms > *query.to_ms || query.last_ms))
+    return fail(ErrorCode::kInvalidArgument, "a time range is either last, or from and a later to");
+  return query;
+}
+
+void DashboardRoutes::add_routes(http::Router& router) {
+  router.add("GET", "/api/dashboards", *this, &DashboardRoutes::get);
+  router.add("POST", "/api/dashboards/preview", *this, &DashboardRoutes::preview, sql_body());
+  router.add("GET", "/api/dashboards/{name}", *this, &DashboardRoutes::get);
+}
+
+Task<http::Response> DashboardRoutes::get(http::Request request) {
+  engine::DashboardQuery query;
+  if (!request.path_values.empty()) query.name = request.path_value("name");
+  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(query));
+  co_return found ? http::json_response(std::move(found->definition)) : http::json_error(found.error());
+}
+
+Task<http::Response> DashboardRoutes::preview(http::Request request) {
+  Result<engine::DashboardQuery> query = dashboard_query_of(request.parameters);
+  if (!query) co_return http::json_error(query.error());
+  Result<std::string> sql = sql_of(request);
+  if (!sql) co_return sql_error(sql.error());
+  if (sql->empty()) co_return http::json_error(400, "expected a single CREATE DASHBOARD statement");
+  query->draft = std::move(*sql);
+  query->time_max = DashboardFeeds::kQueryTimeMax;
+  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(*query);
+  if (!found) co_return sql_error(found.error());
+  DashboardState state;
+  state.set_definition(*found, 1);
+  query->definition_version = found->definition_version;
+  for (size_t i = 0; i < found->queries.size(); ++i) query->wanted.push_back({.index = i});
+  found = co_await engine_.read_dashboard(*query);
+  if (!found) co_return sql_error(found.error());
+  for (engine::PanelRows& result : found->results) state.update(std::move(result), 1);
+  co_return http::json_response(state.changes_since(0));
+}
+
+}  // namespace weir::console
