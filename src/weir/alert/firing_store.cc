@@ -21,12 +21,9 @@ FiringKey key_at(std::string_view storage_key) {
 
 // The first byte of a record is its state.
 bool record_matches(std::string_view storage_key, std::string_view bytes, const FiringFilter& filter) {
-  using enum FiringFilter::Messages;
   if ((filter.states >> static_cast<uint8_t>(bytes.front()) & 1U) == 0) return false;
-  if (filter.messages == kIgnored) return true;
-  return std::ranges::any_of(parse_record(key_at(storage_key), bytes, false).firing.messages, [&](const Message& message) {
-    return filter.messages == kAny || message.is_email == (filter.messages == kEmail);
-  });
+  if (filter.messages == FiringFilter::Messages::kIgnored && filter.kinds == UINT32_MAX) return true;
+  return matches_filter(parse_record(key_at(storage_key), bytes, false).firing, filter);
 }
 
 }  // namespace

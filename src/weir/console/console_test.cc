@@ -98,17 +98,20 @@ TEST_F(ConsoleTest, firings) {
       "{\"id\":\"fedcba9876543210\",\"alert\":\"slow\",\"row\":{\"user_id\":7},\"state\":\"sent\",\"triggered_at\":5000,\"due\":"
       "null,"
       "\"updated_at\":null,"
-      "\"attempts\":0,\"error\":null,\"to\":\"a@b.example\",\"subject\":\"Hi\",\"appeared\":5000,\"settled\":null";
+      "\"attempts\":0,\"error\":null,\"to\":\"a@b.example\",\"subject\":\"Hi\",\"kind\":\"firing\",\"count\":1,"
+      "\"reported_in\":null,\"resolved_at\":null,\"appeared\":5000,\"settled\":null";
   EXPECT_EQ(get("/api/firings?alert=slow").body, "{\"firings\":[\n" + columns + "}]}\n");
   EXPECT_EQ(get("/api/firings?alert=other").body, "{\"firings\":[]}\n");
   const MonoTime began = world.now();
-  EXPECT_EQ(
-      get("/api/firings/fedcba9876543210").body,
-      columns +
-          ",\"records\":[{\"topic\":\"shop.events\",\"partition\":1,\"offset\":10,\"time\":1000,\"value\":null},"
-          "{\"topic\":\"shop.events\",\"partition\":3,\"offset\":20,\"time\":2000,\"value\":null}],"
-          "\"messages\":[{\"id\":\"m1\",\"kind\":\"email\",\"to\":\"a@b.example\",\"subject\":\"Hi\",\"body\":\"<b>\"}]}\n");
+  EXPECT_EQ(get("/api/firings/fedcba9876543210").body,
+            columns +
+                ",\"records\":[{\"topic\":\"shop.events\",\"partition\":1,\"offset\":10,\"time\":1000,\"value\":null},"
+                "{\"topic\":\"shop.events\",\"partition\":3,\"offset\":20,\"time\":2000,\"value\":null}],"
+                "\"messages\":[{\"id\":\"m1\",\"kind\":\"email\",\"to\":\"a@b.example\",\"subject\":\"Hi\",\"body\":\"<b>\","
+                "\"html\":null}]}\n");
   EXPECT_LT(world.now() - began, Duration(5s));
+  EXPECT_EQ(get("/api/firings?state=lost").status, 400);
+  EXPECT_EQ(get("/api/firings?after=12").status, 400);
   EXPECT_EQ(get("/api/firings/17").status, 404);
   EXPECT_EQ(get("/api/firings/xyz").status, 404);
   EXPECT_THAT(get("/api/about").body, StartsWith("{\"node\":1,\"version\":\"1.2\",\"cluster\":\"c\",\"kafka\":\"broker:9092\""));

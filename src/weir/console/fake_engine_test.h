@@ -115,10 +115,11 @@ class FakeEngine final : public EngineAccess {
     while (change_ <= change) WEIR_CO_CHECK(co_await waiting_.wait(executor_, deadline));
     co_return change_;
   }
-  Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter) override {
+  Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override {
     std::vector<alert::Firing> found;
     for (const alert::Firing& firing : fired) {
-      if ((alert.empty() || firing.alert == alert) && found.size() < limit) found.push_back(firing);
+      if ((alert.empty() || firing.alert == alert) && alert::matches_filter(firing, filter) && found.size() < limit)
+        found.push_back(firing);
     }
     co_return found;
   }

@@ -8,6 +8,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
+#include "weir/console/firing_query.h"
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
 #include "weir/console/record_reader.h"
@@ -26,19 +27,37 @@ void add_firing(std::string& out, const alert::Firing& firing) {
   RowWriter(rows.schema).add(out, rows.rows.front());
 }
 
+std::string messages_of(const alert::Firing& firing, bool has_bodies) {
+  codec::JsonWriter json;
+  json.begin_array();
+  for (const alert::Message& message : firing.messages) {
+    json.begin_object().field("id", message.id).field("kind", message.is_email ? "email" : "webhook");
+    json.field("to", message.to).field("subject", message.subject);
+    if (has_bodies) json.field("body", message.body).field("html", null_if_empty(message.html));
+    json.end_object();
+  }
+  return json.end_array().take();
+}
+
 class FiringList final : public JsonList {
  public:
-  explicit FiringList(std::vector<alert::Firing> firings) : JsonList("{\"firings\":[", "]}"), firings_(std::move(firings)) {}
+  // `next` is the position of the following page, or empty if there is none.
+  FiringList(std::vector<alert::Firing> firings, const std::string& next, bool has_messages)
+      : JsonList("{\"firings\":[", next.empty() ? "]}" : fmt::format("],\"next\":\"{}\"}}", next)),
+        firings_(std::move(firings)),
+        has_messages_(has_messages) {}
 
  private:
   bool add_item(std::string& out) override {
     if (next_ == firings_.size()) return false;
     const alert::Firing firing = std::move(firings_[next_++]);
     add_firing(out, firing);
+    if (has_messages_) append_fields(out, "{\"messages\":" + messages_of(firing, false) + "}");
     return true;
   }
 
   std::vector<alert::Firing> firings_;
+  bool has_messages_;
   size_t next_ = 0;
 };
 
@@ -46,16 +65,6 @@ class FiringList final : public JsonList {
 std::string json_of_value(const std::optional<std::string>& value) {
   if (!value) return "null";
   return intake::check_json(*value) ? *value : codec::json_string(http::sanitize_utf8(*value));
-}
-
-std::string messages_of(const alert::Firing& firing) {
-  codec::JsonWriter json;
-  json.begin_array();
-  for (const alert::Message& message : firing.messages) {
-    json.begin_object().field("id", message.id).field("kind", message.is_email ? "email" : "webhook");
-    json.field("to", message.to).field("subject", message.subject).field("body", message.body).end_object();
-  }
-  return json.end_array().take();
 }
 
 }  // namespace
@@ -70,10 +79,20 @@ Task<http::Response> FiringRoutes::list(http::Request request) {
   const std::string* const asked = request.parameter("limit");
   const Result<size_t> limit = asked == nullptr ? Result<size_t>(kFiringsDefault) : parse_limit(*asked, kFiringsMax);
   if (!limit) co_return http::json_error(limit.error());
-  auto firings = co_await engine_.firings(alert == nullptr ? "" : *alert, *limit, {});
+  alert::FiringFilter filter;
+  for (const std::string_view name : kFiringFilters) {
+    const std::string* const value = request.parameter(name);
+    const Result<void> set = value == nullptr ? Result<void>() : set_firing_filter(filter, name, *value);
+    if (!set) co_return http::json_error(set.error());
+  }
+  auto firings = co_await engine_.firings(alert == nullptr ? "" : *alert, *limit + 1, filter);
   if (!firings) co_return http::json_error(firings.error());
+  const bool has_more = firings->size() > *limit;
+  if (has_more) firings->pop_back();
+  const std::string next = has_more && !firings->empty() ? position_after(firings->back()) : "";
+  const bool has_messages = filter.messages != alert::FiringFilter::Messages::kIgnored;
   const size_t count = firings->size();
-  co_return list_response(std::make_unique<FiringList>(std::move(*firings)), count);
+  co_return list_response(std::make_unique<FiringList>(std::move(*firings), next, has_messages), count);
 }
 
 Task<http::Response> FiringRoutes::get(http::Request request) {
@@ -89,7 +108,7 @@ Task<http::Response> FiringRoutes::get(http::Request request) {
   std::string json;
   add_firing(json, *firing);
   codec::JsonWriter details;
-  details.begin_object().key("records").raw(records).key("messages").raw(messages_of(*firing)).end_object();
+  details.begin_object().key("records").raw(records).key("messages").raw(messages_of(*firing, true)).end_object();
   append_fields(json, details.take());
   co_return http::json_response(std::move(json));
 }

@@ -66,7 +66,8 @@ std::string json_of_connector(const connect::Status& status) {
 }
 
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
-  ListRows rows({"id", "alert", "row", "state", "triggered_at", "due", "updated_at", "attempts", "error", "to", "subject"});
+  ListRows rows({"id", "alert", "row", "state", "triggered_at", "due", "updated_at", "attempts", "error", "to", "subject", "kind",
+                 "count", "reported_in", "resolved_at"});
   for (const alert::Firing& firing : firings) {
     const alert::Message* const first = firing.messages.empty() ? nullptr : &firing.messages.front();
     rows.text(fmt::format("{:016x}", firing.id))
@@ -75,6 +76,8 @@ engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
         .text(std::string(name_of(firing.state)));
     rows.time(firing.appeared).time(firing.due).time(firing.updated_at).integer(firing.attempts).text_or_null(firing.last_error);
     rows.text_or_null(first == nullptr ? "" : first->to).text_or_null(first == nullptr ? "" : first->subject);
+    rows.text(std::string(name_of(firing.kind))).integer(static_cast<int64_t>(firing.count));
+    rows.text_or_null(firing.reported_in == 0 ? "" : fmt::format("{:016x}", firing.reported_in)).time(firing.resolved_at);
   }
   return std::move(rows).take({{"triggered_at", "appeared"}, {"updated_at", "settled"}});
 }

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include <fmt/format.h>
 
+#include "weir/console/firing_query.h"
 #include "weir/console/json.h"
 #include "weir/console/lists/alert_text.h"
 #include "weir/console/lists/list_rows.h"
@@ -66,17 +68,21 @@ Task<Result<engine::ViewRows>> Lists::objects() {
 
 Task<Result<engine::ViewRows>> Lists::alerts() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
-  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings("", kCountedMax, {}));
   const int64_t midnight = clock_.wall_ms() * 1000 / kDayUs * kDayUs;
   std::map<std::string, FiringCounts> counts;
-  for (const alert::Firing& firing : firings) {
-    using enum alert::Firing::State;
-    FiringCounts& of_alert = counts[firing.alert];
-    of_alert.sent_today += firing.state == kSent && firing.updated_at >= midnight ? 1 : 0;
-    of_alert.pending += firing.state == kPending ? 1 : 0;
-    of_alert.failed += firing.state == kFailed ? 1 : 0;
+  // Each state has its own limit, so that many firings in one state do not hide those in another.
+  using enum alert::Firing::State;
+  for (const alert::Firing::State state : {kSent, kPending, kFailed}) {
+    const alert::FiringFilter filter{.states = 1U << std::to_underlying(state)};
+    WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings("", kCountedMax, filter));
+    for (const alert::Firing& firing : firings) {
+      if (firing.kind == alert::Firing::Kind::kTest) continue;
+      FiringCounts& of_alert = counts[firing.alert];
+      if (state != kSent || firing.updated_at >= midnight)
+        ++(state == kSent ? of_alert.sent_today : state == kPending ? of_alert.pending : of_alert.failed);
+    }
   }
-  ListRows rows({"name", "text", "notifications", "sent_today", "pending", "failed"});
+  ListRows rows({"name", "text", "notifications", "sent_today", "pending", "failed", "paused", "silenced_until"});
   for (const engine::ObjectStatus& object : objects) {
     if (object.kind != "alert") continue;
     const FiringCounts& of_alert = counts[object.name];
@@ -86,24 +92,31 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
         .integer(of_alert.sent_today)
         .integer(of_alert.pending)
         .integer(of_alert.failed);
+    int64_t silenced_until = 0;
+    for (const alert::Silence& silence : object.silences) silenced_until = std::max(silenced_until, silence.until_us);
+    rows.json(object.is_paused ? "true" : "false").time(silenced_until);
   }
   co_return std::move(rows).take({{"notifications", "then"}, {"sent_today", "today"}, {"pending", "waiting"}});
 }
 
 Task<Result<engine::ViewRows>> Lists::firings(engine::Engine::ReadQuery query) {
-  // The engine returns the newest firings, of one alert or of all. Any other filter or order needs a longer scan.
+  // The engine returns the newest firings, by alert, state and kind. Any other filter or order needs a longer scan.
   std::string alert;
+  alert::FiringFilter filter;
   const auto is_trigger_time = [](std::string_view column) { return column == "triggered_at" || column == "appeared"; };
   const bool is_newest_first =
       query.order.empty() || (query.order.front().descending && is_trigger_time(query.order.front().column));
   size_t limit = is_newest_first ? query.limit : kCountedMax;
   for (const auto& [column, text] : query.equals) {
-    if (column == "alert")
+    if (column == "alert") {
       alert = text;
-    else
+    } else if (column == "state" || column == "kind") {
+      WEIR_CO_CHECK(set_firing_filter(filter, column, text));
+    } else {
       limit = kCountedMax;
+    }
   }
-  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings(std::move(alert), limit, {}));
+  WEIR_CO_TRY(const std::vector<alert::Firing> firings, co_await engine_.firings(std::move(alert), limit, filter));
   co_return rows_of_firings(firings);
 }
 
