@@ -20,9 +20,10 @@
     result: PanelData | null; // null while it is loading, and if the panel has no query
     range?: Range;
     choose?: (range: Range) => void;
+    create_alert?: () => void;
     tools?: Snippet; // replaces the age and the menu
   }
-  let { panel, result: queried, range = 'all', choose, tools }: Props = $props();
+  let { panel, result: queried, range = 'all', choose, create_alert, tools }: Props = $props();
 
   const id = $props.id();
   let element = $state<HTMLElement>();
@@ -48,7 +49,7 @@
       {:else}
         {#if panel.kind === 'firings'}<a class="note" href={href_of('alerts')} data-no-picture>All alerts</a>{/if}
         {#if result?.updated}<span class="age note" class:bad={live.lost != null} data-no-picture>{seconds(now - result.updated)} old</span>{/if}
-        <PanelMenu {panel} {result} {element} />
+        <PanelMenu {panel} {result} {element} {create_alert} />
       {/if}
     </div>
   </header>

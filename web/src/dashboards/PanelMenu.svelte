@@ -12,7 +12,13 @@
   import type { PanelData } from './panel_data.svelte.js';
   import { picture_of } from './picture.js';
 
-  let { panel, result, element }: { panel: Panel; result: PanelData | null; element: HTMLElement | undefined } = $props();
+  interface Props {
+    panel: Panel;
+    result: PanelData | null;
+    element: HTMLElement | undefined;
+    create_alert?: () => void;
+  }
+  let { panel, result, element, create_alert }: Props = $props();
 
   const kVariable = /(?<![:\w]):[a-z_"]/i;
 
@@ -50,6 +56,7 @@
       <button onclick={item(() => save(`${file}.csv`, 'text/csv', to_csv(result.columns, result.rows)))}>Save as CSV</button>
     {/if}
     <button onclick={item(save_picture)}>Save as PNG</button>
+    {#if panel.sql && create_alert}<button onclick={item(create_alert)}>Create alert</button>{/if}
   </div>
 </details>
 

@@ -9,6 +9,7 @@
   import PanelGrid from './PanelGrid.svelte';
   import RangePicker from './RangePicker.svelte';
   import VariablePicker from './VariablePicker.svelte';
+  import { alert_path } from './chart/alert_link.js';
   import { flag_option } from './model.js';
   import { DashboardData } from './panel_data.svelte.js';
   import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
@@ -29,6 +30,10 @@
   const href = $derived(href_of('dashboards', name));
 
   const choose = (next: Range | null) => route.set_query(range_parameters(next), false);
+  const create_alert = (index: number) => {
+    const last = range !== 'all' && 'last' in range ? range.last : null;
+    route.go(alert_path(panels[index]!.sql!, data.panel(index), { variables: dashboard!.variables, values: variables, last }));
+  };
 </script>
 
 <div class="head">
@@ -68,7 +73,7 @@
     <div class="stop"><p role="alert">The time range in the URL is not valid. The dashboard's default range is shown.</p></div>
   {/if}
   <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
-    {#snippet cell(panel)}<PanelFrame {panel} result={data.panel(panel.index)} {range} {choose} />{/snippet}
+    {#snippet cell(panel)}<PanelFrame {panel} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
   </PanelGrid>
   {#if !panels.length}<p class="muted">This dashboard has no panels yet. Select Edit to add one.</p>{/if}
 {/if}

@@ -70,7 +70,7 @@ class Route {
   // `instead` replaces the current history entry, as for a selection within a page.
   go(path: string, instead = false): void {
     const url = base_path + path;
-    if (this.#stays(url.split(/[?#]/)[0]!)) return;
+    if (this.#stays(url)) return;
     if (url !== location.pathname + location.search + location.hash)
       history[instead ? 'replaceState' : 'pushState'](null, '', url);
     const before = this.#at.page;
@@ -90,9 +90,13 @@ class Route {
     this.go(local_path(location.pathname) + (search ? '?' + search : '') + location.hash, instead);
   }
 
-  #stays(pathname: string): boolean {
-    // eslint-disable-next-line svelte/prefer-svelte-reactivity
-    return pathname !== new URL(this.#url).pathname && this.may_leave?.() === false;
+  // An editor is a page of its own, although only the parameter `edit` distinguishes its URL.
+  #stays(url: string): boolean {
+    const page_at = (text: string): string => {
+      const { pathname, searchParams } = new URL(text, this.#url);
+      return pathname + (searchParams.has('edit') ? '?edit' : '');
+    };
+    return page_at(url) !== page_at(this.#url) && this.may_leave?.() === false;
   }
 
   #update(): void {
@@ -101,9 +105,7 @@ class Route {
   }
 
   constructor() {
-    addEventListener('popstate', () =>
-      this.#stays(location.pathname) ? history.pushState(null, '', this.#url) : this.#update(),
-    );
+    addEventListener('popstate', () => (this.#stays(location.href) ? history.pushState(null, '', this.#url) : this.#update()));
     // Links within the console switch pages without a reload. Clicks with a modifier key are left to the browser.
     addEventListener('click', (event) => {
       const to = (event.target as Element).closest('a');

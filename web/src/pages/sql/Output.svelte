@@ -1,19 +1,25 @@
-<!-- The output of the statements: streamed rows, progress, the plan, and export buttons. -->
+<!-- The output of the statements: streamed rows, progress, a chart, the plan, and export buttons. -->
 <script lang="ts">
+  import { untrack } from 'svelte';
   import Grid from '../../parts/Grid.svelte';
+  import Lazy from '../../parts/Lazy.svelte';
   import Progress from '../../parts/Progress.svelte';
   import Warning from '../../parts/Warning.svelte';
   import { duration, plural, short } from '../../lib/format.js';
   import { to_csv, to_json } from '../../lib/query.js';
   import { copy, save } from '../../lib/save.js';
   import { announcer } from '../../lib/announcer.svelte.js';
+  import type { Kind } from '../../dashboards/model.js';
   import { session } from './session.svelte.js';
 
   let { sql }: { sql: () => string } = $props();
 
-  const kTabs = ['rows', 'plan'] as const;
+  const kTabs = ['rows', 'chart', 'plan'] as const;
+  const kTitles = { rows: 'Rows', chart: 'Chart', plan: 'Plan' };
   let tab = $state<(typeof kTabs)[number]>('rows');
   let form = $state<'CSV' | 'JSON'>('CSV');
+  let kind = $state<Kind | null>(null); // of the chart; null until the user chooses one
+  let is_adding = $state(false);
 
   // Shows the last statement that returned rows, unless the user selects another.
   let chosen = $state<number | null>(null);
@@ -22,10 +28,10 @@
   const others = $derived(session.results.filter(({ columns }) => !columns.length));
   const rows = $derived(result === session.results.at(-1) ? session.count : (result?.rows.length ?? 0));
   $effect(() => {
-    if (session.running) chosen = null;
+    if (session.running) chosen = kind = null;
   });
   $effect(() => {
-    if (session.running) tab = 'rows';
+    if (session.running && untrack(() => tab) === 'plan') tab = 'rows';
   });
 
   const open = (to: (typeof kTabs)[number], focus = false) => {
@@ -62,7 +68,7 @@
           onclick={() => open(name)}
           onkeydown={press}
         >
-          {name === 'rows' ? 'Rows' : 'Plan'}
+          {kTitles[name]}
         </button>
       {/each}
     </div>
@@ -80,8 +86,10 @@
           {session.stopped === 'full' ? 'The result was truncated; narrow it with WHERE or LIMIT.' : 'Stopped.'}{/if}
       {/if}
     </p>
+    {#if result && !session.running && session.error == null}
+      <button class="b push" onclick={() => (is_adding = true)}>Add to dashboard</button>
+    {/if}
     {#if result && rows && !session.running}
-      <span class="push"></span>
       <select aria-label="Export format" bind:value={form}><option>CSV</option><option>JSON</option></select>
       <button class="b" onclick={to_clipboard}>Copy</button>
       <button class="b" onclick={to_file}>Save</button>
@@ -103,6 +111,15 @@
       <Warning text={result.end?.warning} />
     {/if}
   </div>
+  <div role="tabpanel" id="p-chart" aria-labelledby="t-chart" hidden={tab !== 'chart'}>
+    {#if tab === 'chart' && result && !session.running}
+      <Lazy
+        load={() => import('../../dashboards/chart/ResultChart.svelte')}
+        props={{ columns: result.columns, rows: result.rows, kind, choose: (next: Kind) => (kind = next) }}
+      />
+      <Warning text={result.end?.warning} />
+    {:else}<p class="muted">{session.running ? 'The chart is drawn when the query has ended.' : 'Run a query that returns rows.'}</p>{/if}
+  </div>
   <div role="tabpanel" id="p-plan" aria-labelledby="t-plan" hidden={tab !== 'plan'}>
     {#if session.plan}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
@@ -110,3 +127,10 @@
     {/if}
   </div>
 </section>
+
+{#if is_adding && result}
+  <Lazy
+    load={() => import('../../dashboards/chart/AddToDashboard.svelte')}
+    props={{ sql: session.executed, columns: result.columns, rows: result.rows, kind, close: () => (is_adding = false) }}
+  />
+{/if}

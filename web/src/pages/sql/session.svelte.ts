@@ -29,6 +29,7 @@ const read_history = (): string[] => {
 class SqlSession {
   text = $state(stored(kText) ?? '');
   history = $state.raw(read_history());
+  executed = $state(''); // the text that produced the results
   running = $state(false);
   results = $state.raw<Result[]>([]);
   count = $state(0); // rows of the last result
@@ -57,6 +58,7 @@ class SqlSession {
     const stop = (this.#stop = new AbortController());
     if (by === 'user') this.#remember(sql.trim());
     this.#began = performance.now();
+    this.executed = sql;
     [this.running, this.error, this.error_range, this.nearest, this.progress, this.stopped] = [true, null, null, null, null, ''];
     [this.results, this.count, this.took, this.awaits_run] = [[], 0, null, false];
 

@@ -1,6 +1,7 @@
 <!-- The page of one topic: its actions, and tabs for its records, partitions, groups and configuration. -->
 <script lang="ts">
   import ActionDialog from '../../parts/ActionDialog.svelte';
+  import Lazy from '../../parts/Lazy.svelte';
   import Tabs from '../../parts/Tabs.svelte';
   import { error_of, send_json } from '../../lib/api.js';
   import { named_command } from '../../lib/command.js';
@@ -40,6 +41,7 @@
   {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained.</p>
   {:else}<p class="say">Topic <code>{name}</code></p>{/if}
   <div class="actions">
+    <button class="b main" onclick={() => route.set_query({ chart: '' })}>Chart this</button>
     <button class="b" onclick={() => (dialog = 'produce')}>Produce a record</button>
     <a class="b" href="{href_of('sql')}#{encodeURIComponent(editable_sql_of(name, parse_search_params(route.rest)))}">Open in SQL</a>
     <button class="b" onclick={() => (dialog = 'delete')}>Delete topic</button>
@@ -52,6 +54,9 @@
 {:else if tab === 'configuration'}<Configuration {name} />
 {:else}<Records {name} {now} {revision} />{/if}
 
+{#if route.query.has('chart')}
+  <Lazy load={() => import('../../dashboards/chart/ChartThis.svelte')} props={{ topic: name, close: () => route.set_query({ chart: null }) }} />
+{/if}
 {#if dialog === 'produce'}<Produce {name} done={() => ++revision} {close} />{/if}
 {#if dialog === 'delete'}
   <ActionDialog title="Delete topic" verb="Delete" confirm={name} command={named_command(['topic', 'delete'], name)} run={remove} {close}>

@@ -1,0 +1,44 @@
+<!-- The form fields for the options of one kind of panel. -->
+<script lang="ts">
+  import Field from '../../parts/Field.svelte';
+  import { flag_option, kKindSpecs, kOptions, type Kind, type Options, type OptionSpec } from '../model.js';
+  import { with_option } from './statement.js';
+
+  let { kind, options = $bindable() }: { kind: Kind; options: Options } = $props();
+
+  const spec = $derived(kKindSpecs[kind]);
+  const set = (name: string, value: string) => (options = with_option(options, name, value));
+</script>
+
+<div class="options">
+  {#each spec.options as name (name)}
+    {@const { type, label, help, min, max } = kOptions[name] as OptionSpec}
+    {#if type === 'boolean'}
+      <label class="flag">
+        <input type="checkbox" checked={flag_option(options, name)} onchange={(event) => set(name, event.currentTarget.checked ? 'true' : '')} />
+        {label}<span class="note">{help}</span>
+      </label>
+    {:else}
+      <Field {label} hint={help}>
+        {#if name === 'template'}
+          <textarea rows="3" value={options[name] ?? ''} oninput={(event) => set(name, event.currentTarget.value)}></textarea>
+        {:else}
+          <input
+            type={type === 'integer' ? 'number' : 'text'}
+            {min}
+            {max}
+            placeholder={name === 'width' || name === 'height' ? String(spec[name]) : undefined}
+            value={options[name] ?? ''}
+            oninput={(event) => set(name, event.currentTarget.value)}
+          />
+        {/if}
+      </Field>
+    {/if}
+  {/each}
+</div>
+
+<style>
+  .options { display: grid; grid-template-columns: repeat(auto-fill, minmax(140px, 1fr)); gap: var(--s3); align-content: start; }
+  .flag { font-size: var(--t2); }
+  .flag .note { display: block; }
+</style>

@@ -1,0 +1,25 @@
+<!-- A result drawn as a panel, with its warnings. It fills its parent, which must have a height. -->
+<script lang="ts">
+  import type { Cell, Column } from '../../lib/query.js';
+  import Warning from '../../parts/Warning.svelte';
+  import type { Panel } from '../model.js';
+  import PanelBody from '../PanelBody.svelte';
+
+  interface Props {
+    panel: Pick<Panel, 'kind' | 'title' | 'options'>;
+    columns?: Column[];
+    rows?: Cell[][];
+    warning?: string | null;
+  }
+  let { panel, columns = [], rows = [], warning = null }: Props = $props();
+</script>
+
+<div class="result">
+  <div class="drawing"><PanelBody kind={panel.kind} title={panel.title || 'Preview'} options={panel.options} {columns} {rows} /></div>
+  <Warning text={warning} />
+</div>
+
+<style>
+  .result { display: flex; flex-direction: column; gap: var(--s1); height: 100%; overflow-wrap: anywhere; }
+  .drawing { flex: 1; min-height: 0; }
+</style>
