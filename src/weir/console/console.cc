@@ -13,6 +13,7 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
       firing_routes_(engine, cluster),
       topic_routes_(cluster),
       dashboard_routes_(engine),
+      cluster_routes_(cluster, engine),
       live_(env, engine, lists_, user_),
       tasks_(env.executor) {
   tasks_.spawn(&Console::publish_samples, this);
@@ -23,6 +24,7 @@ void Console::add_routes(http::Router& router) {
   firing_routes_.add_routes(router);
   topic_routes_.add_routes(router);
   dashboard_routes_.add_routes(router);
+  cluster_routes_.add_routes(router);
   live_.add_routes(router);
   router.add("GET", "/api/about", *this, &Console::get_node_info);
 }

@@ -11,6 +11,7 @@
 // Shard: runs on the HTTP server's shard. `cluster` must belong to the same shard.
 #pragma once
 
+#include "weir/console/cluster/cluster_routes.h"
 #include "weir/console/console_user.h"
 #include "weir/console/dashboard_routes.h"
 #include "weir/console/firing_routes.h"
@@ -40,6 +41,7 @@ class Console {
   FiringRoutes firing_routes_;
   TopicRoutes topic_routes_;
   DashboardRoutes dashboard_routes_;
+  ClusterRoutes cluster_routes_;
   Live live_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/loopback.h"
 #include "weir/auth/bearer.h"
 #include "weir/auth/exchange.h"
 #include "weir/node/auth/logins.h"
@@ -408,9 +409,7 @@ class Chooser {
 
 }  // namespace
 
-bool is_loopback(std::string_view host) {
-  return host == "localhost" || host.starts_with("127.") || host == "::1" || host.starts_with('/');
-}
+bool is_loopback(std::string_view host) { return is_loopback_address(host); }
 
 Result<ListenerTls> door_tls(const Settings& settings) {
   WEIR_TRY(tls::Settings chosen, tls::settings_of(tls_options_of(settings, "HTTP")));

@@ -40,4 +40,18 @@ void hide_unauthorized_topics(const HandlerContext& context, Group& group) {
   if (!is_seen) hide_group(group, "The group has described topic(s) that the client is not authorized to describe.");
 }
 
+// Checks the topics in the topology of a streams group.
+template <typename Group>
+void hide_unauthorized_topology(const HandlerContext& context, Group& group) {
+  if (!group.topology || !group.topology->subtopologies) return;
+  const auto sees = [&](const std::string& name) { return can_describe_topic(context, name); };
+  const auto sees_internal = [&](const auto& topic) { return sees(topic.name); };
+  const bool is_seen = std::ranges::all_of(*group.topology->subtopologies, [&](const auto& part) {
+    return std::ranges::all_of(part.source_topics, sees) && std::ranges::all_of(part.repartition_sink_topics, sees) &&
+           std::ranges::all_of(part.repartition_source_topics, sees_internal) &&
+           std::ranges::all_of(part.state_changelog_topics, sees_internal);
+  });
+  if (!is_seen) hide_group(group, "The described group uses topics that the client is not authorized to describe.");
+}
+
 }  // namespace weir::server

@@ -4,7 +4,16 @@
 #include <array>
 
 #include "weir/protocol/consumer_group_describe.h"
+#include "weir/protocol/alter_share_group_offsets.h"
+#include "weir/protocol/delete_groups.h"
+#include "weir/protocol/delete_share_group_offsets.h"
+#include "weir/protocol/describe_configs.h"
 #include "weir/protocol/describe_groups.h"
+#include "weir/protocol/describe_share_group_offsets.h"
+#include "weir/protocol/offset_commit.h"
+#include "weir/protocol/offset_delete.h"
+#include "weir/protocol/share_group_describe.h"
+#include "weir/protocol/streams_group_describe.h"
 #include "weir/protocol/describe_log_dirs.h"
 #include "weir/protocol/fetch.h"
 #include "weir/protocol/list_groups.h"
@@ -13,7 +22,7 @@
 #include "weir/protocol/offset_for_leader_epoch.h"
 #include "weir/protocol/produce.h"
 #include "weir/server/access/guards.h"
-#include "weir/server/audit/changes.h"
+#include "weir/server/audit/audited.h"
 #include "weir/server/fetch_pass.h"
 #include "weir/server/hidden_topics.h"
 
@@ -61,6 +70,19 @@ void filter_response(const HandlerContext& context, protocol::ConsumerGroupDescr
   for (auto& group : response.groups) hide_unauthorized_topics(context, group);
 }
 
+void filter_response(const HandlerContext& context, protocol::ShareGroupDescribeResponse& response) {
+  for (auto& group : response.groups) hide_unauthorized_topics(context, group);
+}
+
+void filter_response(const HandlerContext& context, protocol::StreamsGroupDescribeResponse& response) {
+  for (auto& group : response.groups) hide_unauthorized_topology(context, group);
+}
+
+void filter_response(const HandlerContext& context, protocol::DescribeShareGroupOffsetsResponse& response) {
+  for (auto& group : response.groups)
+    std::erase_if(group.topics, [&](const auto& topic) { return !can_describe_topic(context, topic.topic_name); });
+}
+
 // Whether the guard removed every item.
 template <typename Request>
 bool is_empty_request(const Request& request) {
@@ -84,7 +106,25 @@ Task<Result<void>> proxy(HandlerContext& context, const rpc::Call* call, const R
     response = std::move(denied);
     co_return Result<void>();
   }
-  WEIR_CO_TRY(Response remote_response, co_await remote->broker.call(std::move(allowed), remote->patience, remote->version_max));
+  // The other broker audits a change as this node's, so the user's entry is written here.
+  constexpr bool kIsChange = audit::Audited<Request>;
+  security::AuditTrail& trail = context.services().audit;
+  if constexpr (kIsChange) {
+    if (trail.is_enabled() && trail.is_required()) {
+      const bool is_recorded = co_await audit::record_intent(context, allowed, &response);
+      if (!is_recorded) co_return Result<void>();
+    }
+  }
+  Response remote_response;
+  const Result<void> done = co_await remote->broker.call({allowed, remote_response}, remote->patience, remote->version_max);
+  if constexpr (kIsChange) {
+    if (trail.is_enabled()) {
+      if (!done) audit::reject_all(allowed, remote_response, done.error());
+      audit::record_change(context, allowed, remote_response, done ? "" : "unknown");
+      if (trail.is_required()) (void)co_await trail.flush(context.executor(), context.request().stop);
+    }
+  }
+  if (!done) co_return done;
   filter_response(context, remote_response);
   access::merge_denials(remote_response, denied);
   response = std::move(remote_response);
@@ -106,7 +146,7 @@ constexpr std::array kProxiedApis{WEIR_PROXIED(Produce),
                                   WEIR_PROXIED(ListGroups),
                                   WEIR_PROXIED(DescribeLogDirs),
                                   WEIR_PROXIED(ConsumerGroupDescribe),
-                                  WEIR_PROXIED(OffsetForLeaderEpoch)};
+                                  WEIR_PROXIED(ShareGroupDescribe), WEIR_PROXIED(StreamsGroupDescribe), WEIR_PROXIED(DescribeShareGroupOffsets), WEIR_PROXIED(DescribeConfigs), WEIR_PROXIED(OffsetCommit), WEIR_PROXIED(OffsetDelete), WEIR_PROXIED(DeleteGroups), WEIR_PROXIED(AlterShareGroupOffsets), WEIR_PROXIED(DeleteShareGroupOffsets), WEIR_PROXIED(OffsetForLeaderEpoch)};
 #undef WEIR_PROXIED
 
 }  // namespace

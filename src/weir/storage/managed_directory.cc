@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/disk_reserve.h"
 #include "weir/base/assert.h"
 
 namespace weir::storage {
@@ -15,10 +16,7 @@ constexpr int64_t kResumeMarginMax = 16 << 20;
 
 }  // namespace
 
-int64_t disk_reserve(int64_t disk_bytes) {
-  const int64_t reserve = std::clamp(disk_bytes / 100, int64_t{256} << 20, int64_t{8} << 30);
-  return std::min(reserve, disk_bytes / 8);
-}
+int64_t disk_reserve(int64_t disk_bytes) { return default_disk_reserve(disk_bytes); }
 
 ManagedDirectory::ManagedDirectory(runtime::Environment& environment, const LogManagerOptions& options, size_t index,
                                    CheckpointSource& source)

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/nodes.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/command/amounts.h"
 #include "weir/command/progress.h"
@@ -93,12 +94,7 @@ Task<Result<client::QuorumState>> fetch_quorum(ClientContext& context, Patience 
   // Connect first, so that the time spent on unreachable brokers does not count as waiting for the controller.
   WEIR_CO_CHECK(co_await context.cluster.any_broker(patience));
   patience.deadline.when = std::min(patience.deadline.when, context.env.executor.now() + kElectionWaitMax);
-  client::ClusterAdmin admin(context.cluster);
-  Result<client::QuorumState> quorum = co_await admin.quorum(patience);
-  if (quorum) co_return quorum;
-  if (quorum.error().code() == ErrorCode::kUnsupportedVersion) co_return client::QuorumState();
-  if (quorum.error().code() != ErrorCode::kDeadlineExceeded) co_return quorum;
-  co_return fail(ErrorCode::kNotController, fmt::format("{}; {}", kNoQuorumProblem, kNoQuorumAdvice));
+  co_return co_await admin::read_quorum(&context.cluster, patience);
 }
 
 Task<Result<ClusterState>> fetch_cluster_state(ClientContext& context, Patience patience) {

@@ -13,12 +13,6 @@
 
 namespace weir::cli {
 
-inline constexpr std::string_view kNoQuorumProblem =
-    "no active controller: a majority of the controller quorum is down or unreachable, so leaders cannot fail over and metadata "
-    "cannot change";
-inline constexpr std::string_view kNoQuorumAdvice =
-    "start the nodes that are down or repair the network; see \"The controller quorum is lost\" in docs/runbooks.md";
-
 struct ClusterState {
   std::vector<client::RegisteredBroker> brokers;  // sorted by ID, including fenced brokers
   client::QuorumState quorum;                     // `voters` is empty if the brokers do not report them (Kafka before 3.3)

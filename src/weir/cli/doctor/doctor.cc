@@ -7,11 +7,13 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/health.h"
+#include "weir/admin/quorum.h"
+#include "weir/admin/record_times.h"
+#include "weir/admin/retention_probe.h"
 #include "weir/base/internal_topics.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/doctor/findings.h"
-#include "weir/cli/doctor/quorum.h"
-#include "weir/cli/doctor/retention_probe.h"
 #include "weir/cli/doctor/security.h"
 #include "weir/cli/doctor/served_certificate.h"
 #include "weir/cli/doctor/views.h"
@@ -46,8 +48,8 @@ usage: weir doctor [options]
 
 Checks the controller quorum, advertised addresses, versions, clocks, offline and under-replicated partitions, disk
 space, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also checks
-resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, and the
-consumer groups and views whose unread records retention is about to delete.
+resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, stalled
+groups, and the groups and views whose unread records retention is about to delete.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
@@ -85,7 +87,7 @@ class Doctor {
     WEIR_CO_TRY(topics_, co_await context_.cluster.all_topics(context_.patience()));
     const std::vector<client::Broker> brokers = context_.cluster.brokers();
     const bool has_quorum = co_await look_at_quorum(brokers.size());
-    if (has_quorum) check_partitions(topics_, findings_);
+    if (has_quorum) admin::check_partitions(topics_, findings_);
     std::set<BrokerId> reachable;
     look_at_bootstrap(brokers);
     for (const client::Broker& broker : brokers) {
@@ -105,7 +107,7 @@ class Doctor {
     }
     if (!has_quorum) {
       Findings lost;
-      report_lost_quorum(topics_, reachable, lost);
+      admin::report_lost_quorum(topics_, reachable, lost);
       findings_.insert(findings_.begin(), lost.begin(), lost.end());
     }
     compare_features();
@@ -118,10 +120,7 @@ class Doctor {
     const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
     ViewReport views = co_await check_cluster_views(&context_, &options_, &topics_, node);
     findings_.insert(findings_.end(), views.findings.begin(), views.findings.end());
-    if (has_quorum) {
-      const Findings of_retention = co_await check_cluster_retention(&context_, topics_, std::move(views.readers));
-      findings_.insert(findings_.end(), of_retention.begin(), of_retention.end());
-    }
+    if (has_quorum) co_await check_readers(std::move(views.readers));
     progress_.finish();
     print();
     const bool is_sick = std::ranges::any_of(findings_, [](const Finding& one) { return one.severity == Severity::kError; });
@@ -135,6 +134,16 @@ class Doctor {
   }
   static std::string name_of_broker(const client::Broker& broker) { return fmt::format("broker {}", broker.id); }
 
+  Task<void> check_readers(std::vector<TopicReader> views) {
+    admin::RecordTimes times;
+    const Result<admin::GroupsSnapshot> groups = co_await admin::read_groups(&context_.cluster, &times);
+    if (groups) {
+      const Findings of_retention = co_await admin::check_cluster_retention(&context_.cluster, &*groups, std::move(views), context_.stop);
+      findings_.insert(findings_.end(), of_retention.begin(), of_retention.end());
+    }
+    admin::check_groups(groups, findings_);
+  }
+
   // Returns false if there is no active controller.
   Task<bool> look_at_quorum(size_t brokers) {
     progress_.show_text("controller quorum", context_.env.executor.now());
@@ -144,13 +153,13 @@ class Doctor {
       add(Severity::kWarning, "cluster", fmt::format("cannot check the controller quorum: {}", quorum.error().describe()),
           "run weir doctor as a user with the Describe permission on the cluster");
     } else if (!quorum->voters.empty()) {
-      check_quorum(*quorum, brokers, findings_);
+      admin::check_quorum(*quorum, brokers, findings_);
     } else if (context_.cluster.controller() == kNoBroker) {
       co_return false;
     }
     client::ClusterAdmin admin(context_.cluster);
     const auto registered = co_await admin.brokers(context_.patience());
-    if (registered) check_fenced_brokers(*registered, findings_);
+    if (registered) admin::check_fenced_brokers(*registered, findings_);
     co_return true;
   }
 
@@ -178,8 +187,7 @@ class Doctor {
     const Deadline deadline = Deadline::at(began + timeout);
     const auto connection = co_await context_.cluster.broker(broker.id, rpc::Lane::kQuick, {deadline, context_.stop});
     if (!connection) {
-      add(Severity::kError, name_of_broker(broker), fmt::format("unreachable at its advertised address {}: {}", broker.endpoint.text(), connection.error().message()),
-          "check that the broker is running and that clients can reach its advertised.listeners");
+      findings_.push_back(admin::unreachable_broker(broker.id, broker.endpoint.text(), connection.error()));
     } else {
       add(Severity::kOk, name_of_broker(broker), fmt::format("reachable at {}", broker.endpoint.text()));
     }
@@ -203,7 +211,7 @@ class Doctor {
   Task<void> look_at_disks(client::Broker broker, client::ConnectionPtr connection, Options options) {
     const auto dirs = co_await client::describe_log_dirs(connection, false, context_.cluster.one_attempt(context_.patience()));
     if (!dirs) add(Severity::kOk, name_of_broker(broker), "does not report its log directories");
-    else for (const client::LogDir& dir : *dirs) check_disk(name_of_broker(broker), dir, options, findings_);
+    else for (const client::LogDir& dir : *dirs) admin::check_disk(name_of_broker(broker), dir, options, findings_);
   }
 
   Task<Options> look_at_options(client::Broker broker, size_t brokers) {
@@ -214,7 +222,7 @@ class Doctor {
       co_return options;
     }
     options = options_of(*entries);
-    check_options(name_of_broker(broker), options_to_check(*entries), brokers, findings_);
+    admin::check_options(name_of_broker(broker), options_to_check(*entries), brokers, findings_);
     check_listeners(name_of_broker(broker), options, findings_);
     co_return options;
   }
@@ -236,7 +244,7 @@ class Doctor {
       const auto entries = co_await context_.admin.describe_configs({client::ResourceType::kTopic, topic->name}, context_.patience());
       if (!entries) continue;
       const Options options = options_to_check(*entries);
-      check_topic_options(*topic, options, findings_);
+      admin::check_topic_options(*topic, options, findings_);
       const bool is_led = std::ranges::all_of(topic->partitions, [](const client::Partition& one) { return one.leader != kNoBroker; });
       if (!is_led) continue;
       const client::Patience patience{Deadline::at(context_.env.executor.now() + kTimestampTimeout), context_.stop};

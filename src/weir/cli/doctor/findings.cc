@@ -1,242 +1,66 @@
 #include "weir/cli/doctor/findings.h"
 
-#include <algorithm>
-#include <cstdlib>
-
 #include <fmt/format.h>
 
+#include "weir/base/amounts.h"
 #include "weir/cli/record_time.h"
-#include "weir/client/admin_brokers.h"
-#include "weir/command/amounts.h"
 #include "weir/command/when.h"
-#include "weir/node/listeners.h"
-#include "weir/storage/log_manager.h"
 
 namespace weir::cli {
 
-using command::bytes_text;
-using command::duration_text;
 using command::iso_text;
 
 namespace {
 
-constexpr double kLowDiskShare = 0.10;
 constexpr TimestampMs kAheadMaxMs = 60'000;
 constexpr uint64_t kDescriptorsWanted = 10'000;
 constexpr double kNearlyAll = 0.8;
-constexpr size_t kNamesMax = 5;
-// A directory is full as soon as a batch does not fit above the reserve.
-constexpr int64_t kFullDiskSlackMax = 4 << 20;
-
-void say(Findings& findings, Severity severity, std::string about, std::string what, std::string advice = {}) {
-  findings.push_back({severity, std::move(about), std::move(what), std::move(advice)});
-}
-
-// "a, b, c and 12 more".
-std::string some_names(const std::vector<std::string>& names) {
-  std::string text;
-  for (size_t i = 0; i < std::min(kNamesMax, names.size()); ++i) text += (i == 0 ? "" : ", ") + names[i];
-  if (names.size() > kNamesMax) text += fmt::format(" and {} more", names.size() - kNamesMax);
-  return text;
-}
-
-std::string value_of(const Options& options, std::string_view name, std::string otherwise = "") {
-  const auto found = options.find(name);
-  return found == options.end() ? otherwise : found->second;
-}
-
-// The elements of "a,b,c".
-std::vector<std::string_view> elements_of(std::string_view list) {
-  std::vector<std::string_view> elements;
-  while (!list.empty()) {
-    const size_t comma = std::min(list.find(','), list.size());
-    elements.push_back(list.substr(0, comma));
-    list.remove_prefix(std::min(comma + 1, list.size()));
-  }
-  return elements;
-}
-
-// Of a listener by the map "NAME:PROTOCOL,..."; one that is not in it speaks what its name says.
-std::string_view protocol_of(std::string_view name, std::string_view map) {
-  for (const std::string_view pair : elements_of(map)) {
-    const size_t colon = pair.find(':');
-    if (colon != std::string_view::npos && pair.substr(0, colon) == name) return pair.substr(colon + 1);
-  }
-  return name;
-}
-
-// Listeners of "NAME://host:port,..." that are reachable from elsewhere and speak PLAINTEXT or SSL without asking who it is.
-std::vector<std::string> open_listeners(const Options& options) {
-  std::vector<std::string> found;
-  const std::string protocols = value_of(options, "listener.security.protocol.map");
-  const std::string controller_names = value_of(options, "controller.listener.names");
-  const std::vector<std::string_view> controllers = elements_of(controller_names);
-  const std::string listeners = value_of(options, "listeners");
-  for (const std::string_view one : elements_of(listeners)) {
-    const size_t mark = one.find("://");
-    const size_t colon = one.rfind(':');
-    if (mark == std::string_view::npos || colon <= mark) continue;
-    const std::string_view name = one.substr(0, mark);
-    std::string_view host = one.substr(mark + 3, colon - mark - 3);
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    const std::string_view protocol = protocol_of(name, protocols);
-    const bool asks = protocol.starts_with("SASL_") || (protocol == "SSL" && value_of(options, "ssl.client.auth") == "required");
-    const bool is_controller = std::ranges::find(controllers, name) != controllers.end();
-    if (!asks && !node::is_loopback(host) && !is_controller) found.emplace_back(one);
-  }
-  return found;
-}
 
 }  // namespace
 
-Options options_of(const std::vector<client::ConfigEntry>& entries) {
-  Options options;
-  for (const client::ConfigEntry& one : entries) options[one.name] = one.value.value_or("");
-  return options;
-}
-
-Options options_to_check(const std::vector<client::ConfigEntry>& entries) {
-  Options options = options_of(entries);
-  const bool is_weir = options.contains("weir.flush.on.ack") || options.contains("weir.state.dir");
-  for (const client::ConfigEntry& one : entries) {
-    const bool is_default = one.source == client::ConfigSource::kDefault;
-    // A cluster of three sets min.insync.replicas=2 for all topics, also for those with one replica.
-    const bool is_cluster_min_isr =
-        one.name == "min.insync.replicas" && one.source == client::ConfigSource::kAllBrokers && one.value == "2";
-    const bool is_adapted = is_cluster_min_isr || (is_default && one.name == "default.replication.factor");
-    if ((is_weir && is_adapted) || (is_default && one.name == "auto.create.topics.enable")) options.erase(one.name);
-  }
-  return options;
-}
-
-bool is_disk_full(const client::LogDir& dir, const Options& options) {
-  if (dir.total_bytes <= 0 || dir.usable_bytes < 0) return false;
-  // Only Weir keeps a part of the disk free.
-  const int64_t configured = std::strtoll(value_of(options, "weir.disk.reserve.bytes.max", "0").c_str(), nullptr, 10);
-  const int64_t reserve = configured >= 0 ? configured : storage::disk_reserve(dir.total_bytes);
-  return dir.usable_bytes - reserve <= std::min(reserve / 8, kFullDiskSlackMax);
-}
-
-void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& findings) {
-  std::vector<std::string> leaderless;
-  std::vector<std::string> behind;
-  size_t count = 0;
-  for (const client::TopicPtr& topic : topics) {
-    for (const client::Partition& one : topic->partitions) {
-      ++count;
-      const std::string name = fmt::format("{}-{}", topic->name, one.index);
-      if (one.leader == kNoBroker) leaderless.push_back(name);
-      else if (one.isr.size() < one.replicas.size()) behind.push_back(fmt::format("{} ({} of {})", name, one.isr.size(), one.replicas.size()));
-    }
-  }
-  if (!leaderless.empty()) {
-    say(findings, Severity::kError, "cluster", fmt::format("{} of {} partitions have no leader: {}", leaderless.size(), count, some_names(leaderless)),
-        "start the brokers that host them or check their disks; these partitions are unavailable until then");
-  }
-  if (!behind.empty()) {
-    say(findings, Severity::kWarning, "cluster", fmt::format("{} of {} partitions are under-replicated: {}", behind.size(), count, some_names(behind)),
-        "a broker is down, lagging or out of disk space; weir cluster shows the state of each broker");
-  }
-  if (leaderless.empty() && behind.empty()) say(findings, Severity::kOk, "cluster", fmt::format("all {} partitions have a leader and are fully replicated", count));
-}
-
-void check_disk(std::string about, const client::LogDir& dir, const Options& options, Findings& findings) {
-  if (dir.is_offline) {
-    say(findings, Severity::kError, about, fmt::format("log directory {} is offline", dir.path), "check for disk errors (dmesg), repair the disk and restart the broker");
-    return;
-  }
-  if (dir.total_bytes <= 0 || dir.usable_bytes < 0) {
-    say(findings, Severity::kOk, about, fmt::format("{}: the broker does not report free disk space", dir.path));
-    return;
-  }
-  const int64_t usable_bytes = dir.usable_bytes;
-  const double share = static_cast<double>(usable_bytes) / static_cast<double>(dir.total_bytes);
-  const std::string text = fmt::format("{}: {} of {} free ({:.0f} %)", dir.path, bytes_text(static_cast<double>(usable_bytes)), bytes_text(static_cast<double>(dir.total_bytes)), share * 100);
-  constexpr std::string_view kAdvice = "free disk space, add a disk, or reduce retention: weir config set topic NAME retention.bytes=N";
-  if (is_disk_full(dir, options)) say(findings, Severity::kError, about, text + ": writes are rejected", std::string(kAdvice));
-  else if (share < kLowDiskShare) say(findings, Severity::kWarning, about, text, std::string(kAdvice));
-  else say(findings, Severity::kOk, about, text);
-}
-
-void check_options(std::string about, const Options& options, size_t brokers, Findings& findings) {
-  const size_t before = findings.size();
-  if (value_of(options, "unclean.leader.election.enable") == "true") {
-    say(findings, Severity::kWarning, about, "unclean.leader.election.enable=true: an out-of-sync replica can become leader, which loses acknowledged records",
-        fmt::format("weir config set {} --reset unclean.leader.election.enable", about));
-  }
-  for (const std::string& listener : open_listeners(options)) {
-    say(findings, Severity::kWarning, about, fmt::format("listener {} is reachable from other machines without authentication", listener),
-        "bind it to localhost, or enable SASL or TLS client authentication");
-  }
-  if (brokers >= 3) {
-    for (const std::string_view name : {"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"}) {
-      if (value_of(options, name) == "1") {
-        say(findings, Severity::kWarning, about, fmt::format("{}=1 with {} brokers: topics created with this setting have only one replica", name, brokers), fmt::format("set {}=3", name));
-      }
-    }
-  }
-  if (value_of(options, "auto.create.topics.enable") == "true") {
-    say(findings, Severity::kWarning, about, "auto.create.topics.enable=true: a misspelled topic name creates a topic", "set auto.create.topics.enable=false and create topics with weir topic create");
-  }
-  if (findings.size() == before) say(findings, Severity::kOk, about, "no risky configuration found");
-}
-
-void check_topic_options(const client::Topic& topic, const Options& options, Findings& findings) {
-  const std::string about = fmt::format("topic {}", topic.name);
-  size_t copies = 0;
-  for (const client::Partition& one : topic.partitions) copies = std::max(copies, one.replicas.size());
-  const std::string flush = value_of(options, "weir.flush.on.ack");
-  const bool is_weir = options.contains("weir.flush.on.ack");
-  const bool flushes = is_weir ? flush != "false" : value_of(options, "flush.messages") == "1";
-  if (copies == 1 && !flushes) {
-    say(findings, Severity::kWarning, about, fmt::format("one replica, and writes are acknowledged before fsync: a power failure can lose acknowledged records"),
-        is_weir ? fmt::format("weir config set topic {} --reset weir.flush.on.ack", topic.name) : std::string("increase the replication factor, or set flush.messages=1"));
-  }
-  const std::string insync = value_of(options, "min.insync.replicas");
-  if (copies >= 3 && insync == "1") {
-    say(findings, Severity::kWarning, about, fmt::format("{} replicas, but min.insync.replicas=1: a write with acks=all may reach only one replica", copies),
-        fmt::format("weir config set topic {} min.insync.replicas=2", topic.name));
-  }
-  if (!insync.empty() && insync != "1" && static_cast<size_t>(std::atoi(insync.c_str())) > copies) {
-    say(findings, Severity::kWarning, about, fmt::format("min.insync.replicas={} with {} replica{}: the value is capped at the number of replicas{}", insync, copies, copies == 1 ? "" : "s",
-                                                         is_weir ? "" : ", and older versions of Kafka reject writes with acks=all"),
-        fmt::format("weir config set topic {} min.insync.replicas={}", topic.name, copies));
-  }
-  if (value_of(options, "unclean.leader.election.enable") == "true") {
-    say(findings, Severity::kWarning, about, "unclean.leader.election.enable=true: acknowledged records may be lost",
-        fmt::format("weir config set topic {} --reset unclean.leader.election.enable", topic.name));
-  }
-}
-
 void check_timestamp(std::string_view topic, TimestampMs youngest, TimestampMs now, const Options& options, Findings& findings) {
   const std::string about = fmt::format("topic {}", topic);
-  if (const auto odd = youngest >= 0 ? timestamp_warning(youngest, now, time_retention_ms(options)) : std::nullopt; odd && youngest < now) {
+  if (const auto odd = youngest >= 0 ? timestamp_warning(youngest, now, time_retention_ms(options)) : std::nullopt;
+      odd && youngest < now) {
     const size_t end = odd->find('\n');
-    say(findings, Severity::kWarning, about, fmt::format("the newest record is old: {}", odd->substr(0, end)),
-        end == std::string::npos ? "increase retention: weir config set topic NAME retention.ms=N" : odd->substr(end + 1));
+    findings.push_back({Severity::kWarning, about, fmt::format("the newest record is old: {}", odd->substr(0, end)),
+        end == std::string::npos ? "increase retention: weir config set topic NAME retention.ms=N" : odd->substr(end + 1)});
   }
   if (youngest <= now + kAheadMaxMs) return;
-  say(findings, Severity::kWarning, about,
-      fmt::format("has a record with timestamp {}, {} ahead of the local clock; it is retained until retention.ms after that time", iso_text(youngest),
-                  duration_text(Duration((youngest - now) * 1'000'000))),
-      "check the clocks of the producers, the brokers and this machine (timedatectl); set message.timestamp.after.max.ms to reject such records");
+  findings.push_back({Severity::kWarning, about,
+      fmt::format(
+          "has a record with timestamp {}, {} ahead of the local clock; it is retained until retention.ms after that time",
+          iso_text(youngest), duration_text(Duration((youngest - now) * 1'000'000))),
+      "check the clocks of the producers, the brokers and this machine (timedatectl); set message.timestamp.after.max.ms to "
+      "reject such records"});
 }
 
 void check_process(std::string about, const ProcessLimits& limits, Findings& findings) {
   const size_t before = findings.size();
-  const auto share = [](uint64_t used, uint64_t most) { return most == 0 ? 0.0 : static_cast<double>(used) / static_cast<double>(most); };
+  const auto share = [](uint64_t used, uint64_t most) {
+    return most == 0 ? 0.0 : static_cast<double>(used) / static_cast<double>(most);
+  };
   if (share(limits.descriptors, limits.descriptors_max) > kNearlyAll) {
-    say(findings, Severity::kError, about, fmt::format("{} of {} file descriptors are in use", limits.descriptors, limits.descriptors_max), "raise LimitNOFILE in the service unit (ulimit -n) and restart the broker");
+    findings.push_back({Severity::kError, about,
+        fmt::format("{} of {} file descriptors are in use", limits.descriptors, limits.descriptors_max),
+        "raise LimitNOFILE in the service unit (ulimit -n) and restart the broker"});
   } else if (limits.descriptors_max > 0 && limits.descriptors_max < kDescriptorsWanted) {
-    say(findings, Severity::kWarning, about, fmt::format("the file descriptor limit is only {}; each connection and open segment uses one", limits.descriptors_max), "raise LimitNOFILE in the service unit (ulimit -n) and restart the broker");
+    findings.push_back({Severity::kWarning, about,
+        fmt::format("the file descriptor limit is only {}; each connection and open segment uses one", limits.descriptors_max),
+        "raise LimitNOFILE in the service unit (ulimit -n) and restart the broker"});
   }
   if (share(limits.maps, limits.maps_max) > kNearlyAll) {
-    say(findings, Severity::kError, about, fmt::format("{} of {} memory maps are in use", limits.maps, limits.maps_max), "raise vm.max_map_count");
+    findings.push_back({Severity::kError, about, fmt::format("{} of {} memory maps are in use", limits.maps, limits.maps_max),
+        "raise vm.max_map_count"});
   }
   if (limits.swapped_bytes > 0) {
-    say(findings, Severity::kWarning, about, fmt::format("{} of its memory is swapped out", bytes_text(static_cast<double>(limits.swapped_bytes))), "add memory or reduce the broker's memory use; set vm.swappiness=1");
+    findings.push_back({Severity::kWarning, about,
+        fmt::format("{} of its memory is swapped out", bytes_text(static_cast<double>(limits.swapped_bytes))),
+        "add memory or reduce the broker's memory use; set vm.swappiness=1"});
   }
-  if (findings.size() == before) say(findings, Severity::kOk, about, fmt::format("{} of {} file descriptors in use, no memory swapped out", limits.descriptors, limits.descriptors_max));
+  if (findings.size() == before)
+    findings.push_back({Severity::kOk, about,
+        fmt::format("{} of {} file descriptors in use, no memory swapped out", limits.descriptors, limits.descriptors_max)});
 }
 
 }  // namespace weir::cli

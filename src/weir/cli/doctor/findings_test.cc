@@ -16,7 +16,7 @@ size_t count_of(const Findings& findings, Severity severity) {
 TEST(Doctor, findings) {
   const auto risks = [](Options options, size_t brokers) {
     Findings findings;
-    check_options("broker 1", options, brokers, findings);
+    admin::check_options("broker 1", options, brokers, findings);
     return count_of(findings, Severity::kWarning);
   };
   EXPECT_EQ(risks({{"listeners", "PLAINTEXT://localhost:9092,CONTROLLER://:9093"}, {"controller.listener.names", "CONTROLLER"}}, 1), 0u);
@@ -30,7 +30,7 @@ TEST(Doctor, findings) {
   EXPECT_EQ(risks({{"default.replication.factor", "1"}}, 3), 1u);
   const auto disk = [](int64_t total, int64_t usable, const Options& of) {
     Findings findings;
-    check_disk("broker 1", {.path = "/data", .total_bytes = total, .usable_bytes = usable}, of, findings);
+    admin::check_disk("broker 1", {.path = "/data", .total_bytes = total, .usable_bytes = usable}, of, findings);
     return findings.front().severity;
   };
   const Options weir{{"weir.disk.reserve.bytes.max", "-1"}};
@@ -55,7 +55,7 @@ TEST(Doctor, findings) {
   client::Topic topic{.name = "t", .partitions = {{.index = PartitionIndex(0), .leader = BrokerId(1), .replicas = {BrokerId(1)}, .isr = {BrokerId(1)}}}};
   const auto of_topic = [&](Options options, Severity severity) {
     Findings found;
-    check_topic_options(topic, options, found);
+    admin::check_topic_options(topic, options, found);
     return count_of(found, severity);
   };
   EXPECT_EQ(of_topic({{"weir.flush.on.ack", "true"}, {"min.insync.replicas", "1"}}, Severity::kWarning), 0u);

@@ -7,12 +7,14 @@
 #include <vector>
 
 #include "weir/cli/doctor/findings.h"
-#include "weir/cli/doctor/retention.h"
+#include "weir/admin/retention.h"
 #include "weir/codec/json.h"
 #include "weir/command/client_command.h"
 #include "weir/command/node_client.h"
 
 namespace weir::cli {
+
+using admin::TopicReader;
 
 // Returns the URLs at which the broker may serve HTTP, most likely first, or none if this machine cannot reach its HTTP listener.
 // A broker reports the default of weir.http.listener even if --port overrides it. Performs no I/O.

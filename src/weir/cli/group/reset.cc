@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/group_changes.h"
 #include "weir/client/admin_groups.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
@@ -115,6 +116,11 @@ Task<Result<Moves>> plan(ClientContext& context, GroupResetArgs args, PartitionS
   const auto ends = co_await offsets_at(context, partitions, client::kLatest);
   std::map<PartitionKey, Offset> found;
   if (time_ms) found = co_await offsets_at(context, partitions, *time_ms);
+  using Kind = admin::ResetTarget::Kind;
+  admin::ResetTarget target{args.to_earliest ? Kind::kEarliest : Kind::kLatest};
+  if (time_ms) target = {Kind::kTime, *time_ms};
+  if (args.to_offset) target = {Kind::kOffset, *args.to_offset};
+  if (args.shift_by) target = {Kind::kShift, *args.shift_by};
   Moves moves;
   for (const PartitionKey& key : partitions) {
     const auto start = starts.find(key);
@@ -126,24 +132,13 @@ Task<Result<Moves>> plan(ClientContext& context, GroupResetArgs args, PartitionS
     Move& move = moves[key];
     const auto position = committed.find(key);
     if (position != committed.end()) move.from = position->second.offset;
-    int64_t to = end->second.value();
-    if (args.to_earliest) to = start->second.value();
-    if (args.to_offset) to = *args.to_offset;
-    if (args.shift_by) {
-      if (!move.from) {
-        co_return fail(ErrorCode::kInvalidArgument,
-                       fmt::format("the group has no committed offset to shift for {}-{}; nothing was changed", key.topic, key.index));
-      }
-      if (__builtin_add_overflow(move.from->value(), *args.shift_by, &to)) to = *args.shift_by < 0 ? 0 : INT64_MAX;
-    }
     // A time without its @ would skip everything.
-    if (const std::string hint = args.to_offset && to > end->second.value() ? time_hint(to, context.env.clock.wall_ms()) : ""; !hint.empty()) {
-      co_return fail(ErrorCode::kInvalidArgument, fmt::format("--to-offset {}: {}-{} ends at {}{}\nnothing was changed; use --to-datetime to reset to a time", to,
+    if (const std::string hint = args.to_offset && *args.to_offset > end->second.value() ? time_hint(*args.to_offset, context.env.clock.wall_ms()) : ""; !hint.empty()) {
+      co_return fail(ErrorCode::kInvalidArgument, fmt::format("--to-offset {}: {}-{} ends at {}{}\nnothing was changed; use --to-datetime to reset to a time", *args.to_offset,
                                                               key.topic, key.index, end->second, hint));
     }
-    // No record that young: the end.
-    if (const auto at = found.find(key); at != found.end() && at->second >= Offset(0)) to = at->second.value();
-    move.to = Offset(std::clamp(to, start->second.value(), end->second.value()));
+    const admin::GroupPartition partition{move.from, start->second, end->second, {}, {}, {}};
+    WEIR_CO_TRY(move.to, admin::reset_offset(target, key, partition, found.contains(key) ? found.at(key) : kNoOffset));
   }
   co_return moves;
 }

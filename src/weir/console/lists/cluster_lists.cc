@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/groups.h"
 #include "weir/client/admin.h"
 #include "weir/console/lists/list_rows.h"
 #include "weir/protocol/describe_configs.h"
 #include "weir/protocol/describe_log_dirs.h"
-#include "weir/protocol/list_offsets.h"
 
 namespace weir::console {
 
@@ -21,7 +21,6 @@ namespace {
 
 constexpr Duration kClusterTimeout = 10s;
 constexpr Duration kRetentionAge = 30s;
-constexpr size_t kEndsMax = 300;  // 10 minutes of samples
 
 int64_t config_number(const protocol::DescribeConfigsResponse::DescribeConfigsResult& topic, std::string_view name,
                       int64_t otherwise) {
@@ -43,44 +42,16 @@ client::Patience ClusterLists::patience() const {
   return {Deadline::at(cluster_.environment().executor.now() + kClusterTimeout), {}};
 }
 
-// Sends one ListOffsets request to each leader.
-Task<Result<ClusterLists::Offsets>> ClusterLists::offsets(const std::vector<TopicPtr>* topics, int64_t mark) {
-  std::map<BrokerId, protocol::ListOffsetsRequest> requests;
-  for (const TopicPtr& topic : *topics) {
-    std::map<BrokerId, protocol::ListOffsetsRequest::ListOffsetsTopic> parts;
-    for (const client::Partition& partition : topic->partitions) {
-      if (partition.leader != kNoBroker)
-        parts[partition.leader].partitions.push_back({.partition_index = partition.index, .timestamp = mark});
-    }
-    for (auto& [leader, part] : parts) {
-      part.name = topic->name;
-      requests[leader].topics.push_back(std::move(part));
-    }
-  }
-  Offsets found;
-  for (auto& [leader, request] : requests) {
-    request.replica_id = kNoBroker;
-    WEIR_CO_TRY(const client::ConnectionPtr broker, co_await cluster_.broker(leader, rpc::Lane::kQuick, patience()));
-    WEIR_CO_TRY(const protocol::ListOffsetsResponse response, co_await broker->call(std::move(request), patience()));
-    for (const auto& topic : response.topics) {
-      for (const auto& partition : topic.partitions) {
-        if (partition.error_code == ErrorCode::kNone) found[{topic.name, partition.partition_index}] = partition.offset;
-      }
-    }
-  }
-  co_return found;
-}
-
-// The size of each topic, counting the largest replica of each partition. Empty if the caller lacks permission.
+// The size of each topic, counting the largest replica of each partition. Empty if it is unknown.
 Task<Result<std::map<std::string, int64_t>>> ClusterLists::sizes() {
   std::map<PartitionKey, int64_t> largest;
   const std::vector<client::Broker> brokers = cluster_.brokers();
   for (const client::Broker& broker : brokers) {
-    WEIR_CO_TRY(const client::ConnectionPtr connection,
-                co_await cluster_.connection(broker.endpoint, rpc::Lane::kQuick, patience()));
     protocol::DescribeLogDirsRequest request;
     request.topics.reset();
-    WEIR_CO_TRY(const protocol::DescribeLogDirsResponse response, co_await connection->call(std::move(request), patience()));
+    protocol::DescribeLogDirsResponse response;
+    const Result<void> done = co_await admin::call_broker(&cluster_, broker.id, {request, response}, admin::within(cluster_));
+    if (!done) co_return std::map<std::string, int64_t>();
     for (const auto& dir : response.results) {
       for (const auto& topic : dir.topics) {
         for (const auto& partition : topic.partitions) {
@@ -125,15 +96,17 @@ double ClusterLists::rate_of(TopicState& state, int64_t written) const {
   const MonoTime now = cluster_.environment().executor.now();
   const double seconds = std::chrono::duration<double>(now - std::exchange(state.sampled_at, now)).count();
   const int64_t before = std::exchange(state.written, written);
-  if (before < 0 || seconds <= 0) return -1;
+  if (before < 0 || written < 0 || seconds <= 0) return -1;
   return std::round(static_cast<double>(std::max<int64_t>(written - before, 0)) / seconds * 10) / 10;
 }
 
 Task<Result<engine::ViewRows>> ClusterLists::topics() {
-  WEIR_CO_TRY(std::vector<TopicPtr> topics, co_await cluster_.all_topics(patience()));
+  WEIR_CO_TRY(std::vector<TopicPtr> topics, co_await admin::read_topics(&cluster_));
   std::erase_if(topics, [](const TopicPtr& topic) { return topic->is_internal; });
-  WEIR_CO_TRY(const Offsets begins, co_await offsets(&topics, client::kEarliest));
-  WEIR_CO_TRY(const Offsets ends, co_await offsets(&topics, client::kLatest));
+  const auto begins = co_await admin::read_offsets(&cluster_, &topics, admin::query_all(topics, client::kEarliest));
+  admin::OffsetQueries answered;
+  for (const auto& [key, begin] : begins) answered[key] = client::kLatest;
+  const auto ends = co_await admin::read_offsets(&cluster_, &topics, std::move(answered));
   WEIR_CO_TRY(const auto bytes, co_await sizes());
   co_await refresh_retention(&topics);
 
@@ -143,19 +116,21 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
     names.insert(topic->name);
     int64_t written = 0;
     int64_t records = 0;
+    bool is_complete = true;
     for (const client::Partition& partition : topic->partitions) {
       const auto begin = begins.find({topic->name, partition.index});
       const auto end = ends.find({topic->name, partition.index});
-      if (begin == begins.end() || end == ends.end()) continue;
-      written += end->second.value();
-      records += end->second.value() - begin->second.value();
+      is_complete = end != ends.end();
+      if (!is_complete) break;
+      written += end->second.offset.value();
+      records += end->second.offset - begin->second.offset;
     }
     TopicState& state = topic_states_[topic->name];
-    const double rate = rate_of(state, written);
+    const double rate = rate_of(state, is_complete ? written : -1);
     const auto size = bytes.find(topic->name);
     rows.text(topic->name)
         .integer(static_cast<int64_t>(topic->partitions.size()))
-        .integer(records)
+        .integer_or_null(is_complete ? records : -1)
         .integer_or_null(size == bytes.end() ? (bytes.empty() ? -1 : 0) : size->second);
     if (rate < 0)
       rows.integer_or_null(-1);
@@ -170,58 +145,12 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
   co_return std::move(rows).take({{"retention_ms", "keeps"}});
 }
 
-void ClusterLists::record_end_offsets(const Offsets& ends) {
-  const TimestampMs now = cluster_.environment().clock.wall_ms();
-  std::erase_if(ends_, [&](const auto& partition) { return !ends.contains(partition.first); });
-  for (const auto& [partition, end] : ends) {
-    Ends& seen = ends_[partition];
-    if (seen.empty() || seen.back().second != end) seen.emplace_back(now, end);
-    if (seen.size() > kEndsMax) seen.pop_front();
-  }
-}
-
-// The age of the first unconsumed record, estimated from the samples; -1 if it is older than all of them.
-int64_t ClusterLists::lag_ms(const PartitionKey& partition, Offset committed) const {
-  const auto seen = ends_.find(partition);
-  if (seen == ends_.end() || seen->second.back().second <= committed) return 0;
-  if (seen->second.front().second > committed) return -1;
-  const auto first = std::ranges::upper_bound(seen->second, committed, {}, [](const auto& end) { return end.second; });
-  return cluster_.environment().clock.wall_ms() - first->first;
-}
-
 Task<Result<engine::ViewRows>> ClusterLists::groups() {
-  client::GroupAdmin admin(cluster_);
-  WEIR_CO_TRY(std::vector<client::ListedGroup> groups, co_await admin.list(patience()));
-  if (groups.size() > kGroupsMax) groups.resize(kGroupsMax);
-  std::map<std::string, client::CommittedOffsets> committed;
-  std::set<std::string> topic_names;
-  for (const client::ListedGroup& group : groups) {
-    auto offsets_of_group = co_await admin.offsets(group.name, patience());
-    if (!offsets_of_group) continue;
-    for (const auto& [partition, offset] : *offsets_of_group) topic_names.insert(partition.topic);
-    committed[group.name] = std::move(*offsets_of_group);
-  }
-  WEIR_CO_TRY(const std::vector<TopicPtr> topics,
-              co_await cluster_.refresh({topic_names.begin(), topic_names.end()}, patience()));
-  WEIR_CO_TRY(const Offsets ends, co_await offsets(&topics, client::kLatest));
-  record_end_offsets(ends);
-
-  ListRows rows({"name", "state", "members", "lag", "lag_ms"});
-  for (const client::ListedGroup& group : groups) {
-    const auto described = co_await admin.describe(group.name, patience());
-    int64_t lag = 0;
-    int64_t max_lag_ms = 0;
-    for (const auto& [partition, position] : committed[group.name]) {
-      const auto end = ends.find(partition);
-      if (end == ends.end()) continue;
-      lag += std::max<int64_t>(end->second.value() - position.offset.value(), 0);
-      const int64_t here = lag_ms(partition, position.offset);
-      max_lag_ms = here < 0 || max_lag_ms < 0 ? -1 : std::max(max_lag_ms, here);
-    }
-    rows.text(group.name)
-        .text(described ? described->state : group.state)
-        .integer(described ? static_cast<int64_t>(described->members.size()) : 0);
-    rows.integer(lag).integer_or_null(max_lag_ms);
+  WEIR_CO_TRY(const admin::GroupsSnapshot snapshot, co_await admin::read_groups(&cluster_, &record_times_));
+  ListRows rows({"name", "state", "members", "lag", "lag_ms", "type"});
+  for (const admin::Group& group : snapshot.groups) {
+    rows.text(group.name).text(group.state).integer_or_null(group.has_members ? static_cast<int64_t>(group.members.size()) : -1);
+    rows.integer_or_null(group.lag().value_or(-1)).integer_or_null(group.lag_ms().value_or(-1)).text(group.type);
   }
   co_return std::move(rows).take({{"lag_ms", "behind"}});
 }

@@ -2,18 +2,15 @@
 //
 // Owner: Lists. `cluster` must outlive it.
 //
-// Invariants: a list takes a few requests per broker, regardless of the number of topics, and two per group. At most kGroupsMax
-// groups are listed.
+// Invariants: a list takes a few requests per broker, regardless of the number of topics and groups.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
-#include "weir/client/admin_groups.h"
+#include "weir/admin/record_times.h"
 #include "weir/client/cluster.h"
 #include "weir/client/partition_key.h"
 #include "weir/engine/engine.h"
@@ -24,8 +21,6 @@ using runtime::Task;
 
 class ClusterLists {
  public:
-  static constexpr size_t kGroupsMax = 200;
-
   explicit ClusterLists(client::Cluster& cluster) : cluster_(cluster) {}
 
   // Errors: propagates errors from client::Cluster.
@@ -33,7 +28,6 @@ class ClusterLists {
   Task<Result<engine::ViewRows>> groups();
 
  private:
-  using Offsets = std::map<client::PartitionKey, Offset>;
   // Cached configuration, and the previous sample for computing the rate.
   struct TopicState {
     std::optional<int64_t> retention_ms = -1;  // nullopt if the caller may not describe the configuration
@@ -41,20 +35,15 @@ class ClusterLists {
     MonoTime sampled_at;
     MonoTime config_read_at;
   };
-  // Samples of a partition's end offset, with their times.
-  using Ends = std::deque<std::pair<TimestampMs, Offset>>;
 
   client::Patience patience() const;
-  Task<Result<Offsets>> offsets(const std::vector<client::TopicPtr>* topics, int64_t mark);
   Task<Result<std::map<std::string, int64_t>>> sizes();
   Task<void> refresh_retention(const std::vector<client::TopicPtr>* topics);
   double rate_of(TopicState& state, int64_t written) const;
-  void record_end_offsets(const Offsets& ends);
-  int64_t lag_ms(const client::PartitionKey& partition, Offset committed) const;
 
   client::Cluster& cluster_;
   std::map<std::string, TopicState> topic_states_;
-  std::map<client::PartitionKey, Ends> ends_;
+  admin::RecordTimes record_times_;
 };
 
 }  // namespace weir::console

@@ -26,6 +26,7 @@
 #include "weir/protocol/elect_leaders.h"
 #include "weir/protocol/expire_delegation_token.h"
 #include "weir/protocol/incremental_alter_configs.h"
+#include "weir/protocol/offset_commit.h"
 #include "weir/protocol/offset_delete.h"
 #include "weir/protocol/remove_raft_voter.h"
 #include "weir/protocol/renew_delegation_token.h"
@@ -246,6 +247,13 @@ void add_entries(AuditEntries& entries, const protocol::ExpireDelegationTokenReq
 void add_entries(AuditEntries& entries, const protocol::DeleteGroupsRequest& /*request*/,
                  const protocol::DeleteGroupsResponse& response) {
   for (const auto& group : response.results) entries.add(group_text(group.group_id), "", group.error_code);
+}
+
+void add_entries(AuditEntries& entries, const protocol::OffsetCommitRequest& request,
+                 const protocol::OffsetCommitResponse& response) {
+  for (const auto& topic : response.topics) {
+    entries.add(group_text(request.group_id), fmt::format("positions in {}", topic.name), first_error(topic.partitions));
+  }
 }
 
 void add_entries(AuditEntries& entries, const protocol::OffsetDeleteRequest& request,

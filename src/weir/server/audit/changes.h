@@ -52,6 +52,7 @@ WEIR_AUDITED(CreateDelegationToken)
 WEIR_AUDITED(RenewDelegationToken)
 WEIR_AUDITED(ExpireDelegationToken)
 WEIR_AUDITED(DeleteGroups)
+WEIR_AUDITED(OffsetCommit)  // only resets from the console; see handler_table.cc
 WEIR_AUDITED(OffsetDelete)
 WEIR_AUDITED(AlterShareGroupOffsets)
 WEIR_AUDITED(DeleteShareGroupOffsets)

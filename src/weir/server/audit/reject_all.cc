@@ -3,6 +3,7 @@
 #include <set>
 #include <string_view>
 
+#include "weir/protocol/offset_commit.h"
 #include "weir/protocol/alter_client_quotas.h"
 #include "weir/protocol/alter_configs.h"
 #include "weir/protocol/alter_replica_log_dirs.h"
@@ -100,6 +101,15 @@ void reject_all(const protocol::AlterUserScramCredentialsRequest& request, proto
   for (const auto& one : request.deletions) users.insert(one.name);
   for (const auto& one : request.upsertions) users.insert(one.name);
   for (const std::string_view user : users) add_rejected(rejected.results, error).user = user;
+}
+
+void reject_all(const protocol::OffsetCommitRequest& request, protocol::OffsetCommitResponse& rejected, const Error& error) {
+  for (const auto& topic : request.topics) {
+    auto& result = rejected.topics.emplace_back();
+    result.name = topic.name;
+    result.topic_id = topic.topic_id;
+    for (const auto& partition : topic.partitions) result.partitions.push_back({partition.partition_index, error.code()});
+  }
 }
 
 void reject_all(const protocol::DeleteGroupsRequest& request, protocol::DeleteGroupsResponse& rejected, const Error& error) {

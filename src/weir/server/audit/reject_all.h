@@ -20,6 +20,7 @@ WEIR_REJECTED(IncrementalAlterConfigs)
 WEIR_REJECTED(AlterClientQuotas)
 WEIR_REJECTED(AlterUserScramCredentials)
 WEIR_REJECTED(DeleteGroups)
+WEIR_REJECTED(OffsetCommit)
 WEIR_REJECTED(AlterReplicaLogDirs)
 WEIR_REJECTED(ElectLeaders)
 #undef WEIR_REJECTED

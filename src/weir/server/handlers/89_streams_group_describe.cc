@@ -7,23 +7,6 @@
 #include "weir/server/hidden_topics.h"
 
 namespace weir::server {
-namespace {
-
-using StreamsTopology = protocol::StreamsGroupDescribeResponse::Topology;
-
-bool can_describe_topology(const HandlerContext& context, const StreamsTopology& topology) {
-  const auto sees = [&](const std::string& name) { return can_describe_topic(context, name); };
-  const auto name_of_made = [](const protocol::StreamsGroupDescribeResponse::TopicInfo& topic) -> const std::string& {
-    return topic.name;
-  };
-  return !topology.subtopologies || std::ranges::all_of(*topology.subtopologies, [&](const auto& part) {
-    return std::ranges::all_of(part.source_topics, sees) && std::ranges::all_of(part.repartition_sink_topics, sees) &&
-           std::ranges::all_of(part.repartition_source_topics, sees, name_of_made) &&
-           std::ranges::all_of(part.state_changelog_topics, sees, name_of_made);
-  });
-}
-
-}  // namespace
 
 Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerContext& context,
                                                                     const protocol::StreamsGroupDescribeRequest& request) {
@@ -50,8 +33,7 @@ Task<protocol::StreamsGroupDescribeResponse> streams_group_describe(HandlerConte
     if (!why.message().empty()) result.error_message = why.message();
     if (why.code() == ErrorCode::kNone && request.include_authorized_operations)
       result.authorized_operations = context.operations(security::group(id));
-    if (result.topology && !can_describe_topology(context, *result.topology))
-      hide_group(result, "The described group uses topics that the client is not authorized to describe.");
+    hide_unauthorized_topology(context, result);
     response.groups.push_back(std::move(result));
   }
   co_return response;

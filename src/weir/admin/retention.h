@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "weir/base/ids.h"
-#include "weir/cli/doctor/findings.h"
+#include "weir/admin/findings.h"
 
-namespace weir::cli {
+namespace weir::admin {
 
 // Unread records are reported once they have reached this share of retention.ms or retention.bytes.
 inline constexpr int64_t kRetentionWarningPercent = 80;
@@ -42,4 +42,4 @@ RetainedTopic retention_limits(const Options& options);
 // Adds at most one warning.
 void check_retention(const TopicReader& reader, const RetainedTopic& topic, Findings& findings);
 
-}  // namespace weir::cli
+}  // namespace weir::admin

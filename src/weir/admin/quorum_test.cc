@@ -1,9 +1,9 @@
-#include "weir/cli/doctor/quorum.h"
+#include "weir/admin/quorum.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace weir::cli {
+namespace weir::admin {
 namespace {
 
 // Property: the doctor says when one more failure would end the quorum. Fails if a silent voter counts because the metadata log
@@ -27,4 +27,4 @@ TEST(DoctorQuorum, warns_when_no_failure_can_be_tolerated) {
 }
 
 }  // namespace
-}  // namespace weir::cli
+}  // namespace weir::admin

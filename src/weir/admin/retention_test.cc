@@ -1,9 +1,9 @@
-#include "weir/cli/doctor/retention.h"
+#include "weir/admin/retention.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace weir::cli {
+namespace weir::admin {
 namespace {
 
 // Property: a reader is reported when its unread records are deleted or near either limit, and not otherwise. Fails if a log at
@@ -28,4 +28,4 @@ TEST(DoctorRetention, warns_before_and_after_records_are_deleted) {
 }
 
 }  // namespace
-}  // namespace weir::cli
+}  // namespace weir::admin

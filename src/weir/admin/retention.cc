@@ -1,13 +1,13 @@
-#include "weir/cli/doctor/retention.h"
+#include "weir/admin/retention.h"
 
+#include <charconv>
 #include <string_view>
 
 #include <fmt/format.h>
 
-#include "weir/command/amounts.h"
-#include "weir/command/units.h"
+#include "weir/base/amounts.h"
 
-namespace weir::cli {
+namespace weir::admin {
 namespace {
 
 // A consumer that has read a transactional topic to its end commits the offset of the last transaction marker.
@@ -15,7 +15,9 @@ constexpr int64_t kTrailingMarkerOffsets = 1;
 
 int64_t limit_of(const Options& options, std::string_view name) {
   const auto found = options.find(name);
-  return found == options.end() ? -1 : command::parse_number<int64_t>(found->second, {0}).value_or(-1);
+  int64_t limit = -1;
+  if (found != options.end()) std::from_chars(found->second.data(), found->second.data() + found->second.size(), limit);
+  return limit < 0 ? -1 : limit;
 }
 
 // Assumes that the records of the partition have the same size.
@@ -46,7 +48,7 @@ void check_retention(const TopicReader& reader, const RetainedTopic& topic, Find
     if (partition.first_recent - next > kTrailingMarkerOffsets) expiring += partition.first_recent - next;
     if (is_near_size_limit(partition, next, topic.retention_bytes)) ++large_partitions;
   }
-  const auto records = [](int64_t count) { return command::counted(static_cast<uint64_t>(count), "record"); };
+  const auto records = [](int64_t count) { return counted(static_cast<uint64_t>(count), "record"); };
   const auto warn_near = [&](const std::string& detail, std::string_view option) {
     findings.push_back(
         {Severity::kWarning, reader.about,
@@ -66,9 +68,9 @@ void check_retention(const TopicReader& reader, const RetainedTopic& topic, Find
         "retention.ms");
   } else if (large_partitions > 0) {
     warn_near(fmt::format("the lag exceeds {}% of retention.bytes={} in {}", kRetentionWarningPercent, topic.retention_bytes,
-                          command::counted(large_partitions, "partition")),
+                          counted(large_partitions, "partition")),
               "retention.bytes");
   }
 }
 
-}  // namespace weir::cli
+}  // namespace weir::admin

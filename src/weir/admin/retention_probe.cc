@@ -1,4 +1,4 @@
-#include "weir/cli/doctor/retention_probe.h"
+#include "weir/admin/retention_probe.h"
 
 #include <map>
 #include <string>
@@ -6,25 +6,20 @@
 
 #include <fmt/format.h>
 
-#include "weir/client/admin_groups.h"
 #include "weir/protocol/describe_log_dirs.h"
 
-namespace weir::cli {
+namespace weir::admin {
 namespace {
 
-using runtime::Task;
-
-constexpr size_t kGroupsCheckedMax = 1000;
 constexpr size_t kRetentionFailuresMax = 3;  // each may take kRetentionRequestTimeout
 constexpr Duration kRetentionRequestTimeout = 5s;
 
 class RetentionProbe {
  public:
-  RetentionProbe(command::ClientContext& context, std::vector<TopicReader> views)
-      : context_(context), readers_(std::move(views)) {}
+  RetentionProbe(client::Cluster& cluster, std::vector<TopicReader> readers, runtime::StopToken stop)
+      : cluster_(cluster), admin_(cluster), readers_(std::move(readers)), stop_(std::move(stop)) {}
 
   Task<Findings> run(std::vector<client::TopicPtr> topics) {
-    co_await add_groups();
     std::map<std::string, std::vector<const TopicReader*>> by_topic;
     for (const TopicReader& reader : readers_) by_topic[reader.topic].push_back(&reader);
     for (const client::TopicPtr& topic : topics) {
@@ -39,7 +34,7 @@ class RetentionProbe {
     }
     if (failures_ >= kRetentionFailuresMax) {
       findings_.push_back(
-          {Severity::kWarning, "cluster", fmt::format("the retention check ended after {} failures", failures_), ""});
+          not_checked("cluster", fmt::format("the retention check ended after {} failures", failures_)));
     }
     if (findings_.empty() && !has_given_up())
       findings_.push_back({Severity::kOk, "cluster", "retention is not about to overtake a consumer group or view", ""});
@@ -48,60 +43,33 @@ class RetentionProbe {
 
  private:
   client::Patience patience() const {
-    return {Deadline::at(context_.env.executor.now() + kRetentionRequestTimeout), context_.stop};
+    return {Deadline::at(cluster_.environment().executor.now() + kRetentionRequestTimeout), stop_};
   }
-  bool has_given_up() const { return failures_ >= kRetentionFailuresMax || context_.stop.stop_requested(); }
+  bool has_given_up() const { return failures_ >= kRetentionFailuresMax || stop_.stop_requested(); }
   void note_failure(std::string about, const Error& error) {
     ++failures_;
-    findings_.push_back({Severity::kWarning, std::move(about),
-                         fmt::format("cannot compare consumer offsets with retention: {}", error.describe()), ""});
-  }
-
-  Task<void> add_groups() {
-    client::GroupAdmin admin(context_.cluster);
-    Result<std::vector<client::ListedGroup>> groups = co_await admin.list(patience());
-    if (!groups) co_return note_failure("cluster", groups.error());
-    std::erase_if(*groups,
-                  [](const client::ListedGroup& group) { return group.type == "share" || group.protocol_type == "share"; });
-    if (groups->size() > kGroupsCheckedMax) {
-      findings_.push_back({Severity::kWarning, "cluster",
-                           fmt::format("only {} of {} consumer groups were checked", kGroupsCheckedMax, groups->size()), ""});
-      groups->resize(kGroupsCheckedMax);
-    }
-    for (const client::ListedGroup& group : *groups) {
-      if (has_given_up()) co_return;
-      const std::string about = fmt::format("group {}", group.name);
-      const Result<client::CommittedOffsets> offsets = co_await admin.offsets(group.name, patience());
-      if (!offsets) {
-        if (offsets.error().code() != ErrorCode::kGroupIdNotFound) note_failure(about, offsets.error());
-        continue;
-      }
-      for (const auto& [key, committed] : *offsets) {
-        if (readers_.empty() || readers_.back().about != about || readers_.back().topic != key.topic)
-          readers_.push_back({.is_group = true, .about = about, .topic = key.topic, .next = {}});
-        readers_.back().next[key.index] = committed.offset;
-      }
-    }
+    findings_.push_back(not_checked(std::move(about),
+                         fmt::format("cannot compare consumer offsets with retention: {}", error.describe())));
   }
 
   // Partitions without a leader are left out; another check reports them.
   Task<Result<RetainedTopic>> describe(client::TopicPtr topic) {
     const client::Resource resource{client::ResourceType::kTopic, topic->name};
-    WEIR_CO_TRY(const auto entries, co_await context_.admin.describe_configs(resource, patience()));
+    WEIR_CO_TRY(const auto entries, co_await admin_.describe_configs(resource, patience()));
     RetainedTopic retained = retention_limits(options_of(entries));
     std::vector<PartitionIndex> led;
     for (const client::Partition& partition : topic->partitions) {
       if (partition.leader != kNoBroker) led.push_back(partition.index);
     }
     if (led.empty()) co_return retained;
-    WEIR_CO_TRY(const auto starts, co_await context_.admin.list_offsets(topic->name, led, client::kEarliest, patience()));
-    WEIR_CO_TRY(const auto ends, co_await context_.admin.list_offsets(topic->name, led, client::kLatest, patience()));
+    WEIR_CO_TRY(const auto starts, co_await admin_.list_offsets(topic->name, led, client::kEarliest, patience()));
+    WEIR_CO_TRY(const auto ends, co_await admin_.list_offsets(topic->name, led, client::kLatest, patience()));
     for (const client::PartitionOffset& one : starts) retained.partitions[one.partition].start = one.offset;
     for (const client::PartitionOffset& one : ends) retained.partitions[one.partition].end = one.offset;
-    const TimestampMs now = context_.env.clock.wall_ms();
+    const TimestampMs now = cluster_.environment().clock.wall_ms();
     if (retained.retention_ms >= 0 && retained.retention_ms < now) {
       const TimestampMs cutoff = now - retained.retention_ms * kRetentionWarningPercent / 100;
-      WEIR_CO_TRY(const auto recent, co_await context_.admin.list_offsets(topic->name, led, cutoff, patience()));
+      WEIR_CO_TRY(const auto recent, co_await admin_.list_offsets(topic->name, led, cutoff, patience()));
       for (const client::PartitionOffset& one : recent) {
         RetainedPartition& partition = retained.partitions[one.partition];
         partition.first_recent = one.offset < Offset(0) ? partition.end : one.offset;
@@ -119,7 +87,7 @@ class RetentionProbe {
     for (const auto& [leader, partitions] : by_leader) {
       protocol::DescribeLogDirsRequest request;
       request.topics.emplace().push_back({topic->name, partitions});
-      WEIR_CO_TRY(const auto connection, co_await context_.cluster.broker(leader, rpc::Lane::kQuick, patience()));
+      WEIR_CO_TRY(const auto connection, co_await cluster_.broker(leader, rpc::Lane::kQuick, patience()));
       WEIR_CO_TRY(const auto response, co_await connection->call(std::move(request), patience()));
       if (response.error_code != ErrorCode::kNone) co_return fail(response.error_code);
       for (const auto& directory : response.results) {
@@ -133,18 +101,30 @@ class RetentionProbe {
     co_return Result<void>();
   }
 
-  command::ClientContext& context_;
+  client::Cluster& cluster_;
+  client::Admin admin_;
   std::vector<TopicReader> readers_;
+  runtime::StopToken stop_;
   Findings findings_;
   size_t failures_ = 0;
 };
 
 }  // namespace
 
-Task<Findings> check_cluster_retention(command::ClientContext* context, std::vector<client::TopicPtr> topics,
-                                       std::vector<TopicReader> views) {
-  RetentionProbe probe(*context, std::move(views));
-  co_return co_await probe.run(std::move(topics));
+Task<Findings> check_cluster_retention(client::Cluster* cluster, const GroupsSnapshot* groups, std::vector<TopicReader> readers,
+                                       runtime::StopToken stop) {
+  for (const Group& group : groups->groups) {
+    if (group.type == "share") continue;
+    const std::string about = "group " + group.name;
+    for (const auto& [key, partition] : group.partitions) {
+      if (!partition.committed || !partition.end || *partition.committed >= *partition.end) continue;
+      if (readers.empty() || readers.back().about != about || readers.back().topic != key.topic)
+        readers.push_back({.is_group = true, .about = about, .topic = key.topic, .next = {}});
+      readers.back().next[key.index] = *partition.committed;
+    }
+  }
+  RetentionProbe probe(*cluster, std::move(readers), std::move(stop));
+  co_return co_await probe.run(groups->topics);
 }
 
-}  // namespace weir::cli
+}  // namespace weir::admin

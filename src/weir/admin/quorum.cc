@@ -1,14 +1,14 @@
-#include "weir/cli/doctor/quorum.h"
+#include "weir/admin/quorum.h"
 
 #include <string>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/cli/cluster/state.h"
-#include "weir/command/amounts.h"
+#include "weir/admin/nodes.h"
+#include "weir/base/amounts.h"
 
-namespace weir::cli {
+namespace weir::admin {
 namespace {
 
 constexpr size_t kVotersToTolerateFailure = 3;
@@ -31,12 +31,12 @@ void check_quorum(const client::QuorumState& quorum, size_t brokers, Findings& f
   } else if (voters < kVotersToTolerateFailure && brokers >= kVotersToTolerateFailure) {
     findings.push_back({Severity::kWarning, "cluster",
                         fmt::format("the controller quorum has only {} for {} brokers: it cannot survive the failure of a voter",
-                                    command::counted(voters, "voter"), brokers),
+                                    counted(voters, "voter"), brokers),
                         "run three controllers; weir cluster shows the role of each node"});
   } else {
     findings.push_back({Severity::kOk, "cluster",
                         fmt::format("node {} is the active controller, and the quorum of {} is caught up", quorum.leader,
-                                    command::counted(voters, "voter")),
+                                    counted(voters, "voter")),
                         ""});
   }
 }
@@ -54,17 +54,24 @@ void report_lost_quorum(const std::vector<client::TopicPtr>& topics, const std::
                         fmt::format("{} of {} partitions have no reachable leader, and none can be elected", unavailable, count),
                         "restore the controller quorum"});
   }
-  findings.push_back({Severity::kWarning, "cluster",
-                      "replication, topics and consumers were not checked because the metadata may be stale", ""});
+  findings.push_back(not_checked("cluster", "replication, topics and consumers were not checked because the metadata may be stale"));
+}
+
+Finding fenced_broker(BrokerId id, std::string_view address) {
+  return {Severity::kWarning, fmt::format("broker {}", id), fmt::format("is down or still starting (last address {})", address),
+          fmt::format("start it, or decommission it with weir cluster remove {}", id)};
+}
+
+Finding unreachable_broker(BrokerId id, std::string_view address, const Error& error) {
+  return {Severity::kError, fmt::format("broker {}", id),
+          fmt::format("unreachable at its advertised address {}: {}", address, error.message()),
+          "check that the broker is running and that clients can reach its advertised.listeners"};
 }
 
 void check_fenced_brokers(const std::vector<client::RegisteredBroker>& brokers, Findings& findings) {
   for (const client::RegisteredBroker& broker : brokers) {
-    if (!broker.is_fenced) continue;
-    findings.push_back({Severity::kWarning, fmt::format("broker {}", broker.id),
-                        fmt::format("is down or still starting (last address {})", broker.endpoint.text()),
-                        fmt::format("start it, or decommission it with weir cluster remove {}", broker.id)});
+    if (broker.is_fenced) findings.push_back(fenced_broker(broker.id, broker.endpoint.text()));
   }
 }
 
-}  // namespace weir::cli
+}  // namespace weir::admin

@@ -1,0 +1,13 @@
+// Recognizes the hosts that can be reached only from the same machine.
+#pragma once
+
+#include <string_view>
+
+namespace weir {
+
+// A host that starts with a slash is the path of a Unix socket.
+constexpr bool is_loopback_address(std::string_view host) {
+  return host == "localhost" || host.starts_with("127.") || host == "::1" || host.starts_with('/');
+}
+
+}  // namespace weir

@@ -1,0 +1,113 @@
+#include "weir/console/cluster/cluster_routes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/admin/health.h"
+#include "weir/admin/retention_probe.h"
+#include "weir/base/internal_topics.h"
+#include "weir/console/cluster/cluster_json.h"
+#include "weir/console/cluster/group_actions.h"
+#include "weir/http/json_response.h"
+
+namespace weir::console {
+namespace {
+
+constexpr std::string_view kGroupBodyTypes[] = {"application/json"};
+constexpr std::string_view kGroupDeletionTypes[] = {"", "application/json"};
+constexpr uint64_t kGroupBodyBytesMax = 8 << 20;
+
+http::Response group_error_response(const Error& error) {
+  const std::string reason = admin::reason_of(error);
+  switch (error.code()) {
+    case ErrorCode::kGroupIdNotFound: return http::json_error(404, reason);
+    case ErrorCode::kGroupAuthorizationFailed:
+    case ErrorCode::kTopicAuthorizationFailed: return http::json_error(403, "permission denied: " + reason);
+    case ErrorCode::kNonEmptyGroup:
+    case ErrorCode::kGroupSubscribedToTopic: return http::json_error(409, reason);
+    default: return http::json_error(error);
+  }
+}
+
+}  // namespace
+
+void ClusterRoutes::add_routes(http::Router& router) {
+  router.add("GET", "/api/health", *this, &ClusterRoutes::get_health);
+  router.add("GET", "/api/nodes", *this, &ClusterRoutes::get_nodes);
+  router.add("GET", "/api/groups", *this, &ClusterRoutes::get_groups);
+  router.add("GET", "/api/groups/{name}", *this, &ClusterRoutes::handle_group);
+  const http::RouteOptions with_body{.content_types = kGroupBodyTypes, .body_bytes_max = kGroupBodyBytesMax};
+  router.add("POST", "/api/groups/{name}/reset-preview", *this, &ClusterRoutes::handle_group, with_body);
+  router.add("PUT", "/api/groups/{name}/offsets", *this, &ClusterRoutes::handle_group, with_body);
+  for (const std::string_view path : {"/api/groups/{name}", "/api/groups/{name}/offsets/{topic}"})
+    router.add("DELETE", path, *this, &ClusterRoutes::handle_group, {.content_types = kGroupDeletionTypes});
+}
+
+Task<http::Response> ClusterRoutes::respond(Summary summary) {
+  Cached& cached = cache_[summary];
+  runtime::Executor& executor = cluster_.environment().executor;
+  if (cached.is_reading) {
+    (void)co_await cached.readers.wait(executor, Deadline::never(), {});
+  } else if (executor.now() >= cached.expires) {
+    cached.is_reading = true;
+    cached.json = co_await read(summary);
+    cached.is_reading = false;
+    cached.expires = executor.now() + kCacheAge;
+    cached.readers.notify_all();
+  }
+  co_return cached.json ? http::json_response(*cached.json) : http::json_error(cached.json.error());
+}
+
+Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
+  if (summary == kGroups) {
+    WEIR_CO_TRY(const admin::GroupsSnapshot groups, co_await admin::read_groups(&cluster_, &record_times_));
+    co_return json_of_groups(groups);
+  }
+  WEIR_CO_TRY(const admin::ClusterSnapshot snapshot, co_await admin::read_cluster(&cluster_, {.configs = summary == kHealth}));
+  if (summary == kNodes) co_return json_of_nodes(snapshot);
+  admin::Findings findings;
+  admin::check_cluster(snapshot, findings);
+  if (!snapshot.has_lost_quorum()) {
+    const Result<admin::GroupsSnapshot> groups = co_await admin::read_groups(&cluster_, &record_times_);
+    admin::check_groups(groups, findings);
+    // The check waits for each topic's leaders in turn, and the missing broker is already reported.
+    if (groups && groups->warnings.empty()) {
+      const admin::Findings more = co_await admin::check_cluster_retention(&cluster_, &*groups, {}, {});
+      findings.insert(findings.end(), more.begin(), more.end());
+    }
+  }
+  const Result<std::vector<engine::ObjectStatus>> objects = co_await engine_.objects();
+  if (!objects)
+    findings.push_back(
+        admin::not_checked("SQL", "cannot check views, connectors and alerts: " + admin::reason_of(objects.error())));
+  for (size_t i = 0; objects && i < objects->size(); ++i) {
+    const engine::ObjectStatus& object = (*objects)[i];
+    for (const std::string& warning : object.warnings)
+      findings.push_back(
+          {admin::Severity::kWarning, object.name, warning, "see \"Incomplete results\" in docs/sql.md", "sql_object"});
+  }
+  if (snapshot.nodes.size() > 1 && admin::find_topic(snapshot.topics, kSqlObjectsTopic) != nullptr) {
+    findings.push_back(admin::not_checked("SQL", "the views, connectors and alerts of other nodes are not checked here",
+                                          "open the console of each node, or run weir doctor"));
+  }
+  co_return json_of_health(snapshot, findings);
+}
+
+Task<http::Response> ClusterRoutes::handle_group(http::Request request) {
+  const std::string name = request.path_values.at(0).value;
+  const bool is_read = request.method == "GET" || request.method == "HEAD";
+  const Result<admin::GroupsSnapshot> snapshot = co_await admin::read_groups(&cluster_, is_read ? &record_times_ : nullptr, name);
+  if (!snapshot) co_return http::json_error(snapshot.error());
+  if (snapshot->groups.empty() && !snapshot->warnings.empty()) co_return http::json_error(503, snapshot->warnings.front());
+  if (snapshot->groups.empty()) co_return http::json_error(404, fmt::format("group \"{}\" does not exist", name));
+  const admin::Group& group = snapshot->groups.front();
+  if (!group.has_offsets && group.error) co_return group_error_response(*group.error);
+  if (is_read) co_return http::json_response(json_of_group(group));
+  const Result<std::string> result = co_await run_group_action(&cluster_, &*snapshot, &request);
+  if (request.method != "POST") cache_[kGroups].expires = cache_[kHealth].expires = MonoTime();
+  co_return result ? http::json_response(*result) : group_error_response(result.error());
+}
+
+}  // namespace weir::console
