@@ -11,5 +11,6 @@ import './links.mjs';
 import './connectors.mjs';
 import './faults.mjs';
 import './search.mjs';
+import './cluster.mjs';
 
 after(() => Fixture.end());

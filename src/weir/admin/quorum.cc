@@ -54,7 +54,8 @@ void report_lost_quorum(const std::vector<client::TopicPtr>& topics, const std::
                         fmt::format("{} of {} partitions have no reachable leader, and none can be elected", unavailable, count),
                         "restore the controller quorum"});
   }
-  findings.push_back(not_checked("cluster", "replication, topics and consumers were not checked because the metadata may be stale"));
+  findings.push_back(
+      not_checked("cluster", "replication, topics and consumers were not checked because the metadata may be stale"));
 }
 
 Finding fenced_broker(BrokerId id, std::string_view address) {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/base/ids.h"
 #include "weir/admin/findings.h"
+#include "weir/base/ids.h"
 
 namespace weir::admin {
 

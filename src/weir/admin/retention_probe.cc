@@ -33,8 +33,7 @@ class RetentionProbe {
       for (const TopicReader* reader : readers->second) check_retention(*reader, *retained, findings_);
     }
     if (failures_ >= kRetentionFailuresMax) {
-      findings_.push_back(
-          not_checked("cluster", fmt::format("the retention check ended after {} failures", failures_)));
+      findings_.push_back(not_checked("cluster", fmt::format("the retention check ended after {} failures", failures_)));
     }
     if (findings_.empty() && !has_given_up())
       findings_.push_back({Severity::kOk, "cluster", "retention is not about to overtake a consumer group or view", ""});
@@ -48,8 +47,8 @@ class RetentionProbe {
   bool has_given_up() const { return failures_ >= kRetentionFailuresMax || stop_.stop_requested(); }
   void note_failure(std::string about, const Error& error) {
     ++failures_;
-    findings_.push_back(not_checked(std::move(about),
-                         fmt::format("cannot compare consumer offsets with retention: {}", error.describe())));
+    findings_.push_back(
+        not_checked(std::move(about), fmt::format("cannot compare consumer offsets with retention: {}", error.describe())));
   }
 
   // Partitions without a leader are left out; another check reports them.

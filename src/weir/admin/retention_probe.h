@@ -5,8 +5,8 @@
 
 #include <vector>
 
-#include "weir/admin/retention.h"
 #include "weir/admin/groups.h"
+#include "weir/admin/retention.h"
 
 namespace weir::admin {
 

@@ -3,24 +3,24 @@
 #include <algorithm>
 #include <array>
 
-#include "weir/protocol/consumer_group_describe.h"
 #include "weir/protocol/alter_share_group_offsets.h"
+#include "weir/protocol/consumer_group_describe.h"
 #include "weir/protocol/delete_groups.h"
 #include "weir/protocol/delete_share_group_offsets.h"
 #include "weir/protocol/describe_configs.h"
 #include "weir/protocol/describe_groups.h"
-#include "weir/protocol/describe_share_group_offsets.h"
-#include "weir/protocol/offset_commit.h"
-#include "weir/protocol/offset_delete.h"
-#include "weir/protocol/share_group_describe.h"
-#include "weir/protocol/streams_group_describe.h"
 #include "weir/protocol/describe_log_dirs.h"
+#include "weir/protocol/describe_share_group_offsets.h"
 #include "weir/protocol/fetch.h"
 #include "weir/protocol/list_groups.h"
 #include "weir/protocol/list_offsets.h"
+#include "weir/protocol/offset_commit.h"
+#include "weir/protocol/offset_delete.h"
 #include "weir/protocol/offset_fetch.h"
 #include "weir/protocol/offset_for_leader_epoch.h"
 #include "weir/protocol/produce.h"
+#include "weir/protocol/share_group_describe.h"
+#include "weir/protocol/streams_group_describe.h"
 #include "weir/server/access/guards.h"
 #include "weir/server/audit/audited.h"
 #include "weir/server/fetch_pass.h"
@@ -146,7 +146,16 @@ constexpr std::array kProxiedApis{WEIR_PROXIED(Produce),
                                   WEIR_PROXIED(ListGroups),
                                   WEIR_PROXIED(DescribeLogDirs),
                                   WEIR_PROXIED(ConsumerGroupDescribe),
-                                  WEIR_PROXIED(ShareGroupDescribe), WEIR_PROXIED(StreamsGroupDescribe), WEIR_PROXIED(DescribeShareGroupOffsets), WEIR_PROXIED(DescribeConfigs), WEIR_PROXIED(OffsetCommit), WEIR_PROXIED(OffsetDelete), WEIR_PROXIED(DeleteGroups), WEIR_PROXIED(AlterShareGroupOffsets), WEIR_PROXIED(DeleteShareGroupOffsets), WEIR_PROXIED(OffsetForLeaderEpoch)};
+                                  WEIR_PROXIED(ShareGroupDescribe),
+                                  WEIR_PROXIED(StreamsGroupDescribe),
+                                  WEIR_PROXIED(DescribeShareGroupOffsets),
+                                  WEIR_PROXIED(DescribeConfigs),
+                                  WEIR_PROXIED(OffsetCommit),
+                                  WEIR_PROXIED(OffsetDelete),
+                                  WEIR_PROXIED(DeleteGroups),
+                                  WEIR_PROXIED(AlterShareGroupOffsets),
+                                  WEIR_PROXIED(DeleteShareGroupOffsets),
+                                  WEIR_PROXIED(OffsetForLeaderEpoch)};
 #undef WEIR_PROXIED
 
 }  // namespace

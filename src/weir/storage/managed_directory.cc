@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/disk_reserve.h"
 #include "weir/base/assert.h"
+#include "weir/base/disk_reserve.h"
 
 namespace weir::storage {
 namespace {

@@ -2,9 +2,14 @@
 <script lang="ts">
   import Command from '../parts/Command.svelte';
   import Freshness from '../parts/Freshness.svelte';
-  import Icon from '../parts/Icon.svelte';
+  import ResourceError from '../parts/ResourceError.svelte';
+  import type { Health } from '../lib/cluster.js';
+  import { poll } from '../lib/resource.svelte.js';
+  import { href_of } from '../lib/route.svelte.js';
+  import NodeTable from './nodes/NodeTable.svelte';
+  import Findings from './overview/Findings.svelte';
   import { base_path } from '../lib/base_path.js';
-  import { number_of } from '../lib/format.js';
+  import { number_of, plural } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
   import { live } from '../live/live.svelte.js';
   import { kObjects } from '../live/objects.svelte.js';
@@ -25,27 +30,32 @@
   const groups = $derived(live.rows(kGroups) ?? []);
   const objects = $derived(live.rows(kObjects) ?? []);
   const is_empty = $derived(topics && !topics.length && !objects.length);
-  const issues = $derived(issues_of({ node, groups, objects, alerts: live.rows(kAlerts) ?? [] }));
-  const number = ['No issues', 'One issue', 'Two issues', 'Three issues', 'Four issues', 'Five issues'];
+  const health = poll<Health>(() => '/api/health');
+  const issues = $derived(issues_of({ findings: health.value?.findings ?? [], objects, alerts: live.rows(kAlerts) ?? [] }));
+  const problems = $derived(issues.filter(({ is_unknown }) => !is_unknown));
+  const kHealthAgeMax = 30_000; // ms
+  const is_stale = $derived(live.lost != null || health.error != null || live.now - (health.received ?? live.now) > kHealthAgeMax);
+  const is_loaded = $derived(health.value != null && live.rows(kObjects) != null && live.rows(kAlerts) != null);
+  const is_complete = $derived(is_loaded && !is_stale && problems.length === issues.length && !live.panel_errors.length);
   const disk = $derived({ used: number_of(node?.disk_used), total: number_of(node?.disk_total) ?? 0 });
 </script>
 
 <div class="head">
   <h1>Overview</h1>
-  {#if is_empty && !login.creates}
-    <p class="say">You do not have access to any topics or views.</p>
-  {:else if is_empty}
-    <p class="say">The node is running and has no topics yet.</p>
-  {:else if topics}
-    <p class="say">
-      {#if issues.length}
-        {#if !issues.some(({ tone }) => tone === 'bad')}No errors.{/if}
-        <span class={issues[0]!.tone}>{number[issues.length] ?? `${issues.length} issues`}</span> {issues.length === 1 ? 'needs' : 'need'} attention.
-      {:else}No issues detected.{/if}
-    </p>
-  {/if}
+  <p class="say">
+    {#if is_stale}The current state of the cluster is <span class="warn">unknown</span>.
+    {:else if problems.length}
+      <span class={problems[0]!.tone}>{plural(problems.length, 'issue')}</span> {problems.length === 1 ? 'needs' : 'need'} attention.
+    {:else if is_empty && !login.creates}You do not have access to any topics or views.
+    {:else if is_empty}The cluster has no topics yet.
+    {:else if is_complete}No issues detected.
+    {:else if health.value && (issues.length || live.panel_errors.length)}<span class="warn">Some checks</span> could not be made.
+    {:else}Checking the cluster.{/if}
+  </p>
   <Freshness />
 </div>
+<ResourceError resource={health} what="The state of the cluster" />
+{#if (is_empty || !topics) && issues.length}<Findings {issues} {is_complete} />{/if}
 
 {#if is_empty && !login.creates}
   <div class="blank">
@@ -57,8 +67,8 @@
     <ol>
       <li>
         <div>
-          <p>Run the demo: a simulated shop with a dashboard and an email alert, in under a minute. It starts its own node.</p>
-          <Command text="weir demo run" />
+          <p>Start with your own data. A file becomes a topic that you can query, chart and set alerts on.</p>
+          <a class="b main" href="{href_of('topics')}?upload">Upload a CSV file</a>
         </div>
       </li>
       <li>
@@ -74,18 +84,7 @@
   </div>
 {:else if topics}
   <div class="over">
-    <section class="s asks" aria-labelledby="h1">
-      <header><h2 id="h1">Needs attention</h2></header>
-      {#each issues as issue (issue.problem)}
-        <div class="ask">
-          <Icon name={issue.tone} tone={issue.tone} />
-          <div><p><strong>{issue.problem}</strong></p><p>{issue.remedy}</p></div>
-          {#if issue.link}<a class="b" href={base_path + issue.link.to}>{issue.link.text}</a>{/if}
-        </div>
-      {:else}
-        <p class="muted">No issues. Consumer lag, low disk space, stopped views, connector errors and failed notifications are listed here.</p>
-      {/each}
-    </section>
+    <Findings {issues} {is_complete} />
     <RecentFirings />
 
     <div class="river">
@@ -96,6 +95,12 @@
 
     <Connectors {objects} />
     <Objects {objects} />
-    {#if login.sees_node}<Node {node} {disk} />{/if}
+    {#if health.value}
+      <section class="s wide" aria-labelledby="cluster-nodes">
+        <header><h2 id="cluster-nodes">Cluster</h2></header>
+        <NodeTable nodes={health.value.nodes} />
+      </section>
+    {/if}
+    {#if login.sees_node && node?.version}<Node {node} {disk} />{/if}
   </div>
 {/if}

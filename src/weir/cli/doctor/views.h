@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/cli/doctor/findings.h"
 #include "weir/admin/retention.h"
+#include "weir/cli/doctor/findings.h"
 #include "weir/codec/json.h"
 #include "weir/command/client_command.h"
 #include "weir/command/node_client.h"

@@ -3,7 +3,6 @@
 #include <set>
 #include <string_view>
 
-#include "weir/protocol/offset_commit.h"
 #include "weir/protocol/alter_client_quotas.h"
 #include "weir/protocol/alter_configs.h"
 #include "weir/protocol/alter_replica_log_dirs.h"
@@ -17,6 +16,7 @@
 #include "weir/protocol/delete_topics.h"
 #include "weir/protocol/elect_leaders.h"
 #include "weir/protocol/incremental_alter_configs.h"
+#include "weir/protocol/offset_commit.h"
 
 namespace weir::server::audit {
 namespace {

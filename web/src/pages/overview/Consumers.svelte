@@ -1,5 +1,6 @@
 <script lang="ts">
   import { count, duration, number_of, plural } from '../../lib/format.js';
+  import { href_of } from '../../lib/route.svelte.js';
   import type { Row } from '../../live/panels.js';
 
   let { groups }: { groups: Row[] } = $props();
@@ -9,7 +10,7 @@
   const late = (group: Row) => (number_of(group.lag_ms) ?? 0) >= kLate;
   const how = $derived.by(() => {
     const far = groups.filter(late).length;
-    return far ? `, ${count(far)} lagging` : groups.length ? ', none lagging' : '';
+    return far ? `, ${count(far)} lagging` : groups.length && groups.every(({ lag_ms }) => lag_ms != null) ? ', none lagging' : '';
   });
   const behind = (group: Row) => {
     const ms = number_of(group.lag_ms);
@@ -26,7 +27,7 @@
     <tbody>
       {#each groups.slice(0, kShown) as group (group.name)}
         <tr>
-          <td class="m">{group.name}</td><td class="n">{count(group.members)}</td><td class="n">{count(group.lag)}</td>
+          <td class="m"><a href={href_of('groups', String(group.name))}>{group.name}</a></td><td class="n">{count(group.members)}</td><td class="n">{count(group.lag)}</td>
           <td class="n" class:warn={late(group)}>{behind(group)}</td>
         </tr>
       {/each}

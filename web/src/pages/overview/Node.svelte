@@ -12,7 +12,7 @@
 </script>
 
 <section class="s wide" aria-labelledby="h7">
-  <header><h2 id="h7">Node</h2></header>
+  <header><h2 id="h7">This node</h2></header>
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="scroll" tabindex="0" role="group" aria-labelledby="h7">
     <table class="t">

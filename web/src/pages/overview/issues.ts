@@ -1,35 +1,17 @@
 // The issues that need attention, most severe first. Each states the problem, its effect and the remedy.
-import { bytes, count, duration, number_of, percent, plural } from '../../lib/format.js';
+import type { Finding } from '../../lib/cluster.js';
+import { count, number_of } from '../../lib/format.js';
+import { path_of } from '../../lib/route.svelte.js';
 import type { Row } from '../../live/panels.js';
 import { connector_of } from './connectors.js';
 
 export interface Issue {
   tone: 'warn' | 'bad';
+  is_unknown?: boolean; // a check that could not be made
   problem: string;
   remedy: string;
-  link?: { to: string; text: string };
+  link?: { to: string; text: string } | undefined;
 }
-
-const kBehind = 60_000; // ms
-const kFull = 0.8; // fraction of the disk
-const kNearlyFull = 0.95;
-
-const of_disk = (node: Row | undefined): Issue[] => {
-  const [used, total] = [number_of(node?.disk_used), number_of(node?.disk_total)];
-  if (!used || !total || used < kFull * total) return [];
-  const remedy = `${bytes(total - used)} free. Topics with unlimited retention keep growing; set a retention limit on the largest one, or add disk space.`;
-  return [{ tone: used > kNearlyFull * total ? 'bad' : 'warn', problem: `The disk is ${percent(used, total)} full.`, remedy }];
-};
-
-const of_group = (group: Row): Issue[] => {
-  const behind = number_of(group.lag_ms);
-  if (behind == null || behind < kBehind) return [];
-  const members = number_of(group.members) ?? 0;
-  const remedy = members
-    ? `The lag is ${plural(number_of(group.lag) ?? 0, 'record')}, with ${plural(members, 'member')}. If it keeps growing, add a consumer.`
-    : `The lag is ${plural(number_of(group.lag) ?? 0, 'record')}, and the group has no members.`;
-  return [{ tone: 'warn', problem: `Group ${String(group.name)} is ${duration(behind)} behind.`, remedy }];
-};
 
 const of_object = (object: Row): Issue[] =>
   object.state === 'stopped'
@@ -66,10 +48,37 @@ const of_alert = (alert: Row): Issue[] =>
       ]
     : [];
 
-export const issues_of = (seen: { node: Row | undefined; groups: Row[]; objects: Row[]; alerts: Row[] }): Issue[] =>
-  [
-    ...seen.objects.flatMap((object) => of_connector(object) ?? of_object(object)),
-    ...seen.alerts.flatMap(of_alert),
-    ...of_disk(seen.node),
-    ...seen.groups.flatMap(of_group),
-  ].sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
+const sentence = (text: string): string => (text ? text[0]!.toUpperCase() + text.slice(1) : '');
+
+const link_of = ({ about, check }: Finding): Issue['link'] => {
+  if (check === 'sql_object') return { to: path_of('pipelines', about), text: 'Open pipeline' };
+  const [, kind, name] = /^(broker|group|topic) (.*)$/s.exec(about) ?? [];
+  if (kind === 'broker') return { to: path_of('nodes', name), text: 'Open node' };
+  if (kind === 'group') return { to: path_of('groups', name), text: 'Open group' };
+  if (kind === 'topic') return { to: path_of('topics', name), text: 'Open topic' };
+  if (check === 'group_lag') return { to: path_of('groups'), text: 'Open groups' };
+  return about === 'cluster' ? { to: path_of('nodes'), text: 'Open nodes' } : undefined;
+};
+
+const of_finding = (finding: Finding): Issue => ({
+  tone: finding.severity === 'error' ? 'bad' : 'warn',
+  is_unknown: finding.severity === 'unknown',
+  problem: sentence(finding.check === 'sql_object' ? finding.what : `${finding.about}: ${finding.what}`),
+  remedy: finding.advice,
+  link: link_of(finding),
+});
+
+const rank = (issue: Issue): number => (issue.is_unknown ? 2 : issue.tone === 'bad' ? 0 : 1);
+
+export const issues_of = (seen: { findings: Finding[]; objects: Row[]; alerts: Row[] }): Issue[] => {
+  const of_objects = seen.objects.flatMap((object) =>
+    (of_connector(object) ?? of_object(object)).map((issue) => ({
+      ...issue,
+      name: object.name,
+      link: { to: path_of('pipelines', String(object.name)), text: 'Open pipeline' },
+    })),
+  );
+  const reported = new Set(of_objects.map(({ name }) => name));
+  const findings = seen.findings.filter(({ about, check }) => check !== 'sql_object' || !reported.has(about));
+  return [...findings.map(of_finding), ...of_objects, ...seen.alerts.flatMap(of_alert)].sort((a, b) => rank(a) - rank(b));
+};
