@@ -69,7 +69,7 @@ describe('the cluster pages', () => {
     await fill(page, 'Records', 'many');
     await shows(page, /must be an integer/);
     await fill(page, 'Records', '1');
-    await shows(page, /payments\s+0\s+1\s+2\s+1\s/);
+    await shows(page, /payments-0\s+1\s+2\s+1\s/);
     await check_page(page, 'group-reset');
     assert.deepEqual(await committed(), ['1']);
     await fill(page, 'Type', kGroup);

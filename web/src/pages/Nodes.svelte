@@ -11,6 +11,8 @@
   const resource = poll<Nodes>(() => '/api/nodes');
   const cluster = $derived(resource.value);
   const up = $derived(cluster?.nodes.filter(({ state }) => state === 'up').length ?? 0);
+  // Offline partitions come first, and internal topics last.
+  const rank = (row: Nodes['unhealthy_partitions'][number]) => (row.leader == null ? 0 : 2) + Number(row.topic.startsWith('__'));
 </script>
 
 <div class="head">
@@ -58,7 +60,7 @@
         <header><h2 id="unhealthy">Offline and under-replicated partitions</h2><span class="muted">{count(cluster.unhealthy_partitions.length)}</span></header>
         <ListTable
           label="Partitions"
-          rows={cluster.unhealthy_partitions}
+          rows={[...cluster.unhealthy_partitions].sort((a, b) => rank(a) - rank(b))}
           columns={[['Topic', null], ['Partition', 80, true], ['Leader', 100], ['Replicas', 140], ['In sync', 140]]}
         >
           {#snippet cells(row)}

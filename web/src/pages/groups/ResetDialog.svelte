@@ -77,9 +77,9 @@
   {#if topic}<Field label="Partitions" hint="For example 0, 2. Leave empty for all."><input type="text" bind:value={partitions} /></Field>{/if}
   {#if problem}<p class="bad" role="alert">{problem}</p>
   {:else if plan}
-    <ListTable label="Preview" rows={plan} columns={[['Topic', null], ['Partition', 70, true], ['Committed', 100, true], ['New offset', 100, true], ['New lag', 90, true]]}>
+    <ListTable label="Preview" rows={plan} columns={[['Partition', 130], ['Committed', 95, true], ['New offset', 95, true], ['New lag', null, true]]}>
       {#snippet cells(row)}
-        <td class="m">{row.topic}</td><td class="n">{row.partition}</td><td class="n">{offset_text(row.committed)}</td>
+        <td class="m" title="{row.topic}-{row.partition}">{row.topic}-{row.partition}</td><td class="n">{offset_text(row.committed)}</td>
         <td class="n">{offset_text(row.offset)}</td><td class="n">{count(row.lag)}</td>
       {/snippet}
     </ListTable>

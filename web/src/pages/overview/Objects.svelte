@@ -2,7 +2,7 @@
 <script lang="ts">
   import Sql from '../../parts/Sql.svelte';
   import Warning from '../../parts/Warning.svelte';
-  import { curl } from '../../lib/curl.js';
+  import { href_of } from '../../lib/route.svelte.js';
   import { count } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
   import type { Row } from '../../live/panels.js';
@@ -32,7 +32,7 @@
   {:else}
     <p class="muted">
       No objects yet.
-      {#if login.creates}<code>{curl('/sql?unit=shop')} --data-binary @demo/shop.sql</code> creates the views of the demo shop.{/if}
+      {#if login.creates}Open a <a href={href_of('topics')}>topic</a> to chart it, or create a view in <a href={href_of('sql')}>SQL</a>.{/if}
     </p>
   {/if}
 </section>

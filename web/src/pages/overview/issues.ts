@@ -64,7 +64,7 @@ const of_finding = (finding: Finding): Issue => ({
   tone: finding.severity === 'error' ? 'bad' : 'warn',
   is_unknown: finding.severity === 'unknown',
   problem: sentence(finding.check === 'sql_object' ? finding.what : `${finding.about}: ${finding.what}`),
-  remedy: finding.advice,
+  remedy: sentence(finding.advice),
   link: link_of(finding),
 });
 
