@@ -39,6 +39,10 @@ export class RealNode {
     assert.equal(started.exitCode, null, this.log);
   }
 
+  get pid() {
+    return this.#process.pid;
+  }
+
   async kill(signal = 'SIGKILL') {
     const running = this.#process;
     this.#process = undefined;

@@ -30,6 +30,17 @@ const parameters_of = ({ range, variables }: Selection): string[] => {
   return parts;
 };
 
+const kSourceLengthMax = 4000; // characters in the URL of the stream
+const kTimeMax = 6e13; // ms
+
+// The node would reject the whole stream, which all tabs share.
+const problem_with = (source: string, { range }: Selection): string | null => {
+  if (encodeURIComponent(source).length > kSourceLengthMax) return 'The values of the variables are too long.';
+  if (source.includes('%00')) return 'The value of a variable contains a zero byte.';
+  const times = range && range !== 'all' ? Object.values(range) : [];
+  return times.every((ms) => Math.abs(ms) <= kTimeMax) ? null : 'The time range is out of bounds.';
+};
+
 export class DashboardData {
   definition = $state.raw<Dashboard | null>(null); // null until it is known, and after an error
   error = $state<string | null>(null); // why the dashboard cannot be read
@@ -62,11 +73,14 @@ export class DashboardData {
       this.#show();
       is_first &&= this.definition?.panels.some((panel, i) => panel.sql && !this.panel(i)) ?? true;
     };
+    const error = problem_with(source, selection);
     untrack(() => {
-      this.#receive(name === this.#name && this.definition ? { definition: this.definition } : {}, true);
+      const kept = name === this.#name && this.definition ? { definition: this.definition } : {};
+      this.#receive(error ? { error, status: 400 } : kept, true);
       this.#name = name;
       this.#show();
     });
+    if (error) return () => {};
     const stop = live.listen(source, (change) => {
       this.#receive(change as DashboardChange);
       frame ||= requestAnimationFrame(paint);

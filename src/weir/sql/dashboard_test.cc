@@ -1,0 +1,62 @@
+#include "weir/sql/dashboard.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace weir::sql {
+namespace {
+
+Result<std::vector<Prepared>> prepare_dashboard_items(std::string_view items) {
+  Catalog catalog;
+  return prepare("CREATE TABLE t (at timestamptz, room text, n int);\nCREATE DASHBOARD d (" + std::string(items) + ")", catalog);
+}
+
+// Property: a comma ends a query only before a panel or a variable. Fails if it splits a list, or joins the next panel.
+TEST(SqlDashboard, commas_separate_panels_from_the_lists_of_their_queries) {
+  for (const std::string_view query : {
+           "SELECT n FROM t",
+           "SELECT 1",
+           "SELECT n, text 'a', text 'b' AS c, date '2020-01-01' FROM t",
+           "SELECT line.n FROM t, t line",
+           "SELECT room FROM t GROUP BY room, n ORDER BY room, n",
+           "VALUES (1, 2), (3, 4)",
+           "SELECT ARRAY[1, 2], n FROM t WHERE at BETWEEN :time_from AND :time_to LIMIT 5",
+       }) {
+    for (const std::string_view next : {"text 'T'", "table 'T' AS SELECT 1", "firings 'F' WITH (limit = 3)", "variable v"}) {
+      const auto prepared = prepare_dashboard_items("table 'A' AS " + std::string(query) + ", " + std::string(next));
+      ASSERT_TRUE(prepared) << prepared.error().message();
+      const Dashboard& dashboard = *std::get<CreateDashboard>(prepared->back().what).object->dashboard;
+      EXPECT_EQ(dashboard.queries.front().sql, query);
+      EXPECT_EQ(dashboard.panels.size() + dashboard.variables.size(), 2u) << query << next;
+    }
+  }
+}
+
+// Property: CREATE rejects a dashboard that could not be shown. Fails if a mistake is accepted, or has no position.
+TEST(SqlDashboard, mistakes_are_reported_with_a_position) {
+  constexpr std::pair<std::string_view, std::string_view> kMistakes[] = {
+      {"table 'A' AS SELECT n FROM t, lien 'B' AS SELECT 1", "did you mean \"line\"?"},
+      {"line 'A'", "line panels need a query"},
+      {"line 'A' AS SELECT at, room FROM t", "and a numeric column"},
+      {"firings 'A' AS SELECT 1", "firings panels have no query"},
+      {"firings 'A' WITH (alert = 'x')", "alert \"x\" does not exist"},
+      {"table 'A' AS SELECT m FROM t", "column \"m\" does not exist"},
+      {"table 'A' AS SELECT :room", "variable \"room\" does not exist"},
+      {"table 'A' AS SELECT 'open", "unterminated"},
+      {"variable v int DEFAULT 'x'", "invalid input syntax"},
+      {"variable time_to", "already exists"},
+      {"text 'A' WITH (width = 13)", "width must be an integer from 1 to 12"},
+      {"text 'A' WITH (stacked = true)", "text panels have no option \"stacked\""},
+      {"text 'A' WITH (template = '{{m}}') AS SELECT n FROM t", "\"m\" in option template is not a column"},
+      {"bar 'A' WITH (thresholds = '> hot') AS SELECT 1", "thresholds must be a list"},
+      {"bar 'A' WITH (min = -1, max = -2) AS SELECT 1", "max must be greater than min"},
+  };
+  for (const auto& [items, message] : kMistakes) {
+    const auto prepared = prepare_dashboard_items(items);
+    ASSERT_FALSE(prepared) << items;
+    EXPECT_THAT(prepared.error().message(), testing::AllOf(testing::HasSubstr(std::string(message)), testing::HasSubstr("^")));
+  }
+}
+
+}  // namespace
+}  // namespace weir::sql
