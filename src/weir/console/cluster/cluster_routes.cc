@@ -96,7 +96,7 @@ Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
 }
 
 Task<http::Response> ClusterRoutes::handle_group(http::Request request) {
-  const std::string name = request.path_values.at(0).value;
+  const std::string& name = request.path_values.at(0).value;
   const bool is_read = request.method == "GET" || request.method == "HEAD";
   const Result<admin::GroupsSnapshot> snapshot = co_await admin::read_groups(&cluster_, is_read ? &record_times_ : nullptr, name);
   if (!snapshot) co_return http::json_error(snapshot.error());
