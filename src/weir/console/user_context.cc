@@ -9,9 +9,11 @@ UserContext::UserContext(const SharedServices& services, auth::Caller caller)
       cluster_(services.environment, backends_.client),
       node_pages_(services.plain, {services.access_control, caller}),
       console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.sampler,
-               {services.access_control, std::move(caller)}),
+               {services.access_control, caller}),
       intake_(cluster_),
-      router_(http::CsrfGuard(services.names), &node_pages_) {
+      router_(http::CsrfGuard(services.names), &node_pages_),
+      management_routes_(cluster_, router_),
+      audit_(services.environment, services.access_control, std::move(caller), router_) {
   console_.add_routes(router_);
   intake_.add_routes(router_);
 }

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "weir/client/cluster.h"
+#include "weir/console/admin/action_audit.h"
+#include "weir/console/admin/management_routes.h"
 #include "weir/console/console.h"
 #include "weir/intake/intake.h"
 
@@ -54,7 +56,7 @@ class UserContext final : public http::Handler {
  public:
   UserContext(const SharedServices& services, auth::Caller caller);
 
-  Task<http::Response> handle(http::Request request) override { return router_.handle(std::move(request)); }
+  Task<http::Response> handle(http::Request request) override { return audit_.handle(std::move(request)); }
   http::BodyRule body_rule(const http::Request& head) const override { return router_.body_rule(head); }
   std::vector<std::string> routes() const { return router_.routes(); }
   Task<void> close();
@@ -74,6 +76,8 @@ class UserContext final : public http::Handler {
   Console console_;
   intake::Intake intake_;
   http::Router router_;
+  ManagementRoutes management_routes_;
+  ActionAudit audit_;
 };
 
 }  // namespace weir::console

@@ -11,7 +11,6 @@
 namespace weir::console {
 namespace {
 
-constexpr size_t kPreviewBytes = 1000;
 constexpr Duration kWalkTimeMax = 10s;
 constexpr Duration kPollTimeout = 100ms;  // how often the end of a range is checked while no records arrive
 constexpr int64_t kStepMin = 8;           // the fewest offsets read from a partition at once
@@ -42,8 +41,8 @@ DataPreview preview_of(std::optional<ByteView> bytes, const registry::RecordSche
 
 class RecordScan {
  public:
-  RecordScan(client::Cluster& cluster, registry::SchemaReader& schemas, std::string topic, bool is_backward)
-      : cluster_(cluster), schemas_(schemas), topic_(std::move(topic)), is_backward_(is_backward) {
+  RecordScan(client::Cluster& cluster, registry::SchemaReader& schemas, std::string topic, bool is_backward, size_t bytes_max)
+      : cluster_(cluster), schemas_(schemas), topic_(std::move(topic)), is_backward_(is_backward), bytes_max_(bytes_max) {
     client::ConsumerOptions options;
     options.wait_max = 100ms;
     options.partition_bytes_max = 256 << 10;
@@ -143,7 +142,7 @@ class RecordScan {
     std::deque<RecordPreview>& records = buffers_.at(batch.partition).records;
     for (const record::Record& record : batch.records) {
       if (record.offset < span->second.begin || record.offset >= span->second.end) continue;
-      RecordPreview preview = preview_record(batch.partition, record, schemas, kPreviewBytes);
+      RecordPreview preview = preview_record(batch.partition, record, schemas, bytes_max_);
       if (is_backward_)
         records.push_front(std::move(preview));
       else
@@ -157,14 +156,15 @@ class RecordScan {
   client::Patience schema_patience_{Deadline::at(cluster_.environment().executor.now() + kWalkTimeMax / 2), {}};
   std::string topic_;
   bool is_backward_;
+  size_t bytes_max_;
   std::optional<client::Consumer> consumer_;
   PartitionBuffers buffers_;
   ScannedRecords found_;
 };
 
 Task<Result<ScannedRecords>> scan_records(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                          OffsetRanges spans, size_t limit, bool is_backward) {
-  RecordScan scan(*cluster, *schemas, std::move(topic), is_backward);
+                                          OffsetRanges spans, size_t limit, bool is_backward, size_t bytes_max) {
+  RecordScan scan(*cluster, *schemas, std::move(topic), is_backward, bytes_max);
   co_return co_await scan.run(std::move(spans), limit);
 }
 
@@ -181,13 +181,13 @@ RecordPreview preview_record(PartitionIndex partition, const record::Record& rec
 }
 
 Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                           OffsetRanges spans, size_t limit) {
-  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, true);
+                                           OffsetRanges spans, size_t limit, size_t bytes_max) {
+  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, true, bytes_max);
 }
 
 Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
                                           OffsetRanges spans, size_t limit) {
-  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, false);
+  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, false, kPreviewBytes);
 }
 
 }  // namespace weir::console

@@ -17,6 +17,8 @@ namespace weir::console {
 
 using runtime::Task;
 
+inline constexpr size_t kPreviewBytes = 1000;
+
 // A key or value. It is JSON if it has a schema registry's prefix and can be decoded.
 struct DataPreview {
   std::optional<std::string> text;
@@ -52,9 +54,9 @@ struct ScannedRecords {
   bool is_exhausted = true;
 };
 
-// The newest `limit` records of `spans`, newest first.
+// The newest `limit` records of `spans`, newest first. Keys and values are truncated to `bytes_max`.
 Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                           OffsetRanges spans, size_t limit);
+                                           OffsetRanges spans, size_t limit, size_t bytes_max = kPreviewBytes);
 // The oldest `limit` records, oldest first.
 Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
                                           OffsetRanges spans, size_t limit);

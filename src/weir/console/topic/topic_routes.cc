@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/client/admin.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
@@ -64,11 +65,19 @@ void add_record_fields(codec::JsonWriter& json, const RecordPreview& record) {
   add_decoding_fields(json, "value", record.value);
 }
 
+// The stored bytes, if the text in the response differs from them.
+std::optional<std::string> base64_unless_shown(std::optional<ByteView> stored, bool is_decoded) {
+  if (!stored || (!is_decoded && http::sanitize_utf8(as_text(*stored)) == as_text(*stored))) return std::nullopt;
+  return base64_encode(*stored);
+}
+
 void add_headers(codec::JsonWriter& json, const record::Headers& headers) {
   json.key("headers").begin_array();
   for (const record::Header& header : headers.list()) {
     const auto value = header.value ? std::optional(std::string(as_text(*header.value))) : std::nullopt;
-    json.begin_array().value(http::sanitize_utf8(header.key)).value(sanitized(value)).end_array();
+    json.begin_array().value(http::sanitize_utf8(header.key)).value(sanitized(value));
+    if (const auto exact = base64_unless_shown(header.value, false)) json.value(*exact);
+    json.end_array();
   }
   json.end_array();
 }
@@ -268,6 +277,9 @@ Task<http::Response> TopicRoutes::record(http::Request request) {
   const RecordPreview preview = preview_record(span->first, record, schemas, SIZE_MAX);
   codec::JsonWriter json;
   add_record_fields(json.begin_object(), preview);
+  if (const auto exact = base64_unless_shown(record.key, preview.key.schema_id.has_value())) json.field("key_base64", *exact);
+  if (const auto exact = base64_unless_shown(record.value, preview.value.schema_id.has_value()))
+    json.field("value_base64", *exact);
   add_headers(json, record.headers);
   co_return http::json_response(json.end_object().take());
 }

@@ -45,8 +45,12 @@ std::unique_ptr<console::RegisteredStatement> CallerEngine::register_statement(s
 Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, engine::ExecuteOptions options) {
   WEIR_CO_CHECK(check_statement(sql));
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
-  if (!requires_login())
-    co_return co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
+  if (!requires_login()) {
+    const std::string change = guard_ == nullptr && !options.dry_run && sql::is_ddl(sql) ? sql::masked_sql(sql) : "";
+    auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
+    if (!change.empty()) change_log_.info("SQL {}: {}", change, done ? "done" : "failed");
+    co_return done;
+  }
   // SQL with a unit replaces the unit's objects, even if it defines none.
   const bool is_change = !options.dry_run && (!options.unit.empty() || sql::is_ddl(sql));
   const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);

@@ -26,8 +26,9 @@ class CallerEngine final : public console::EngineAccess {
   // `host` and `guard` outlive the object and its calls. Everything is allowed without `guard` or without authentication.
   CallerEngine(EngineHost& host, StatementGuard* guard, auth::Caller caller)
       : host_(host), guard_(guard), caller_(requires_login() ? std::move(caller) : engine::internal_caller()) {}
-  // Acts as the process itself, with all permissions.
-  explicit CallerEngine(EngineHost& host) : host_(host), caller_(engine::internal_caller()) {}
+  // Acts as the process itself, with all permissions. Statements that change objects are written to `change_log`.
+  explicit CallerEngine(EngineHost& host, Logger change_log = {})
+      : host_(host), caller_(engine::internal_caller()), change_log_(change_log) {}
 
   bool is_ready() const override { return host_.is_ready(); }
   std::unique_ptr<console::RegisteredStatement> register_statement(std::string_view sql, const runtime::Endpoint& client,
@@ -55,6 +56,7 @@ class CallerEngine final : public console::EngineAccess {
   EngineHost& host_;
   StatementGuard* guard_ = nullptr;
   const auth::Caller caller_;
+  Logger change_log_;
 };
 
 }  // namespace weir::node

@@ -21,7 +21,7 @@ namespace {
 class SqlPages final : public http::Handler, public console::NodeInfoSource, public console::UserBackendFactory {
  public:
   SqlPages(runtime::Environment& environment, const StandaloneSqlOptions& options, const runtime::Event& ready, EngineHost& host)
-      : environment_(environment), options_(options), ready_(ready), host_(host), engine_(host) {}
+      : environment_(environment), options_(options), ready_(ready), host_(host), engine_(host, environment.log) {}
 
   Task<http::Response> handle(http::Request request) override {
     http::Response response;
