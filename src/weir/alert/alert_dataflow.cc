@@ -5,7 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/alert/messages.h"
 #include "weir/alert/metadata_table.h"
 #include "weir/base/assert.h"
 #include "weir/streams/source/source_columns.h"
@@ -61,23 +60,6 @@ std::set<std::string> time_columns_of(const std::vector<streams::SourceDefinitio
   return columns;
 }
 
-// A firing must get the same ID after a retry, a crash or a replay, so this hash must never change.
-uint64_t id_of(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared) {
-  uint64_t id = 0xcbf29ce484222325;
-  const auto add = [&](std::string_view bytes) {
-    for (const char c : bytes) id = (id ^ static_cast<uint8_t>(c)) * 0x100000001b3;
-    id = (id ^ bytes.size()) * 0x100000001b3;
-  };
-  std::string time;
-  append_time(time, appeared);
-  add(alert);
-  add(key);
-  add(time);
-  if (generation > 0) add(std::to_string(generation));
-  id = (id ^ (id >> 32)) * 0xd6e8feb86659fd93;
-  return id ^ (id >> 32);
-}
-
 }  // namespace
 
 AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::SourceDefinition>& sources)
@@ -94,7 +76,8 @@ AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::S
       inheritance_(definition_, metadata_),
       evidence_(definition_, inputs_, metadata_),
       firings_(definition_.name, definition_.plan->schema, metadata_),
-      outbox_(definition_, firings_) {}
+      outbox_(definition_, firings_),
+      notifier_(definition_, tracker_, firings_, outbox_, metadata_) {}
 
 void AlertDataflow::inherit(const AlertDataflow& predecessor) {
   WEIR_ASSERT(tick_ == streams::kNoTime && !predecessor.is_finishing_epoch_, definition_.name);
@@ -118,6 +101,7 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
                         .time = predecessor.until_,
                         .clock_offset_us = predecessor.clock_offset_for(*this)},
                        !has_event_time_);
+  notifier_.inherit(predecessor.notifier_);
   outbox_.on_restored();
 }
 
@@ -155,13 +139,14 @@ void AlertDataflow::on_restored() {
   graph_.on_restored();
   clock_.on_restored();
   inheritance_.on_restored();
+  notifier_.on_restored();
   outbox_.on_restored();
 }
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
-  const bool waits_for_time =
-      rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer() || graph_.next_event_timer();
-  return outbox_.has_changed() || (waits_for_time && now >= last_epoch_at_ + kTickUs);
+  const bool waits_for_time = rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer() ||
+                              graph_.next_event_timer() || notifier_.next_timer();
+  return outbox_.has_changed() || notifier_.needs_review(now) || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
 
 bool AlertDataflow::reads_column(size_t input, size_t column) const {
@@ -219,6 +204,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     // A row that has been removed by now does not fire, even if its delay expired while the process was down.
     timers_from_ = until_;
   }
+  if (notifier_.needs_review(at.now)) notifier_.review_silences(until_, at.now);
   // The first tick also produces the rows that a plan has without any input, such as a count of 0.
   if (view_rows_.is_empty() && (has_event_time_ || tick_ != streams::kNoTime)) view_tick_.reset();
 }
@@ -243,11 +229,16 @@ TimestampUs AlertDataflow::graph_timer_tick() const {
   return tick_of(std::max(*timer - 1, tick_));
 }
 
+// A replay has not yet reached the rows that the inherited firings refer to.
+TimestampUs AlertDataflow::notifier_tick() const {
+  return std::max({notifier_.next_timer().value_or(kNever), timers_from_, inheritance_.replay_end(), tick_});
+}
+
 // Returns false if there is nothing to do until event time advances.
 bool AlertDataflow::begin_tick() {
   const TimestampUs with_rows = std::min({rows_.next().value_or(kNever), view_tick_.value_or(kNever), graph_timer_tick()});
   const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
-  const TimestampUs next = std::min(with_rows, with_timers);
+  const TimestampUs next = std::min({with_rows, with_timers, notifier_tick()});
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
   tick_ = next;
@@ -283,7 +274,10 @@ void AlertDataflow::finish_graph_epoch(const Frontier& at) {
 
 void AlertDataflow::apply_key_changes(const Frontier& at) {
   const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
-  for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of))
+  const auto on_removed = [&](const std::string& key) {
+    if (tick_ > inheritance_.replay_end()) notifier_.check(key, moment(at));
+  };
+  for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of, on_removed))
     apply_transition(std::move(transition), at);
   if (!tracker_.has_changes()) stage_ = Stage::kTimers;
 }
@@ -291,6 +285,7 @@ void AlertDataflow::apply_key_changes(const Frontier& at) {
 void AlertDataflow::fire_due_timers(const Frontier& at) {
   const std::optional<TimestampUs> end = tracker_.next_timer();
   if (!end || *end > tick_ || tick_ < timers_from_) {
+    if (notifier_tick() == tick_) return notifier_.expire_timers(moment(at));
     stage_ = Stage::kBegin;
     return;
   }
@@ -300,7 +295,7 @@ void AlertDataflow::fire_due_timers(const Frontier& at) {
 
 void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Frontier& at) {
   const FiringKey key{transition.appeared,
-                      id_of(definition_.name, inheritance_.generation(), transition.key, transition.appeared)};
+                      firing_id(definition_.name, inheritance_.generation(), transition.key, transition.appeared)};
   std::optional<FiringRecord> record;
   if (transition.action == KeyAction::kWait) {
     record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared}, .is_live = !has_event_time_ || live_tick_ == tick_};
@@ -315,7 +310,7 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
   const bool is_historical = transition.action == KeyAction::kCancel || (!missed.empty() && !tracker_.stores_rows());
   if (is_historical && tick_ <= inheritance_.replay_end()) return firings_.erase_waiting(key);
 
-  firing.updated_at = at.now;
+  firing.updated_at = moment(at).now;
   if (transition.action == KeyAction::kCancel) {
     firing.state = Firing::State::kCancelled;
   } else {
@@ -327,33 +322,22 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
     firing.state = Firing::State::kMissed;
     firing.last_error = missed;
   } else if (transition.action == KeyAction::kFire) {
-    create_messages(*record, at.now);
+    return notifier_.on_firing(*std::move(record), transition.key, moment(at));
   }
-  firings_.put(*record);
-  if (record->is_open()) outbox_.add(key, at.epoch);
+  if (transition.action == KeyAction::kWait) return firings_.put(*record);
+  notifier_.finish(*record, moment(at));
 }
 
 // The reason not to send a firing that is due, or an empty string if it should be sent.
 std::string_view AlertDataflow::missed_reason(const FiringRecord& record, TimestampUs now) const {
   const Firing& firing = record.firing;
-  if (definition_.notifications.empty() || record.is_live) return {};
+  if (definition_.notifications.empty() || record.is_live || notifier_.is_observed()) return {};
   if (inheritance_.generation() == 0 && firing.due < definition_.notify_from_us)
     return "was due before this alert replaced its previous definition";
   // On an idle source, event time may lag the wall clock. That lag does not make a row late if it was detected in time.
   const TimestampUs noticed = clock_.is_idle() ? std::max(firing.updated_at, until_) : now;
   if (std::min(noticed, now) - kLateMaxUs > firing.due) return "detected more than an hour after it was due";
   return {};
-}
-
-void AlertDataflow::create_messages(FiringRecord& record, TimestampUs now) const {
-  Firing& firing = record.firing;
-  std::vector<Draft> drafts = messages_of(definition_, firings_.to_firing(record));
-  firing.state = drafts.empty() ? Firing::State::kSent : Firing::State::kPending;
-  record.deliveries.assign(drafts.size(), {.has_headers = true});
-  for (size_t i = 0; i < drafts.size(); ++i) {
-    firing.messages.push_back(std::move(drafts[i].message));
-    if (drafts[i].failure) complete_message(record, i, drafts[i].failure, now);
-  }
 }
 
 }  // namespace weir::alert

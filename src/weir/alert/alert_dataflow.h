@@ -26,6 +26,7 @@
 #include "weir/alert/firing_store.h"
 #include "weir/alert/inheritance.h"
 #include "weir/alert/key_tracker.h"
+#include "weir/alert/notifier.h"
 #include "weir/alert/outbox.h"
 #include "weir/alert/row_filter.h"
 #include "weir/alert/tick_rows.h"
@@ -53,6 +54,10 @@ class AlertDataflow final : public streams::Dataflow {
   std::optional<Firing> firing(uint64_t id) const;
   size_t unsent() const { return firings_.pending_count(); }
   Outbox& outbox() { return outbox_; }
+  // For a backtest: no firing is missed, and `observer` gets the outcomes instead of the history and the outbox.
+  void observe(FiringObserver& observer) { notifier_.observe(observer); }
+  // Replaces the silences of the definition. They apply from the next firing on.
+  void set_silences(const std::vector<Silence>& silences) { notifier_.set_silences(silences); }
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
@@ -90,7 +95,11 @@ class AlertDataflow final : public streams::Dataflow {
   void fire_due_timers(const streams::Frontier& at);
   void apply_transition(KeyTracker::Transition transition, const streams::Frontier& at);
   std::string_view missed_reason(const FiringRecord& record, TimestampUs now) const;
-  void create_messages(FiringRecord& record, TimestampUs now) const;
+  // The tick in which the next timer of the notifier expires.
+  TimestampUs notifier_tick() const;
+  Notifier::Moment moment(const streams::Frontier& at) const {
+    return {tick_, notifier_.is_observed() ? tick_ : at.now, at.epoch};
+  }
 
   const Definition definition_;
   streams::Graph graph_;
@@ -106,6 +115,7 @@ class AlertDataflow final : public streams::Dataflow {
   EvidenceStore evidence_;
   FiringStore firings_;
   Outbox outbox_;
+  Notifier notifier_;
   const std::vector<streams::Batch> no_changes_;
 
   Stage stage_ = Stage::kBegin;

@@ -1,6 +1,7 @@
 #include "weir/alert/firing_record.h"
 
 #include "weir/alert/evidence_store.h"
+#include "weir/alert/tick.h"
 #include "weir/base/assert.h"
 #include "weir/base/reader.h"
 #include "weir/base/writer.h"
@@ -13,6 +14,11 @@ constexpr uint8_t kIsEmail = 1;
 constexpr uint8_t kIsComplete = 2;
 constexpr uint8_t kHasHeaders = 4;
 constexpr uint8_t kHasDefaultBody = 8;
+constexpr uint8_t kHasHtml = 16;
+constexpr uint8_t kHasFailed = 32;
+// The flags of the extension.
+constexpr int8_t kIsLive = 1;
+constexpr int8_t kHasNotifierFields = 2;
 
 void add_count(Writer& writer, size_t count) { writer.unsigned_varint(static_cast<uint32_t>(count)); }
 void add_text(Writer& writer, std::string_view text) {
@@ -47,7 +53,17 @@ columnar::SchemaPtr take_schema(Reader& reader) {
 
 void add_extension(Writer& writer, const FiringRecord& record) {
   const Firing& firing = record.firing;
-  writer.i8(record.is_live ? 1 : 0);
+  const bool has_notifier_fields = firing.kind != Firing::Kind::kFiring || firing.count != 1 || firing.reported_in != 0 ||
+                                   firing.resolved_at != 0 || record.is_held || record.sequence != 0;
+  writer.i8(static_cast<int8_t>((record.is_live ? kIsLive : 0) | (has_notifier_fields ? kHasNotifierFields : 0)));
+  if (has_notifier_fields) {
+    writer.i8(static_cast<int8_t>(firing.kind));
+    writer.i8(record.is_held ? 1 : 0);
+    for (const int64_t number :
+         {static_cast<int64_t>(firing.count), static_cast<int64_t>(firing.reported_in), firing.resolved_at, record.sequence})
+      writer.varlong(number);
+    add_text(writer, record.dedup_key);
+  }
   add_schema(writer, record.schema);
   for (size_t i = 0; i < firing.messages.size(); ++i) {
     const Delivery& delivery = record.deliveries[i];
@@ -68,7 +84,17 @@ void add_extension(Writer& writer, const FiringRecord& record) {
 // The topics at the end are read only if the evidence was.
 void take_extension(Reader& reader, FiringRecord& record) {
   Firing& firing = record.firing;
-  record.is_live = reader.i8() != 0;
+  const int8_t flags = reader.i8();
+  record.is_live = (flags & kIsLive) != 0;
+  if ((flags & kHasNotifierFields) != 0) {
+    firing.kind = static_cast<Firing::Kind>(reader.i8());
+    record.is_held = reader.i8() != 0;
+    firing.count = static_cast<uint64_t>(reader.varlong());
+    firing.reported_in = static_cast<uint64_t>(reader.varlong());
+    firing.resolved_at = reader.varlong();
+    record.sequence = reader.varlong();
+    record.dedup_key = take_text(reader);
+  }
   record.schema = take_schema(reader);
   for (size_t i = 0; i < firing.messages.size(); ++i) {
     Delivery& delivery = record.deliveries[i];
@@ -96,6 +122,23 @@ void spread_attempts(FiringRecord& record) {
 
 }  // namespace
 
+// A firing must get the same ID after a retry, a crash or a replay, so this hash must never change.
+uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared) {
+  uint64_t id = 0xcbf29ce484222325;
+  const auto add = [&](std::string_view bytes) {
+    for (const char c : bytes) id = (id ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+    id = (id ^ bytes.size()) * 0x100000001b3;
+  };
+  std::string time;
+  append_time(time, appeared);
+  add(alert);
+  add(key);
+  add(time);
+  if (generation > 0) add(std::to_string(generation));
+  id = (id ^ (id >> 32)) * 0xd6e8feb86659fd93;
+  return id ^ (id >> 32);
+}
+
 Row decode_named_row(std::string_view bytes, const columnar::Schema& schema) {
   Result<std::vector<columnar::Value>> values = columnar::read_row(bytes, schema);
   WEIR_ASSERT(values, values.error().message());  // the epoch log verifies what it stores
@@ -120,8 +163,10 @@ std::string bytes_of(const FiringRecord& record) {
     const Delivery& delivery = record.deliveries[i];
     writer.integer(static_cast<uint8_t>((message.is_email ? kIsEmail : 0) | (delivery.is_complete ? kIsComplete : 0) |
                                         (delivery.has_headers ? kHasHeaders : 0) |
-                                        (message.has_default_body ? kHasDefaultBody : 0)));
+                                        (message.has_default_body ? kHasDefaultBody : 0) | (message.html.empty() ? 0 : kHasHtml) |
+                                        (delivery.has_failed && !record.dedup_key.empty() ? kHasFailed : 0)));
     for (const std::string* text : {&message.id, &message.to, &message.subject, &message.body}) add_text(writer, *text);
+    if (!message.html.empty()) add_text(writer, message.html);
   }
   add_extension(writer, record);
   return std::string(as_text(writer.view()));
@@ -146,10 +191,14 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool wit
     Message& message = firing.messages.emplace_back();
     message.is_email = (flags & kIsEmail) != 0;
     message.has_default_body = (flags & kHasDefaultBody) != 0;
-    record.deliveries.push_back({.is_complete = (flags & kIsComplete) != 0, .has_headers = (flags & kHasHeaders) != 0});
+    record.deliveries.push_back({.is_complete = (flags & kIsComplete) != 0,
+                                 .has_headers = (flags & kHasHeaders) != 0,
+                                 .has_failed = (flags & kHasFailed) != 0});
     for (std::string* text : {&message.id, &message.to, &message.subject}) *text = take_text(reader);
     const std::string_view body = take_text(reader);
+    const std::string_view html = (flags & kHasHtml) != 0 ? take_text(reader) : std::string_view();
     if (with_details) message.body = body;
+    if (with_details) message.html = html;
   }
   if (reader.remaining() > 0) {
     take_extension(reader, record);

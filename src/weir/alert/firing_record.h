@@ -24,6 +24,7 @@ struct Delivery {
   bool is_complete = false;  // sent or failed permanently
   bool has_headers = false;  // the message's headers are stored until its delivery is complete
   uint32_t attempts = 0;
+  bool has_failed = false;  // stored only if the record has a deduplication key
 };
 
 struct FiringRecord {
@@ -32,10 +33,17 @@ struct FiringRecord {
   columnar::SchemaPtr schema;        // the schema of `row` if an earlier definition with other columns created it; otherwise null
   std::vector<Delivery> deliveries;  // one per message
   bool is_live = false;              // caused by a change of a view after its initial snapshot; such a firing is never missed
+  bool is_held = false;              // queued, or silenced while its row exists: it may still be notified
+  // With SEND RESOLVED, a receiver gets the messages with the same deduplication key in the order of `sequence`.
+  std::string dedup_key = {};
+  int64_t sequence = 0;
 
   FiringKey key() const { return {firing.appeared, firing.id}; }
   bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_complete); }
 };
+
+// `generation` is the number of edits of the alert.
+uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared);
 
 // Decodes a stored row.
 Row decode_named_row(std::string_view bytes, const columnar::Schema& schema);

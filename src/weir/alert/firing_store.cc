@@ -39,7 +39,7 @@ FiringStore::FiringStore(std::string alert, columnar::SchemaPtr schema, Table& m
 void FiringStore::put(const FiringRecord& record) {
   const std::string storage_key = storage_key_of(record.key());
   const std::string bytes = bytes_of(record);
-  const bool is_waiting = record.firing.state == Firing::State::kWaiting;
+  const bool is_waiting = record.firing.state == Firing::State::kWaiting || record.is_held;
   if (!is_waiting) waiting_.erase(storage_key);
   if (!record.is_open()) pending_.erase(storage_key);
   if (is_waiting) {
@@ -51,6 +51,16 @@ void FiringStore::put(const FiringRecord& record) {
   } else {
     history_.put(storage_key, bytes);
   }
+}
+
+void FiringStore::replace(const FiringRecord& record) {
+  for (const size_t which : {size_t{0}, size_t{1}}) history_.table(which).erase(storage_key_of(record.key()));
+  put(record);
+}
+
+std::optional<FiringRecord> FiringStore::find(const FiringKey& key) const {
+  const auto bytes = history_.find(storage_key_of(key));
+  return bytes ? std::optional(parse_record(key, *bytes)) : find_open(key);
 }
 
 void FiringStore::erase_waiting(const FiringKey& key) { waiting_.erase(storage_key_of(key)); }

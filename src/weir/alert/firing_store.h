@@ -27,10 +27,14 @@ class FiringStore {
 
   // Stores the record in the table for its state.
   void put(const FiringRecord& record);
+  // Like put(), for a record that may already be in the history.
+  void replace(const FiringRecord& record);
   // Deletes a waiting firing.
   void erase_waiting(const FiringKey& key);
-  // Finds a firing that is waiting or has a pending message.
+  // Finds a firing that is waiting, is held or has a pending message.
   std::optional<FiringRecord> find_open(const FiringKey& key) const;
+  // Like find_open(), and also searches the history.
+  std::optional<FiringRecord> find(const FiringKey& key) const;
   // Returns the firings with a pending message, oldest first.
   std::vector<FiringKey> pending_keys() const;
   size_t pending_count() const { return pending_.size(); }

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "weir/alert/metadata_table.h"
+#include "weir/alert/report.h"
 #include "weir/columnar/row.h"
 
 namespace weir::alert {
@@ -44,11 +45,6 @@ std::string identity_key(const std::vector<std::optional<std::string>>& identity
 
 const columnar::Field& key_field(const Definition& definition, size_t number) {
   return definition.plan->schema->fields[definition.key[number]];
-}
-
-const columnar::Value* value_named(const Row& row, std::string_view name) {
-  const auto cell = std::ranges::find(row, name, &Row::value_type::first);
-  return cell == row.end() ? nullptr : &cell->second;
 }
 
 }  // namespace
@@ -92,7 +88,7 @@ class Inheritance::Importer {
  private:
   void add_firing(const FiringRecord& record) {
     const Firing& firing = record.firing;
-    if (firing.state == Firing::State::kCancelled) return;
+    if (firing.state == Firing::State::kCancelled || firing.kind != Firing::Kind::kFiring) return;
     const Row row = decode_named_row(record.row, record.schema ? *record.schema : *old_.definition.plan->schema);
     if (firing.state == Firing::State::kWaiting) return add(identity_of(row), {.waiting_since = firing.appeared});
     Mark mark{.notified_until = firing.due, .fired = firing.due};
@@ -151,8 +147,8 @@ class Inheritance::Importer {
   Identity identity_of(const Row& row) const {
     Identity identity(old_names_.size());
     for (size_t i = 0; i < identity.size(); ++i) {
-      const columnar::Value* value = value_named(row, old_names_[i]);
-      if (value == nullptr) value = value_named(row, key_field(successor_.definition_, i).name);
+      const columnar::Value* value = find_value(row, old_names_[i]);
+      if (value == nullptr) value = find_value(row, key_field(successor_.definition_, i).name);
       if (value != nullptr) identity[i] = identity_text(*value);
     }
     return identity;
@@ -162,7 +158,7 @@ class Inheritance::Importer {
   std::optional<std::string> old_key_of(const Row& row) const {
     std::string key;
     for (size_t i = 0; i < old_.definition.key.size(); ++i) {
-      const columnar::Value* const value = value_named(row, key_field(old_.definition, i).name);
+      const columnar::Value* const value = find_value(row, key_field(old_.definition, i).name);
       if (value == nullptr) return std::nullopt;
       columnar::append_key(key, *value);
     }

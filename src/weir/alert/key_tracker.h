@@ -35,7 +35,8 @@ class KeyTracker {
   void change(const columnar::Batch& delta);
   // Processes the changes of at most `keys_max` keys. Call it until has_changes() is false.
   using HistoryOf = FunctionRef<std::optional<KeyHistory>(std::string_view key, std::string_view row)>;
-  std::vector<Transition> transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of);
+  using OnRemoved = FunctionRef<void(const std::string& key)>;  // the key has no more rows
+  std::vector<Transition> transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of, OnRemoved on_removed);
   bool has_changes() const { return !changes_.empty(); }
 
   // The tick of the earliest timer.
@@ -45,6 +46,8 @@ class KeyTracker {
 
   // Whether the plan can retract rows.
   bool stores_rows() const { return stores_rows_; }
+  // Returns a row of the key, or an empty string if it has none or rows are not stored.
+  std::string row_of(std::string_view key) const;
   // Returns a row of the key, or an empty string if it has none or is waiting to fire.
   std::string notified_row(std::string_view key) const;
   void for_each_row(FunctionRef<void(std::string_view key_and_row)> visit) const;
@@ -59,7 +62,6 @@ class KeyTracker {
   };
   KeyState state_of(std::string_view key) const;
   void set_state(const std::string& key, const KeyState& before, const KeyState& now);
-  std::string row_of(std::string_view key) const;
   std::optional<Transition> apply_step(const std::string& key, const KeyState& before, const KeyStep& next, std::string row);
 
   std::vector<size_t> key_;

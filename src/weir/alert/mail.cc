@@ -78,6 +78,11 @@ std::string date_header(TimestampUs sent) {
                      time.minutes().count(), time.seconds().count());
 }
 
+std::string mail_part(std::string_view subtype, std::string_view body) {
+  return fmt::format("Content-Type: text/{}; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n{}", subtype,
+                     quoted_printable(body));
+}
+
 bool is_this_machine(std::string_view host) { return host == "localhost" || host.starts_with("127.") || host == "[::1]"; }
 
 }  // namespace
@@ -137,13 +142,12 @@ std::string mail_text(const Message& message, const Address& from, TimestampUs s
   text += "To: " + parse_mail_address(message.to).value_or(Address{}).mail + "\r\n";
   text += "Subject: " + header_text(message.subject, 9) + "\r\n";
   text += fmt::format("Message-ID: <{}@{}>\r\n", message.id, from.mail.substr(from.mail.find('@') + 1));
-  text +=
-      "Auto-Submitted: auto-generated\r\n"
-      "MIME-Version: 1.0\r\n"
-      "Content-Type: text/plain; charset=utf-8\r\n"
-      "Content-Transfer-Encoding: quoted-printable\r\n"
-      "\r\n";
-  return text + quoted_printable(message.body);
+  text += "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n";
+  if (message.html.empty()) return text + mail_part("plain", message.body);
+  // "=_" cannot occur in quoted-printable text.
+  return text +
+         fmt::format("Content-Type: multipart/alternative; boundary=\"{0}\"\r\n\r\n--{0}\r\n{1}\r\n--{0}\r\n{2}\r\n--{0}--\r\n",
+                     "=_weir", mail_part("plain", message.body), mail_part("html", message.html));
 }
 
 Result<TransferRequest> mail_request(const Message& message, const SenderOptions& options, std::string password,

@@ -8,6 +8,7 @@
 
 #include "weir/alert/definition.h"
 #include "weir/alert/firing.h"
+#include "weir/alert/report.h"
 #include "weir/base/error.h"
 
 namespace weir::alert {
@@ -19,13 +20,19 @@ struct Draft {
   std::optional<std::string> failure;  // the reason why the message cannot be sent
 };
 // Returns one draft per webhook and per e-mail recipient. The message IDs are deterministic.
-std::vector<Draft> messages_of(const Definition& definition, const Firing& firing);
+std::vector<Draft> messages_of(const Definition& definition, const Firing& firing, const Report& report = {});
+// The part of a message's ID that is the same in all messages of an alert to one receiver.
+std::string_view receiver_of(const Message& message);
 // Returns the ID, URL and headers of the firing's webhooks. The firing may be from an earlier definition, so a webhook that needs
 // a column missing from its row is skipped.
 std::vector<Message> webhooks_of(const Definition& definition, const Firing& firing);
 
-// Rejects addresses, URLs, headers and JSON bodies that are invalid for every row. Call it only for CREATE ALERT, because a
-// stored alert must load even if it fails this check. Errors: SqlState::kInvalidParameterValue.
+// Whether the addresses, URLs or headers of a notification use the column.
+bool is_address_column(const Definition& definition, std::string_view column);
+
+// Rejects addresses, URLs, headers and JSON bodies that are invalid for every row, and templates that do not fit the alert's
+// policy. Call it only for CREATE ALERT, because a stored alert must load even if it fails this check. Errors:
+// SqlState::kInvalidParameterValue.
 Result<void> check_notifications(const Definition& definition);
 
 bool is_content_type(std::string_view header_name);

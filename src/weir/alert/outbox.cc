@@ -11,6 +11,10 @@ namespace {
 
 constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
 
+std::string sequence_name(const FiringRecord& record, size_t number) {
+  return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
+}
+
 }  // namespace
 
 void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now) {
@@ -19,6 +23,7 @@ void complete_message(FiringRecord& record, size_t number, const std::optional<s
   record.deliveries[number].has_headers = false;
   // One failed message fails the firing, whatever the outcome of the others.
   if (failure) {
+    record.deliveries[number].has_failed = true;
     firing.state = Firing::State::kFailed;
     firing.last_error = *failure;
   }
@@ -34,16 +39,41 @@ void Outbox::on_durable(uint64_t epoch) {
 
 void Outbox::on_restored() {
   ready_.clear();
-  for (const FiringKey& key : firings_.pending_keys()) release(key);
+  sequences_.clear();
+  const std::vector<FiringKey> keys = firings_.pending_keys();
+  std::vector<std::pair<int64_t, size_t>> order;
+  for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i])->sequence, i);
+  std::ranges::sort(order);
+  for (const auto& [sequence, i] : order) release(keys[i]);
 }
 
 void Outbox::release(const FiringKey& key) {
   const auto record = firings_.find_open(key);
   WEIR_ASSERT(record, key.id);
   for (size_t i = 0; i < record->deliveries.size(); ++i) {
-    if (!record->deliveries[i].is_complete) ready_.push_back({key, i});
+    if (record->deliveries[i].is_complete) continue;
+    if (!record->dedup_key.empty()) {
+      std::vector<MessageRef>& sequence = sequences_[sequence_name(*record, i)];
+      sequence.push_back({key, i});
+      if (sequence.size() > 1) continue;
+    }
+    ready_.push_back({key, i});
   }
   ready_signal_.notify_all();
+}
+
+void Outbox::store(const FiringRecord& record, size_t number) {
+  firings_.put(record);
+  has_changed_ = true;
+  if (record.dedup_key.empty() || !record.deliveries[number].is_complete) return;
+  const auto found = sequences_.find(sequence_name(record, number));
+  WEIR_ASSERT(found != sequences_.end() && found->second.front().firing == record.key(), record.firing.id);
+  found->second.erase(found->second.begin());
+  if (found->second.empty()) {
+    sequences_.erase(found);
+  } else {
+    ready_.push_back(found->second.front());
+  }
 }
 
 std::optional<Outbox::MessageRef> Outbox::next() {
@@ -102,16 +132,14 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   } else if (firing.state != Firing::State::kFailed) {
     firing.last_error = outcome.reason;
   }
-  firings_.put(record);
-  has_changed_ = true;
+  store(record, ref.message);
   return delivery.is_complete;
 }
 
 void Outbox::fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now) {
   FiringRecord record = open_record(ref);
   complete_message(record, ref.message, std::string(kGivenUp) + reason, now);
-  firings_.put(record);
-  has_changed_ = true;
+  store(record, ref.message);
 }
 
 }  // namespace weir::alert

@@ -7,10 +7,14 @@
 // Invariants:
 // - A message is released only after the epoch that created it is durable, and only once until the next restart.
 // - Until a message is sent or fails permanently, its firing stays in the store's table, which the epoch log persists.
+// - Messages with the same deduplication key and receiver are released one at a time, so a resolution never overtakes its firing.
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "weir/alert/definition.h"
 #include "weir/alert/firing_store.h"
@@ -66,12 +70,15 @@ class Outbox {
     FiringKey key;
   };
   void release(const FiringKey& key);
+  // Stores `record` after an attempt of its message `number`.
+  void store(const FiringRecord& record, size_t number);
   FiringRecord open_record(const MessageRef& ref) const;
 
   const Definition& definition_;
   FiringStore& firings_;
   std::deque<Uncommitted> uncommitted_;  // firings from epochs that are not durable yet
   std::deque<MessageRef> ready_;
+  std::map<std::string, std::vector<MessageRef>> sequences_;  // only the first message of each has been released
   runtime::WaitQueue ready_signal_;
   bool has_changed_ = false;
 };

@@ -34,13 +34,6 @@ std::string percent_encoded(std::string_view text) {
   return result;
 }
 
-std::string one_line(std::string text) {
-  for (char& c : text) {
-    if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) c = ' ';
-  }
-  return text;
-}
-
 // Whether the position after `text` is inside a JSON string. `quoted` is the state before it.
 bool is_quoted_after(std::string_view text, bool quoted) {
   for (size_t i = 0; i < text.size(); ++i) {
@@ -151,6 +144,33 @@ bool is_within_name(std::string_view before, std::string_view after) {
 }
 
 }  // namespace
+
+std::string one_line(std::string text) {
+  for (char& c : text) {
+    if (static_cast<uint8_t>(c) < 0x20 || c == 0x7f) c = ' ';
+  }
+  return text;
+}
+
+bool has_placeholder(std::string_view text, std::string_view name) {
+  const Row row{{std::string(name), {}}};
+  while (const std::optional<Placeholder> next = first_placeholder(text, row)) {
+    if (next->value != nullptr) return true;
+    text.remove_prefix(next->end);
+  }
+  return false;
+}
+
+Row slack_escaped(Row row) {
+  for (auto& [name, value] : row) {
+    const std::string text = text_of(value);
+    if (text.find_first_of("&<>") == kNpos) continue;
+    std::string escaped;
+    for (const char& c : text) escaped += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string_view(&c, 1);
+    value = {{value.type.kind == TypeKind::kJsonb ? TypeKind::kJsonb : TypeKind::kText}, std::move(escaped)};
+  }
+  return row;
+}
 
 std::string fill(std::string_view text, const Row& row, EscapeMode mode, size_t bytes_max) {
   for (size_t value_bytes_max = bytes_max; value_bytes_max > kValueBytesMin; value_bytes_max -= value_bytes_max / 4) {

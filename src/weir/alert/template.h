@@ -34,6 +34,11 @@ std::string fill(std::string_view text, const Row& row, EscapeMode mode, size_t 
 Result<std::string> fill_url(std::string_view text, const Row& row);
 // Whether the row has every column that the template names.
 bool can_fill(std::string_view text, const Row& row);
+bool has_placeholder(std::string_view text, std::string_view name);
+// Escapes the characters with which a value could add a link or a mention to a Slack message.
+Row slack_escaped(Row row);
+// Replaces control characters with spaces.
+std::string one_line(std::string text);
 // Splits a list of recipient templates at commas and semicolons.
 std::vector<std::string_view> split_recipients(std::string_view text);
 

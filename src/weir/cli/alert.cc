@@ -85,6 +85,13 @@ std::string row_text(const codec::JsonValue& firing) {
   return text;
 }
 
+// "sent", "sent (resolved)" or "sent (summary)".
+std::string listed_state(const codec::JsonValue& firing) {
+  std::string note = text_of_field(firing, "kind");
+  if (note == "firing") note = text_of_field(firing, "resolved_at").empty() ? "" : "resolved";
+  return text_of_field(firing, "state") + (note.empty() ? "" : " (" + note + ")");
+}
+
 // Keeps line breaks and escapes all other control characters.
 void print_lines(std::string_view text) {
   while (!text.empty()) {
@@ -105,7 +112,7 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   const codec::JsonValue* const firings = response.field("firings");
   Table table({"ID", "ALERT", "STATE", "APPEARED", "ROW"});
   for (const codec::JsonValue& firing : firings->items) {
-    table.add({text_of_field(firing, "id"), text_of_field(firing, "alert"), text_of_field(firing, "state"),
+    table.add({text_of_field(firing, "id"), text_of_field(firing, "alert"), listed_state(firing),
                time_of_field(firing, "appeared"), row_text(firing)});
   }
   table.print();
@@ -122,6 +129,13 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
              printable(text_of_field(firing, "alert")), text_of_field(firing, "state"), time_of_field(firing, "settled"),
              printable(row_text(firing)), time_of_field(firing, "appeared"), time_of_field(firing, "due"),
              text_of_field(firing, "attempts"));
+  // These are shown only if they differ from those of a single firing.
+  if (const std::string kind = text_of_field(firing, "kind"); !kind.empty() && kind != "firing")
+    fmt::print("kind      {}\n", printable(kind));
+  if (const std::string count = text_of_field(firing, "count"); !count.empty() && count != "1")
+    fmt::print("firings   {}\n", printable(count));
+  if (const std::string id = text_of_field(firing, "reported_in"); !id.empty()) fmt::print("reported  in {}\n", printable(id));
+  if (const std::string time = time_of_field(firing, "resolved_at"); !time.empty()) fmt::print("resolved  {}\n", printable(time));
   if (const std::string error = text_of_field(firing, "error"); !error.empty()) fmt::print("error     {}\n", printable(error));
   if (const codec::JsonValue* const messages = firing.field("messages")) {
     for (const codec::JsonValue& message : messages->items) {

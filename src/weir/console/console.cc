@@ -10,6 +10,7 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
       user_(std::move(user)),
       lists_(engine, cluster, sampler.history(), user_),
       sql_(sql),
+      alert_routes_(engine),
       firing_routes_(engine, cluster),
       topic_routes_(cluster),
       dashboard_routes_(engine),
@@ -21,6 +22,7 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
 
 void Console::add_routes(http::Router& router) {
   sql_.add_routes(router);
+  alert_routes_.add_routes(router);
   firing_routes_.add_routes(router);
   topic_routes_.add_routes(router);
   dashboard_routes_.add_routes(router);

@@ -11,6 +11,7 @@
 // Shard: runs on the HTTP server's shard. `cluster` must belong to the same shard.
 #pragma once
 
+#include "weir/console/alert_routes.h"
 #include "weir/console/cluster/cluster_routes.h"
 #include "weir/console/console_user.h"
 #include "weir/console/dashboard_routes.h"
@@ -38,6 +39,7 @@ class Console {
   const ConsoleUser user_;
   Lists lists_;
   SqlRoutes& sql_;
+  AlertRoutes alert_routes_;
   FiringRoutes firing_routes_;
   TopicRoutes topic_routes_;
   DashboardRoutes dashboard_routes_;

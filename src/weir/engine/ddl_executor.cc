@@ -9,6 +9,7 @@
 #include "weir/alert/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
+#include "weir/engine/alert_silences.h"
 #include "weir/engine/change_report.h"
 #include "weir/engine/connector_sinks.h"
 #include "weir/engine/connector_sources.h"
@@ -201,6 +202,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
+  WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
     const sql::PlanningCancelScope cancel(options.request->is_cancelled);

@@ -6,6 +6,7 @@
 
 #include "weir/alert/redaction.h"
 #include "weir/base/sql_state.h"
+#include "weir/engine/alert_tester.h"
 #include "weir/engine/connector_report.h"
 #include "weir/engine/connector_sources.h"
 #include "weir/engine/dashboard_reader.h"
@@ -23,6 +24,7 @@ namespace {
 constexpr Duration kReplacementCheck = 200ms;
 
 void redact(alert::Firing& firing, const VisibleObjects& visible) {
+  if (firing.kind == alert::Firing::Kind::kTest) return;  // only its sender sees it
   if (!visible.own.contains(firing.alert) && !visible.alterable_alerts.contains(firing.alert)) alert::redact_secrets(firing);
 }
 
@@ -52,6 +54,7 @@ struct Engine::State {
   ObjectWarnings warnings{store, privileges, jobs};
   QueryService queries{context, store, privileges, names, jobs};
   DashboardReader dashboards{context, store, privileges, names, jobs, queries};
+  AlertTester alert_tester{context, store, privileges, jobs};
   DdlExecutor ddl{context, store, privileges, names, jobs};
 };
 
@@ -89,6 +92,13 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   if (queries.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &queries));
   if (!queries.statements.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
+  for (const sql::Prepared& one : queries.statements) {
+    const auto* const test = std::get_if<sql::TestAlert>(&one.what);
+    if (test == nullptr) continue;
+    if (queries.statements.size() > 1) co_return fail(SqlState::kFeatureNotSupported, "TEST ALERT must be sent alone");
+    WEIR_CO_TRY(const StatementResult result, co_await state_->alert_tester.run(test, queries.request.get()));
+    co_return std::vector(1, result);
+  }
   if (std::ranges::any_of(queries.statements, rebuilds_table)) {
     const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl};
     co_return co_await rebuild_table(parts, queries);
@@ -134,6 +144,10 @@ std::vector<ObjectStatus> Engine::objects() const {
     status.connector = connector_status(state_->jobs, entry.name);
     copy_warnings_to_connector(status);
     if (status.connector) status.dead_letters = status.connector->dead_letters;
+    status.is_paused = entry.pause && entry.pause->cause == Pause::Cause::kUser;
+    for (const alert::Silence& silence : entry.silences) {
+      if (silence.until_us > state_->context.env.clock.wall_ms() * 1000) status.silences.push_back(silence);
+    }
     if (job == nullptr) continue;
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
     if (const alert::AlertDataflow* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
@@ -282,6 +296,9 @@ Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit
     std::vector<alert::Firing> some = part->firings(limit, filter);
     std::ranges::move(some, std::back_inserter(found));
   }
+  for (const alert::Firing* const test : state.alert_tester.visible_to(caller)) {
+    if ((alert.empty() || test->alert == alert) && alert::matches_filter(*test, filter)) found.push_back(*test);
+  }
   std::ranges::sort(found, [](const alert::Firing& a, const alert::Firing& b) {
     return std::pair(b.appeared, static_cast<int64_t>(a.id)) < std::pair(a.appeared, static_cast<int64_t>(b.id));
   });
@@ -298,6 +315,9 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   const auto missing = [&] {
     return fail(ErrorCode::kNotFound, fmt::format("firing {:016x} does not exist; it may have expired", id));
   };
+  for (const alert::Firing* const test : state.alert_tester.visible_to(caller)) {
+    if (test->id == id) co_return *test;
+  }
   std::optional<alert::Firing> found;
   std::string name;
   for (const ObjectEntry& entry : state.store.objects().file.objects) {

@@ -269,6 +269,8 @@ Task<void> JobManager::reconcile() {
       co_await job->stop();
     } else if (!spec->second.paused.empty()) {
       co_await job->pause(spec->second.paused);
+    } else {
+      job->set_silences(spec->second);
     }
   }
   for (const uint64_t id : obsolete) {

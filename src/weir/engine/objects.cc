@@ -54,6 +54,7 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     // Notifications have no state, so those of the current statement apply.
     if (auto* const alert = std::get_if<alert::Definition>(&pinned.definition); alert != nullptr && dataflow.is_alert()) {
       alert->notifications = std::get<alert::Definition>(dataflow.definition).notifications;
+      alert->policy = std::get<alert::Definition>(dataflow.definition).policy;
       alert->text = std::get<alert::Definition>(dataflow.definition).text;
     }
     // The same holds for the options of a connector,
@@ -73,8 +74,10 @@ Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const O
     }
     dataflow = std::move(pinned);
   }
-  if (auto* const alert = std::get_if<alert::Definition>(&dataflow.definition); alert != nullptr && entry.since_us > 0)
-    alert->notify_from_us = entry.since_us;
+  if (auto* const alert = std::get_if<alert::Definition>(&dataflow.definition); alert != nullptr) {
+    if (entry.since_us > 0) alert->notify_from_us = entry.since_us;
+    alert->silences = entry.silences;
+  }
   return dataflow;
 }
 

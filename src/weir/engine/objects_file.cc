@@ -82,6 +82,37 @@ Result<Pause> parse_pause(const codec::JsonValue& object) {
   return pause;
 }
 
+void write_silences(const std::vector<alert::Silence>& silences, codec::JsonWriter& json) {
+  if (silences.empty()) return;
+  json.key("silences").begin_array();
+  for (const alert::Silence& silence : silences) {
+    json.begin_object().field("since", silence.since_us).field("until", silence.until_us);
+    json.field("user", silence.user).field("comment", silence.comment).key("matches").begin_object();
+    for (const auto& [column, values] : silence.matches) json.key(column).array(values);
+    json.end_object().end_object();
+  }
+  json.end_array();
+}
+
+Result<void> parse_silences(const codec::JsonValue& list, std::vector<alert::Silence>& silences) {
+  for (const codec::JsonValue& item : list.items) {
+    alert::Silence& silence = silences.emplace_back();
+    WEIR_TRY(const uint64_t since, number_field(item, "since"));
+    WEIR_TRY(const uint64_t until, number_field(item, "until"));
+    silence.since_us = static_cast<int64_t>(since);
+    silence.until_us = static_cast<int64_t>(until);
+    WEIR_TRY(silence.user, text_field(item, "user"));
+    WEIR_TRY(silence.comment, text_field(item, "comment"));
+    const codec::JsonValue* const matches = item.field("matches");
+    if (matches == nullptr) return fail(ErrorCode::kMalformedFile, "field \"matches\" is missing");
+    for (const auto& match : matches->fields) {
+      silence.matches.push_back({match.name, {}});
+      for (const codec::JsonValue& value : match.value.items) silence.matches.back().values.push_back(value.text);
+    }
+  }
+  return {};
+}
+
 std::string entry_text(const ObjectEntry& entry) {
   codec::JsonWriter json;
   json.begin_object().field("unit", entry.unit).field("name", entry.name).field("kind", entry.kind).field("sql", entry.sql);
@@ -101,6 +132,7 @@ std::string entry_text(const ObjectEntry& entry) {
     for (const auto& [column, text] : entry.comments) json.field(column, text);
     json.end_object();
   }
+  write_silences(entry.silences, json);
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
     json.field("reason", entry.pause->reason).field("bytes", entry.pause->bytes).end_object();
@@ -124,6 +156,7 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   if (const codec::JsonValue* const comments = object.field("comments")) {
     for (const auto& comment : comments->fields) entry.comments[comment.name] = comment.value.text;
   }
+  if (const codec::JsonValue* const silences = object.field("silences")) WEIR_CHECK(parse_silences(*silences, entry.silences));
   if (const codec::JsonValue* const pause = object.field("pause")) {
     WEIR_TRY(entry.pause, parse_pause(*pause));
   }

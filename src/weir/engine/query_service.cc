@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/engine/alert_tester.h"
 #include "weir/engine/query_run.h"
 #include "weir/engine/step_report.h"
 #include "weir/engine/topic_history.h"
@@ -82,6 +83,7 @@ std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
   if (const auto* const subscribe = std::get_if<sql::Subscribe>(&one.what)) return *subscription_columns(*subscribe->schema);
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&one.what); steps != nullptr && !steps->style)
     return statistics_columns();
+  if (std::holds_alternative<sql::TestAlert>(one.what)) return alert_test_columns();
   if (std::holds_alternative<sql::ShowConnectors>(one.what)) return connector_columns();
   return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
 }
@@ -172,7 +174,7 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
   }
   const auto is_query = [](const sql::Prepared& one) {
     return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what) ||
-           std::holds_alternative<sql::RefreshView>(one.what);
+           std::holds_alternative<sql::RefreshView>(one.what) || std::holds_alternative<sql::TestAlert>(one.what);
   };
   if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
     queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));

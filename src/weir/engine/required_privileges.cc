@@ -162,6 +162,10 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       required.add(Permission::kAlter, snapshot->source);
     } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
       required.add(Permission::kAlter, pause->name);
+    } else if (const auto* const silence = std::get_if<sql::SetSilence>(&one.what)) {
+      required.add(Permission::kAlter, silence->name);
+    } else if (const auto* const test = std::get_if<sql::TestAlert>(&one.what)) {
+      required.add(test->unsaved ? Permission::kCreate : Permission::kAlter, test->name);
     } else if (const auto* const comment = std::get_if<sql::SetComment>(&one.what)) {
       required.add(Permission::kAlter, comment->name);
     } else if (const auto* const rename = std::get_if<sql::RenameObject>(&one.what)) {

@@ -5,7 +5,8 @@
 // - CREATE INDEX: in addition, ALTER on the view, whose memory it uses.
 // - DROP: DELETE, also on the objects that CASCADE drops, but not on the indexes of a dropped view.
 // - ALTER ... OWNER: ALTER, and the same privileges on inputs and outputs as CREATE.
-// - ALTER ... PAUSE and RESUME: ALTER.
+// - ALTER ... PAUSE, RESUME, SILENCE and UNSILENCE: ALTER.
+// - TEST ALERT: ALTER; for an unsaved alert, what CREATE ALERT needs.
 // - SELECT, SUBSCRIBE, COPY, EXPLAIN and SHOW STATISTICS: READ on the inputs.
 // - INSERT: WRITE. UPDATE and DELETE read the rows, so they require READ too.
 //

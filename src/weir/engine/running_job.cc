@@ -169,6 +169,13 @@ void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
   if (sink != nullptr && predecessor.sink(name) != nullptr) sink->inherit(*predecessor.sink(name));
 }
 
+void RunningJob::set_silences(const JobSpec& wanted) {
+  for (const DataflowDefinition& dataflow : wanted.dataflows) {
+    if (alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name))
+      alert->set_silences(std::get<alert::Definition>(dataflow.definition).silences);
+  }
+}
+
 Task<Result<void>> RunningJob::store_inherited_state() { return job_->store_initial_state(); }
 
 streams::View* RunningJob::subscribable_view(std::string_view name) const {

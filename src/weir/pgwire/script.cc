@@ -47,7 +47,7 @@ StatementKind kind_of(const std::vector<Token>& tokens) {
       word.is_word("backtest") || word.is_symbol("("))
     return StatementKind::kQuery;
   if (word.kind != TokenKind::kName) return StatementKind::kOther;
-  constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh"};
+  constexpr std::string_view kWriteWords[] = {"insert", "update", "delete", "truncate", "refresh", "test"};
   if (is_among(kWriteWords, word.text) || is_create_table_as(tokens)) return StatementKind::kWrite;
   if (word.is_word("declare")) return StatementKind::kDeclare;
   if (word.is_word("fetch") || word.is_word("move")) return StatementKind::kFetch;

@@ -96,6 +96,7 @@ Outline outline_of(std::string_view text) {
         std::holds_alternative<InsertStatement>((*statement)->what) ||
         std::holds_alternative<UpdateStatement>((*statement)->what) || ((*statement)->is_explain && !outline.topics.empty()) ||
         std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
+        std::holds_alternative<TestAlertStatement>((*statement)->what) ||
         std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
         std::holds_alternative<SubscribeStatement>((*statement)->what) ||
         (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->name.text.starts_with(kTopicsSchema)));

@@ -145,7 +145,7 @@ Task<Result<ListFirings::Response>> ChildService::handle(ListFirings call) {
   WEIR_CO_TRY(std::vector<alert::Firing> firings, co_await engine.firings(std::move(call.alert), call.limit, call.filter));
   for (alert::Firing& firing : firings) {
     check_formatting(firing);
-    for (alert::Message& message : firing.messages) message.body.clear();
+    for (alert::Message& message : firing.messages) message.body = message.html = "";
   }
   co_return firings;
 }

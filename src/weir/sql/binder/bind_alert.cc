@@ -1,5 +1,6 @@
 // Binds CREATE ALERT: its query, key, delay, cooldown and notifications.
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/format.h>
 
@@ -15,8 +16,14 @@ namespace {
 
 using Notification = CreateAlert::Notification;
 
-constexpr std::string_view kEmailArguments[] = {"to", "subject", "body"};
-constexpr std::string_view kWebhookArguments[] = {"url", "body"};
+constexpr std::string_view kEmailArguments[] = {"to",           "subject", "body", "html", "resolved_subject", "resolved_body",
+                                                "resolved_html"};
+constexpr std::string_view kWebhookArguments[] = {"url", "body", "resolved_body", "escape"};
+// alert/report.cc provides their values.
+constexpr std::string_view kBuiltinPlaceholders[] = {
+    "alert.name", "alert.status", "alert.id",      "alert.dedup_key",    "alert.title",    "alert.text",
+    "alert.rows", "alert.count",  "alert.is_test", "alert.triggered_at", "alert.fired_at", "alert.resolved_at"};
+constexpr int64_t kHourlyLimitMax = 1'000'000;
 
 std::vector<std::string_view> names_of(const columnar::Schema& schema) {
   std::vector<std::string_view> names;
@@ -32,15 +39,19 @@ Result<void> check_template(const SourceText& text, const Identifier& value, con
       return text.error_at(value.at, SqlState::kSyntaxError, "unterminated placeholder in template",
                            "write a placeholder as {{column}}");
     const std::string_view name = trim(std::string_view(value.text).substr(at + 2, end - at - 2), " ");
-    if (schema.find(name)) continue;
+    if (schema.find(name) || std::ranges::find(kBuiltinPlaceholders, name) != std::end(kBuiltinPlaceholders)) continue;
+    const bool means_builtin = name.starts_with("alert.");
     // Point at the placeholder if it appears verbatim in the literal, that is, without escapes.
     Span place = value.at;
     if (const size_t typed = text.at(value.at).find(value.text.substr(at, end - at)); typed != std::string_view::npos) {
       place = {value.at.begin + static_cast<uint32_t>(typed), value.at.end};
     }
-    return text.error_at(place, SqlState::kUndefinedColumn,
-                         fmt::format("placeholder {{{{{}}}}} does not name a column of the query", name),
-                         suggest_names(name, names_of(schema)));
+    return text.error_at(
+        place, SqlState::kUndefinedColumn,
+        fmt::format("placeholder {{{{{}}}}} does not name {}", name,
+                    means_builtin ? "a built-in value" : "a column of the query"),
+        suggest_names(name, means_builtin ? std::vector(std::begin(kBuiltinPlaceholders), std::end(kBuiltinPlaceholders))
+                                          : names_of(schema)));
   }
   return {};
 }
@@ -72,6 +83,9 @@ Result<Notification> bind_notification(const SourceText& text, const Notificatio
       return text.error_at(argument.name.at, SqlState::kSyntaxError,
                            fmt::format("argument name \"{}\" used more than once", name));
     }
+    if (name == "escape" && argument.value.text != "slack")
+      return text.error_at(argument.value.at, SqlState::kInvalidParameterValue, "invalid value for argument \"escape\"",
+                           "the only value is 'slack'");
     WEIR_CHECK(check_template(text, argument.value, schema));
     result.arguments.emplace_back(name, argument.value.text);
   }
@@ -113,6 +127,39 @@ Result<std::vector<size_t>> bind_key(const SourceText& text, const CreateAlertSt
   return key;
 }
 
+Result<void> bind_notification_policy(const SourceText& text, const CreateAlertStatement& statement, const Object& object,
+                                      CreateAlert& alert) {
+  alert.sends_resolved = statement.send_resolved.has_value();
+  if (alert.sends_resolved && object.is_append_only) {
+    return text.error_at(*statement.send_resolved, SqlState::kInvalidObjectDefinition,
+                         "SEND RESOLVED requires a query whose rows can disappear",
+                         "query the current state, for example with GROUP BY and HAVING, or from a table with a primary key");
+  }
+  for (const NotificationCall& call : statement.notifications) {
+    for (const Option& argument : call.arguments) {
+      if (alert.sends_resolved || !argument.name.text.starts_with("resolved_")) continue;
+      return text.error_at(argument.name.at, SqlState::kInvalidObjectDefinition,
+                           fmt::format("argument \"{}\" requires SEND RESOLVED", argument.name.text),
+                           "add SEND RESOLVED after the notifications");
+    }
+  }
+  for (const Identifier& name : statement.group_by) {
+    WEIR_TRY(const size_t column, bind_alert_column(text, name, *alert.plan->schema));
+    alert.group_by.push_back(column);
+  }
+  if (statement.group_wait) {
+    WEIR_TRY(alert.group_wait_us, bind_duration_text(text, *statement.group_wait, false));
+  }
+  if (!statement.hourly_limit) return {};
+  const std::string& limit = statement.hourly_limit->text;
+  const char* const end = limit.data() + limit.size();
+  if (std::from_chars(limit.data(), end, alert.hourly_limit).ptr == end && alert.hourly_limit >= 1 &&
+      alert.hourly_limit <= kHourlyLimitMax)
+    return {};
+  return text.error_at(statement.hourly_limit->at, SqlState::kInvalidParameterValue,
+                       fmt::format("the hourly limit must be an integer between 1 and {}", kHourlyLimitMax));
+}
+
 }  // namespace
 
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema) {
@@ -151,6 +198,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   object->reads = planner.reads();
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   alert.plan = object->physical_plan;
+  WEIR_CHECK(bind_notification_policy(text, statement, *object, alert));
   alert.object = std::move(object);
   return Prepared{"CREATE ALERT", std::move(alert)};
 }

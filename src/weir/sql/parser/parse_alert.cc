@@ -23,6 +23,34 @@ Result<NotificationCall> parse_notification(TokenStream& in) {
   return call;
 }
 
+// Parses one of the clauses that follow NOTIFY. Returns false if none comes next.
+Result<bool> parse_policy_clause(TokenStream& in, CreateAlertStatement& alert) {
+  const Span begin = in.peek().at;
+  if (!alert.send_resolved && in.take_words("send")) {
+    WEIR_CHECK(in.expect_words("resolved"));
+    alert.send_resolved = in.since(begin);
+  } else if (!alert.group_wait && in.take_words("group")) {
+    if (in.take_words("by")) {
+      const bool has_parentheses = in.take_symbol("(");
+      do {
+        WEIR_TRY(Identifier column, in.expect_name("a column of the query"));
+        alert.group_by.push_back(std::move(column));
+      } while (in.take_symbol(","));
+      if (has_parentheses) WEIR_CHECK(in.expect_list_end());
+    }
+    if (!in.take_words("wait")) return in.unexpected("WAIT and an interval, such as WAIT '30 seconds'");
+    in.take_words("interval");
+    WEIR_TRY(alert.group_wait, in.expect_string("an interval in single quotes, such as '30 seconds'"));
+  } else if (!alert.hourly_limit && in.take_words("limit")) {
+    if (in.peek().kind != TokenKind::kNumber) return in.unexpected("a number, as in LIMIT 20 PER HOUR");
+    alert.hourly_limit = identifier_of(in.take());
+    WEIR_CHECK(in.expect_words("per hour"));
+  } else {
+    return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Result<CreateAlertStatement> parse_create_alert(TokenStream& in, ParseState& state, CreateMode creation) {
@@ -65,11 +93,14 @@ Result<CreateAlertStatement> parse_alert_definition(TokenStream& in, ParseState&
     } else if (alert.options.empty() && in.take_words("with")) {
       WEIR_TRY(alert.options, parse_options(in, "ttl, allowed_lateness"));
     } else {
-      break;
+      WEIR_TRY(const bool is_policy, alert.notifications.empty() ? Result<bool>(false) : parse_policy_clause(in, alert));
+      if (!is_policy) break;
     }
   }
   if (in.peek().kind != TokenKind::kEnd && !in.is_at_symbol(";"))
-    return in.unexpected("KEY, DELAY, COOLDOWN, NOTIFY (at most once each) or end of statement");
+    return in.unexpected(alert.notifications.empty()
+                             ? "KEY, DELAY, COOLDOWN, NOTIFY (at most once each) or end of statement"
+                             : "KEY, DELAY, COOLDOWN, SEND RESOLVED, GROUP, LIMIT (at most once each) or end of statement");
   return alert;
 }
 

@@ -223,6 +223,8 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
   if (is_at_source_action(in, "refresh")) return parse_refresh(in);
   if (is_at_source_action(in, "snapshot")) return parse_snapshot(in);
+  if (is_at_silence(in)) return parse_silence(in);
+  if (in.is_at("test") && in.peek(1).is_word("alert")) return parse_test_alert(in, state);
   if (is_at_rename(in)) return parse_rename(in);
   if (is_at_pause(in)) return parse_pause(in);
   if (is_at_owner_change(in)) return parse_owner_change(in);
