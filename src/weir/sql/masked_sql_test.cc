@@ -23,6 +23,7 @@ TEST(MaskedSql, masks_strings_and_keeps_identifiers) {
 // Property: DDL is recognized however it is written, and nothing else is. Fails if a change bypasses the audit log.
 TEST(MaskedSql, recognizes_ddl) {
   const std::string long_query = "SELECT '" + std::string(size_t{3} << 20, 'x') + "';";
+  EXPECT_TRUE(is_ddl("TEST ALERT a"));
   EXPECT_TRUE(is_ddl(long_query + long_query + "DROP VIEW v"));
   for (const char* const sql :
        {"create view v as select 1", "DROP/**/VIEW v", "SELECT 1;-- x\n ALTER VIEW v RENAME TO w", "; ;Drop view v",
