@@ -37,8 +37,9 @@ set(WEIR_TEST_LIBRARIES_sql pg_query)
 include(protocol/generate.cmake)
 include(${CMAKE_SOURCE_DIR}/cmake/web.cmake)
 
-# The demo's SQL file goes into the program.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/demo/shop.sql)
+# The SQL files of the demos are embedded in the program.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/demo/shop.sql ${CMAKE_SOURCE_DIR}/demo/sensors.sql)
+file(READ ${CMAKE_SOURCE_DIR}/demo/sensors.sql WEIR_SENSORS_SQL)
 file(READ ${CMAKE_SOURCE_DIR}/demo/shop.sql WEIR_SHOP_SQL)
 set(WEIR_GENERATED_demo ${CMAKE_BINARY_DIR}/generated/demo/shop_sql.cc)
 configure_file(demo/shop_sql.cc.in ${WEIR_GENERATED_demo} @ONLY)

@@ -75,7 +75,7 @@ operations
   bench COMMAND               run a benchmark: produce, consume, e2e, connections, groups
 
 demos
-  demo run                    run an online shop demo with a live dashboard and email alerts
+  demo run                    run a shop or sensor demo with a live dashboard and email alerts
   demo check                  run the demo at full speed with crashes, and verify the results
   demo events                 generate reproducible shop events as JSON lines
   demo member|shop            aggregate shop events in a consumer group, and show the totals

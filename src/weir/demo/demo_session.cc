@@ -17,6 +17,7 @@ namespace weir::demo {
 namespace {
 
 constexpr uint16_t kHttpPort = 8080;
+constexpr uint16_t kMqttPort = 1883;
 constexpr Duration kAdminMax = 30s;
 constexpr Duration kCompareInterval = 250ms;
 // How far event time advances after the last event. It must exceed the alert's delay.
@@ -32,7 +33,7 @@ std::string replaced(std::string text, std::string_view from, std::string_view t
 }  // namespace
 
 DemoSession::DemoSession(runtime::Environment& env, DemoOptions options)
-    : env_(env), options_(std::move(options)), topic_(kShopTopic) {}
+    : env_(env), options_(std::move(options)), topic_(options_.story == Story::kShop ? kShopTopic : kSensorsTopic) {}
 DemoSession::~DemoSession() = default;
 
 Result<void> DemoSession::make_directory() {
@@ -63,6 +64,10 @@ Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
     bootstrap_ = fmt::format("localhost:{}", port);
     arguments = {
         "serve", "--data-dir", dir_ + "/data", "--port", fmt::format("{}", port), "--override", "weir.http.listener=" + http};
+    if (options_.story == Story::kSensors) {
+      mqtt_ = {"127.0.0.1", find_free_ports(kMqttPort, 1)};
+      arguments.insert(arguments.end(), {"--override", "weir.mqtt.listener=" + mqtt_.text()});
+    }
   }
   node_ = std::make_unique<DemoNode>(env_, std::move(arguments), runtime::Endpoint{"127.0.0.1", http_port}, dir_ + "/weir.log");
   WEIR_CO_TRY(std::vector<runtime::Endpoint> brokers, client::parse_bootstrap(bootstrap_));
@@ -72,7 +77,9 @@ Task<Result<Duration>> DemoSession::open(runtime::StopToken stop) {
   WEIR_CO_TRY(const Duration took, co_await node_->start(stop));
   if (!options_.bootstrap) {
     WEIR_CO_CHECK(co_await make_topic(stop));
-    WEIR_CO_CHECK(co_await node_->post(fmt::format("/sql?unit={}", kShopUnit), std::string(kShopSql)));
+    const bool is_shop = options_.story == Story::kShop;
+    WEIR_CO_CHECK(co_await node_->post(fmt::format("/sql?unit={}", is_shop ? kShopUnit : kSensorsUnit),
+                                       std::string(is_shop ? kShopSql : kSensorsSql)));
   }
   co_return took;
 }

@@ -1,5 +1,5 @@
-// The setup shared by `weir demo run` and `weir demo check`: a temporary directory, a node, the shop's topic and SQL, and the
-// final verification.
+// The setup shared by `weir demo run` and `weir demo check`: a temporary directory, a node, the story's topic and SQL, and the
+// final verification of the shop.
 //
 // Owner: the command.
 //
@@ -17,11 +17,14 @@
 
 namespace weir::demo {
 
+enum class Story : uint8_t { kShop, kSensors };
+
 struct DemoOptions {
   uint16_t port = 9092;                  // preferred broker port
   std::optional<std::string> bootstrap;  // an external cluster; the node then runs `weir sql run`
   int32_t partitions = 4;
-  bool keep = false;  // keep the directory at the end
+  bool keep = false;           // keep the directory at the end
+  Story story = Story::kShop;  // an external cluster supports only the shop
 };
 
 class DemoSession {
@@ -29,7 +32,7 @@ class DemoSession {
   DemoSession(runtime::Environment& env, DemoOptions options);
   ~DemoSession();
 
-  // Creates the directory and topic, starts the node and loads demo/shop.sql. Returns the node's startup time.
+  // Creates the directory and topic, starts the node and loads the story's SQL. Returns the node's startup time.
   Task<Result<Duration>> open(runtime::StopToken stop);
   // Kills and restarts the node. Returns its startup time.
   Task<Result<Duration>> kill_and_restart(runtime::StopToken stop);
@@ -43,6 +46,8 @@ class DemoSession {
   const std::string& topic() const { return topic_; }
   const std::string& bootstrap() const { return bootstrap_; }
   const std::string& dir() const { return dir_; }
+  // The node's MQTT listener, which only the sensors story enables.
+  const runtime::Endpoint& mqtt() const { return mqtt_; }
 
  private:
   Result<void> make_directory();
@@ -53,6 +58,7 @@ class DemoSession {
   std::string dir_;
   std::string topic_;
   std::string bootstrap_;
+  runtime::Endpoint mqtt_;
   std::unique_ptr<DemoNode> node_;
   std::unique_ptr<client::Cluster> cluster_;
   bool has_topic_ = false;

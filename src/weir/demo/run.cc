@@ -1,16 +1,16 @@
 // weir demo run: streams shop events into a live dashboard, reports the alert emails, and kills the node once to show recovery.
+// The story with sensors is in sensors_demo.h.
 #include <unistd.h>
 
 #include <fmt/format.h>
 
-#include "weir/codec/json.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/progress.h"
 #include "weir/demo/demo_session.h"
 #include "weir/demo/orders_database.h"
 #include "weir/demo/runner.h"
-#include "weir/http/fetch.h"
+#include "weir/demo/sensors_demo.h"
 
 namespace weir::demo {
 
@@ -20,10 +20,13 @@ using command::Progress;
 
 namespace {
 
+constexpr uint64_t kDefaultEventRate = 200;
+
 struct DemoRunArgs {
+  std::string story = "shop";
   std::optional<int64_t> length_ms;  // nullopt: until Ctrl-C on a terminal, otherwise one minute
   uint16_t port = 9092;
-  uint64_t rate = 200;  // events per second
+  uint64_t rate = 0;  // events per second; 0 until the default is applied
   uint64_t seed = 1;
   std::optional<std::string> postgres_url;
   bool no_kill = false;
@@ -38,26 +41,9 @@ constexpr Duration kSendMax = std::chrono::minutes(2);
 constexpr Duration kCatchUpMax = std::chrono::minutes(1);
 constexpr int64_t kSecondsWithoutTerminal = 60;
 
-// Returns the recipient and subject of the latest email, if it is new.
-Task<std::optional<std::string>> newest_mail(runtime::Environment& env, const DemoNode& node, std::string& last_id) {
-  const Deadline soon = Deadline::at(env.executor.now() + 1s);
-  const auto response = co_await http::fetch(
-      env, node.http(), {.method = "GET", .target = "/api/firings?limit=20", .fields = {}, .body = ""}, soon);
-  if (!response || response->status != 200) co_return std::nullopt;
-  const Result<codec::JsonValue> parsed = codec::parse_json(response->body);
-  const codec::JsonValue* const firings = parsed ? parsed->field("firings") : nullptr;
-  if (firings == nullptr) co_return std::nullopt;
-  for (const codec::JsonValue& firing : firings->items) {
-    const codec::JsonValue* const state = firing.field("state");
-    if (state == nullptr || state->text != "sent") continue;
-    const codec::JsonValue* const id = firing.field("id");
-    const codec::JsonValue* const to = firing.field("to");
-    const codec::JsonValue* const subject = firing.field("subject");
-    if (id == nullptr || to == nullptr || subject == nullptr || id->text == last_id) co_return std::nullopt;
-    last_id = id->text;
-    co_return fmt::format("{}: {}", to->text, subject->text);
-  }
-  co_return std::nullopt;
+std::optional<int64_t> demo_length_ms(const DemoRunArgs& args) {
+  if (args.length_ms) return args.length_ms;
+  return ::isatty(STDOUT_FILENO) != 0 ? std::nullopt : std::optional(kSecondsWithoutTerminal * 1000);
 }
 
 class LiveDemo {
@@ -101,16 +87,9 @@ class LiveDemo {
     co_return outcome;
   }
 
-  std::optional<int64_t> length_ms() const {
-    if (args_.length_ms) return args_.length_ms;
-    return ::isatty(STDOUT_FILENO) != 0 ? std::nullopt : std::optional(kSecondsWithoutTerminal * 1000);
-  }
-
   void print_status(std::string_view message) {
     progress_.finish();
-    const int64_t seconds = (executor_.now() - began_) / 1s;
-    fmt::print("{:02}:{:02}  {}\n", seconds / 60, seconds % 60, message);
-    (void)std::fflush(stdout);
+    demo::print_status(executor_.now() - began_, message);
   }
 
   // Sends the events that are due. The first call sends the whole backfill.
@@ -136,7 +115,7 @@ class LiveDemo {
     WEIR_CO_CHECK(co_await send_due(producer));
     print_status(fmt::format("loaded {} events for the last 30 minutes; now sending {} per second", with_commas(producer.sent()),
                              args_.rate));
-    const std::optional<int64_t> length = length_ms();
+    const std::optional<int64_t> length = demo_length_ms(args_);
     const Duration kill_after = length ? std::min<Duration>(kKillAfter, Duration(*length * 500'000)) : kKillAfter;
     MonoTime next_mail_poll = executor_.now();
     bool has_killed = args_.no_kill;
@@ -189,26 +168,43 @@ Task<Result<bool>> run_live_demo(runtime::Environment& env, DemoSession& session
   co_return co_await show.run();
 }
 
-int run_demo(const DemoRunArgs& args) {
+int run_sensors_demo(const DemoRunArgs& args) {
+  if (args.rate != 0 || args.postgres_url) {
+    command::report(fmt::format("{} applies only to --story shop", args.rate != 0 ? "--rate" : "--postgres"));
+    return command::kUsage;
+  }
+  // With one partition, the alert does not depend on the order in which the backfill is read.
+  return run_in_session({.port = args.port, .partitions = 1, .keep = args.keep, .story = Story::kSensors},
+                        [&](runtime::Environment& env, DemoSession& session, runtime::StopToken stop) {
+                          return run_sensors(env, session, args.seed, demo_length_ms(args), std::move(stop));
+                        });
+}
+
+int run_demo(DemoRunArgs args) {
+  if (args.story == "sensors") return run_sensors_demo(args);
+  if (args.rate == 0) args.rate = kDefaultEventRate;
   return run_in_session({.port = args.port, .keep = args.keep},
                         [&](runtime::Environment& env, DemoSession& session, runtime::StopToken stop) {
                           return run_live_demo(env, session, args, std::move(stop));
                         });
 }
 
-constexpr std::string_view kPage = R"(weir demo run: run an online shop demo with a live dashboard and email alerts
+constexpr std::string_view kPage = R"(weir demo run: run a shop or sensor demo with a live dashboard and email alerts
 
 usage: weir demo run [options]
 
-  --seconds TIME   stop after this time and verify the results (default: until Ctrl-C; 1m without a terminal)
-  --rate N         events per second (default 200)
+  --story NAME     shop (default): an online shop that produces to Kafka; sensors: temperature sensors that publish over MQTT
+  --seconds TIME   stop after this time; the shop then verifies its results (default: until Ctrl-C; 1m without a terminal)
   --port N         broker port (default 9092, or the next free port)
-  --no-kill        do not kill the node; by default it gets SIGKILL after 30 seconds and is restarted
   --seed N         random seed for the events (default 1)
-  --postgres URL   also store the orders in this database, and maintain a warehouse table there from their changes
   --keep           keep the temporary directory with the data and the log, and the tables in PostgreSQL
 
-The demo runs in a temporary directory that is deleted at the end. Its SQL is in demo/shop.sql.
+options of the shop:
+  --rate N         events per second (default 200)
+  --no-kill        do not kill the node; by default it gets SIGKILL after 30 seconds and is restarted
+  --postgres URL   also store the orders in this database, and maintain a warehouse table there from their changes
+
+The demo runs in a temporary directory that is deleted at the end. Its SQL is in demo/shop.sql or demo/sensors.sql.
 
 With --postgres, it creates the schema weir_demo and a replication slot, and drops both at the end. The server needs
 wal_level = logical, and the user the REPLICATION attribute. The password is read from $PGPASSWORD.
@@ -216,6 +212,7 @@ wal_level = logical, and the user the REPLICATION attribute. The password is rea
 
 std::function<int()> declare_run(OptionList& options) {
   const auto args = std::make_shared<DemoRunArgs>();
+  options.one_of("--story", args->story, {"shop", "sensors"});
   options.duration("--seconds", args->length_ms);
   options.number("--rate", args->rate, 50, 100'000);
   options.number("--port", args->port, 1, 65'533);

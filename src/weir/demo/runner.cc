@@ -1,8 +1,12 @@
 #include "weir/demo/runner.h"
 
+#include <cstdio>
+
 #include <fmt/format.h>
 
+#include "weir/codec/json.h"
 #include "weir/command/client_command.h"
+#include "weir/http/fetch.h"
 
 namespace weir::demo {
 
@@ -24,6 +28,33 @@ void print_verification(const Verification& verification) {
       with_commas(verification.users), with_commas(verification.carts), verification.hours, verification.recommendations,
       with_commas(verification.emails), with_commas(verification.missed));
   for (const std::string& difference : verification.differences) fmt::print("different: {}\n", difference);
+}
+
+void print_status(Duration elapsed, std::string_view message) {
+  const int64_t seconds = elapsed / 1s;
+  fmt::print("{:02}:{:02}  {}\n", seconds / 60, seconds % 60, message);
+  (void)std::fflush(stdout);
+}
+
+Task<std::optional<std::string>> newest_mail(runtime::Environment& env, const DemoNode& node, std::string& last_id) {
+  const Deadline soon = Deadline::at(env.executor.now() + 1s);
+  const auto response = co_await http::fetch(
+      env, node.http(), {.method = "GET", .target = "/api/firings?limit=20", .fields = {}, .body = ""}, soon);
+  if (!response || response->status != 200) co_return std::nullopt;
+  const Result<codec::JsonValue> parsed = codec::parse_json(response->body);
+  const codec::JsonValue* const firings = parsed ? parsed->field("firings") : nullptr;
+  if (firings == nullptr) co_return std::nullopt;
+  for (const codec::JsonValue& firing : firings->items) {
+    const codec::JsonValue* const state = firing.field("state");
+    if (state == nullptr || state->text != "sent") continue;
+    const codec::JsonValue* const id = firing.field("id");
+    const codec::JsonValue* const to = firing.field("to");
+    const codec::JsonValue* const subject = firing.field("subject");
+    if (id == nullptr || to == nullptr || subject == nullptr || id->text == last_id) co_return std::nullopt;
+    last_id = id->text;
+    co_return fmt::format("{}: {}", to->text, subject->text);
+  }
+  co_return std::nullopt;
 }
 
 int run_in_session(DemoOptions options, const DemoAction& action) {

@@ -1,4 +1,4 @@
-// The text of demo/shop.sql, embedded at build time.
+// The texts of demo/shop.sql and demo/sensors.sql, embedded at build time.
 #pragma once
 
 #include <string_view>
@@ -8,5 +8,9 @@ namespace weir::demo {
 extern const std::string_view kShopSql;
 inline constexpr std::string_view kShopTopic = "shop.events";  // the topic that the script's source reads
 inline constexpr std::string_view kShopUnit = "shop.sql";
+
+extern const std::string_view kSensorsSql;
+inline constexpr std::string_view kSensorsTopic = "sensors";
+inline constexpr std::string_view kSensorsUnit = "sensors.sql";
 
 }  // namespace weir::demo

@@ -120,9 +120,9 @@ void write_string(Writer& writer, std::string_view text) {
   writer.bytes(as_bytes(text));
 }
 
-void append_packet(PacketType type, const Writer& body, Bytes& out) {
+void append_packet(PacketType type, const Writer& body, Bytes& out, uint8_t flags = 0) {
   Writer header;
-  header.integer(static_cast<uint8_t>(static_cast<uint8_t>(type) << 4));
+  header.integer(static_cast<uint8_t>(static_cast<uint8_t>(type) << 4 | flags));
   header.unsigned_varint(static_cast<uint32_t>(body.size()));
   for (const ByteView part : {header.view(), body.view()}) out.insert(out.end(), part.begin(), part.end());
 }
@@ -313,6 +313,24 @@ void encode_disconnect(const Dialect& dialect, const Status& status, Bytes& out)
   Writer body;
   write_status(dialect, status, {}, body);
   append_packet(PacketType::kDisconnect, body, out);
+}
+
+void encode_connect(std::string_view client_id, Bytes& out) {
+  Writer body;
+  write_string(body, "MQTT");
+  body.integer<uint8_t>(4);     // protocol level
+  body.integer<uint8_t>(0x02);  // clean session
+  body.u16(0);                  // keep-alive
+  write_string(body, client_id);
+  append_packet(PacketType::kConnect, body, out);
+}
+
+void encode_publish(std::string_view topic, std::string_view payload, uint16_t packet_id, Bytes& out) {
+  Writer body;
+  write_string(body, topic);
+  body.u16(packet_id);
+  body.bytes(as_bytes(payload));
+  append_packet(PacketType::kPublish, body, out, /*flags=*/0x02);  // QoS 1
 }
 
 }  // namespace weir::mqtt

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -136,5 +137,9 @@ void encode_ack(const Dialect& dialect, PacketType type, uint16_t packet_id, con
 void encode_subscription_ack(const Dialect& dialect, PacketType request, const Control& control, Bytes& out);
 void encode_pingresp(Bytes& out);
 void encode_disconnect(const Dialect& dialect, const Status& status, Bytes& out);
+
+// The packets of a minimal MQTT 3.1.1 client: an anonymous, clean session without keep-alive, and messages at QoS 1.
+void encode_connect(std::string_view client_id, Bytes& out);
+void encode_publish(std::string_view topic, std::string_view payload, uint16_t packet_id, Bytes& out);
 
 }  // namespace weir::mqtt
