@@ -11,7 +11,7 @@ namespace weir::console {
 namespace {
 
 // These routes change nothing, or record their own statements.
-constexpr std::string_view kUnauditedPaths[] = {"/sql", "/api/query", "/api/describe"};
+constexpr std::string_view kUnauditedPaths[] = {"/sql", "/api/query", "/api/describe", "/api/dashboards/preview"};
 constexpr const char* kHttpAuditAction = "HTTP";
 
 // The router decodes the path and this function does not, so an encoded path can only cause an additional entry.
@@ -19,6 +19,8 @@ bool is_audited_action(const http::Request& request) {
   if (request.method == "GET" || request.method == "HEAD") return false;
   // The session of a browser is valid only with this header.
   if (request.path().starts_with("/topics/")) return request.field("Weir-Login") != nullptr;
+  if (request.method == "POST" && request.path().starts_with("/api/groups/") && request.path().ends_with("/reset-preview"))
+    return false;
   return std::ranges::find(kUnauditedPaths, request.path()) == std::end(kUnauditedPaths);
 }
 
