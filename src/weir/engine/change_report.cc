@@ -9,6 +9,7 @@
 #include "weir/sql/binder/derived_columns.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/explain_growth.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::engine {
 namespace {
@@ -26,7 +27,9 @@ bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared
 std::string followed_views_notice(const sql::Prepared& statement, const ChangePlan& plan) {
   const auto* const alert = std::get_if<sql::CreateAlert>(&statement.what);
   const DataflowDefinition* const dataflow = alert == nullptr ? nullptr : plan.next.dataflow(alert->object->name);
-  if (dataflow == nullptr || dataflow->views.empty() || !plan.new_dataflows.contains(dataflow->name)) return "";
+  if (dataflow == nullptr || !plan.new_dataflows.contains(dataflow->name)) return "";
+  const auto is_sampled = [&](const streams::ViewLayout& view) { return sql::is_system_view(plan.next.catalog, view.name); };
+  if (std::ranges::all_of(dataflow->views, is_sampled)) return "";
   return fmt::format(
       "alert \"{}\" reads an existing view: it starts from the view's current rows and sees its successive states, not each "
       "record. To evaluate each record, create the alert and the view together, or read the source",

@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/connect/sink/sink_factory.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/plan_properties.h"
@@ -177,7 +178,7 @@ const streams::SourceDefinition* Definitions::source_of_topic(std::string_view t
 }
 
 streams::PlanPtr Definitions::inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const {
-  if (is_inlined_view(*plan, except)) return inlined(dataflows_.at(plan->name).plan(), except);
+  if (is_inlined_view(*plan, except) && has_dataflow(plan->name)) return inlined(dataflows_.at(plan->name).plan(), except);
   auto copy = std::make_shared<PlanNode>(*plan);
   for (streams::PlanPtr& input : copy->inputs) input = inlined(input, except);
   return copy;
@@ -189,7 +190,7 @@ size_t Definitions::inlined_steps(std::string_view name, const std::vector<std::
        ++steps) {
     const PlanNode& step = *open.back();
     open.pop_back();
-    if (is_inlined_view(step, not_inlined)) open.push_back(dataflows_.at(step.name).plan().get());
+    if (is_inlined_view(step, not_inlined) && has_dataflow(step.name)) open.push_back(dataflows_.at(step.name).plan().get());
     for (const streams::PlanPtr& input : step.inputs) open.push_back(input.get());
   }
   return steps;
@@ -202,8 +203,9 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
   if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.definition);
   for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
   for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
-    const auto& view = std::get<streams::ViewDefinition>(dataflows_.at(followed).definition);
-    made.views.push_back(streams::layout_of(view));
+    made.views.push_back(streams::layout_of(has_dataflow(followed)
+                                                ? std::get<streams::ViewDefinition>(dataflows_.at(followed).definition)
+                                                : sql::system_view_definition(followed)));
   }
   return made;
 }

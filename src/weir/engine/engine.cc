@@ -11,9 +11,11 @@
 #include "weir/engine/connector_sources.h"
 #include "weir/engine/dashboard_reader.h"
 #include "weir/engine/ddl_executor.h"
+#include "weir/engine/object_flow.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
 #include "weir/engine/registry_client.h"
+#include "weir/engine/system/system_views.h"
 #include "weir/engine/table_rebuild.h"
 #include "weir/engine/view_reading.h"
 
@@ -50,6 +52,7 @@ struct Engine::State {
   Privileges privileges{context, store};
   ClusterNames names{context, store, privileges};
   ConnectorSources sources{context, store};
+  SystemViews system_views{context, store};
   JobManager jobs{context, store};
   ObjectWarnings warnings{store, privileges, jobs};
   QueryService queries{context, store, privileges, names, jobs};
@@ -76,6 +79,7 @@ Task<Result<void>> Engine::open() {
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
+  state.system_views.start(*this);
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) co_await state.ddl.maintain(stop);
   co_await state.ddl.close();
   state.context.stop.request_stop();
@@ -83,6 +87,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   co_await state.queries.close();
   co_await state.sources.stop_all();
   co_await state.jobs.stop_all();
+  co_await state.system_views.close();
   co_return Result<void>();
 }
 
@@ -140,6 +145,8 @@ std::vector<ObjectStatus> Engine::objects() const {
     const RunningJob* const job = state_->jobs.serving(entry.name);
     WarningSubject subject = state_->warnings.subject(entry.name);
     status.warnings = view_warnings(subject, true);
+    set_flow_names(status.flow, *state_->store.objects().catalog.find(entry.name));
+    status.flow.is_paused = subject.is_paused;
     status.job = std::move(subject.status);
     status.connector = connector_status(state_->jobs, entry.name);
     copy_warnings_to_connector(status);
@@ -149,6 +156,7 @@ std::vector<ObjectStatus> Engine::objects() const {
       if (silence.until_us > state_->context.env.clock.wall_ms() * 1000) status.silences.push_back(silence);
     }
     if (job == nullptr) continue;
+    set_flow_figures(status.flow, *job, entry.name);
     if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
     if (const alert::AlertDataflow* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
     if (const streams::TopicSink* const sink = job->sink(entry.name)) {
@@ -171,6 +179,7 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   for (ObjectStatus& one : found) {
     subjects.push_back(state.warnings.subject(one.name));
     one.sql = filtered.find(one.name)->text;
+    set_flow_names(one.flow, *filtered.find(one.name));
     if (!visible.can_see_dependencies(*state.store.objects().catalog.find(one.name), state.store.objects().catalog))
       one.redact_sources();
   }

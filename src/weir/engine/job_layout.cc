@@ -97,6 +97,7 @@ void break_cycles(Objects& objects) {
     if (dataflow == nullptr) continue;
     size_t depth = 0;
     for (const streams::ViewLayout& view : dataflow->views) {
+      if (objects.entry(view.name) == nullptr) continue;  // a system view
       const uint64_t job = objects.entry(view.name)->job;
       if (job != entry.job) edges[entry.job].insert(job);
       depth = std::max(depth, depths[view.name] + (job == entry.job ? 0 : 1));

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/engine/rename_plan.h"
+#include "weir/engine/system/system_views.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -68,7 +69,9 @@ JobManager::JobManager(EngineContext& context, ObjectStore& store)
       dispatcher_(context.env, context.options.sender),
       readers_(std::make_unique<streams::TopicReaders>(context.env, context.cluster, context.workers.get(),
                                                        streams::MemoryLimits{context.options.memory_max, &context.budget},
-                                                       context.schemas)) {}
+                                                       context.schemas)) {
+  context.system_views->set_on_ready([this] { connect_inputs(); });
+}
 
 // Jobs remain only after a simulated crash. They are destroyed in any order.
 JobManager::~JobManager() {
@@ -306,9 +309,14 @@ Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
 void JobManager::connect_inputs() {
   const Objects& objects = store_.objects();
   has_failed_job_ = false;
+  context_.system_views->clear_subscriptions();
   for (const auto& [id, job] : jobs_) {
     has_failed_job_ = has_failed_job_ || job->has_failed();
     for (size_t input = 0; input < job->spec().inputs.size(); ++input) {
+      if (context_.system_views->contains(job->spec().inputs[input].name)) {
+        job->subscribe_to_system_view(input);
+        continue;
+      }
       const ObjectEntry* const view = objects.entry(job->spec().inputs[input].name);
       // A replacement never subscribes to a version that is itself being replaced: that version could read the replacement.
       const bool must_wait = view == nullptr || (view->previous && builds_replacement(objects, id)) ||

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/engine/connector_sources.h"
+#include "weir/engine/system/system_views.h"
 
 namespace weir::engine {
 
@@ -19,6 +20,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     const sql::ObjectPtr object = store_.objects().catalog.find(issue.view.empty() ? entry->name : issue.view);
     return object != nullptr && object->state_options.ttl_us.has_value();
   });
+  subject.stale_inputs = jobs_.system_views().stale_inputs_of(name);
   subject.connectors = jobs_.sources().inputs_of(name);
   if (entry->pause && entry->job == 0 && jobs_.sources().status(name)) subject.is_paused = subject.failure_mentions_pause = true;
   if (auto sink = job == nullptr ? std::nullopt : job->connector_sink_status(name)) subject.connectors.emplace_back(name, *sink);

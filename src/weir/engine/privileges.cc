@@ -6,6 +6,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::engine {
 namespace {
@@ -80,6 +81,12 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
   }
   visible.alterable_alerts = co_await allowed(caller, auth::Permission::kAlter, std::move(alerts));
   visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
+  // Every user sees the names and columns of the system views.
+  for (const auto& [reader, object] : store_.objects().catalog.all()) {
+    for (const std::string& read : object->reads) {
+      if (sql::is_system_view(store_.objects().catalog, read)) visible.describable.insert(read);
+    }
+  }
   co_return visible;
 }
 
@@ -187,7 +194,9 @@ Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects
                           caller.principal.text(), current_id ? " (the current user of that name is a different user)" : "",
                           as_identifier(caller.principal.name)));
       } else if (!may[i] && !owned.required[i].name.empty()) {
-        pause(owned.objects[i], permission_denied(caller, {owned.required[i].permission, owned.required[i].name}).message());
+        RequiredPrivilege missing = owned.required[i];
+        missing.via_object.clear();
+        pause(owned.objects[i], permission_denied(caller, missing).message());
       }
     }
   }

@@ -9,6 +9,7 @@
 #include "weir/engine/alert_tester.h"
 #include "weir/engine/query_run.h"
 #include "weir/engine/step_report.h"
+#include "weir/engine/system/system_views.h"
 #include "weir/engine/topic_history.h"
 #include "weir/engine/view_reading.h"
 #include "weir/engine/view_refresh.h"
@@ -18,6 +19,7 @@
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/resolution.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::engine {
 namespace {
@@ -279,6 +281,9 @@ Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement
 Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                                      QueryControl* control) {
   co_await enable_effects(query, queries);
+  const Result<void> sampled = co_await context_.system_views->prepare(query->inputs(), control->token());
+  WEIR_CO_CHECK(control->check());
+  WEIR_CO_CHECK(sampled);
   std::vector<streams::SourceDefinition> sources;
   std::vector<size_t> system_tables;
   std::vector<WarningSubject> views;
@@ -289,11 +294,14 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     const auto topic = std::ranges::find(queries->topics, relation, &streams::SourceDefinition::name);
     if (topic != queries->topics.end()) {
       sources.emplace_back(*topic).name = name;
-    } else if (sql::system_table(name) != nullptr) {
+    } else if (sql::system_table(name) != nullptr && !sql::is_system_view(name)) {
       system_tables.push_back(input);
     } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
       co_return fail(
           Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
+    } else if (context_.system_views->contains(name)) {
+      query->warn(context_.system_views->warning(name));
+      WEIR_CO_CHECK(query->add_snapshot(input, context_.system_views->view(name), make_read_request(*statement, name)));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
       sources.emplace_back(*source).name = name;
       WarningSubject read = warnings_.subject(relation);

@@ -9,6 +9,7 @@
 #include "weir/registry/call.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/record_format.h"
 
@@ -37,6 +38,8 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
   const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
   if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(privilege.name)) return "";
+  if (privilege.is_on_cluster)
+    return fmt::format("; to grant the permission, run: weir acl allow {} describe cluster", principal.name);
   // A generated name differs in each attempt.
   const std::string_view prefix = generated_topic_prefix(privilege.name);
   return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
@@ -58,8 +61,8 @@ class PrivilegeList {
  public:
   explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
 
-  void add(Permission permission, const std::string& name, const std::string& via_object = {}) {
-    const RequiredPrivilege privilege{permission, name, via_object == name ? std::string() : via_object};
+  void add(Permission permission, const std::string& name, const std::string& via_object = {}, bool is_on_cluster = false) {
+    const RequiredPrivilege privilege{permission, name, via_object == name ? std::string() : via_object, is_on_cluster};
     if (std::ranges::find(required_, privilege) == required_.end()) required_.push_back(privilege);
   }
 
@@ -71,6 +74,7 @@ class PrivilegeList {
         add(Permission::kRead, object != nullptr ? object->topic : name.substr(sql::kTopicsSchema.size()), via_object);
         continue;
       }
+      if (sql::is_system_view(catalog_, name)) add(Permission::kDescribe, name, via_object, true);
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);
@@ -208,6 +212,12 @@ void add_subject_privileges(const streams::RecordFormat& format, Permission perm
 
 Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege) {
   const std::string principal = caller.principal.text();
+  if (privilege.is_on_cluster) {
+    return {ErrorCode::kTopicAuthorizationFailed,
+            fmt::format("permission denied for \"{}\": {} is not authorized to describe the cluster{}",
+                        privilege.via_object.empty() ? privilege.name : privilege.via_object, principal,
+                        remedy(caller.principal, privilege))};
+  }
   if (!privilege.via_object.empty()) {
     return {ErrorCode::kTopicAuthorizationFailed,
             fmt::format("permission denied for \"{}\": {} is not authorized to {} an underlying topic or object",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/connect/sink/connector_sink_writer.h"
+#include "weir/engine/system/system_views.h"
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 #include "weir/streams/sink/registering_sink_writer.h"
@@ -80,6 +81,9 @@ Task<Result<void>> RunningJob::open() {
 void RunningJob::start() {
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
+  for (size_t input = 0; input < spec_.inputs.size(); ++input) {
+    if (context_.system_views->contains(spec_.inputs[input].name)) subscribe_to_system_view(input);
+  }
   for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_);
   tasks_.spawn(&RunningJob::run_job, this);
   for (streams::TopicSink* const sink : sinks_) {
@@ -189,6 +193,12 @@ void RunningJob::subscribe(size_t input, RunningJob* upstream) {
   const std::string& name = spec_.inputs[input].name;
   if (upstream == nullptr) return inputs_.attach(input, {});
   inputs_.attach(input, {upstream->subscribable_view(name), upstream->job_.get(), upstream->stop_reason(name)});
+}
+
+void RunningJob::subscribe_to_system_view(size_t input) {
+  if (!is_open_ || is_paused() || is_stopped() || has_failed()) return;
+  streams::View* const view = context_.system_views->subscribe(spec_.inputs[input].name, inputs_.stored_rows(input));
+  inputs_.attach(input, {.view = view, .is_required = true});
 }
 
 streams::View* RunningJob::view(std::string_view name) const { return is_open_ ? dataflow_named(views_, name) : nullptr; }

@@ -16,6 +16,7 @@
 #include "weir/sql/resolution.h"
 #include "weir/sql/session_time_zone.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 
@@ -71,7 +72,12 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
     WEIR_CHECK(check_dependents(context.text, catalog, invalid));
     rename_object(catalog, rename->from, rename->to);
   } else if (const ObjectPtr object = object_of(prepared)) {
-    if (catalog.find(object->name) != nullptr) return replace(context, object, catalog, invalid);
+    if (is_system_view(catalog, object->name) && std::ranges::find(object->reads, object->name) != object->reads.end()) {
+      return context.text.error_at(context.at, SqlState::kDuplicateTable,
+                                   "an object cannot have the name of a system view that it reads", "choose another name");
+    }
+    if (catalog.find(object->name) != nullptr && !is_system_view(catalog, object->name))
+      return replace(context, object, catalog, invalid);
     catalog.add(object);
   }
   return {};

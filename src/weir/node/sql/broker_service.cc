@@ -61,7 +61,8 @@ Task<Result<Authorize::Response>> BrokerService::handle(Authorize call) {
   allowed.reserve(call.needs.size());
   for (const engine::RequiredPrivilege& need : call.needs) {
     const bool is_valid = need.permission <= auth::Permission::kAlterConfigs;
-    allowed.push_back(is_valid && access_control_.is_allowed(call.caller, need.permission, need.name));
+    allowed.push_back(is_valid && (need.is_on_cluster ? access_control_.is_allowed_on_cluster(call.caller, need.permission)
+                                                      : access_control_.is_allowed(call.caller, need.permission, need.name)));
   }
   co_return allowed;
 }

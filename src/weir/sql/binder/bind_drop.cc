@@ -9,6 +9,7 @@
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/source_tables.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::sql {
@@ -64,6 +65,8 @@ Result<Prepared> bind_show_steps(const StatementContext& context, const ShowStat
 Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,
                                std::string_view verb) {
   ObjectPtr object = context.catalog.find(name.text);
+  // DROP VIEW IF EXISTS "weir.nodes" refers to an object of that name.
+  if (!kind.empty() && is_system_view(context.catalog, name.text)) object = nullptr;
   if (object == nullptr && if_exists) return object;
   if (object == nullptr) return undefined_object(context, name, kind);
   if (kind.empty() || name_of(object->kind) == kind) return object;
@@ -75,7 +78,8 @@ Result<ObjectPtr> object_named(const StatementContext& context, const Identifier
 
 Result<bool> check_name_conflict(const StatementContext& context, const Identifier& name, ObjectKind kind, CreateMode creation) {
   const ObjectPtr taken = context.catalog.find(name.text);
-  if (taken == nullptr) return false;
+  if (taken == nullptr || (is_system_view(context.catalog, name.text) && context.catalog.dependents(name.text).empty()))
+    return false;
   if (creation == CreateMode::kIfNotExists && taken->kind == kind) return true;
   if (creation == CreateMode::kOrReplace && taken->kind == kind) return false;
   return context.text.relation_error_at(

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "weir/sql/optimizer/shared_steps.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::sql {
@@ -37,7 +38,7 @@ PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context
     if (node->kind == PlanNode::Kind::kSource) {
       properties.is_append_only = true;
       for (const size_t column : object->event_times) properties.watermark_columns.push_back({.column = column});
-    } else if (object->kind == ObjectKind::kMaterializedView) {
+    } else if (object->kind == ObjectKind::kMaterializedView || is_system_view(context.catalog, node->name)) {
       properties = properties_of_view(*object, context.options);
     }
     // An ad hoc query reads a snapshot.

@@ -7,15 +7,14 @@
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/system_settings.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 namespace {
 
 constexpr SystemSchema kSchemas[] = {
-    {11, kCatalogSchema, true},
-    {2200, "public", true},
-    {13207, kInformationSchema, false},
-    {16383, "topics", false},
+    {11, kCatalogSchema, true},        {2200, "public", true},   {13207, kInformationSchema, false},
+    {16300, kSystemViewSchema, false}, {16383, "topics", false},
 };
 
 constexpr SystemRole kRoles[] = {

@@ -8,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/sql/pg_catalog/system_columns.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 namespace {
@@ -66,6 +67,7 @@ std::span<const SystemRelation> system_relations() {
     add_relations({kCatalogSchema, kCatalogTableFunctions, true, "text"}, result);
     add_relations({kInformationSchema, kInformationSchemaTables, false, "sql_identifier"}, result);
     add_relations({kInformationSchema, kInformationSchemaViews, true, "sql_identifier"}, result);
+    add_relations({kSystemViewSchema, kSystemViewColumns, true, "int8"}, result);
     return result;
   }();
   return relations;

@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/system_rows.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 
@@ -18,6 +19,8 @@ ObjectPtr system_table(std::string_view name) {
       object->name = relation.full_name;
       object->hidden = relation.is_view ? 0 : std::size(kHiddenSystemColumns);
       object->plan = leaf(PlanNode::Kind::kView, relation.full_name, schema_of(relation));
+      object->has_key = relation.schema == kSystemViewSchema;
+      for (size_t i = 0; object->has_key && i < system_view_key_size(object->name); ++i) object->key.push_back(i);
       result.emplace(&relation, std::move(object));
     }
     return result;

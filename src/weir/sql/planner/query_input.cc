@@ -4,12 +4,14 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/pg_catalog/system_relations.h"
 #include "weir/sql/planner/as_of.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/planner/query_planner.h"
 #include "weir/sql/planner/temporal_join.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 
@@ -87,7 +89,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                           "write topics.NAME, or declare a source");
   if (const std::string schema = name.text.substr(0, name.text.find('.'));
       object == nullptr && has_schema && schema != name.text && schema != "pg_catalog" && schema != "information_schema" &&
-      catalog_.find(schema) == nullptr) {
+      schema != kSystemViewSchema && catalog_.find(schema) == nullptr) {
     return text_.relation_error_at(name.at, name.text, SqlState::kUndefinedTable,
                                    fmt::format("schema \"{}\" does not exist", schema),
                                    "use an unqualified name, or topics.NAME for a topic");
@@ -101,6 +103,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
     std::vector<std::string_view> readable;
     for (const auto& [known, one] : catalog_.all()) {
       if (one->plan != nullptr && one->kind != ObjectKind::kSystemTable) readable.push_back(known);
+    }
+    for (const SystemRelation& relation : system_relations()) {
+      if (relation.schema == kSystemViewSchema && name.text.starts_with("weir.")) readable.push_back(relation.full_name);
     }
     std::string hint = suggest_names(name.text, std::move(readable));
     if (hint.empty()) hint = "create it with CREATE SOURCE";
@@ -119,7 +124,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                           fmt::format("cannot select from \"{}\" because it is {}", name.text, kind_with_article(object->kind)),
                           "create a view with the same query");
   }
-  if (is_view_ && object->kind == ObjectKind::kSystemTable) {
+  if (is_view_ && object->kind == ObjectKind::kSystemTable && !is_system_view(object->name)) {
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "system tables can only be used in ad hoc queries",
                           "join it when querying the view");
   }

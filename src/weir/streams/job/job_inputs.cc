@@ -19,6 +19,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
 
   View* view() const { return upstream_.view; }
   const Job* job() const { return upstream_.job; }
+  bool is_required() const { return upstream_.is_required; }
   RowCopy& copy() { return copy_; }
 
   void subscribe(UpstreamView upstream) {
@@ -65,6 +66,10 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
       status_.failure.reset();
       return;
     }
+    if (job() == nullptr) {
+      status_ = {.watermark = {}, .records_lag = 0, .is_catching_up = false};
+      return;
+    }
     status_ = job()->dataflow_status(name());
     if (!upstream_.stopped) return;
     // The upstream job has stopped, so the copy has no lag.
@@ -97,12 +102,14 @@ void JobInputs::attach(size_t input, UpstreamView upstream) {
   Input& one = *inputs_.at(input);
   const ViewLayout& layout = one.copy().layout();
   const View* const view = upstream.view;
-  if (view == nullptr || view->layout() != layout) upstream = {};
+  if (view == nullptr || view->layout() != layout) upstream = {.is_required = upstream.is_required};
   const bool is_new = upstream.view != one.view();
   if (is_new) finish_comparison();
   one.subscribe(std::move(upstream));
   if (is_new) wake_();
 }
+
+const Table& JobInputs::stored_rows(size_t input) const { return inputs_.at(input)->copy().table(); }
 
 void JobInputs::detach(const Job& job) {
   for (size_t input = 0; input < inputs_.size(); ++input) {
@@ -116,7 +123,9 @@ void JobInputs::close() {
 }
 
 bool JobInputs::can_start() const {
-  return std::ranges::all_of(inputs_, [](Input* input) { return input->view() != nullptr || input->copy().table().size() > 0; });
+  return std::ranges::all_of(inputs_, [](Input* input) {
+    return input->view() != nullptr || (!input->is_required() && input->copy().table().size() > 0);
+  });
 }
 
 Step JobInputs::read_changes() {
@@ -129,7 +138,7 @@ Step JobInputs::read_changes() {
     return Step::kMoreOutput;
   }
   for (Input* const input : inputs_) {
-    if (!input->read_changes()) continue;
+    if (!input->read_changes() || input->job() == nullptr) continue;
     const std::shared_ptr<DurableEpochTracker>& upstream = input->job()->durable_epoch_tracker();
     uint64_t& epoch = required_epochs_[upstream];
     epoch = std::max(epoch, input->view()->changed_epoch());

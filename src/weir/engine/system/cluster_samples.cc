@@ -1,0 +1,176 @@
+#include "weir/engine/system/cluster_samples.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <fmt/core.h>
+
+#include "weir/admin/groups.h"
+#include "weir/admin/nodes.h"
+#include "weir/columnar/array.h"
+
+namespace weir::engine {
+namespace {
+
+using Measurement = std::optional<int64_t>;
+
+Measurement measured_offset(std::optional<Offset> offset) { return offset ? Measurement(offset->value()) : std::nullopt; }
+
+// The snapshot of the cluster, with the offsets of its partitions.
+struct PartitionFacts {
+  static Measurement offset_in(const admin::PartitionOffsets& offsets, const client::PartitionKey& key) {
+    const auto found = offsets.find(key);
+    return found == offsets.end() ? std::nullopt : Measurement(found->second.offset.value());
+  }
+  Measurement leader_bytes(const client::PartitionKey& key, BrokerId leader) const {
+    const auto replicas = cluster.replica_bytes.find(key);
+    if (replicas == cluster.replica_bytes.end()) return std::nullopt;
+    const auto found = replicas->second.find(leader);
+    return found == replicas->second.end() ? std::nullopt : Measurement(found->second);
+  }
+  std::string problem() const {
+    return cluster.has_lost_quorum() ? "the cluster has no active controller"
+                                     : "a partition is offline, or its leader did not report its offsets or its size";
+  }
+
+  const admin::ClusterSnapshot& cluster;
+  admin::PartitionOffsets starts = {};
+  admin::PartitionOffsets ends = {};
+};
+
+std::string node_id_array(const std::vector<BrokerId>& nodes) {
+  columnar::ColumnBuilder ids({columnar::TypeKind::kInteger});
+  for (const BrokerId node : nodes) ids.add<int32_t>(node.value());
+  return columnar::array_from(*ids.finish());
+}
+
+Sample partitions_sample(const PartitionFacts& facts) {
+  Sample sample{.problem = facts.problem()};
+  for (const client::TopicPtr& topic : facts.cluster.topics) {
+    for (const client::Partition& partition : topic->partitions) {
+      const client::PartitionKey key{topic->name, partition.index};
+      SampledRow& row = sample.add().text(topic->name).integer(partition.index.value()).integer(partition.leader.value());
+      row.cells.emplace_back(node_id_array(partition.replicas));
+      row.cells.emplace_back(node_id_array(partition.isr));
+      row.boolean(partition.isr.size() < partition.replicas.size());
+      row.measured(PartitionFacts::offset_in(facts.starts, key)).measured(PartitionFacts::offset_in(facts.ends, key));
+      row.measured(facts.leader_bytes(key, partition.leader)).is_stale = facts.cluster.has_lost_quorum();
+    }
+  }
+  return sample;
+}
+
+Sample topics_sample(const PartitionFacts& facts) {
+  Sample sample{.problem = facts.problem()};
+  for (const client::TopicPtr& topic : facts.cluster.topics) {
+    int64_t under_replicated = 0;
+    int64_t offline = 0;
+    Measurement records = 0;
+    Measurement bytes = 0;
+    for (const client::Partition& partition : topic->partitions) {
+      const client::PartitionKey key{topic->name, partition.index};
+      under_replicated += partition.isr.size() < partition.replicas.size() ? 1 : 0;
+      offline += partition.leader == kNoBroker ? 1 : 0;
+      const Measurement start = PartitionFacts::offset_in(facts.starts, key);
+      const Measurement end = PartitionFacts::offset_in(facts.ends, key);
+      const Measurement size = facts.leader_bytes(key, partition.leader);
+      records = records && start && end ? Measurement(*records + *end - *start) : std::nullopt;
+      bytes = bytes && size ? Measurement(*bytes + *size) : std::nullopt;
+    }
+    SampledRow& row = sample.add().text(topic->name).boolean(topic->is_internal).integer(std::ssize(topic->partitions));
+    row.integer(topic->partitions.empty() ? -1 : std::ssize(topic->partitions.front().replicas));
+    row.integer(under_replicated).integer(offline).measured(records).measured(bytes).is_stale = facts.cluster.has_lost_quorum();
+  }
+  return sample;
+}
+
+Sample nodes_sample(const admin::ClusterSnapshot& cluster) {
+  Sample sample{.problem = cluster.quorum ? "" : "cannot describe the metadata quorum: " + cluster.quorum.error().describe()};
+  for (const admin::Node& node : cluster.nodes) {
+    const std::string_view address = node.address;
+    const size_t colon = address.rfind(':');
+    int64_t port = -1;
+    if (colon != std::string_view::npos) std::from_chars(address.data() + colon + 1, address.data() + address.size(), port);
+    // A cluster may stop listing a broker that is down.
+    const bool is_listed = !address.empty() || node.state == admin::NodeState::kUp;
+    if (!is_listed && sample.problem.empty()) sample.problem = fmt::format("node {} is down", node.id.value());
+    SampledRow& row = sample.add().integer(node.id.value()).text(address.substr(0, colon)).read_if(is_listed);
+    row.integer(port).read_if(is_listed).text(node.rack.value_or("")).read_if(is_listed);
+    row.boolean(node.state == admin::NodeState::kUp);
+    row.boolean(node.is_active_controller).read_if(cluster.quorum || cluster.has_lost_quorum());
+    if (cluster.quorum && cluster.quorum->voters.empty()) row.cells.back() = {};
+    row.integer(static_cast<int64_t>(node.leaders)).read_if(!cluster.has_lost_quorum());
+    row.integer(static_cast<int64_t>(node.replicas));
+  }
+  // Dedicated controllers are known only from the quorum.
+  sample.has_all_rows = cluster.quorum.has_value();
+  return sample;
+}
+
+Sample disks_sample(const admin::ClusterSnapshot& cluster) {
+  Sample sample;
+  for (const admin::Node& node : cluster.nodes) {
+    if (!node.is_broker) continue;
+    if (!node.disks) {
+      sample.has_all_rows_of[std::to_string(node.id.value())] = false;
+      sample.problem = fmt::format("node {} did not report its disks: {}", node.id.value(), node.disks.error().describe());
+      continue;
+    }
+    for (const client::LogDir& disk : *node.disks) {
+      SampledRow& row = sample.add().integer(node.id.value()).text(disk.path).boolean(!disk.is_offline);
+      row.integer(disk.is_offline ? -1 : disk.bytes).integer(disk.total_bytes).integer(disk.usable_bytes);
+    }
+  }
+  return sample;
+}
+
+Sample groups_sample(const admin::GroupsSnapshot& snapshot, bool by_partition) {
+  Sample sample{.has_all_rows = snapshot.warnings.empty(),
+                .problem = snapshot.warnings.empty() ? "the offsets or the timestamps of a partition could not be read"
+                                                     : snapshot.warnings.front()};
+  for (const admin::Group& group : snapshot.groups) {
+    if (!group.has_offsets && group.error)
+      sample.problem = fmt::format("cannot read the offsets of group \"{}\": {}", group.name, group.error->describe());
+    bool has_commit = false;
+    for (const auto& [key, partition] : group.partitions) {
+      if (!partition.committed) continue;
+      has_commit = true;
+      if (!by_partition) break;
+      SampledRow& row = sample.add();
+      row.cells.emplace_back(group.name);
+      row.text(key.topic).integer(key.index.value()).integer(partition.committed->value());
+      row.measured(measured_offset(partition.end)).measured(partition.lag).measured_ms(partition.lag_ms);
+    }
+    if (by_partition) {
+      sample.has_all_rows_of[group.name] = group.has_offsets;
+      continue;
+    }
+    SampledRow& row = sample.add();
+    row.cells.emplace_back(group.name);
+    row.text(group.type).text(group.state).integer(group.coordinator.value());
+    if (has_commit)
+      row.measured(group.lag()).measured_ms(group.lag_ms());
+    else
+      row.integer(-1).read_if(group.has_offsets).interval_ms(-1).read_if(group.has_offsets);
+  }
+  return sample;
+}
+
+}  // namespace
+
+runtime::Task<Result<Sample>> sample_cluster(client::Cluster* cluster, admin::RecordTimes* times, std::string view) {
+  if (view == "weir.consumer_lag" || view == "weir.consumer_groups") {
+    WEIR_CO_TRY(const admin::GroupsSnapshot groups, co_await admin::read_groups(cluster, times));
+    co_return groups_sample(groups, view == "weir.consumer_lag");
+  }
+  const admin::SnapshotParts parts{.sizes = view != "weir.nodes"};
+  WEIR_CO_TRY(const admin::ClusterSnapshot snapshot, co_await admin::read_cluster(cluster, parts));
+  if (view == "weir.nodes") co_return nodes_sample(snapshot);
+  if (view == "weir.disks") co_return disks_sample(snapshot);
+  PartitionFacts facts{snapshot};
+  facts.starts = co_await admin::read_offsets(cluster, &snapshot.topics, admin::query_all(snapshot.topics, client::kEarliest));
+  facts.ends = co_await admin::read_offsets(cluster, &snapshot.topics, admin::query_all(snapshot.topics, client::kLatest));
+  co_return view == "weir.topics" ? topics_sample(facts) : partitions_sample(facts);
+}
+
+}  // namespace weir::engine

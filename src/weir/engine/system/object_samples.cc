@@ -1,0 +1,55 @@
+#include "weir/engine/system/object_samples.h"
+
+#include "weir/engine/engine.h"
+
+namespace weir::engine {
+namespace {
+
+std::string_view sampled_state_of(const ObjectStatus& object) {
+  if (object.flow.is_paused) return "paused";
+  if (object.job.failure) return "stopped";
+  if (object.job.records_lag < 0) return "starting";
+  return object.job.is_catching_up ? "catching up" : "running";
+}
+
+int64_t failed_rows_of(const streams::JobStatus& job) {
+  int64_t count = 0;
+  for (const streams::RowIssue& issue : job.issues) count += issue.kind == streams::RowIssue::Kind::kFailed ? issue.count : 0;
+  return count;
+}
+
+}  // namespace
+
+Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting) {
+  Sample sample{.problem = "an object is starting"};
+  for (const ObjectStatus& object : objects) {
+    if (!object.has_job()) continue;
+    const std::string_view state = sampled_state_of(object);
+    const bool is_open = object.flow.memory_bytes >= 0;
+    const bool is_view = object.kind == "materialized view";
+    const auto count = [](bool is_known, uint64_t value) { return is_known ? static_cast<int64_t>(value) : -1; };
+    SampledRow& row = sample.add().text(object.name).text(object.kind).text(state);
+    row.integer(object.flow.is_paused ? -1 : object.job.records_lag);
+    row.integer(count(is_open && is_view, object.rows)).integer(count(is_open && !is_view, object.unsent));
+    row.integer(object.flow.memory_bytes).integer(object.flow.spilled_bytes);
+    row.integer(count(is_open, object.job.bad_records)).integer(count(is_open, object.job.late_rows));
+    row.integer(is_open ? failed_rows_of(object.job) : -1).is_provisional = is_restarting && state == "starting";
+  }
+  return sample;
+}
+
+Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting) {
+  Sample sample{.problem = "a connector is starting"};
+  for (const ObjectStatus& object : objects) {
+    if (!object.connector) continue;
+    const connect::Status& status = *object.connector;
+    SampledRow& row = sample.add().text(object.name).text(object.kind).text(status.connector).text(name_of(status.state));
+    row.interval_ms(status.lag_ms).integer(status.lag_bytes).integer(status.lag_records);
+    for (const uint64_t count : {status.records, status.dead_letters, status.errors}) row.integer(static_cast<int64_t>(count));
+    row.integer(status.last_error_ms > 0 ? status.last_error_ms * 1000 : -1);
+    row.is_provisional = is_restarting && status.state == connect::State::kStarting;
+  }
+  return sample;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,34 @@
+#include "weir/engine/system/sample.h"
+
+namespace weir::engine {
+
+SampledRow& SampledRow::text(std::string_view value) {
+  cells.push_back(value.empty() ? Cell() : Cell(std::string(value)));
+  return *this;
+}
+
+SampledRow& SampledRow::integer(int64_t value) {
+  cells.push_back(value < 0 ? Cell() : Cell(value));
+  return *this;
+}
+
+SampledRow& SampledRow::boolean(bool value) {
+  cells.emplace_back(value);
+  return *this;
+}
+
+SampledRow& SampledRow::interval_ms(int64_t value) {
+  constexpr int64_t kMsPerDay = 86'400'000;
+  const columnar::Interval interval{.days = static_cast<int32_t>(value / kMsPerDay), .microseconds = value % kMsPerDay * 1000};
+  cells.push_back(value < 0 ? Cell() : Cell(interval));
+  return *this;
+}
+
+SampledRow& SampledRow::read_if(bool condition) {
+  if (condition) return *this;
+  cells.back() = Cell();
+  unread |= 1U << (cells.size() - 1);
+  return *this;
+}
+
+}  // namespace weir::engine

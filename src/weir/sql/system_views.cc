@@ -1,0 +1,45 @@
+#include "weir/sql/system_views.h"
+
+#include "weir/base/assert.h"
+#include "weir/sql/pg_catalog/system_relations.h"
+#include "weir/sql/pg_catalog/system_tables.h"
+
+namespace weir::sql {
+
+const std::string_view kSystemViewColumns = R"(
+consumer_lag=16301 group_id:text topic:text partition:int4 committed_offset end_offset lag_records lag_time:interval
+  is_stale:bool
+consumer_groups=16302 group_id:text type:text state:text coordinator:int4 lag_records lag_time:interval is_stale:bool
+topics=16303 topic:text is_internal:bool partitions:int4 replication_factor:int4 under_replicated_partitions:int4
+  offline_partitions:int4 records size_bytes is_stale:bool
+partitions=16304 topic:text partition:int4 leader:int4 replicas:int4[] isr:int4[] is_under_replicated:bool start_offset
+  end_offset size_bytes is_stale:bool
+nodes=16305 node_id:int4 host:text port:int4 rack:text is_up:bool is_controller:bool leaders:int4 replicas:int4 is_stale:bool
+disks=16306 node_id:int4 path:text is_online:bool size_bytes total_bytes usable_bytes is_stale:bool
+views=16307 name:text kind:text state:text lag_records rows unsent memory_bytes spilled_bytes skipped_records late_rows
+  failed_rows is_stale:bool
+connectors=16308 name:text kind:text connector:text state:text lag_time:interval lag_bytes lag_records records dead_letters
+  errors last_error_at:timestamptz is_stale:bool
+)";
+
+bool is_system_view(std::string_view name) {
+  const SystemRelation* const relation = name.starts_with(kSystemViewSchema) ? system_relation(name) : nullptr;
+  return relation != nullptr && relation->schema == kSystemViewSchema;
+}
+
+bool is_system_view(const Catalog& catalog, std::string_view name) {
+  return is_system_view(name) && !catalog.all().contains(name);
+}
+
+size_t system_view_key_size(std::string_view name) {
+  if (name == "weir.consumer_lag") return 3;
+  return name == "weir.partitions" || name == "weir.disks" ? 2 : 1;
+}
+
+streams::ViewDefinition system_view_definition(std::string_view name) {
+  WEIR_ASSERT(is_system_view(name), name);
+  const ObjectPtr object = system_table(name);
+  return {object->name, object->plan, object->key};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,29 @@
+// The relations of the schema weir, which show the state of the cluster and of the SQL objects (docs/system-views.md).
+//
+// They are system tables that stored queries may read too. A plan reads one like a materialized view of another job. An object
+// with the same name, such as "weir.nodes", hides the system view, and can be created only while no object reads that view.
+#pragma once
+
+#include <cstddef>
+#include <string_view>
+
+#include "weir/sql/catalog.h"
+
+namespace weir::sql {
+
+inline constexpr std::string_view kSystemViewSchema = "weir";
+
+// The columns, in the format of pg_catalog/system_columns.h; the default type is int8. The key columns come first, and is_stale
+// last. The state of jobs depends on these columns, so a released view must keep them.
+extern const std::string_view kSystemViewColumns;
+
+// Whether `name` is the qualified name of a system view.
+bool is_system_view(std::string_view name);
+// Whether `name` refers to a system view in `catalog`.
+bool is_system_view(const Catalog& catalog, std::string_view name);
+// The number of leading columns that identify a row of the system view.
+size_t system_view_key_size(std::string_view name);
+// A view that stores the rows of its only input, by the key of the system view.
+streams::ViewDefinition system_view_definition(std::string_view name);
+
+}  // namespace weir::sql
