@@ -52,6 +52,16 @@ class RowList final : public JsonList {
   size_t next_ = 0;
 };
 
+void add_flow_fields(codec::JsonWriter& json, const engine::ObjectStatus& object) {
+  const engine::ObjectFlow& flow = object.flow;
+  const auto known = [](int64_t number) { return number < 0 ? std::nullopt : std::optional(number); };
+  json.key("inputs").array(flow.inputs).field("topic", null_if_empty(flow.topic));
+  json.field("dead_letter_topic", null_if_empty(flow.dead_letter_topic)).field("paused", flow.is_paused);
+  json.field("lag_records", known(object.has_job() && !flow.is_paused ? object.job.records_lag : -1));
+  json.field("input_rows", known(flow.input_rows)).field("unsent", object.unsent);
+  json.field("memory_bytes", known(flow.memory_bytes)).field("spilled_bytes", known(flow.spilled_bytes));
+}
+
 std::string json_of_watermark(streams::TimestampUs watermark) {
   if (watermark == streams::kNoTime) return "null";
   return columnar::json_of({.type = {.kind = columnar::TypeKind::kTimestamptz}, .datum = watermark});
@@ -89,6 +99,13 @@ Task<http::Response> ViewRoutes::run_sql(http::Request request) {
 Task<http::Response> ViewRoutes::list(http::Request request) {
   const auto objects = co_await engine_.objects();
   if (!objects) co_return http::json_error(objects.error());
+  bool has_flow = false;
+  for (const auto& [name, value] : request.parameters) {
+    if (name != "flow") continue;
+    if (value != "true" && value != "false")
+      co_return http::json_error(Error(ErrorCode::kInvalidArgument, "flow must be true or false"));
+    has_flow = value == "true";
+  }
   codec::JsonWriter json;
   json.begin_object().key("objects").begin_array();
   for (const engine::ObjectStatus& object : *objects) {
@@ -98,7 +115,9 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
     line.field("reason", null_if_empty(reason_of(object)));
     if (object.connector) line.key("connector").raw(json_of_connector(*object.connector));
     if (object.dead_letters) line.field("dead_letters", *object.dead_letters);
-    if (!object.job.frontier.positions.empty()) {
+    if (has_flow) {
+      add_flow_fields(line, object);
+    } else if (!object.job.frontier.positions.empty()) {
       line.key("offsets").begin_array();
       for (const streams::Position& position : object.job.frontier.positions) {
         line.begin_object().field("topic_id", fmt::to_string(position.topic)).field("partition", position.partition);

@@ -8,7 +8,7 @@
   import { session } from './sql/session.svelte.js';
   import type { Editor } from './sql/editor.js';
   import Output from './sql/Output.svelte';
-  import { columns_of, kTopicNames, relations } from './sql/relations.js';
+  import { columns_of, kTopicNames, relations, suggested_relations } from './sql/relations.js';
 
   $effect(() => live.subscribe([kObjects, kTopicNames]));
 
@@ -28,7 +28,7 @@
     let gone = false;
     void import('./sql/editor.js').then(({ edit }) => {
       if (gone) return;
-      editor = edit(host, session.text, { relations, columns: columns_of }, { changed: (text) => session.write(text), run });
+      editor = edit(host, session.text, { relations: suggested_relations, columns: columns_of }, { changed: (text) => session.write(text), run });
     });
     return () => {
       gone = true;

@@ -15,6 +15,7 @@
 #include "weir/sql/dashboard.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 namespace {
@@ -60,7 +61,7 @@ Result<SelectRows> add_dashboard_query(const StatementContext& context, const Se
   auto& rows = std::get<SelectRows>(panel.statement.what);
   for (const std::string& name : panel.statement.reads) {
     const ObjectPtr read = context.catalog.find(name);
-    if (read == nullptr || read->kind != ObjectKind::kSystemTable) query.reads.push_back(name);
+    if (read == nullptr || read->kind != ObjectKind::kSystemTable || is_system_view(name)) query.reads.push_back(name);
   }
   query.uses_time_range = panel.is_filtered;
   query.reads_topics = has_source_leaf(*rows.plan);

@@ -22,6 +22,14 @@ export const relations = (): Relation[] => [
   ...(live.rows(kTopicNames) ?? []).map(({ name }) => ({ name: relation_of_topic(String(name)), kind: 'topic' })),
 ];
 
+const kSystemViews = ['connectors', 'consumer_groups', 'consumer_lag', 'disks', 'nodes', 'partitions', 'topics', 'views'];
+
+// The relations to suggest, which include the system views (docs/system-views.md).
+export const suggested_relations = (): Relation[] => [
+  ...relations(),
+  ...kSystemViews.map((name) => ({ name: 'weir.' + name, kind: 'system view' })),
+];
+
 // The metadata columns of a record.
 const kMetadataColumns: Column[] = [
   { name: '_key', type: 'text' },

@@ -1,0 +1,103 @@
+// Arranges a lineage in layers from left to right. Unconnected pipelines are stacked.
+import type { Vertex } from './lineage.js';
+
+export const kVertexHeight = 36; // px
+const kVertexGap = 20; // px
+const kLaneHeight = 16; // px, for an edge that passes through a layer
+const kSweeps = 4;
+
+// A vertex, or the place at which an edge crosses a layer.
+export interface Slot {
+  vertex: Vertex | null;
+  layer: number;
+  y: number; // of its center
+  before: Slot[];
+  after: Slot[];
+}
+export interface Edge {
+  from: Vertex;
+  to: Vertex;
+  slots: Slot[]; // from left to right
+  is_reversed: boolean; // it closes a cycle, as from a sink to a topic that the sink reads
+}
+export interface Layout {
+  slots: Slot[];
+  edges: Edge[];
+  layers: number;
+  height: number;
+}
+
+// The length of the longest path to each vertex, ignoring the edges that close a cycle. Inputs precede their readers in the result.
+export const layers_of = (vertices: Vertex[]): Map<Vertex, number> => {
+  const shown = new Set(vertices);
+  const layers = new Map<Vertex, number>();
+  const visited = new Set<Vertex>();
+  const visit = (vertex: Vertex) => {
+    if (visited.has(vertex) || !shown.has(vertex)) return;
+    visited.add(vertex);
+    vertex.inputs.forEach(visit);
+    layers.set(vertex, Math.max(-1, ...vertex.inputs.map((input) => layers.get(input) ?? -1)) + 1);
+  };
+  // Starting at the sinks cuts a cycle at the edge that leaves one.
+  for (const vertex of [...vertices.filter(({ kind }) => kind === 'sink'), ...vertices]) visit(vertex);
+  return layers;
+};
+
+const height_of = ({ vertex }: Slot) => (vertex ? kVertexHeight + kVertexGap : kLaneHeight);
+
+// Moves each slot towards the mean of its neighbours in the adjacent layer, without overlaps.
+const align = (column: Slot[], side: 'before' | 'after') => {
+  const wanted = new Map(
+    column.map((slot) => [slot, slot[side].length ? slot[side].reduce((sum, { y }) => sum + y, 0) / slot[side].length : slot.y]),
+  );
+  column.sort((a, b) => wanted.get(a)! - wanted.get(b)!);
+  let end = 0;
+  for (const slot of column) {
+    slot.y = Math.max(end + height_of(slot) / 2, side === 'before' ? wanted.get(slot)! : 0);
+    end = slot.y + height_of(slot) / 2;
+  }
+};
+
+export const layout_of = (vertices: Vertex[]): Layout => {
+  const layers = layers_of(vertices);
+  const slot = (vertex: Vertex | null, layer: number): Slot => ({ vertex, layer, y: 0, before: [], after: [] });
+  const slots = new Map([...layers].map(([vertex, layer]) => [vertex, slot(vertex, layer)]));
+  const edges: Edge[] = [];
+  for (const [to, end] of slots) {
+    for (const from of to.inputs.filter((input) => slots.has(input))) {
+      const start = slots.get(from)!;
+      const [left, right] = start.layer < end.layer ? [start, end] : [end, start];
+      const path = [left];
+      for (let layer = left.layer + 1; layer <= right.layer; ++layer) {
+        const next = layer === right.layer ? right : slot(null, layer);
+        path.at(-1)!.after.push(next);
+        next.before.push(path.at(-1)!);
+        path.push(next);
+      }
+      edges.push({ from, to, slots: path, is_reversed: left !== start });
+    }
+  }
+
+  const placed = new Set<Slot>();
+  let height = 0;
+  for (const first of slots.values()) {
+    if (placed.has(first)) continue;
+    const pipeline = new Set([first]);
+    const columns: Slot[][] = [];
+    for (const member of pipeline) {
+      for (const next of [...member.before, ...member.after]) pipeline.add(next);
+      (columns[member.layer] ??= []).push(member);
+      placed.add(member);
+    }
+    for (let sweep = 0; sweep < kSweeps; ++sweep) {
+      for (const column of [...columns].reverse()) align(column ?? [], 'after');
+      columns.forEach((column) => align(column, 'before'));
+    }
+    const top = height;
+    for (const member of pipeline) {
+      member.y = Math.round(member.y + top);
+      height = Math.max(height, member.y + height_of(member) / 2);
+    }
+  }
+  return { slots: [...slots.values()], edges, layers: Math.max(0, ...layers.values()) + 1, height };
+};
