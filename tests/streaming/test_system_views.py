@@ -52,7 +52,7 @@ class SystemViewsTest(NodeTest):
         (node.work / "app.log").write_text('{"n": 1}\n')
         node.sql(f"""CREATE SOURCE app (n int) WITH (connector = 'file', path = '{node.work}/app.log', format = 'json');
             CREATE MATERIALIZED VIEW sizes AS SELECT topic, records FROM weir.topics WHERE topic LIKE 'orders%';
-            CREATE SINK node_states AS SELECT node_id, is_up FROM weir.nodes WITH (topic = 'node_states', format = 'json')""")
+            CREATE SINK node_states AS SELECT node_id, is_up FROM weir.nodes WITH (topic = 'node_states')""")
         self.shows(node, "SELECT name, connector, state, records FROM weir.connectors", "app|file|running|1")
         self.shows(node, "SELECT state, rows, unsent, memory_bytes > 0 FROM weir.views WHERE name = 'sizes'", "running|1||t")
         self.eventually(lambda: [value["is_up"] for _, value in node.sink_records("node_states")], [True])
@@ -93,7 +93,16 @@ class SystemViewsTest(NodeTest):
     def join(self, node):
         """Adds a node to the cluster, and returns its port and its process."""
         port = free_ports(2)
-        command = [node.weir, "serve", "--data-dir", node.work / str(port), "--port", str(port), "--join", f"127.0.0.1:{node.port}"]
+        command = [
+            node.weir,
+            "serve",
+            "--data-dir",
+            node.work / str(port),
+            "--port",
+            str(port),
+            "--join",
+            f"127.0.0.1:{node.port}",
+        ]
         for option in (*OPTIONS, "log.retention.ms=-1", "weir.http.listener=", "weir.postgres.listener="):
             command += ["--override", option]
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=node.environment)

@@ -37,7 +37,7 @@ describe('pipelines', () => {
       CREATE TABLE rooms (room text PRIMARY KEY, floor int);
       CREATE MATERIALIZED VIEW by_floor AS SELECT floor, max(celsius) AS celsius FROM readings JOIN rooms USING (room) GROUP BY floor;
       CREATE MATERIALIZED VIEW "${kOddName.replaceAll('"', '""')}" AS SELECT max(celsius) AS celsius FROM readings;
-      CREATE SINK export AS SELECT * FROM by_floor WITH (topic = 'floors', format = 'json');
+      CREATE SINK export AS SELECT * FROM by_floor WITH (topic = 'floors');
       CREATE ALERT too_hot AS SELECT * FROM by_floor WHERE celsius > 90;
       CREATE DASHBOARD plant (table 'Floors' AS SELECT * FROM by_floor, number 'Nodes' AS SELECT count(*) FROM weir.nodes)`);
     const page = await fixture.page('/pipelines');
@@ -103,9 +103,9 @@ describe('pipelines', () => {
   test('cycles and large pipelines', async () => {
     const views = Array.from({ length: 220 }, (_, i) => `CREATE VIEW v${i} AS SELECT room FROM rooms;`);
     await node.sql(`${views.join('')}
-      CREATE SINK again AS SELECT * FROM readings WHERE celsius < 0 WITH (topic = 'retries', format = 'json');
+      CREATE SINK again AS SELECT * FROM readings WHERE celsius < 0 WITH (topic = 'retries');
       CREATE SOURCE retries (room text, celsius int) WITH (topic = 'retries', format = 'json');
-      CREATE SINK back AS SELECT * FROM retries WITH (topic = 'boiler', format = 'json')`);
+      CREATE SINK back AS SELECT * FROM retries WITH (topic = 'boiler')`);
     const page = await fixture.page('/pipelines');
     await shows(page, /The graph is shown for up to 80/);
     await fill(page, 'Filter', 'again');

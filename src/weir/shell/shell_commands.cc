@@ -59,6 +59,7 @@ Shell::Outcome Shell::list_relations(std::string_view command) {
   printer_.begin("");
   printer_.on_columns({{.name = "name"}, {.name = "type"}});
   for (const Relation& relation : *relations) {
+    if (relation.schema == "weir") continue;  // system views, which psql does not list either
     const bool is_view = relation.kind.find("view") != std::string::npos;
     const bool is_table = relation.kind.find("table") != std::string::npos || relation.kind == "source";
     if ((command == "\\dv" && !is_view) || (command == "\\dt" && !is_table)) continue;

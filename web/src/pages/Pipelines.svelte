@@ -48,7 +48,9 @@
       <p class="say">
         {plural(states.length, 'object')} on this node.
         {#if problems.length}
-          <span class={problems.some(({ tone }) => tone === 'bad') ? 'bad' : 'warn'}>{count(problems.length)} {problems.length === 1 ? 'needs' : 'need'} attention.</span>
+          <span class={problems.some(({ tone }) => tone === 'bad') ? 'bad' : 'warn'}>
+            {count(problems.length)} {problems.length === 1 ? 'needs' : 'need'} attention.
+          </span>
         {:else}None needs attention.{/if}
       </p>
     {:else if objects}<p class="say">No pipelines yet.</p>{/if}

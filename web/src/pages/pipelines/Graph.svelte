@@ -31,41 +31,44 @@
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
 <div class="scroll graph" bind:clientWidth={available} role="region" tabindex="0" aria-label="Lineage graph; the table below has the same content">
-  <div class="canvas" style:width="{width}px" style:height="{layout.height}px">
-    <svg {width} height={layout.height} aria-hidden="true">
-      {#each layout.edges as edge, i (i)}
-        <path d={path_of(edge)} stroke-width={stroke_of(edge)} class:on={edge.from === selected || edge.to === selected} class:back={edge.is_reversed} />
-      {/each}
-    </svg>
+  <svg {width} height={layout.height}>
+    {#each layout.edges as edge, i (i)}
+      <path d={path_of(edge)} stroke-width={stroke_of(edge)} class:on={edge.from === selected || edge.to === selected} class:back={edge.is_reversed} />
+    {/each}
     {#each layout.slots as { vertex: placed, layer, y } (placed?.id)}
       {@const vertex = placed!}
       {@const href = href_of_vertex(vertex)}
       {@const state = vertex.object && state_of(vertex.object)}
       {@const rate = rate_of(vertex)}
-      <div class="vertex {state?.tone}" class:outside={!vertex.object} class:on={vertex === selected} style:left="{left_of(layer)}px" style:top="{y - kVertexHeight / 2}px" style:width="{kLabel}px">
-        <svelte:element this={href ? 'a' : 'span'} class="m" {href} title={vertex.name} aria-current={vertex === selected ? 'true' : undefined}>
-          <span class="name">{vertex.name}</span>
-          <span class="note">
-            {vertex.kind.replace('materialized', 'mat.')}{#if state?.tone}, <span class={state.tone}>{state.text}</span>{:else if rate != null}, {rate_text(rate)}{/if}
-          </span>
-        </svelte:element>
-      </div>
+      <foreignObject x={left_of(layer)} y={y - kVertexHeight / 2} width={kLabel} height={kVertexHeight}>
+        <div class="vertex {state?.tone}" class:outside={!vertex.object} class:on={vertex === selected} title={vertex.name}>
+          {#snippet label()}
+            <span class="name">{vertex.name}</span>
+            <span class="note">
+              {vertex.kind.replace('materialized', 'mat.')}{#if state?.tone},
+                <span class={state.tone}>{state.text}</span>{:else if rate != null}, {rate_text(rate)}{/if}
+            </span>
+          {/snippet}
+          {#if href}<a class="m" {href} aria-current={vertex === selected ? 'true' : undefined}>{@render label()}</a>
+          {:else}<span class="m">{@render label()}</span>{/if}
+        </div>
+      </foreignObject>
     {/each}
-  </div>
+  </svg>
 </div>
 
 <style>
   .graph { margin-bottom: var(--s5); }
-  .canvas { position: relative; }
   path { fill: none; stroke: var(--edge); opacity: 0.45; }
   path.on { stroke: var(--water); opacity: 0.7; }
   path.back { stroke-dasharray: 4 4; }
-  .vertex { position: absolute; height: 36px; padding: 0 var(--s1) 0 var(--s2); border-left: 3px solid var(--plate); background: var(--hover); }
+  .vertex { height: 100%; padding: 0 var(--s1) 0 var(--s2); border-left: 3px solid var(--plate); background: var(--hover); }
   .vertex.outside { border-color: var(--edge); background: none; box-shadow: inset 0 0 0 1px var(--line); }
   .vertex.warn { border-color: var(--warn); }
   .vertex.bad { border-color: var(--bad); }
   .vertex.on { border-color: var(--water); background: var(--water-3); }
   .m { display: block; color: var(--ink); }
+  a:focus-visible { outline-offset: -2px; }
   a:hover { text-decoration: none; }
   a:hover .name, .on .name { color: var(--water); font-weight: 600; }
   .name, .note { display: block; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
