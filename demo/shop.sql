@@ -61,3 +61,43 @@ CREATE ALERT hesitant_shopper AS
   NOTIFY email(to => 'shopper-{{user_id}}@shop.example', subject => 'Still thinking about the {{product}}?',
                body => 'You looked at the {{product}} {{looks}} times. Take 10 % off today with the code STILL-{{product_id}}.
 Shoppers who viewed it also viewed the {{recommended}}.');
+
+-- The page at /dashboards/shop
+CREATE DASHBOARD shop WITH (title = 'Shop', time_range = '30 minutes') (
+  text 'Summary' WITH (headline = true,
+                       template = 'Of every 1,000 product views, {{carts}} reach a cart and {{purchases}} end in a purchase.') AS
+    SELECT round(1000.0 * sum(carts) / nullif(sum(views), 0)) AS carts, round(1000.0 * sum(purchases) / nullif(sum(views), 0)) AS purchases
+    FROM (SELECT * FROM conversion ORDER BY window_start DESC LIMIT 2) AS hours,
+
+  -- Each point sums the complete ten-second windows of the minute before it
+  area 'Events per minute' WITH (width = 8, height = 11, separate = true) AS
+    SELECT window_start + INTERVAL '10 seconds' AS at, sum(views) OVER w AS "Views", sum(carts) OVER w AS "Added to cart",
+           sum(purchases) OVER w AS "Purchases"
+    FROM flow WHERE window_start + INTERVAL '1 minute' >= :time_from AND window_start + INTERVAL '10 seconds' <= :time_to
+    WINDOW w AS (ORDER BY window_start RANGE BETWEEN INTERVAL '50 seconds' PRECEDING AND CURRENT ROW),
+
+  firings 'Viewed often, did not buy' WITH (width = 4, height = 11, alert = 'hesitant_shopper',
+                                            template = 'Shopper {{user_id}} · {{product}}
+                                                        Viewed {{looks}} times.'),
+
+  funnel 'Conversion funnel' WITH (width = 8, height = 7, description = 'this hour and the previous one') AS
+    SELECT sum(views) AS "Viewed", sum(clicks) AS "Clicked", sum(carts) AS "Added to cart", sum(purchases) AS "Bought"
+    FROM (SELECT * FROM conversion ORDER BY window_start DESC LIMIT 2) AS hours,
+
+  text 'In carts now' WITH (width = 4, height = 2, template = '{{items}} items worth {{worth}}, {{shoppers}} shoppers',
+                            units = 'worth: €', decimals = 0) AS
+    SELECT items, worth, shoppers FROM all_carts,
+
+  table 'Largest carts' WITH (width = 4, height = 5, bars = 'Value', units = 'Value: €', decimals = 0) AS
+    SELECT 'Shopper ' || user_id AS "Shopper", items AS "Items", worth AS "Value"
+    FROM (SELECT * FROM carts ORDER BY worth DESC, user_id LIMIT 4) AS largest ORDER BY worth DESC, user_id,
+
+  table 'Top products' WITH (width = 6, height = 8, bars = 'Views') AS
+    SELECT product AS "Product", sum(views) AS "Views", sum(carts) AS "Carts", sum(purchases) AS "Bought"
+    FROM top_products WHERE window_start + INTERVAL '10 minutes' > :time_from AND window_start <= :time_to
+    GROUP BY product ORDER BY 2 DESC, 1 LIMIT 8,
+
+  table 'Product views per user' WITH (width = 6, height = 8, bars = 'Views', units = 'Last view: ago') AS
+    SELECT 'Shopper ' || user_id AS "User", views AS "Views", products AS "Products", last_look AS "Last view"
+    FROM (SELECT * FROM views_per_user ORDER BY views DESC, user_id LIMIT 8) AS busiest ORDER BY views DESC, user_id
+);

@@ -66,7 +66,10 @@ describe('access', () => {
     await until(page, (then) => document.querySelector('.why h2').innerText !== then, 'the arrow opens the next firing', first);
     assert.ok(await page.evaluate(() => document.activeElement.matches('.duo [aria-current]')), 'the focus followed');
     await page.keyboard.type('gd');
-    await until(page, () => document.querySelector('.flows .plot canvas'), 'g d opens the dashboard');
+    await until(page, () => document.querySelector('.dashboards a'), 'g d opens the dashboards');
+    await page.focus('.dashboards a');
+    await page.keyboard.press('Enter');
+    await until(page, () => document.querySelector('.chart canvas'), 'Enter opens the dashboard');
     await page.focus('a');
     for (let stops = 1; ; ++stops) {
       await page.keyboard.press('Tab');
@@ -80,9 +83,9 @@ describe('access', () => {
       }
       assert.ok(seen, `no visible focus on ${name}`);
     }
-    await page.focus('.flows .plot');
+    await page.focus('.chart');
     await page.keyboard.press('ArrowLeft');
-    await until(page, () => /^\d\d:\d\d/.test(document.querySelector('.flows .tip').innerText), 'the arrow reads the chart');
+    await until(page, () => /Views: \d/.test(document.querySelector('.reading').innerText), 'the arrow reads the chart');
     await page.keyboard.press('p');
     assert.match(await text(page, '.tools'), /Resume/);
   });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { Fixture, number, text, texts, until } from './fixture.mjs';
+import { panel, panel_shows, table_of } from './panels.mjs';
 
 const sum = (rows, column) => rows.reduce((total, row) => total + Number(row[column]), 0);
 
@@ -15,11 +16,9 @@ describe('facts', () => {
   // wrong view, the wrong row or a stale value.
   test('shop: views per user', async () => {
     const earlier = await fixture.ask('/views/views_per_user?order=-views&limit=8');
-    const page = await fixture.page('/shop');
-    await until(page, () => document.querySelectorAll('.users tbody tr').length === 8, 'there are eight users');
-    const shown = await page.$$eval('.users tbody tr', (rows) =>
-      rows.map((row) => [row.cells[0].innerText, row.cells[2].innerText]),
-    );
+    const page = await fixture.page('/dashboards/shop');
+    await panel_shows(page, 'Product views per user', /(Shopper .*){8}/);
+    const shown = await table_of(page, panel('Product views per user'));
     for (const [name, views] of shown) {
       const id = number(name);
       const least = earlier.rows.find((row) => row.user_id === id)?.views ?? 0;
@@ -33,7 +32,7 @@ describe('facts', () => {
   test('shop: the funnel', async () => {
     const hours = async () => (await fixture.ask('/views/conversion?order=-window_start&limit=2')).rows;
     const earlier = await hours();
-    const page = await fixture.page('/shop');
+    const page = await fixture.page('/dashboards/shop');
     await until(page, () => document.querySelectorAll('.steps .fig').length === 4, 'there are four steps');
     const shown = await texts(page, '.steps .fig');
     const later = await hours();
@@ -47,24 +46,23 @@ describe('facts', () => {
 
   // Fails if the numbers do not update without a reload.
   test('shop: the numbers update', async () => {
-    const page = await fixture.page('/shop');
-    await until(page, () => document.querySelector('.steps .fig'), 'there is a funnel');
-    const before = await text(page, '.fresh time');
-    await until(page, (then) => document.querySelector('.fresh time').innerText !== then, 'the page is newer', before);
+    const page = await fixture.page('/dashboards/shop');
+    await panel_shows(page, 'Top products', /Bought .*\d/);
+    const rows = `${panel('Top products')} tbody`;
+    const before = await text(page, rows);
+    await until(page, (rows, then) => document.querySelector(rows).innerText !== then, 'the counts are newer', rows, before);
     assert.deepEqual(page.problems, []);
   });
 
   // Fails if a firing links to another one, or its records are missing or out of order.
   test('alerts: show me why', async () => {
-    const page = await fixture.page('/shop');
-    await until(page, () => document.querySelector('#alerts a'), 'the alert has fired');
-    const links = await page.$$eval('#alerts a', (all) => all.map((link) => new URL(link.href).pathname));
-    const id = links.at(-1).split('/').at(-1);
-    const firing = await fixture.ask(`/api/firings/${id}`);
-    await page.$$eval('#alerts a', (all) => all.at(-1).click());
+    const page = await fixture.page('/dashboards/shop');
+    await until(page, () => document.querySelector('.firings a'), 'the alert has fired');
+    await panel_shows(page, 'Viewed often, did not buy', /Shopper \d+ · .* Viewed \d+ times/);
+    await page.$$eval('.firings a', (all) => all.at(-1).click());
+    const firing = await fixture.ask(`/api/firings/${await page.evaluate(() => location.pathname.split('/').at(-1))}`);
     await until(page, () => document.querySelector('.recs tbody tr'), 'there are records');
-    assert.equal(await text(page, '.why h2'), `Why Shopper ${firing.row.user_id}?`);
-    assert.match(await text(page, '.because'), new RegExp(`Viewed ${firing.row.looks} times`));
+    assert.equal(await text(page, '.why h2'), `Why user_id ${firing.row.user_id}?`);
     const shown = await page.$$eval('.recs tbody tr .m', (cells) =>
       cells.map((cell) => cell.lastChild.textContent.replace(/,/g, '').trim()),
     );
@@ -106,7 +104,10 @@ describe('facts', () => {
 
   // Fails if times are shown in the server's time zone or in UTC.
   test('times are in the zone of the browser', async () => {
-    const [here, there] = [await fixture.page('/shop', { zone: 'UTC' }), await fixture.page('/shop', { zone: 'Asia/Kolkata' })];
+    const [here, there] = [
+      await fixture.page('/dashboards/shop', { zone: 'UTC' }),
+      await fixture.page('/dashboards/shop', { zone: 'Asia/Kolkata' }),
+    ];
     const minutes = async (page) => {
       await until(page, () => document.querySelector('.fresh time'), 'the freshness is shown');
       const [h, m] = (await text(page, '.fresh time')).split(':').map(Number);

@@ -9,8 +9,8 @@ const kQuiet = 3000; // ms to wait for the data to load
 
 const file = process.argv[2] ?? join(fileURLToPath(import.meta.url), '../../../docs/pictures/shop.png');
 const fixture = await Fixture.open();
-const page = await fixture.page('/shop', { width: 1280, height: 900 });
-await until(page, () => document.querySelectorAll('#alerts li').length >= 3, 'three shoppers hesitated');
+const page = await fixture.page('/dashboards/shop', { width: 1280, height: 900 });
+await until(page, () => document.querySelectorAll('.firings li').length >= 3, 'three shoppers hesitated');
 await new Promise((done) => setTimeout(done, kQuiet));
 await page.screenshot({ path: file });
 await fixture.close();

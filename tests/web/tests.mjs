@@ -12,5 +12,6 @@ import './connectors.mjs';
 import './faults.mjs';
 import './search.mjs';
 import './cluster.mjs';
+import './dashboards.mjs';
 
 after(() => Fixture.end());
