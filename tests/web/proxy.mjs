@@ -98,7 +98,7 @@ describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => 
     const cookies = (await page.cookies()).map(({ name, path, secure, httpOnly }) => [name, path, secure, httpOnly]);
     assert.deepEqual(cookies, [['__Secure-weir', '/weir/', true, true]]);
 
-    for (const name of ['overview', 'shop', 'alerts', 'inbox', 'sql', 'topics']) {
+    for (const name of ['overview', 'dashboards', 'alerts', 'inbox', 'sql', 'topics']) {
       await page.click(`.nav a[href="/weir/${name}"]`);
       await until(page, (path) => document.querySelector('[aria-current=page]').pathname === path, name, `/weir/${name}`);
       assert.equal(new URL(page.url()).pathname, `/weir/${name}`);

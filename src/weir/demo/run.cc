@@ -70,7 +70,7 @@ class LiveDemo {
 
  private:
   Task<Result<bool>> run_shop() {
-    fmt::print("  Dashboard   {}\n", session_.node().url("/shop"));
+    fmt::print("  Dashboard   {}\n", session_.node().url("/dashboards/shop"));
     fmt::print("  Inbox       {}\n", session_.node().url("/inbox"));
     fmt::print("  Kafka       {}, topic {}\n", session_.bootstrap(), session_.topic());
     if (database_) fmt::print("  PostgreSQL  table weir_demo.orders, through the view revenue, to the table weir_demo.revenue\n");
@@ -132,7 +132,7 @@ class LiveDemo {
         if (const auto mail = co_await newest_mail(env_, session_.node(), last_mail_)) print_status("email to " + *mail);
       }
       progress_.show_text(
-          fmt::format("{} events   {}   Ctrl-C to stop", with_commas(producer.sent()), session_.node().url("/shop")),
+          fmt::format("{} events   {}   Ctrl-C to stop", with_commas(producer.sent()), session_.node().url("/dashboards/shop")),
           executor_.now());
       (void)co_await runtime::sleep_until(executor_, executor_.now() + kTick, stop_);
     }
