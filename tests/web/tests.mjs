@@ -13,5 +13,6 @@ import './faults.mjs';
 import './search.mjs';
 import './cluster.mjs';
 import './dashboards.mjs';
+import './alerts.mjs';
 
 after(() => Fixture.end());

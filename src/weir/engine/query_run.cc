@@ -226,14 +226,15 @@ Task<Result<void>> QueryRun::finish() {
 
 // A job without stored state reads the topics up to the end offsets that they had when it began.
 Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
-                                  std::vector<streams::SourceDefinition> sources) {
+                                  std::vector<streams::SourceDefinition> sources, std::unique_ptr<streams::Dataflow> consumer) {
   const bool is_read_once = reads_of_topics(*statement_.plan) == 1;
   for (streams::SourceDefinition& source : sources) {
     source.fails_on_missing_topic = true;
     source.range = range_within(source, is_read_once ? statement_.scan_range : streams::ScanRange());
   }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
-  dataflows.push_back(std::make_unique<TopicInput>(*this, sources));
+  if (consumer == nullptr) consumer = std::make_unique<TopicInput>(*this, sources);
+  dataflows.push_back(std::move(consumer));
   streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = "", .schemas = schemas});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;

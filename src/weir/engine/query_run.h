@@ -22,8 +22,9 @@
 #include "weir/streams/view/view.h"
 
 namespace weir::streams {
+class Dataflow;
 class SchemaRegistries;
-}
+}  // namespace weir::streams
 
 namespace weir::engine {
 
@@ -50,8 +51,9 @@ class QueryRun {
   Result<void> add_snapshot(size_t input, const streams::View& view, const streams::ReadRequest& request);
   Task<Result<void>> feed_snapshots();
   // Reads topics to their end offsets, or until there are enough rows. `sources` defines all inputs that are topics.
+  // Unless `consumer` is null, it receives the records instead of the plan.
   Task<Result<void>> read(client::Cluster* cluster, streams::SchemaRegistries* schemas,
-                          std::vector<streams::SourceDefinition> sources);
+                          std::vector<streams::SourceDefinition> sources, std::unique_ptr<streams::Dataflow> consumer);
   // Completes the query after all input has been fed.
   Task<Result<void>> finish();
 

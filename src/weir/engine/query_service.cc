@@ -20,6 +20,7 @@
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/system_views.h"
+#include "weir/streams/job/dataflow.h"
 
 namespace weir::engine {
 namespace {
@@ -280,6 +281,7 @@ Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement
 
 Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                                      QueryControl* control) {
+  if (statement->backtest != nullptr) co_return co_await run_backtest(query, statement->backtest.get(), queries, control);
   co_await enable_effects(query, queries);
   const Result<void> sampled = co_await context_.system_views->prepare(query->inputs(), control->token());
   WEIR_CO_CHECK(control->check());
@@ -345,7 +347,7 @@ Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<strea
     WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
     replayed.push_back(source);
   }
-  WEIR_CO_CHECK(co_await query->read(&context_.cluster, context_.schemas, std::move(sources)));
+  WEIR_CO_CHECK(co_await query->read(&context_.cluster, context_.schemas, std::move(sources), nullptr));
   for (const streams::SourceDefinition& source : replayed) {
     const columnar::TimestampUs as_of_us = sql::parse_leaf_name(source.name).as_of_us.value_or(0);
     WEIR_CO_CHECK(co_await check_not_compacted(&context_.cluster, &source, as_of_us, patience()));

@@ -84,6 +84,16 @@ class PrivilegeList {
     }
   }
 
+  // Like read(), and adds everything that the relations are computed from.
+  void read_history(const std::vector<std::string>& names, const std::string& via_object = {}) {
+    read(names, via_object);
+    for (const std::string& name : names) {
+      const sql::ObjectPtr object = catalog_.find(name);
+      if (object != nullptr && !is_topic_name(*object) && replayed_.insert(name).second)
+        read_history(object->reads, via_object.empty() ? name : via_object);
+    }
+  }
+
   // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
   void add_dependencies(const sql::Object& object) {
     read(object.reads);
@@ -128,6 +138,7 @@ class PrivilegeList {
   const sql::Catalog& catalog_;
   std::vector<RequiredPrivilege> required_;
   std::set<std::string> followed_;
+  std::set<std::string> replayed_;
 };
 
 }  // namespace
@@ -184,6 +195,9 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       // detected by the write.
       const sql::ObjectPtr table = all.find(rows->table->name);
       required.write(table == nullptr ? *rows->table : *table);
+    } else if (const auto* const query = std::get_if<sql::SelectRows>(&one.what);
+               query != nullptr && query->backtest != nullptr) {
+      required.read_history(one.reads);
     }
     required.read(one.reads);
   }

@@ -11,7 +11,8 @@
 namespace weir::shell {
 namespace {
 
-constexpr std::string_view kBeginnings[] = {"CREATE", "DESCRIBE", "DROP", "EXPLAIN", "SELECT", "SHOW", "SUBSCRIBE", "WITH"};
+constexpr std::string_view kBeginnings[] = {"BACKTEST", "CREATE", "DESCRIBE",  "DROP", "EXPLAIN",
+                                            "SELECT",   "SHOW",   "SUBSCRIBE", "WITH"};
 constexpr std::string_view kCreated[] = {"ALERT", "MATERIALIZED VIEW", "OR REPLACE", "SOURCE", "VIEW"};
 constexpr std::string_view kDropped[] = {"ALERT", "MATERIALIZED VIEW", "SOURCE", "VIEW"};
 constexpr std::string_view kShown[] = {"ALERTS", "CREATE", "MATERIALIZED VIEWS", "SOURCES", "VIEWS"};

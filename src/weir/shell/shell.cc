@@ -122,7 +122,7 @@ Shell::Outcome Shell::run_statement(const std::string& sql) {
   if (Client::take_interrupt() && !is_interactive_) return Outcome::kInterrupted;
   relations_.reset();
   const bool is_read_only =
-      is_one_of(first_word(sql), {"select", "with", "show", "describe", "desc", "explain", "values", "table"});
+      is_one_of(first_word(sql), {"select", "with", "show", "describe", "desc", "explain", "values", "table", "backtest"});
   const int64_t begun_ns = command::monotonic_ns();
   printer_.begin(sql);
   const Result<void> executed = client_.execute(sql, is_read_only, printer_);

@@ -1,6 +1,6 @@
-// Display text for alert firings. The demo shop's alert is described by shopper and product, any other alert by its columns.
+// Display text for alert firings.
 import type { Row, Value } from '../live/panels.js';
-import { count, number_of } from './format.js';
+import { number_of, plural } from './format.js';
 import type { IconName } from '../parts/Icon.svelte';
 
 export interface Firing {
@@ -15,6 +15,9 @@ export interface Firing {
   error: string | null;
   to: string | null;
   subject: string | null;
+  kind: string; // firing, resolution, summary or test
+  count: number; // the firings that its messages report
+  reported_in: string | null;
 }
 export interface Cause {
   topic: string;
@@ -29,6 +32,7 @@ export interface Message {
   to: string;
   subject: string;
   body: string;
+  html: string | null;
 }
 export interface Evidence extends Firing {
   records: Cause[];
@@ -49,35 +53,30 @@ export const firing_of = (row: Row): Firing => ({
   error: text_or_null(row.error),
   to: text_or_null(row.to),
   subject: text_or_null(row.subject),
+  kind: String(row.kind),
+  count: number_of(row.count) ?? 1,
+  reported_in: text_or_null(row.reported_in),
 });
 
 export const text_of = (value: Value | undefined): string =>
-  value == null
-    ? '-'
-    : typeof value === 'object'
-      ? JSON.stringify(value)
-      : typeof value === 'number'
-        ? count(value)
-        : String(value);
+  value == null ? '-' : typeof value === 'object' ? JSON.stringify(value) : String(value);
 
-export const is_shop = ({ row }: Firing): boolean => 'user_id' in row && 'product' in row && 'looks' in row;
+const kPrefixes: Record<string, string> = { resolution: 'Resolved: ', test: 'Test: ' };
 
-// The title and details of a firing: "Shopper 412" and "Otter dry bag" for the demo, otherwise the first column and the rest.
-export const title_of = (firing: Firing): string => {
-  if (is_shop(firing)) return `Shopper ${String(firing.row.user_id)}`;
-  const [first] = Object.entries(firing.row);
-  return first ? `${first[0]} ${String(first[1])}` : firing.alert;
+// The title of a firing is its first column, and the details are the others.
+export const title_of = ({ kind, count: firings, row, alert }: Firing): string => {
+  if (kind === 'summary') return `Summary of ${plural(firings, 'firing')}`;
+  const [first] = Object.entries(row);
+  return (kPrefixes[kind] ?? '') + (first ? `${first[0]} ${text_of(first[1])}` : alert);
 };
 export const details_of = (firing: Firing): string =>
-  is_shop(firing)
-    ? String(firing.row.product)
-    : Object.entries(firing.row)
-        .slice(1)
-        .map(([name, value]) => `${name} ${text_of(value)}`)
-        .join(', ');
+  Object.entries(firing.kind === 'summary' ? {} : firing.row)
+    .slice(1)
+    .map(([name, value]) => `${name} ${text_of(value)}`)
+    .join(', ');
 
 const nth = (n: number) => n + (n % 10 === 2 && n !== 12 ? 'nd' : n % 10 === 3 && n !== 13 ? 'rd' : 'th');
-export const is_mail = ({ to }: Firing): boolean => !to || !/^https?:/.test(to);
+export const is_mail = ({ to, subject }: Firing): boolean => !to || subject != null;
 
 // The firing's status as displayed.
 export const status_of = (firing: Firing): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
@@ -86,12 +85,13 @@ export const status_of = (firing: Firing): { icon: IconName; text: string; tone:
     case 'waiting':
       return { icon: 'wait', text: 'waiting', tone: '' };
     case 'cancelled':
-      return { icon: 'tick', text: is_shop(firing) ? 'purchased, no email' : 'resolved, not sent', tone: '' };
+      return { icon: 'tick', text: 'resolved, not sent', tone: '' };
     case 'pending':
       return firing.error
         ? { icon: 'wait', text: `retrying ${thing}`, tone: 'bad' }
         : { icon: 'wait', text: 'sending', tone: '' };
     case 'sent': {
+      if (!firing.to) return { icon: 'tick', text: 'recorded', tone: '' };
       const again = firing.attempts > 1 ? ` on the ${nth(firing.attempts)} attempt` : '';
       return { icon, text: (is_mail(firing) ? 'emailed' : 'sent') + again, tone: '' };
     }
@@ -99,6 +99,14 @@ export const status_of = (firing: Firing): { icon: IconName; text: string; tone:
       return { icon: 'warn', text: 'missed, not sent', tone: 'warn' };
     case 'failed':
       return { icon: 'bad', text: `${thing} rejected`, tone: 'bad' };
+    case 'silenced':
+      return { icon: 'pause', text: 'silenced', tone: '' };
+    case 'queued':
+      return { icon: 'wait', text: 'queued in a group', tone: '' };
+    case 'grouped':
+      return { icon: 'tick', text: 'sent in a group', tone: '' };
+    case 'suppressed':
+      return { icon: 'warn', text: 'over the hourly limit', tone: 'warn' };
     default:
       return { icon: 'wait', text: firing.state, tone: '' };
   }

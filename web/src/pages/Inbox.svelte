@@ -1,63 +1,69 @@
-<!-- The Inbox page: the notifications of all alerts as plain text, with or without a mail server. /inbox/ID opens the
-     notifications of firing ID. -->
+<!-- The Inbox page: the messages of all alerts, with or without a mail server. /inbox/ID opens the messages of firing ID. -->
 <script lang="ts">
-  import Freshness from '../parts/Freshness.svelte';
   import Icon from '../parts/Icon.svelte';
-  import { base_path } from '../lib/base_path.js';
-  import { firing_of, is_mail, type Firing } from '../lib/firing.js';
+  import ResourceError from '../parts/ResourceError.svelte';
+  import type { Firing } from '../lib/firing.js';
   import { count, moment, number_of } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
-  import { route } from '../lib/route.svelte.js';
+  import { href_of, path_of, route } from '../lib/route.svelte.js';
   import { reveal, step } from '../lib/list_navigation.js';
   import { live } from '../live/live.svelte.js';
+  import Pager from './alerts/Pager.svelte';
+  import { FiringList } from './alerts/firing_list.svelte.js';
   import NotificationView from './inbox/NotificationView.svelte';
-  import Command from '../parts/Command.svelte';
 
-  const kMore = 20;
-  let shown = $state(kMore);
-  const panel = $derived(`~firings;order=-triggered_at;order=-id;limit=${2 * shown}`); // allows for firings that sent nothing
-  $effect(() => live.subscribe([panel, '~alerts']));
-  const letters = $derived(
-    live
-      .rows(panel)
-      ?.map(firing_of)
-      .filter(({ state, to }) => to && state !== 'waiting' && state !== 'cancelled')
-      .slice(0, shown),
-  );
-  const today = $derived((live.rows('~alerts') ?? []).reduce((sum, alert) => sum + (number_of(alert.sent_today) ?? 0), 0));
+  const kFilters: Record<string, Record<string, string>> = {
+    'All messages': {},
+    'E-mails': { messages: 'email' },
+    Webhooks: { messages: 'webhook' },
+    'Not delivered': { state: 'pending,failed' },
+    Resolutions: { kind: 'resolution' },
+    Summaries: { kind: 'summary' },
+    Tests: { kind: 'test' },
+  };
+  let filter = $state('All messages');
+  const list = new FiringList(() => ({ messages: 'email,webhook', ...kFilters[filter] }));
+  const firings = $derived(list.firings);
+  const is_empty = $derived(firings?.length === 0 && filter === 'All messages' && !list.has_newer);
+
+  $effect(() => live.subscribe(['~alerts']));
+  const today = $derived(live.rows('~alerts')?.reduce((sum, alert) => sum + (number_of(alert.sent_today) ?? 0), 0));
   const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.smtp_server : undefined); // null if no mail server is configured
 
   let first = $state<string | null>(null);
   $effect(() => {
-    if (letters && !first) first = letters[0]?.id ?? null;
+    if (firings && !first) first = firings[0]?.id ?? null;
   });
   const selected = $derived(route.id ?? first);
 
-  const open = (id: string) => route.go('/inbox/' + encodeURIComponent(id), true);
+  const open = (id: string) => route.go(path_of('inbox', id), true);
   const choose = (id: string) => {
     open(id);
     void reveal();
   };
-  const ids = $derived((letters ?? []).map(({ id }) => id));
-  const mark = ({ state, error }: Firing) => {
+  const ids = $derived((firings ?? []).map(({ id }) => id));
+  const mark = ({ state, error, kind }: Firing) => {
     if (state === 'pending') return error ? 'retrying' : 'sending';
-    return state === 'sent' ? '' : 'not sent';
+    if (state !== 'sent') return 'failed';
+    return kind === 'firing' ? '' : kind;
   };
 </script>
 
 <div class="head">
   <h1>Inbox</h1>
-  {#if letters}
-    {#if letters.length}
-      <p class="say"><b>{count(today)}</b> {today === 1 ? 'message' : 'messages'} today{server === null ? ', stored here only.' : '.'}</p>
-    {:else}
-      <p class="say">No notifications have been sent yet.</p>
-    {/if}
-    <Freshness />
-  {/if}
+  <p class="say">
+    {#if is_empty}No notifications have been sent yet.
+    {:else}<b>{count(today)}</b> {today === 1 ? 'notification' : 'notifications'} today{server === null ? '; e-mails are stored here only.' : '.'}{/if}
+  </p>
 </div>
 
-{#if letters?.length}
+<ResourceError resource={list.resource} what="The messages" />
+{#if is_empty}
+  <div class="blank">
+    <p>Notifications from alerts appear here exactly as sent, even without a mail server.</p>
+    <p><a href={href_of('alerts', 'new')}>Create an alert</a> and send a test message to see one.</p>
+  </div>
+{:else}
   {#if server === null}
     <p class="hint">
       No mail server is configured, so these emails were not delivered. Set <code>weir.smtp.url</code> and <code>weir.smtp.from</code> to send them.
@@ -65,33 +71,44 @@
   {/if}
   <div class="duo list" class:opened={route.id}>
     <section class="s" aria-labelledby="i1">
-      <header><h2 id="i1">Messages</h2></header>
-      <table class="t mails">
-        <thead><tr><th class="pad">Time</th><th>Recipient and subject</th></tr></thead>
-        <tbody>
-          {#each letters as letter (letter.id)}
-            <tr class="pick" class:on={letter.id === selected} onclick={() => choose(letter.id)}>
-              <td class="pad">
-                <button class="l" aria-current={letter.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
-                  {moment(letter.updated_at ?? letter.due, live.now)}
-                </button>
-              </td>
-              <td class="w">
-                <p class="out"><Icon name={is_mail(letter) ? 'mail' : 'hook'} />{letter.to}{#if mark(letter)}<span class="push">{mark(letter)}</span>{/if}</p>
-                <p>{letter.subject ?? letter.alert}</p>
-              </td>
-            </tr>
-          {/each}
-        </tbody>
-      </table>
-      {#if letters.length === shown}<p class="more"><button class="b" onclick={() => (shown += kMore)}>Show older messages</button></p>{/if}
+      <header>
+        <h2 id="i1">Messages</h2>
+        <select aria-label="Show" bind:value={filter}>{#each Object.keys(kFilters) as name (name)}<option>{name}</option>{/each}</select>
+      </header>
+      {#if firings?.length}
+        <table class="t mails">
+          <thead><tr><th class="pad">Time</th><th>Recipient and subject</th></tr></thead>
+          <tbody>
+            {#each firings as firing (firing.id)}
+              <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
+                <td class="pad">
+                  <button class="l" aria-current={firing.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
+                    {moment(firing.updated_at ?? firing.due, live.now)}
+                  </button>
+                </td>
+                <td class="w">
+                  {#each firing.messages as { kind, to }, i (i)}
+                    <p class="out">
+                      <Icon name={kind === 'email' ? 'mail' : 'hook'} /><span class="to">{to}</span>
+                      {#if !i && mark(firing)}<span class="push">{mark(firing)}</span>{/if}
+                    </p>
+                  {/each}
+                  <p>{firing.messages.find(({ subject }) => subject)?.subject ?? firing.alert}</p>
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      {:else if firings}
+        <p class="muted">No messages match.</p>
+      {/if}
+      <Pager {list} />
     </section>
-    {#if selected}<NotificationView id={selected} now={letters.find(({ id }) => id === selected)} />{/if}
-  </div>
-{:else if letters}
-  <div class="blank">
-    <p>Notifications from alerts appear here exactly as sent, even without a mail server. To see an example, run:</p>
-    <Command text="weir demo run" />
-    <p class="muted">Or <a href="{base_path}/alerts">create an alert</a> of your own.</p>
+    {#if selected}<NotificationView id={selected} now={firings?.find(({ id }) => id === selected)} />{/if}
   </div>
 {/if}
+
+<style>
+  .to { min-width: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  .mails th:first-child { width: 104px; }
+</style>

@@ -1,7 +1,6 @@
 <!-- A countdown of an alert's delay. It runs in event time, as given by the watermark. -->
 <script lang="ts">
   import type { Firing } from '../lib/firing.js';
-  import { is_shop } from '../lib/firing.js';
   import { live } from '../live/live.svelte.js';
 
   let { firing }: { firing: Firing } = $props();
@@ -17,4 +16,4 @@
 <svg class="drain" width="16" height="14" aria-hidden="true">
   <rect x="1" width="14" y={13 - share * 13} height={share * 13} /><path d="M.7 0V13.3H15.3V0" />
 </svg>
-{left > 500 ? `Email in ${Math.ceil(left / 1000)} s` : 'Email due now'}{is_shop(firing) ? ', unless purchased' : ''}
+{left > 500 ? `Fires in ${Math.ceil(left / 1000)} s` : 'Due now'}

@@ -9,6 +9,12 @@
 
   let { firing }: { firing: Evidence } = $props();
 
+  const kUnsent: Record<string, string> = {
+    silenced: 'Not sent, because a silence matched its row.',
+    queued: 'Waiting for the message of its group.',
+    grouped: 'Listed in the message of its group.',
+    suppressed: 'Not sent, because the hourly limit was reached. The summary counts it.',
+  };
   const has_server = $derived(!login.sees_node || live.rows('~about')?.[0]?.smtp_server !== null);
   const taken = $derived.by(() => {
     if (!is_mail(firing)) return 'accepted by the endpoint.';
@@ -22,6 +28,13 @@
   <p class="muted">Nothing to deliver.</p>
 {:else if firing.state === 'waiting'}
   <p class="muted">Not sent before {time(firing.due)}.</p>
+{:else if kUnsent[firing.state]}
+  <p class="muted">
+    {kUnsent[firing.state]}
+    {#if firing.reported_in}<a href="{base_path}/inbox/{firing.reported_in}">View the message</a>{/if}
+  </p>
+{:else if firing.state === 'sent' && !firing.messages.length}
+  <p class="muted">The alert has no receiver for it.</p>
 {:else}
   <ol class="del">
     {#if firing.error}

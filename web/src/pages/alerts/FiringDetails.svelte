@@ -4,11 +4,17 @@
   import Records from './Records.svelte';
   import Timeline from './Timeline.svelte';
   import { get_json, type ApiResult } from '../../lib/api.js';
-  import { firing_of, is_shop, text_of, details_of, title_of, type Evidence, type Firing } from '../../lib/firing.js';
+  import { firing_of, details_of, title_of, type Evidence, type Firing } from '../../lib/firing.js';
   import { duration, plural } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
 
   let { id, now }: { id: string; now: Firing | undefined } = $props();
+
+  const kExplanations: Record<string, string> = {
+    resolution: 'The condition no longer holds.',
+    summary: 'These firings exceeded the hourly limit, and were not sent one by one.',
+    test: 'This is a test message.',
+  };
 
   let result = $state.raw<{ id: string; result: ApiResult<Evidence> }>();
   // The details are fetched again when the status changes.
@@ -27,7 +33,6 @@
   const times = $derived((shown?.records ?? []).map(({ time }) => time).filter((time) => time != null));
   const span = $derived(times.length ? Math.max(...times) - Math.min(...times) : 0);
   const delay = $derived(shown ? shown.due - shown.triggered_at : 0);
-  const looks = $derived(shown && is_shop(shown) ? text_of(shown.row.looks) : null);
   // An alert over an existing view has no records: its evidence is the row.
   const cause = $derived(shown?.records.length ? plural(shown.records.length, 'record') : 'This row');
   const within = $derived(span >= 1000 ? ` in ${duration(span)}` : '');
@@ -35,10 +40,7 @@
   const then = $derived.by(() => {
     if (!shown) return '';
     const waits = duration(delay);
-    if (looks) {
-      if (shown.state === 'cancelled') return ', then bought it during the delay. No email was sent.';
-      return shown.state === 'waiting' ? `. A purchase within ${waits} cancels the email.` : ` and had not bought it ${waits} later.`;
-    }
+    if (shown.state === 'waiting') return ` met the condition, which must hold for ${waits}.`;
     if (shown.state === 'cancelled') return ` met the condition, which resolved within ${waits}.`;
     return delay >= 1000 ? ` met the condition, which held for ${waits}.` : ' met the condition.';
   });
@@ -46,9 +48,13 @@
 
 <section class="s why" aria-labelledby="a3">
   {#if shown}
-    <header><h2 id="a3">Why {title_of(shown)}?</h2><span class="muted">{details_of(shown)}</span></header>
-    <p class="because">{looks ? 'Viewed ' : ''}<b>{looks ? `${looks} times` : cause}{within}</b>{then}</p>
-    <Timeline firing={shown} />
+    <header><h2 id="a3">{shown.kind === 'firing' ? `Why ${title_of(shown)}?` : title_of(shown)}</h2><span class="muted">{details_of(shown)}</span></header>
+    {#if shown.kind === 'firing'}
+      <p class="because"><b>{cause}{within}</b>{then}</p>
+      <Timeline firing={shown} />
+    {:else}
+      <p class="because">{kExplanations[shown.kind]}</p>
+    {/if}
     {#if shown.records.length}<Records records={shown.records} />{/if}
     <Delivery firing={shown} />
   {:else if result && 'error' in result.result}

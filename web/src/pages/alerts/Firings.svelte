@@ -1,15 +1,20 @@
 <!-- The firings of one alert, newest first. The arrow keys move the selection. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
-  import { status_of, details_of, title_of, type Firing } from '../../lib/firing.js';
+  import { status_of, details_of, title_of } from '../../lib/firing.js';
   import { moment } from '../../lib/format.js';
-  import { route } from '../../lib/route.svelte.js';
+  import { path_of, route } from '../../lib/route.svelte.js';
   import { reveal, step } from '../../lib/list_navigation.js';
   import { live } from '../../live/live.svelte.js';
+  import Pager from './Pager.svelte';
+  import type { FiringList } from './firing_list.svelte.js';
 
-  let { firings, alert, selected }: { firings: Firing[] | undefined; alert: string; selected: string | null } = $props();
+  // `filter` is a state, or empty for all.
+  let { list, alert, selected, filter = $bindable() }: { list: FiringList; alert: string; selected: string | null; filter: string } = $props();
 
-  const open = (id: string) => route.go('/alerts/' + encodeURIComponent(id), true);
+  const kStates = ['sent', 'pending', 'failed', 'waiting', 'cancelled', 'missed', 'silenced', 'queued', 'grouped', 'suppressed'];
+  const firings = $derived(list.firings);
+  const open = (id: string) => route.go(`${path_of('alerts', id)}?alert=${encodeURIComponent(alert)}`, true);
   const choose = (id: string) => {
     open(id);
     void reveal();
@@ -18,7 +23,13 @@
 </script>
 
 <section class="s" aria-labelledby="a2">
-  <header><h2 id="a2">Firings of <span class="m">{alert}</span></h2></header>
+  <header>
+    <h2 id="a2">Firings</h2>
+    <select aria-label="State of the firings" bind:value={filter}>
+      <option value="">All states</option>
+      {#each kStates as name (name)}<option>{name}</option>{/each}
+    </select>
+  </header>
   {#if firings?.length}
     <table class="t">
       <thead><tr><th class="pad">Time</th><th>Subject</th><th>Status</th></tr></thead>
@@ -31,13 +42,20 @@
                 {moment(firing.triggered_at, live.now)}
               </button>
             </td>
-            <td title={details_of(firing)}>{title_of(firing)}</td>
+            <td class="subject" title={details_of(firing)}>{title_of(firing)}</td>
             <td><span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span></td>
           </tr>
         {/each}
       </tbody>
     </table>
+  {:else if firings && (filter || list.has_newer)}
+    <p class="muted">No firings match.</p>
   {:else if firings}
     <p class="muted">This alert has not fired yet. When its query returns a new row, the firing appears here with the records that caused it.</p>
   {/if}
+  <Pager {list} />
 </section>
+
+<style>
+  .subject { width: 100%; max-width: 0; }
+</style>

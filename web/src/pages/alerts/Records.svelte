@@ -6,24 +6,19 @@
   let { records }: { records: Cause[] } = $props();
 
   let open = $state<number | null>(null);
-  const event_of = ({ value }: Cause): string =>
-    value && typeof value === 'object' && !Array.isArray(value) && 'event' in value ? text_of(value.event) : '';
   const rest_of = ({ value }: Cause): string => {
     if (value == null) return 'deleted by retention';
     if (typeof value !== 'object' || Array.isArray(value)) return text_of(value);
     return Object.entries(value)
-      .filter(([name]) => name !== 'event')
       .map(([name, field]) => `${name} ${typeof field === 'object' ? JSON.stringify(field) : String(field)}`)
       .join(', ');
   };
-  const has_events = $derived(records.some(event_of));
 </script>
 
 <table class="t recs">
   <thead>
     <tr>
       <th class="no"><span class="sr">Number</span></th><th class="at">Time</th><th class="where">Record</th>
-      {#if has_events}<th class="ev">Event</th>{/if}
       <th class="opt">Value</th>
     </tr>
   </thead>
@@ -37,12 +32,11 @@
             <span class="sr">Partition and offset</span>{record.partition} : {count(record.offset)}
           </button>
         </td>
-        {#if has_events}<td>{event_of(record)}</td>{/if}
         <td class="opt muted">{rest_of(record)}</td>
       </tr>
       {#if open === i}
         <tr>
-          <td class="w" colspan="5">
+          <td class="w" colspan="4">
             <p class="note">{record.topic}, partition {record.partition}, offset {count(record.offset)}</p>
             <pre class="code">{typeof record.value === 'string' ? record.value : JSON.stringify(record.value, null, 2)}</pre>
           </td>

@@ -1,4 +1,4 @@
-<!-- One notification as it was sent. Its content is always rendered as plain text. -->
+<!-- The messages of one firing, as they were sent. -->
 <script lang="ts">
   import { get_json, type ApiResult } from '../../lib/api.js';
   import { base_path } from '../../lib/base_path.js';
@@ -6,6 +6,7 @@
   import { moment, utc } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
   import { live } from '../../live/live.svelte.js';
+  import MessageBody from './MessageBody.svelte';
 
   let { id, now }: { id: string; now: Firing | undefined } = $props();
 
@@ -27,7 +28,7 @@
     <header>
       <h2 id="i2">{messages[0]?.subject || firing.alert}</h2><a class="note" href="{base_path}/alerts/{encodeURIComponent(firing.id)}">Show me why</a>
     </header>
-    {#each messages as message (message.id)}
+    {#each messages as message, i (i)}
       <dl class="kv">
         <dt>To</dt><dd>{message.to}</dd>
         {#if message.subject}<dt>Subject</dt><dd>{message.subject}</dd>{/if}
@@ -40,8 +41,7 @@
         </dd>
         <dt>Alert</dt><dd class="m">{firing.alert}</dd>
       </dl>
-      <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-      <pre class="body" tabindex="0" role="region" aria-label="Message body">{message.body}</pre>
+      <MessageBody {message} label="Body of message {i + 1}" />
     {:else}
       <p class="muted">This firing did not send a notification.</p>
     {/each}
@@ -50,3 +50,7 @@
     {#if result && 'error' in result}<p class="muted">{result.error}</p>{/if}
   {/if}
 </section>
+
+<style>
+  .kv:not(:first-of-type) { margin-top: var(--s5); }
+</style>

@@ -1,0 +1,48 @@
+// The event time of a backtest. Unlike the watermark of a job, it depends only on the records, not on how fast they are read.
+// Performs no I/O.
+//
+// Owner: the dataflow of the backtest.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "weir/columnar/batch.h"
+#include "weir/streams/frontier.h"
+#include "weir/streams/plan.h"
+
+namespace weir::engine {
+
+class BacktestClock {
+ public:
+  using Time = columnar::TimestampUs;
+
+  // Declares a partition that has records before the offset `end`. It holds back event time until they have been read.
+  void add_partition(size_t source, PartitionIndex partition, Offset end);
+  // Accounts for `rows` of `definition`, and returns those whose event time is before `until`.
+  columnar::Batch observe(size_t source, const streams::SourceDefinition& definition, const columnar::Batch& rows, Time until);
+  // The time that all partitions have reached, except those that were read to their end.
+  Time watermark(const std::vector<streams::Position>& positions);
+
+  bool has_records() const { return newest_ != streams::kNoTime; }
+  Time oldest() const { return oldest_; }
+  Time newest() const { return newest_; }
+  // The event time of a running alert at the wall clock time `now`: it has followed the wall clock since the last record.
+  Time current(Time now) const;
+
+ private:
+  struct Unfinished {
+    Offset end;
+    Time watermark = streams::kNoTime;
+  };
+
+  std::map<std::pair<size_t, int32_t>, Unfinished> unfinished_;  // by source and partition
+  Time oldest_ = INT64_MAX;
+  Time newest_ = streams::kNoTime;
+  Time last_timestamp_ = 0;  // of a record
+};
+
+}  // namespace weir::engine

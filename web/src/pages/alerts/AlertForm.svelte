@@ -1,0 +1,135 @@
+<!-- Creates an alert, or edits `stored`. The form shows the statement that it executes. -->
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import Code from '../../parts/Code.svelte';
+  import Field from '../../parts/Field.svelte';
+  import SqlError from '../../parts/SqlError.svelte';
+  import { error_of, run_sql } from '../../lib/api.js';
+  import { quoted } from '../../lib/names.js';
+  import { describe } from '../../lib/query.js';
+  import { href_of, route } from '../../lib/route.svelte.js';
+  import Backtest from './Backtest.svelte';
+  import ConditionFields from './ConditionFields.svelte';
+  import ReceiverFields from './ReceiverFields.svelte';
+  import TestDialog from './TestDialog.svelte';
+  import TestResults from './TestResults.svelte';
+  import TimingFields from './TimingFields.svelte';
+  import type { Mode, Query } from './condition.js';
+  import { alert_path, clauses_of, is_single_statement, without_semicolon, type Definition, type TestResult } from './definition.js';
+  import { kPresets, missing_argument } from './presets.js';
+
+  let { initial, stored = null }: { initial: Definition; stored?: string | null } = $props();
+
+  const kModes = { threshold: 'A value crosses a threshold', absence: 'Events stop arriving', lag: 'A consumer group lags', sql: 'A SQL query returns a row' };
+  const kDescribeDelay = 300; // ms after the last change of the query
+
+  let alert = $state(untrack(() => structuredClone(initial)));
+  let name = $state(untrack(() => stored ?? ''));
+  let mode = $state<Mode>(untrack(() => (initial.query ? 'sql' : 'threshold')));
+  let columns = $state.raw<string[]>([]);
+  let error = $state<string | null>(null);
+  let is_saving = $state(false);
+  let is_testing = $state(false);
+  let tested = $state.raw<TestResult[]>([]);
+
+  const clauses = $derived(clauses_of(alert));
+  const sql_name = $derived(quoted((stored ?? name.trim()) || 'new_alert'));
+  const statement = $derived(`CREATE ${stored == null ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`);
+  const incomplete = $derived.by(() => {
+    if (!alert.query.trim()) return 'Complete the condition.';
+    if (!is_single_statement(alert.query)) return 'The query must be a single statement.';
+    const missing = alert.notifications.map(missing_argument).find(Boolean);
+    return missing ? `Enter ${missing}, or remove the receiver.` : null;
+  });
+
+  const use = (query: Query | null) => {
+    alert.query = query?.query ?? '';
+    alert.key = query?.key ?? null;
+  };
+  $effect(() => {
+    const query = alert.query;
+    const load = async () => {
+      const found = query.trim() ? await describe(without_semicolon(query)) : null;
+      if (query === alert.query) columns = found?.map((column) => column.name) ?? [];
+    };
+    const timer = setTimeout(() => void load(), kDescribeDelay);
+    return () => clearTimeout(timer);
+  });
+  $effect(() => {
+    route.may_leave = () => !alert.query || clauses === clauses_of(initial) || confirm('Discard the changes to this alert?');
+    return () => (route.may_leave = null);
+  });
+
+  const save = async (event: SubmitEvent) => {
+    event.preventDefault();
+    if (incomplete || is_saving) return;
+    const saved = stored ?? name.trim();
+    is_saving = true;
+    error = error_of(await run_sql(statement));
+    is_saving = false;
+    if (error != null) return;
+    route.may_leave = null;
+    route.go(alert_path(saved));
+  };
+</script>
+
+<div class="alert-form">
+  <form onsubmit={save}>
+    <section class="s" aria-labelledby="form-condition">
+      <header><h2 id="form-condition">Condition</h2></header>
+      <div class="fields">
+        <Field label="Name"><input type="text" required pattern=".*\S.*" spellcheck="false" readonly={stored != null} bind:value={name} /></Field>
+        <Field label="Fire when">
+          <select bind:value={mode}>{#each Object.entries(kModes) as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
+        </Field>
+      </div>
+      <ConditionFields {mode} change={use} />
+      {#if mode === 'sql'}
+        <Field label="Query" hint="The alert fires for each new row."><textarea rows="6" spellcheck="false" bind:value={alert.query}></textarea></Field>
+      {/if}
+    </section>
+    <section class="s" aria-labelledby="form-receivers">
+      <header><h2 id="form-receivers">Receivers</h2></header>
+      {#each alert.notifications as notification, i (notification)}
+        <ReceiverFields bind:notification={alert.notifications[i]!} remove={() => alert.notifications.splice(i, 1)} />
+      {:else}
+        <p class="note">Without a receiver, firings are only listed.</p>
+      {/each}
+      <div class="row">
+        <span class="note">Add</span>
+        {#each Object.entries(kPresets) as [label, preset] (label)}
+          <button type="button" class="b" aria-label="Add {label}" onclick={() => alert.notifications.push(structuredClone(preset))}>{label}</button>
+        {/each}
+      </div>
+      <p class="note">Placeholders: {[...columns, 'alert.title', 'alert.text'].map((column) => `{{${column}}}`).join(' ')}</p>
+    </section>
+    <TimingFields bind:alert {columns} has_key={mode === 'sql'} />
+    {#if error != null}<SqlError {error} />{/if}
+    <div class="row">
+      <button type="submit" class="b main" disabled={incomplete != null || is_saving}>{stored == null ? 'Create alert' : 'Save alert'}</button>
+      <button type="button" class="b" disabled={incomplete != null || !alert.notifications.length} onclick={() => (is_testing = true)}>Send test</button>
+      <a class="b" href={href_of('alerts') + (stored == null ? '' : '?alert=' + encodeURIComponent(stored))}>Cancel</a>
+      {#if incomplete}<span class="note">{incomplete}</span>{/if}
+    </div>
+    <TestResults results={tested} />
+  </form>
+  <div class="preview">
+    <section class="s" aria-labelledby="form-statement">
+      <header><h2 id="form-statement">Statement</h2></header>
+      {#if alert.query.trim()}<Code text={statement} label="SQL of the alert" />{:else}<p class="note">It appears once the condition is complete.</p>{/if}
+    </section>
+    <Backtest name={stored ?? name.trim()} {clauses} disabled={incomplete != null} />
+  </div>
+</div>
+{#if is_testing}<TestDialog alert="{sql_name} {clauses}" done={(results) => (tested = results)} close={() => (is_testing = false)} />{/if}
+
+<style>
+  .alert-form { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: var(--s5) var(--s6); align-items: start; }
+  form, .preview, form :global(section) { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); overflow-wrap: anywhere; }
+  form, .preview { gap: var(--s4); }
+  form :global(section > header) { margin: 0; }
+  form :global(.fields) { display: grid; grid-template-columns: repeat(auto-fit, minmax(160px, 1fr)); gap: var(--s3); }
+  form :global(.check) { display: flex; align-items: center; gap: 6px; min-height: 24px; font-size: var(--t2); }
+  .preview :global(.code) { white-space: pre-wrap; }
+  @media (max-width: 960px) { .alert-form { grid-template-columns: minmax(0, 1fr); } }
+</style>

@@ -1,0 +1,95 @@
+<!-- The condition of an alert, chosen without SQL. `change` receives its query, or null while a choice is missing. -->
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import Field from '../../parts/Field.svelte';
+  import { is_number, type Column } from '../../lib/query.js';
+  import { live } from '../../live/live.svelte.js';
+  import { kObjects } from '../../live/objects.svelte.js';
+  import { columns_of, kTopicNames, relations } from '../sql/relations.js';
+  import { is_time, kComparisons, query_of, type Condition, type Mode, type Query } from './condition.js';
+
+  let { mode, change }: { mode: Mode; change: (query: Query | null) => void } = $props();
+
+  $effect(() => live.subscribe([kObjects, kTopicNames]));
+  const choices = $derived(relations().filter(({ kind }) => kind !== 'dashboard'));
+  const chosen: Condition = $state({
+    relation: '', column: '', comparison: '>', value: '', key: '', time: '', is_latest: false, minutes: 10, group: '',
+  });
+  let columns = $state.raw<Column[] | null>([]); // null while they are loaded
+  const has_records = $derived(columns?.some(({ name }) => name === '_offset') ?? false);
+  const times = $derived(columns?.filter(is_time) ?? []);
+
+  const choose = async (relation: string) => {
+    chosen.relation = relation;
+    columns = null;
+    const found = await columns_of(relation);
+    if (relation !== chosen.relation) return;
+    const own = found.filter(({ name }) => !name.startsWith('_'));
+    chosen.column = (own.find(is_number) ?? own[0])?.name ?? '';
+    chosen.key = own.find(({ type }) => type === 'text')?.name ?? '';
+    // The event time of a topic is the timestamp of its records.
+    chosen.time = relation.startsWith('topics.') ? '_timestamp' : (found.find(is_time)?.name ?? '');
+    chosen.is_latest = false;
+    columns = found;
+  };
+
+  $effect(() => {
+    if (mode === 'sql') return;
+    const query = query_of(mode, chosen, columns ?? []);
+    untrack(() => change(query));
+  });
+</script>
+
+{#snippet options(listed: Column[])}
+  {#each listed as { name } (name)}<option value={name}>{name}</option>{/each}
+{/snippet}
+
+{#if mode === 'lag'}
+  <div class="fields">
+    <Field label="Consumer group" hint="Leave empty for every group."><input type="text" spellcheck="false" bind:value={chosen.group} /></Field>
+    <Field label="Minutes of lag" hint="The age of the oldest record that is not consumed.">
+      <input type="number" min="0" step="any" bind:value={chosen.minutes} />
+    </Field>
+  </div>
+{:else if mode !== 'sql'}
+  <div class="fields">
+    <Field label="View, source or topic">
+      <select value={chosen.relation} onchange={(event) => choose(event.currentTarget.value)}>
+        <option value="" disabled>{choices.length ? 'Choose' : 'None exists yet'}</option>
+        {#each choices as { name, kind } (name)}<option value={name}>{name} ({kind})</option>{/each}
+      </select>
+    </Field>
+    {#if columns?.length}
+      <Field label="For each">
+        <select bind:value={chosen.key}><option value="">(all rows together)</option>{@render options(columns)}</select>
+      </Field>
+      {#if mode === 'absence' || chosen.is_latest}
+        <Field label="Time column"><select bind:value={chosen.time}>{@render options(times)}</select></Field>
+      {/if}
+    {/if}
+  </div>
+  {#if columns?.length && mode === 'threshold'}
+    <div class="fields">
+      <Field label="Column"><select bind:value={chosen.column}>{@render options(columns)}</select></Field>
+      <Field label="Comparison">
+        <select bind:value={chosen.comparison}>
+          {#each Object.entries(kComparisons) as [sign, words] (sign)}<option value={sign}>{words}</option>{/each}
+        </select>
+      </Field>
+      <Field label="Value"><input type="text" spellcheck="false" bind:value={chosen.value} /></Field>
+    </div>
+    {#if has_records}
+      <label class="check">
+        <input type="checkbox" bind:checked={chosen.is_latest} />
+        Compare only the latest record, so that the condition ends when the value is back to normal
+      </label>
+    {/if}
+  {:else if columns?.length}
+    <div class="fields">
+      <Field label="Minutes without an event"><input type="number" min="0" step="any" bind:value={chosen.minutes} /></Field>
+    </div>
+    {#if !times.length}<p class="note warn">{chosen.relation} has no timestamp column.</p>{/if}
+  {:else if columns && chosen.relation}
+    <p class="note warn">The columns of {chosen.relation} could not be determined. A topic needs at least one record.</p>
+  {/if}
+{/if}

@@ -1,0 +1,92 @@
+// The definition of an alert as GET /api/alerts returns it (docs/http.md, "Alerts"), and the SQL that the form writes for it.
+import { sql_literal } from '../../lib/command.js';
+import { quoted } from '../../lib/names.js';
+
+export interface Notification {
+  type: 'email' | 'webhook';
+  arguments: Record<string, string>;
+}
+export interface Definition {
+  query: string;
+  key: string[] | null;
+  delay: string | null;
+  cooldown: string | null;
+  options: Record<string, string>;
+  emit_on_window_close: boolean;
+  notifications: Notification[];
+  send_resolved: boolean;
+  group_by: string[];
+  group_wait: string | null;
+  limit_per_hour: number | null;
+}
+export interface Silence {
+  where: string | null;
+  until: number;
+  user: string | null;
+  comment: string | null;
+}
+export interface Alert {
+  name: string;
+  unit: string;
+  paused: boolean;
+  error: string | null;
+  silences: Silence[];
+  definition: Definition | null; // null if the user may not see it
+}
+
+// A row of TEST ALERT.
+export interface TestResult {
+  recipient: string;
+  state: string;
+  detail: string | null;
+}
+
+export const alert_path = (name: string): string => '/alerts?alert=' + encodeURIComponent(name);
+
+export const new_definition = (query: string): Definition => ({
+  query,
+  key: null,
+  delay: null,
+  cooldown: '1 hour',
+  options: {},
+  emit_on_window_close: false,
+  notifications: [{ type: 'email', arguments: { to: '' } }],
+  send_resolved: false,
+  group_by: [],
+  group_wait: null,
+  limit_per_hour: null,
+});
+
+export const without_semicolon = (query: string): string => query.trim().replace(/;+$/, '');
+
+const kQuotedOrComment = /\be'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|(\$\w*\$).*?\1|--[^\n]*|\/\*.*?\*\//gis;
+// A query can come from a link, so it must not bring further statements with it.
+export const is_single_statement = (query: string): boolean =>
+  !without_semicolon(query).replace(kQuotedOrComment, '').includes(';');
+
+const list_of = (columns: string[]): string => `(${columns.map(quoted).join(', ')})`;
+
+const call_of = ({ type, arguments: values }: Notification): string => {
+  const given = Object.entries(values).map(([name, value]) => `${name === 'to' ? name : quoted(name)} => ${sql_literal(value)}`);
+  return `${type}(${given.join(',\n    ')})`;
+};
+
+// The part of CREATE ALERT, BACKTEST ALERT and TEST ALERT that follows the name.
+export const clauses_of = (alert: Definition): string => {
+  const options = Object.entries(alert.options).map(([name, value]) => `${name} = ${sql_literal(value)}`);
+  const group = alert.group_by.length ? `GROUP BY ${list_of(alert.group_by)}` : 'GROUP';
+  return [
+    options.length ? `WITH (${options.join(', ')}) AS` : 'AS',
+    without_semicolon(alert.query),
+    alert.emit_on_window_close && 'EMIT ON WINDOW CLOSE',
+    alert.key?.length && `KEY ${list_of(alert.key)}`,
+    alert.delay && `DELAY ${sql_literal(alert.delay)}`,
+    alert.cooldown && `COOLDOWN ${sql_literal(alert.cooldown)}`,
+    alert.notifications.length && `NOTIFY ${alert.notifications.map(call_of).join(',\n  ')}`,
+    alert.send_resolved && 'SEND RESOLVED',
+    alert.group_wait && `${group} WAIT ${sql_literal(alert.group_wait)}`,
+    alert.limit_per_hour != null && `LIMIT ${alert.limit_per_hour} PER HOUR`,
+  ]
+    .filter(Boolean)
+    .join('\n  ');
+};
