@@ -177,6 +177,7 @@ class PermissionsTest(NodeTest):
             "SHOW STATISTICS v",
             "EXPLAIN MATERIALIZED VIEW v",
             "SELECT * FROM v AS OF now()",
+            "BACKTEST ALERT AS SELECT n FROM v",
             "CREATE INDEX i ON v (n)",
         ]:
             error = as_bob(statement).stderr

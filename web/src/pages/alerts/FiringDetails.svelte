@@ -3,7 +3,7 @@
   import Delivery from './Delivery.svelte';
   import Records from './Records.svelte';
   import Timeline from './Timeline.svelte';
-  import { get_json, type ApiResult } from '../../lib/api.js';
+  import { get_json, type ApiError, type ApiResult } from '../../lib/api.js';
   import { firing_of, details_of, title_of, type Evidence, type Firing } from '../../lib/firing.js';
   import { duration, plural } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
@@ -25,7 +25,7 @@
     void get_json<Row & { records: Evidence['records']; messages: Evidence['messages'] }>('/api/firings/' + encodeURIComponent(requested)).then((got) => {
       if (requested !== id) return;
       const value = 'value' in got ? { ...firing_of(got.value), records: got.value.records ?? [], messages: got.value.messages ?? [] } : null;
-      result = { id: requested, result: value ? { value } : (got as { error: string }) };
+      result = { id: requested, result: value ? { value } : (got as ApiError) };
     });
   });
   const shown = $derived(result && 'value' in result.result ? result.result.value : null);
