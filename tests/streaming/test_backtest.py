@@ -95,7 +95,7 @@ class BacktestTest(NodeTest):
         # Property: a backtest never passes off missing history as a quiet period. Fails if it is silent about deleted records,
         # or accepts a relation without history or an impossible period.
         node = self.start_with_old_records()
-        node.command("topic", "truncate", "readings", "--before", "4", "--yes")
+        node.command("topic", "delete-records", "readings", "--before", "4")
         self.assertIn('retention has removed records of topic "readings"', backtest(node, f"AS {OLD}")[2])
         for text, error in {
             "AS SELECT node_id FROM weir.nodes WHERE NOT is_up": "has no history",
