@@ -16,6 +16,8 @@ constexpr Duration kFeedPollInterval = 250ms;  // for the queries that read the 
 constexpr Duration kFastCallTimeMax = 100ms;   // then the unfinished queries are canceled, and become slow
 constexpr Duration kTopicScanIntervalMin = 1s;
 constexpr int kFeedTimeDivisor = 5;
+// Unused time is saved up for this long, so that one delayed round does not postpone the next.
+constexpr Duration kFeedBurst = 1s;
 
 // The interval of a slow query that has the engine's share to itself.
 Duration own_interval(const DashboardFeeds::Schedule& schedule) {
@@ -54,6 +56,7 @@ Task<void> DashboardFeeds::close() {
 Task<void> DashboardFeeds::run(DashboardFeeds* self) {
   runtime::Executor& executor = self->env_.executor;
   const runtime::StopToken stop = self->stop_.token();
+  MonoTime earliest = {};  // for the next round, given the time that earlier rounds took
   while (!stop.stop_requested()) {
     self->due_.reset();
     const MonoTime began = executor.now();
@@ -66,8 +69,8 @@ Task<void> DashboardFeeds::run(DashboardFeeds* self) {
     self->start_slow_queries();
     // A call that waits for a restarting engine takes long, but none of its time.
     const Duration took = std::min<Duration>(executor.now() - began, 2 * kFastCallTimeMax * std::ssize(self->feeds_));
-    (void)co_await runtime::sleep_until(executor, began + std::max<Duration>(Live::kEventIntervalMin, took * kFeedTimeDivisor),
-                                        stop);
+    earliest = began + (std::max<Duration>(earliest - began, -kFeedBurst) + took * kFeedTimeDivisor);
+    (void)co_await runtime::sleep_until(executor, std::max(earliest, began + Live::kEventIntervalMin), stop);
     (void)co_await self->due_.wait(executor, self->feeds_.empty() ? Deadline::never() : Deadline::at(began + kFeedPollInterval),
                                    stop);
   }
@@ -119,7 +122,8 @@ void DashboardFeeds::store(Feed& feed, engine::PanelRows result, MonoTime began)
   schedule.version = result.version;
   schedule.ran = began;
   schedule.time = result.time;
-  const Duration interval = schedule.is_slow ? interval_of(schedule) : Duration(0);
+  // One slow run may be due to a busy machine, so only the second one is followed by a pause.
+  const Duration interval = schedule.is_slow && was_slow ? interval_of(schedule) : Duration(0);
   schedule.due = began + interval;
   if (interval > 2 * kTopicScanIntervalMin && result.error.empty()) {
     engine::append_warning(
