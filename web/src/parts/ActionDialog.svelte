@@ -30,6 +30,8 @@
 
   $effect(() => dialog.showModal());
 
+  const reveal = (element: HTMLElement) => element.scrollIntoView({ block: 'center' });
+
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
     if (is_blocked) return;
@@ -60,8 +62,8 @@
       <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
       <pre class="code command" tabindex="0" role="region" aria-label="Equivalent command">{command}</pre>
     </div>
-    {#if error != null}<SqlError {error} />{/if}
-    <div class="row">
+    {#if error != null}<div use:reveal><SqlError {error} /></div>{/if}
+    <div class="row buttons">
       <button type="button" class="b push" disabled={is_running} onclick={() => dialog.close()}>Cancel</button>
       <button type="submit" class="b" class:main={confirm == null} class:danger={confirm != null} disabled={is_blocked}>{verb}</button>
     </div>
@@ -73,5 +75,7 @@
   dialog.wide { width: min(880px, calc(100vw - 32px)); }
   form { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); overflow-wrap: anywhere; }
   h2 { font-size: var(--t3); }
+  .buttons { position: sticky; bottom: calc(-1 * var(--s4)); margin: calc(-1 * var(--s2)) 0 calc(-1 * var(--s4)); padding: var(--s2) 0 var(--s4); }
+  .buttons { background: var(--sheet); }
   .command { max-height: 200px; white-space: pre-wrap; }
 </style>

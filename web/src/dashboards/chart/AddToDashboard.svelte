@@ -2,7 +2,6 @@
 <script lang="ts">
   import { onDestroy, untrack } from 'svelte';
   import { run_sql } from '../../lib/api.js';
-  import { sql_command } from '../../lib/command.js';
   import { quoted } from '../../lib/names.js';
   import type { Cell, Column } from '../../lib/query.js';
   import ActionDialog from '../../parts/ActionDialog.svelte';
@@ -85,7 +84,7 @@
   <ActionDialog
     title="Add to dashboard"
     verb="Add"
-    command={unusable == null ? sql_command(script) : ''}
+    command={unusable == null ? script : ''}
     disabled={!is_inspected || !destination.is_ready}
     {run}
     close={() => outcome || props.close()}

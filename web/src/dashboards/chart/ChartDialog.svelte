@@ -1,7 +1,6 @@
 <!-- The form of "Chart this". One request creates the source, the materialized view and the panel, so all or none of them exist. -->
 <script lang="ts">
   import { untrack } from 'svelte';
-  import { sql_command } from '../../lib/command.js';
   import { short } from '../../lib/format.js';
   import ActionDialog from '../../parts/ActionDialog.svelte';
   import SqlError from '../../parts/SqlError.svelte';
@@ -50,7 +49,7 @@
   const records_read = $derived(is_surveyed ? form.preview.records_read : form.surveying.records_read);
 </script>
 
-<ActionDialog title="Chart {input.topic}" verb="Create chart" command={sql_command(sql)} disabled={!is_surveyed || !destination.is_ready} {run} {close} wide>
+<ActionDialog title="Chart {input.topic}" verb="Create chart" command={sql} disabled={!is_surveyed || !destination.is_ready} {run} {close} wide>
   <ChartFields {form} times={input.times} />
   <section class="preview" aria-label="Preview" aria-busy={!is_surveyed || form.preview.is_running}>
     {#if !result || form.preview.is_running}<p class="muted">Reading the topic…{records_read ? ` ${short(records_read)} records` : ''}</p>

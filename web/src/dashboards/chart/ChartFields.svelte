@@ -36,5 +36,5 @@
 </div>
 
 <style>
-  .fields { display: grid; grid-template-columns: repeat(auto-fit, minmax(124px, 1fr)); gap: var(--s3); }
+  .fields { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(190px, 45%), 1fr)); gap: var(--s3); }
 </style>

@@ -2,7 +2,6 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { error_of, run_sql } from '../../lib/api.js';
-  import { sql_command } from '../../lib/command.js';
   import ActionDialog from '../../parts/ActionDialog.svelte';
   import Field from '../../parts/Field.svelte';
   import type { Dashboard } from '../model.js';
@@ -37,7 +36,7 @@
   };
 </script>
 
-<ActionDialog title="Save dashboard" verb={stored && !replaces ? 'Save a copy' : 'Save'} command={sql_command(statement)} disabled={!name} {run} {close} wide>
+<ActionDialog title="Save dashboard" verb={stored && !replaces ? 'Save a copy' : 'Save'} command={statement} disabled={!name} {run} {close} wide>
   <Field label="Name" hint={stored ? 'With another name, a copy is saved.' : 'The name appears in the URL and in SQL.'}>
     <input type="text" required spellcheck="false" bind:value={name} />
   </Field>

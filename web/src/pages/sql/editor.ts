@@ -101,7 +101,7 @@ export const edit = (
         syntaxHighlighting(colors),
         wrong,
         look,
-        EditorView.contentAttributes.of({ 'aria-label': 'SQL', spellcheck: 'false' }),
+        EditorView.contentAttributes.of({ 'aria-label': 'SQL', spellcheck: 'false', tabindex: '0' }),
         EditorView.updateListener.of((update) => update.docChanged && handlers.changed(update.state.doc.toString())),
       ],
     }),
