@@ -1,6 +1,8 @@
 """Silences, pauses, test messages, resolutions, groups and HTML mails, through the real program."""
 
+import datetime
 import email.header
+import json
 
 from alert_receiver import HOT, AlertTest
 from node import Failure
@@ -76,6 +78,35 @@ class AlertNotificationsTest(AlertTest):
         definition = self.node.request("/api/alerts/hot")["definition"]
         self.assertEqual(definition["query"] + " KEY (sensor)", HOT)
         self.assertEqual([definition[name] for name in ("group_by", "group_wait", "limit_per_hour")], [["room"], "1 second", 2])
+
+    def test_storm_sends_one_summary(self):
+        # Property: the limit and the count of suppressed firings survive a crash, and one summary reports them. Fails if a
+        # restart allows more messages, or if the summary reaches an address that depends on a row.
+        node = self.node
+        start = datetime.datetime.now(datetime.UTC) - datetime.timedelta(minutes=50)
+
+        def produce(sensors, celsius, minutes):
+            at = (start + datetime.timedelta(minutes=minutes)).isoformat()
+            node.produce_lines("readings", [json.dumps({"sensor": sensor, "celsius": celsius, "at": at}) for sensor in sensors])
+
+        node.create_topic("readings")
+        node.sql(
+            """CREATE SOURCE readings (sensor int, celsius int, at timestamptz, WATERMARK FOR at AS at) WITH (topic = 'readings');
+               CREATE ALERT hot AS SELECT sensor FROM readings WHERE celsius > 30
+                 NOTIFY email(to => 'ops@plant.example, {{sensor}}@plant.example') LIMIT 2 PER HOUR"""
+        )
+        produce(range(40), 35, 0)
+        self.eventually(lambda: sorted(state for _, state in self.states()), ["sent"] * 2 + ["suppressed"] * 38)
+        node.restart()
+        produce([0], 20, 10)
+        self.eventually(lambda: [(entry["state"], entry["count"]) for entry in self.entries("summary")], [("sent", 38)])
+        mails = {mail["Message-ID"]: mail for mail in node.mail.messages}.values()
+        self.assertEqual(len(mails), 5)
+        [summary] = [mail for mail in mails if mail["Subject"] == "hot: 38 firings suppressed"]
+        self.assertEqual(summary["To"], "ops@plant.example")
+        self.assertIn("and 28 more", summary.get_payload())
+        produce([100], 35, 20)
+        self.eventually(lambda: self.states()[-1], (100, "suppressed"))
 
     def test_test_messages(self):
         # Property: a test reports the result of each receiver, is marked, and changes no object. Fails if it takes an address
