@@ -21,6 +21,6 @@
 </div>
 
 <style>
-  .headline { display: flex; grid-column: 1; align-items: center; gap: var(--s2); }
-  @media (max-width: 760px) { .headline { grid-column: 1 / -1; justify-content: space-between; } }
+  .headline { display: flex; grid-column: 1; align-items: flex-end; justify-content: space-between; gap: var(--s2); }
+  @media (max-width: 760px) { .headline { grid-column: 1 / -1; } }
 </style>

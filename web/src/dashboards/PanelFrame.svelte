@@ -10,7 +10,7 @@
   import PanelMenu from './PanelMenu.svelte';
   import { firing_cells, firings_panel, kFiringColumns } from './firings.js';
   import Scroller from './kinds/Scroller.svelte';
-  import type { Panel } from './model.js';
+  import { size_of, type Panel } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
   import type { Range } from './selection.js';
   import { is_time } from './values.js';
@@ -25,6 +25,8 @@
   }
   let { panel, result: queried, range = 'all', choose, create_alert, tools }: Props = $props();
 
+  const kLowPanel = 2; // rows: there is no room for a warning below the body
+
   const id = $props.id();
   let element = $state<HTMLElement>();
 
@@ -32,6 +34,8 @@
   const result = $derived(firings ? { columns: kFiringColumns, rows: firings, updated: live.lost ?? live.now, warnings: [], error: null } : queried);
   const columns = $derived(result?.columns ?? []);
   const rows = $derived(result?.rows ?? []);
+  const warning = $derived(result?.warnings.join('\n'));
+  const is_low = $derived(size_of(panel).height <= kLowPanel);
   const has_time = $derived(columns.some(is_time));
 
   // `live.now` advances once per second, and a result can be newer.
@@ -39,10 +43,16 @@
   const axis = $derived(range === 'all' || !has_time ? null : 'last' in range ? { from: now - range.last, to: now } : range);
 </script>
 
+{#snippet warnings()}<p class="warnings note warn" title={warning}><Icon name="warn" /><span>{warning}</span></p>{/snippet}
+
 <section class="s panel" class:stale={live.epoch?.stopped} role="group" aria-labelledby={id} bind:this={element}>
   <header>
     <h2 {id} title={panel.title}>{panel.title}</h2>
-    <span class="description muted" title={panel.options.description}>{panel.options.description ?? ''}</span>
+    {#if warning && is_low}
+      {@render warnings()}
+    {:else}
+      <span class="description muted" title={panel.options.description}>{panel.options.description ?? ''}</span>
+    {/if}
     <div class="panel-tools">
       {#if tools}
         {@render tools()}
@@ -64,9 +74,7 @@
       <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} range={axis} zoom={choose} />
     {/if}
   </div>
-  {#if result?.warnings.length}
-    <p class="warnings note warn" title={result.warnings.join('\n')}><Icon name="warn" /><span>{result.warnings.join(' ')}</span></p>
-  {/if}
+  {#if warning && !is_low}{@render warnings()}{/if}
 </section>
 
 <style>
@@ -79,6 +87,8 @@
   .error { font-size: var(--t2); overflow-wrap: anywhere; }
   .warnings { display: flex; gap: var(--s1); margin-top: var(--s1); }
   .warnings span { display: -webkit-box; overflow: hidden; -webkit-box-orient: vertical; -webkit-line-clamp: 2; line-clamp: 2; }
+  header .warnings { flex: 1 1 0; min-width: 16px; margin: 0; }
+  header .warnings span { -webkit-line-clamp: 1; line-clamp: 1; }
   .warn { color: var(--warn); }
   .bad { color: var(--bad); }
   @media (max-width: 860px) { :global(.small) .panel > header { gap: var(--s1); } :global(.small) .panel-tools { gap: 0; } }

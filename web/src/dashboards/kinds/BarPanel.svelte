@@ -75,5 +75,6 @@
   .track { position: relative; grid-column: 2; height: 20px; }
   i { position: absolute; top: 3px; min-width: 1px; height: 14px; forced-color-adjust: none; }
   b { position: absolute; inset-block: -4px; border-left: 1px dashed; }
+  :global(:is(.stale, [data-state=lost])) i { filter: grayscale(1); }
   b.muted { border-left-style: solid; }
 </style>
