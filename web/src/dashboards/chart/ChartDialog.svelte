@@ -50,7 +50,7 @@
 </script>
 
 <ActionDialog title="Chart {input.topic}" verb="Create chart" command={sql} disabled={!is_surveyed || !destination.is_ready} {run} {close} wide>
-  <ChartFields {form} times={input.times} />
+  <ChartFields {form} {input} />
   <section class="preview" aria-label="Preview" aria-busy={!is_surveyed || form.preview.is_running}>
     {#if !result || form.preview.is_running}<p class="muted">Reading the topic…{records_read ? ` ${short(records_read)} records` : ''}</p>
     {:else if result.error != null}<SqlError error={result.error.split('\n')[0]!} />

@@ -1,14 +1,15 @@
 <!-- The selects of "Chart this". -->
 <script lang="ts">
   import Field from '../../parts/Field.svelte';
-  import { kLocalZone, type ChartForm } from './chart_form.svelte.js';
+  import type { ChartForm } from './chart_form.svelte.js';
   import { kAggregates, kIntervals, span_ms, type Aggregate } from './chart_sql.js';
-  import type { TimeField } from './fields.js';
+  import type { TopicInput } from './topic_input.js';
 
-  let { form, times }: { form: ChartForm; times: TimeField[] } = $props();
+  let { form, input }: { form: ChartForm; input: TopicInput } = $props();
 
+  const { times, local_zone } = $derived(input);
   const { choice, retention, retentions } = $derived(form.current);
-  const needs_zone = $derived(choice.time != null && kLocalZone !== 'UTC' && (choice.time.is_local || span_ms(choice.interval) >= span_ms('1 day')));
+  const needs_zone = $derived(choice.time != null && local_zone !== 'UTC' && (choice.time.is_local || span_ms(choice.interval) >= span_ms('1 day')));
   const named = <T extends { label: string }>(list: T[], label: string): T | null => list.find((one) => one.label === label) ?? null;
   const plain = (list: string[]) => list.map((text): [string, string] => [text, text]);
   const labeled = (list: { label: string }[]) => plain(list.map(({ label }) => label));
@@ -32,7 +33,7 @@
     {@render select('Interval', choice.interval, plain(kIntervals), (interval) => form.change({ interval }))}
     {@render select('Keep', retention, [['', 'Indefinitely'], ...plain(retentions)], (length) => form.change({ retention: length }))}
   {/if}
-  {#if needs_zone}{@render select('Zone of the data', choice.zone, plain([kLocalZone, 'UTC']), (zone) => form.change({ zone }))}{/if}
+  {#if needs_zone}{@render select('Zone of the data', choice.zone, plain([local_zone, 'UTC']), (zone) => form.change({ zone }))}{/if}
 </div>
 
 <style>

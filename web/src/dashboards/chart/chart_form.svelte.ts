@@ -16,8 +16,6 @@ const kDefaultBarsMax = 50;
 const kRetainedPoints = 5000; // per series, at least, by default
 const kSummedName = /amount|total|revenue|sales|quantity|qty|count|cost|bytes|units|orders|visits|views|clicks/i;
 
-export const kLocalZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-
 interface Survey {
   records: number;
   readable: number; // records with a time
@@ -48,7 +46,7 @@ export const chart_form = (input: TopicInput) => {
     }) ?? null;
 
   let set = $state.raw<Partial<Choice> & { retention?: string }>({});
-  const zone = $derived(set.zone ?? (input.is_utc ? 'UTC' : kLocalZone));
+  const zone = $derived(set.zone ?? (input.is_utc ? 'UTC' : input.local_zone));
   const surveyed: TimeField = $derived(set.time ?? input.times[0]!);
   const surveying = new WatchedQuery(() => survey_query(input.relation, surveyed, zone));
   const survey: Survey | null = $derived.by(() => {

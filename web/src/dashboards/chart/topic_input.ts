@@ -20,6 +20,7 @@ export interface TopicInput {
   fields: Field[];
   times: TimeField[]; // the best first
   is_utc: boolean; // times without a zone are the records' own timestamps, in UTC
+  local_zone: string; // the browser's time zone, or UTC if the node does not know it
   is_empty: boolean;
 }
 
@@ -44,6 +45,12 @@ const without_wrong_orders = async (relation: string, times: TimeField[], stop: 
       times = times.filter(({ field, day_first }) => field !== time.field || day_first === days_first! > days_second!);
   }
   return times;
+};
+
+const read_local_zone = async (stop: AbortSignal): Promise<string> => {
+  const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const { error } = await query_once(`SELECT now() AT TIME ZONE ${sql_literal(zone)}`, stop);
+  return error == null ? zone : 'UTC';
 };
 
 // Resolves to the input, or to an error.
@@ -75,6 +82,7 @@ export const read_topic_input = async (
     fields,
     times,
     is_utc: Math.abs(lag) < kSameMoment,
+    local_zone: await read_local_zone(stop),
     is_empty: !sample.rows.length || !columns.length,
   };
 };
