@@ -11,6 +11,7 @@ import './links.mjs';
 import './connectors.mjs';
 import './faults.mjs';
 import './search.mjs';
+import './standalone.mjs';
 import './editor.mjs';
 import './cluster.mjs';
 import './dashboards.mjs';
