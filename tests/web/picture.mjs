@@ -12,7 +12,7 @@ try {
   const page = await fixture.page('/dashboards/shop', { width: 1280, height: 926 });
   await until(page, () => document.querySelectorAll('.firings li').length >= 5, 'five shoppers hesitated');
   await until(page, () => !/Loading/.test(document.body.innerText), 'all panels are loaded');
-  await until(page, () => !document.querySelector('.panel .warnings'), 'no query is slow');
+  await until(page, () => !document.querySelector('main .note.warn'), 'no panel has a warning');
   await page.screenshot({ path: file });
 } finally {
   await Fixture.end();
