@@ -126,10 +126,11 @@ void DashboardFeeds::store(Feed& feed, engine::PanelRows result, MonoTime began)
   const Duration interval = schedule.is_slow && was_slow ? interval_of(schedule) : Duration(0);
   schedule.due = began + interval;
   if (interval > 2 * kTopicScanIntervalMin && result.error.empty()) {
-    engine::append_warning(
-        result.warning,
-        fmt::format("updated only every {:.0f} s, because the query takes {:.1f} s; compute it in a materialized view",
-                    in_seconds(interval), in_seconds(result.time)));
+    const std::string reason =
+        own_interval(schedule) > 2 * kTopicScanIntervalMin
+            ? fmt::format("the query takes {:.1f} s; compute it in a materialized view", in_seconds(result.time))
+            : "other slow queries share its time";
+    engine::append_warning(result.warning, fmt::format("updated only every {:.0f} s, because {}", in_seconds(interval), reason));
   }
   feed.state.update(std::move(result), ++revision_);
 }
