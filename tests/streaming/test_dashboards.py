@@ -145,7 +145,8 @@ class DashboardsTest(NodeTest):
         """Property: a slow query runs apart from the others. Fails if they wait until it has reached its time limit."""
         node = self.start(VIEWS)
         node.sql("""CREATE DASHBOARD d (
-          table 'Endless' AS SELECT count(*) FROM generate_series(1, 200000) a, generate_series(1, 200000) b WHERE a + b < b,
+          table 'Endless' AS SELECT count(*) FROM generate_series(1, 3000) a, generate_series(1, 3000) b,
+            generate_series(1, 3000) c WHERE a + b + c < b,
           number 'Sensors' AS SELECT count(*) FROM latest)""")
         viewer = Viewer(self, node, "d")
         viewer.shows("1", [["3"]])
