@@ -18,6 +18,11 @@
 
   const resource = poll<{ objects: SqlObject[] }>(() => '/views?flow=true', kInterval);
   $effect(() => live.subscribe([kTopicNames]));
+  // An object may be selected far down in the table.
+  $effect(() => {
+    void route.id;
+    scrollTo(0, 0);
+  });
 
   const objects = $derived(resource.value?.objects);
   const all = $derived(lineage_of(objects ?? []));

@@ -65,7 +65,7 @@
         {#if plan.is_error}<p class="muted">The plan is not available. {plan.text}</p>
         {:else}
           <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-          <pre class="code plan" tabindex="0" role="region" aria-label="Plan of {object.name}">{plan.text}</pre>
+          <pre class="code" tabindex="0" role="region" aria-label="Plan of {object.name}">{plan.text}</pre>
         {/if}
       </section>
     {/if}
@@ -77,6 +77,5 @@
   .cols { grid-template-columns: minmax(0, 1fr); }
   header a { font-size: var(--t2); overflow-wrap: anywhere; }
   .details :global(.code) { max-height: 360px; overflow: auto; white-space: pre-wrap; }
-  .details .plan { white-space: pre; }
   @media (max-width: 960px) { .details { grid-template-columns: minmax(0, 1fr); } }
 </style>

@@ -46,7 +46,7 @@
             <span class="name">{vertex.name}</span>
             <span class="note">
               {vertex.kind.replace('materialized', 'mat.')}{#if state?.tone},
-                <span class={state.tone}>{state.text}</span>{:else if rate != null}, {rate_text(rate)}{/if}
+                <span class={state.tone}>{state.text.replace('has ', '')}</span>{:else if rate != null}, {rate_text(rate)}{/if}
             </span>
           {/snippet}
           {#if href}<a class="m" {href} aria-current={vertex === selected ? 'true' : undefined}>{@render label()}</a>
