@@ -7,10 +7,11 @@ import signal
 import subprocess
 import tempfile
 import time
+import urllib.request
 from pathlib import Path
 
 import test_view_statements
-from node import Node, NodeTest, free_ports
+from node import WAIT_SECONDS, Node, NodeTest, free_ports
 
 MANUAL = (Path(__file__).resolve().parents[2] / "docs/system-views.md").read_text()
 ALERTS = {name: text for text, name in re.findall(r"```sql\n(CREATE ALERT (\w+) .*?)```", MANUAL, re.DOTALL)}
@@ -144,22 +145,26 @@ class SystemViewsTest(NodeTest):
         """Property: under `weir sql run`, rows outlast the cluster, with a warning. Fails if an outage empties a view."""
         node = self.start_node()
         node.create_topic("orders")
-        port = free_ports(2)
+        port = free_ports(1)
         (node.work / "names.sql").write_text("CREATE MATERIALIZED VIEW names AS SELECT topic, is_stale FROM weir.topics")
         command = [node.weir, "sql", "run", node.work / "names.sql", "--bootstrap-server", f"127.0.0.1:{node.port}"]
-        command += ["--state-dir", node.work / "state", "--http", f"127.0.0.1:{port}", "--postgres", f"127.0.0.1:{port + 1}"]
+        command += ["--state-dir", node.work / "state", "--http", f"127.0.0.1:{port}"]
         process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=node.environment)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
 
         def read():
-            query = node.psql_command("-p", str(port + 1), "-c", "SELECT * FROM names WHERE topic = 'orders'")
-            return subprocess.run(query, capture_output=True, text=True)
+            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+            try:
+                with opener.open(f"http://127.0.0.1:{port}/views/names?topic=orders", timeout=WAIT_SECONDS) as response:
+                    return json.load(response)
+            except OSError:
+                return {}
 
-        self.eventually(lambda: read().stdout, "orders|f\n")
+        self.eventually(lambda: read().get("rows"), [{"topic": "orders", "is_stale": False}])
         node.stop(signal.SIGKILL)
-        self.eventually(lambda: read().stdout, "orders|t\n")
-        self.assertRegex(read().stderr, r"is stale: .* last complete refresh .* ago")
+        self.eventually(lambda: read().get("rows"), [{"topic": "orders", "is_stale": True}])
+        self.assertRegex(read()["warning"], r"is stale: .* last complete refresh .* ago")
 
     def test_object_with_the_same_name(self):
         """Property: an object hides the system view of its name. Fails if it can replace a system view that is being read."""

@@ -79,7 +79,7 @@ describe('pipelines', () => {
     await click(page, 'Resume');
     await submit(page);
     assert.equal((await object_named(kOddName)).paused, false);
-    await node.shell(`${command} --data-dir ${node.data}`);
+    await node.shell(`${command} --server 127.0.0.1:${node.port + 3}`);
     assert.equal((await object_named(kOddName)).paused, true);
   });
 

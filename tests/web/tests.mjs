@@ -12,6 +12,7 @@ import './connectors.mjs';
 import './faults.mjs';
 import './search.mjs';
 import './standalone.mjs';
+import './pipelines.mjs';
 import './editor.mjs';
 import './cluster.mjs';
 import './dashboards.mjs';
