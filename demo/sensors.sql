@@ -45,5 +45,5 @@ CREATE DASHBOARD plant WITH (title = 'Plant temperatures', time_range = '30 minu
   heatmap 'Temperature by room' WITH (width = 7, height = 6, unit = '°C', decimals = 1) AS
     SELECT date_trunc('minute', window_start) AS minute, room, avg(celsius) AS celsius FROM temperatures
     WHERE window_start >= :time_from AND (:room IS NULL OR room = :room) GROUP BY 1, 2,
-  firings 'Silent sensor alerts' WITH (width = 5, height = 6, alert = 'silent_sensor')
+  firings 'Silent sensor alerts' WITH (width = 5, height = 6, alert = 'silent_sensor', template = '{{sensor}} in the {{room}}')
 );
