@@ -86,8 +86,11 @@ class WebAccess : public testing::Test {
   http::Response ask_route(const std::string& user, const std::string& route, const std::string& topic) {
     const size_t space = route.find(' ');
     std::string target = route.substr(space + 1);
-    for (const auto& [name, value] :
-         {std::pair<std::string, std::string>{"{name}", topic}, {"{partition}", "0"}, {"{offset}", "0"}, {"{id}", "1"}}) {
+    for (const auto& [name, value] : {std::pair<std::string, std::string>{"{name}", topic},
+                                      {"{topic}", topic},
+                                      {"{partition}", "0"},
+                                      {"{offset}", "0"},
+                                      {"{id}", "1"}}) {
       if (const size_t at = target.find(name); at != std::string::npos) target.replace(at, name.size(), value);
     }
     if (target == "/api/live") return {};  // streams indefinitely; see topics_seen_by

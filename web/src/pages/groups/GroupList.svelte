@@ -39,8 +39,8 @@
 
 {#if all.length}
   <section class="s">
-    <p class="row">
-      <input type="search" aria-label="Filter" placeholder="Name, type, state or topic" bind:value={filter} />
+    <p class="row filters">
+      <input type="search" aria-label="Filter" placeholder="Filter" bind:value={filter} />
       <select aria-label="Order" bind:value={order}>
         <option value="name">By name</option><option value="lag">By lag in records</option><option value="lag_ms">By lag in time</option>
       </select>
@@ -65,3 +65,7 @@
     <Command text={weir_command('consume', 'orders', '--group', 'billing')} />
   </div>
 {/if}
+
+<style>
+  .filters { margin-bottom: var(--s3); }
+</style>
