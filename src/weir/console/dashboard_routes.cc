@@ -25,7 +25,7 @@ Result<int64_t> range_milliseconds(const http::Field& parameter) {
   if (is_integer && ms >= (is_length ? 1 : -kRangeBoundMaxMs) && ms <= kRangeBoundMaxMs) return ms;
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("{} must be {}, within 1,900 years, not \"{}\"", parameter.name,
-                          is_length ? "all or a number of milliseconds" : "milliseconds since 1970", text));
+                          is_length ? "all or a number of milliseconds" : "a number of milliseconds", text));
 }
 
 }  // namespace
@@ -42,12 +42,14 @@ Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>
       query.variables.emplace_back(name.substr(4), value);
     } else if (name == "null") {
       query.variables.emplace_back(value, std::nullopt);
+    } else if (name == "utc_offset") {
+      WEIR_TRY(query.utc_offset_ms, range_milliseconds(parameter));
     } else if (name == "from" || name == "to" || name == "last") {
       WEIR_TRY(const int64_t ms, range_milliseconds(parameter));
       (name == "from" ? query.from_ms : name == "to" ? query.to_ms : query.last_ms) = ms;
     } else {
       return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("unknown parameter \"{}\"; expected from, to, last, var.NAME or null", name));
+                  fmt::format("unknown parameter \"{}\"; expected from, to, last, utc_offset, var.NAME or null", name));
     }
   }
   if ((query.from_ms || query.to_ms) && (!query.from_ms || !query.to_ms || *query.from_ms > *query.to_ms || query.last_ms))

@@ -22,7 +22,7 @@ uint64_t mixed_version(uint64_t version, const std::string& text) {
 }
 
 sql::DashboardSelection selection_of(const DashboardQuery& query, const sql::Dashboard& dashboard, int64_t now_ms) {
-  sql::DashboardSelection selection{.variables = query.variables};
+  sql::DashboardSelection selection{.variables = query.variables, .utc_offset_us = query.utc_offset_ms * 1000};
   const int64_t last_us = query.last_ms ? *query.last_ms * 1000 : dashboard.time_range_us;
   if (query.from_ms && query.to_ms) {
     selection.from_us = *query.from_ms * 1000;

@@ -28,8 +28,10 @@ std::optional<size_t> first_time_column(const Query& query) {
 Result<PlanPtr> within_time_range(const PlanPtr& plan, size_t column, const DashboardSelection& selection) {
   WEIR_TRY(const ExpressionPtr time, columnar::make_cast(column_of(*plan->schema, column), {TypeKind::kTimestamptz}));
   std::vector<ExpressionPtr> conditions;
+  const int64_t shift = plan->schema->fields[column].type.kind == TypeKind::kTimestamptz ? 0 : selection.utc_offset_us;
   for (const auto& [comparison, bound] : {std::pair(">=", selection.from_us), std::pair("<=", selection.to_us)}) {
-    if (bound) conditions.push_back(checked_call(comparison, {time, columnar::make_literal({{TypeKind::kTimestamptz}, *bound})}));
+    if (bound)
+      conditions.push_back(checked_call(comparison, {time, columnar::make_literal({{TypeKind::kTimestamptz}, *bound + shift})}));
   }
   return filtered(plan, conditions);
 }

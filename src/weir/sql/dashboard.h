@@ -65,6 +65,7 @@ struct DashboardSelection {
   std::optional<columnar::TimestampUs> from_us = {};
   std::optional<columnar::TimestampUs> to_us = {};
   std::vector<std::pair<std::string, std::optional<std::string>>> variables = {};  // the others have their defaults
+  int64_t utc_offset_us = 0;  // of the viewer, for whom a time without a zone is local time
 };
 
 struct PreparedPanel {

@@ -7,12 +7,15 @@
   const loading = $derived(Object.entries(files).find(([file]) => file.toLowerCase() === `../pages/${route.page}.svelte`)?.[1]());
 </script>
 
-{#await loading then page}
-  {#if page}<page.default />{/if}
-{:catch}
-  <div class="head">
-    <h1>Error</h1>
-    <p class="say">This page could not be loaded.</p>
-  </div>
-  <p>The node is unreachable, or it has been upgraded. <button class="b" onclick={() => location.reload()}>Reload</button></p>
-{/await}
+<!-- The key removes the previous page at once, before it sees the ID in the new URL. -->
+{#key route.page}
+  {#await loading then page}
+    {#if page}<page.default />{/if}
+  {:catch}
+    <div class="head">
+      <h1>Error</h1>
+      <p class="say">This page could not be loaded.</p>
+    </div>
+    <p>The node is unreachable, or it has been upgraded. <button class="b" onclick={() => location.reload()}>Reload</button></p>
+  {/await}
+{/key}
