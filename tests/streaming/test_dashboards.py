@@ -141,6 +141,16 @@ class DashboardsTest(NodeTest):
         draft = "CREATE DASHBOARD rooms (variable room DEFAULT 'hall', table 'A' AS SELECT :room IS NULL)"
         self.assertEqual(node.request("/api/dashboards/preview?null=room", draft)["results"]["0"]["edits"], [[["true"]]])
 
+    def test_local_time(self):
+        """Property: a time without a zone is the viewer's local time. Fails if the range selects it as UTC."""
+        node = self.start_node()
+        node.sql("""CREATE DASHBOARD d (
+          line 'Local' AS SELECT to_timestamp(3600 * i)::timestamp, i FROM generate_series(1, 9) AS i,
+          line 'Zoned' AS SELECT to_timestamp(3600 * i), i FROM generate_series(1, 9) AS i)""")
+        hour = 3_600_000
+        viewer = Viewer(self, node, "d", {"from": 4 * hour, "to": 5 * hour, "utc_offset": -2 * hour})
+        self.assertEqual([[row[1] for row in viewer.result(key)["rows"]] for key in "01"], [["2", "3"], ["4", "5"]])
+
     def test_slow_query(self):
         """Property: a slow query runs apart from the others. Fails if they wait until it has reached its time limit."""
         node = self.start(VIEWS)
