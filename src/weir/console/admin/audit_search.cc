@@ -47,7 +47,8 @@ struct AuditEntryFilter {
 
 // An invalid record is listed whatever the filter is, because it may be the result of tampering.
 bool add_audit_entry(codec::JsonWriter& json, const RecordPreview& stored, const AuditEntryFilter& filter) {
-  const Result<codec::JsonValue> record = codec::parse_json(stored.value.text.value_or(""));
+  if (!stored.value.text) return false;  // the writer also stores records without a value
+  const Result<codec::JsonValue> record = codec::parse_json(*stored.value.text);
   if (record && !filter.matches(*record)) return false;
   json.begin_object().field("offset", std::to_string(stored.offset.value()));
   if (record) {
