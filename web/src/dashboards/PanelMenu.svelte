@@ -71,7 +71,8 @@
       {/if}
       <button class="b push">Close</button>
     </form>
-    {#if shown === 'SQL'}<Code text={panel.sql ?? ''} label="SQL" />{:else if result}<Grid columns={result.columns} rows={result.rows} count={result.rows.length} />{/if}
+    {#if shown === 'SQL'}<Code text={panel.sql ?? ''} label="SQL" />
+    {:else if result}<Grid columns={result.columns} rows={result.rows} count={result.rows.length} />{/if}
     {#if result?.error}<SqlError error={result.error} />{/if}
     <Warning text={result?.warnings.join('\n')} />
   </dialog>
@@ -82,7 +83,8 @@
   summary { display: grid; place-items: center; width: 24px; height: 24px; color: var(--muted); list-style: none; cursor: pointer; }
   summary::-webkit-details-marker { display: none; }
   summary:hover, [open] summary { background: var(--hover); color: var(--ink); }
-  .items { position: absolute; top: 26px; right: 0; z-index: 5; display: grid; border: 1px solid var(--edge); border-radius: var(--r2); background: var(--sheet); }
+  .items { position: absolute; top: 26px; right: 0; z-index: 5; display: grid; }
+  .items { border: 1px solid var(--edge); border-radius: var(--r2); background: var(--sheet); }
   .items button { min-height: var(--tap); padding: 0 var(--s3); border: 0; background: none; text-align: left; white-space: nowrap; cursor: pointer; }
   .items button:hover { background: var(--hover); }
   dialog { width: min(880px, calc(100vw - 32px)); background: var(--bg); font-size: var(--t2); }

@@ -28,7 +28,13 @@
       {#each values as choice (choice)}<option value={kPrefix + choice}>{choice}</option>{/each}
     </select>
   {:else}
-    <input type="text" size="12" value={value ?? ''} placeholder={variable.default ?? 'All'} onchange={({ currentTarget }) => choose(currentTarget.value || null)} />
+    <input
+      type="text"
+      size="12"
+      value={value ?? ''}
+      placeholder={variable.default ?? 'All'}
+      onchange={({ currentTarget }) => choose(currentTarget.value || null)}
+    />
   {/if}
 </label>
 {#if problem}<span class="note warn">{problem}</span>{/if}

@@ -23,7 +23,6 @@ const parameters_of = ({ range, variables }: Selection): string[] => {
   if (range === 'all') parts.push('last=all');
   else if (range && 'last' in range) parts.push(`last=${Math.round(range.last)}`);
   else if (range) parts.push(`from=${Math.floor(range.from)}`, `to=${Math.ceil(range.to)}`);
-  // eslint-disable-next-line svelte/prefer-svelte-reactivity
   const utc_offset =
     -new Date(range && range !== 'all' && 'from' in range ? range.from : Date.now()).getTimezoneOffset() * 60_000;
   if (utc_offset) parts.push(`utc_offset=${Math.round(utc_offset)}`);

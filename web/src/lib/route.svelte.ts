@@ -46,7 +46,6 @@ const decoded = (text: string): string => {
 const read = (): Place => {
   const [name, id] = local_path(location.pathname).split('/').filter(Boolean);
   const { search, hash } = location;
-  // eslint-disable-next-line svelte/prefer-svelte-reactivity
   const named = id ? decoded(id) : new URLSearchParams(search).get('id');
   return { page: page_named(name) ?? 'overview', id: named, search, rest: hash.slice(1) };
 };
@@ -60,7 +59,6 @@ class Route {
   readonly rest: string = $derived(this.#at.rest);
   readonly #search = $derived(this.#at.search);
   // To change a parameter, call `set_query`.
-  // eslint-disable-next-line svelte/prefer-svelte-reactivity
   readonly query: URLSearchParams = $derived(new URLSearchParams(this.#search));
 
   // If set, it is called before another page or object is opened, and returns false to stay. For unsaved changes.
@@ -112,7 +110,6 @@ class Route {
       if (!to || event.defaultPrevented || event.button || event.metaKey || event.ctrlKey || event.shiftKey || event.altKey)
         return;
       if (to.hasAttribute('target') || to.hasAttribute('download')) return;
-      // eslint-disable-next-line svelte/prefer-svelte-reactivity
       const url = new URL(to.getAttribute('href') ?? '', location.href); // an SVG link has no `pathname`
       const path = local_path(url.pathname);
       if (url.origin !== location.origin || !page_named(path.split('/')[1])) return;

@@ -26,7 +26,9 @@
   </div>
   {#if is_missing}
     <div class="blank">
-      <p>Weir's brokers serve the registry, and <code>weir sql run</code> does not. Beside Apache Kafka, manage schemas in the registry that you run with it.</p>
+      <p>
+        Weir's brokers serve the registry, and <code>weir sql run</code> does not. Beside Apache Kafka, manage schemas in the registry that you run with it.
+      </p>
     </div>
   {:else}<ResourceError {resource} what="The subjects" />{/if}
   {#if subjects}

@@ -32,7 +32,9 @@
 
   const stop = $derived(drawing && cursor != null ? nearest(drawing.stops, cursor) : -1);
   const lane = $derived(Math.min(chosen_lane, (drawing?.lanes ?? 1) - 1));
-  const reading = $derived(drawing && stop >= 0 && lane >= 0 ? { ...drawing.describe(stop, lane), x: drawing.stops[stop]!, y: drawing.y_of(stop, lane) } : null);
+  const reading = $derived(
+    drawing && stop >= 0 && lane >= 0 ? { ...drawing.describe(stop, lane), x: drawing.stops[stop]!, y: drawing.y_of(stop, lane) } : null,
+  );
 
   const point = (event: PointerEvent) => {
     if (!drawing) return;

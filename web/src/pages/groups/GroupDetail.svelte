@@ -65,7 +65,15 @@
         <ListTable
           label="Lag by partition"
           rows={group.partitions}
-          columns={[['Topic', 150], ['Partition', 70, true], ['Lag (records)', 200, true], ['Lag (time)', 110, true], ['Committed', 130, true], ['End', 130, true], ['Member', null]]}
+          columns={[
+            ['Topic', 150],
+            ['Partition', 70, true],
+            ['Lag (records)', 200, true],
+            ['Lag (time)', 110, true],
+            ['Committed', 130, true],
+            ['End', 130, true],
+            ['Member', null],
+          ]}
         >
           {#snippet cells(row)}
             <td class="m"><a href={href_of('topics', row.topic)}>{row.topic}</a></td><td class="n">{row.partition}</td>

@@ -48,7 +48,15 @@
     <ListTable
       label="Groups"
       rows={shown}
-      columns={[['Group', null], ['Lag (records)', 110, true], ['Lag (time)', 110, true], ['Type', 100], ['State', 160], ['Members', 70, true], ['Topics', null]]}
+      columns={[
+        ['Group', null],
+        ['Lag (records)', 110, true],
+        ['Lag (time)', 110, true],
+        ['Type', 100],
+        ['State', 160],
+        ['Members', 70, true],
+        ['Topics', null],
+      ]}
     >
       {#snippet cells(group)}
         <td class="m"><a href={href_of('groups', group.name)}>{group.name || '""'}</a></td>

@@ -27,7 +27,8 @@
     <tbody>
       {#each groups.slice(0, kShown) as group (group.name)}
         <tr>
-          <td class="m"><a href={href_of('groups', String(group.name))}>{group.name}</a></td><td class="n">{count(group.members)}</td><td class="n">{count(group.lag)}</td>
+          <td class="m"><a href={href_of('groups', String(group.name))}>{group.name}</a></td>
+          <td class="n">{count(group.members)}</td><td class="n">{count(group.lag)}</td>
           <td class="n" class:warn={late(group)}>{behind(group)}</td>
         </tr>
       {/each}

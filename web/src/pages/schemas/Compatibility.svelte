@@ -35,7 +35,13 @@
 {:else}<ResourceError {resource} what="The compatibility level" />{/if}
 
 {#if is_open}
-  <ActionDialog title="Change the compatibility level" verb="Change" command={registry_command(...request)} run={() => resource.change(...request)} close={() => (is_open = false)}>
+  <ActionDialog
+    title="Change the compatibility level"
+    verb="Change"
+    command={registry_command(...request)}
+    run={() => resource.change(...request)}
+    close={() => (is_open = false)}
+  >
     <Field label="Level" hint={kLevels[chosen]}>
       <select bind:value={chosen}>
         {#each Object.keys(kLevels) as name (name)}<option>{name}</option>{/each}

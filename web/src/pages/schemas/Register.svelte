@@ -42,7 +42,9 @@
   {#if !start}
     <Field label="Subject" hint="Serializers use TOPIC-value and TOPIC-key."><input type="text" required spellcheck="false" bind:value={subject} /></Field>
   {/if}
-  <Field label="Format"><select bind:value={type}>{#each Object.entries(kSchemaTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select></Field>
+  <Field label="Format">
+    <select bind:value={type}>{#each Object.entries(kSchemaTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
+  </Field>
   <Field label="Schema"><textarea rows="12" required spellcheck="false" bind:value={schema}></textarea></Field>
   {#each references as reference, i (i)}
     <div class="row reference">

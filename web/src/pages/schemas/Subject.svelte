@@ -76,16 +76,29 @@
     {#if referrers.value?.length}Referenced by schema ID {referrers.value.join(', ')}.{/if}
   </p>
   {#each version.references ?? [] as to, i (i)}
-    <p class="about">Reference <code>{to.name}</code>: <a href="{href_of('schemas', to.subject)}?version={to.version}">{to.subject}, version {to.version}</a></p>
+    <p class="about">
+      Reference <code>{to.name}</code>: <a href="{href_of('schemas', to.subject)}?version={to.version}">{to.subject}, version {to.version}</a>
+    </p>
   {/each}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-  <pre class="code" tabindex="0" role="region" aria-label="Schema">{#if lines}{#each lines as { mark, text }, i (i)}<span class:added={mark === '+'} class:bad={mark === '-'}>{mark} {text + '\n'}</span>{/each}{:else}{formatted(version)}{/if}</pre>
+  <pre class="code" tabindex="0" role="region" aria-label="Schema">{#if lines}{@render differences(lines)}{:else}{formatted(version)}{/if}</pre>
 {/if}
+
+{#snippet differences(all: NonNullable<typeof lines>)}
+  {#each all as { mark, text }, i (i)}<span class:added={mark === '+'} class:bad={mark === '-'}>{mark} {text + '\n'}</span>{/each}
+{/snippet}
 
 {#if is_registering}<Register base={shown.value ?? undefined} done={() => list.refresh()} close={() => (is_registering = false)} />{/if}
 {#if deleted}
   {@const target = deleted.path}
-  <ActionDialog title="Delete {deleted.what}" verb="Delete" confirm={subject} command={registry_command('DELETE', target)} run={() => remove(target)} close={() => (deleted = null)}>
+  <ActionDialog
+    title="Delete {deleted.what}"
+    verb="Delete"
+    confirm={subject}
+    command={registry_command('DELETE', target)}
+    run={() => remove(target)}
+    close={() => (deleted = null)}
+  >
     <p>Deleted versions are no longer listed or used in compatibility checks. Their schema IDs remain valid, so existing records can still be decoded.</p>
   </ActionDialog>
 {/if}

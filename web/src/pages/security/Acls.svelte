@@ -56,7 +56,9 @@
     <Field label="User" hint="* matches all users."><input type="text" required spellcheck="false" bind:value={form.user} /></Field>
     <div class="pair">
       <Field label="Permission"><select bind:value={form.permission}><option>allow</option><option>deny</option></select></Field>
-      <Field label="Type of resource"><select bind:value={form.type}>{#each Object.keys(kOperations) as type (type)}<option>{type}</option>{/each}</select></Field>
+      <Field label="Type of resource">
+        <select bind:value={form.type}>{#each Object.keys(kOperations) as type (type)}<option>{type}</option>{/each}</select>
+      </Field>
     </div>
     {#if form.type !== 'Cluster'}
       <Field label="Name" hint="orders.* matches a prefix, and * all names. Views, alerts and dashboards are authorized as topics.">

@@ -30,9 +30,9 @@
     return '/api/audit?' + new URLSearchParams(pairs.filter(([, value]) => value)).toString();
   }, Infinity);
 
-  let form = $state({ user: '', search: '', hours: '', failed: false });
-  $effect(() => {
-    form = { user: parameter('user'), search: parameter('search'), hours: parameter('hours'), failed: !!parameter('failed') };
+  const form = $derived.by(() => {
+    const fields = $state({ user: parameter('user'), search: parameter('search'), hours: parameter('hours'), failed: !!parameter('failed') });
+    return fields;
   });
   const search = (event: SubmitEvent) => {
     event.preventDefault();
@@ -46,7 +46,10 @@
 
 <ResourceError {resource} what="The audit log" />
 {#if resource.status === 403 && resource.error}
-  <div class="blank"><p>An administrator can grant it with:</p><Command text={weir_command('acl', 'allow', login.user ?? 'ANONYMOUS', 'read', 'topic', '__weir_audit')} /></div>
+  <div class="blank">
+    <p>An administrator can grant it with:</p>
+    <Command text={weir_command('acl', 'allow', login.user ?? 'ANONYMOUS', 'read', 'topic', '__weir_audit')} />
+  </div>
 {:else if resource.value?.enabled === false}
   <div class="blank">
     <p>This cluster has no audit log. Only Weir nodes that require authentication write one; Apache Kafka does not.</p>
@@ -74,7 +77,9 @@
                 {entry.action} <span class="m">{entry.resource}</span>
                 <span class="muted">{entry.details} {entry.count ? `${entry.count} times` : ''}</span>
               </td>
-              <td class="w" class:what={(entry.outcome?.length ?? 0) > 12} class:bad={entry.outcome !== 'done' && entry.outcome !== 'asked'}>{kOutcomes[entry.outcome ?? ''] ?? entry.outcome}</td>
+              <td class="w" class:what={(entry.outcome?.length ?? 0) > 12} class:bad={entry.outcome !== 'done' && entry.outcome !== 'asked'}>
+                {kOutcomes[entry.outcome ?? ''] ?? entry.outcome}
+              </td>
             </tr>
           {/each}
         </tbody>

@@ -80,7 +80,9 @@
         </select>
       </Field>
       {#each form.kind.split(' ') as type (type)}
-        <Field label={kTypes[type]!.title} hint="Leave it empty to set the default."><input type="text" spellcheck="false" bind:value={form.names[type]} /></Field>
+        <Field label={kTypes[type]!.title} hint="Leave it empty to set the default.">
+          <input type="text" spellcheck="false" bind:value={form.names[type]} />
+        </Field>
       {/each}
     {/if}
     {#each names as name (name)}

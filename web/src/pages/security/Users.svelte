@@ -44,7 +44,14 @@
 {/if}
 
 {#if dialog === 'remove'}
-  <ActionDialog title="Remove user" verb="Remove" confirm={name} command={named_command(['user', 'remove'], name)} run={() => resource.change('DELETE', path)} {close}>
+  <ActionDialog
+    title="Remove user"
+    verb="Remove"
+    confirm={name}
+    command={named_command(['user', 'remove'], name)}
+    run={() => resource.change('DELETE', path)}
+    {close}
+  >
     <p>The user can no longer log in, and the user's views, alerts and sinks are paused. The user's ACLs and quotas remain.</p>
     {#if name === login.user}<p class="warn">This is your own user. You will be logged out.</p>{/if}
   </ActionDialog>
@@ -57,9 +64,13 @@
     {close}
   >
     {#if dialog === 'add'}
-      <Field label="Name" hint="A new user has no permissions until an ACL grants them."><input type="text" required autocomplete="off" spellcheck="false" bind:value={name} /></Field>
+      <Field label="Name" hint="A new user has no permissions until an ACL grants them.">
+        <input type="text" required autocomplete="off" spellcheck="false" bind:value={name} />
+      </Field>
     {/if}
-    <Field label="Password" hint="The equivalent command reads it from standard input."><input type="password" required autocomplete="new-password" bind:value={password} /></Field>
+    <Field label="Password" hint="The equivalent command reads it from standard input.">
+      <input type="password" required autocomplete="new-password" bind:value={password} />
+    </Field>
     <Field label="Repeat the password"><input type="password" required autocomplete="new-password" bind:value={repeated} /></Field>
     {#if dialog === 'password'}
       <label class="row"><input type="checkbox" bind:checked={expire_tokens} /> Expire the user's delegation tokens (Weir only)</label>

@@ -22,7 +22,14 @@
   const command = $derived(named_command(['topic', 'delete-records'], name, '--before', before, ...(partition == null ? [] : ['--partition', partition])));
 </script>
 
-<ActionDialog title="Delete records" verb="Delete" confirm={name} {command} run={() => send(query + (partition == null ? '' : `&partition=${partition}`))} {close}>
+<ActionDialog
+  title="Delete records"
+  verb="Delete"
+  confirm={name}
+  {command}
+  run={() => send(query + (partition == null ? '' : `&partition=${partition}`))}
+  {close}
+>
   <p>The records are deleted permanently, even if a consumer has not read them. Views keep the rows that they have computed.</p>
   <Field label="Records">
     <select bind:value={kind}>
@@ -30,6 +37,8 @@
     </select>
   </Field>
   {#if kind === 'time'}<Field label="Time" hint="In your time zone."><input type="datetime-local" step="1" required bind:value={moment} /></Field>
-  {:else if kind === 'offset'}<Field label="Offset" hint="The first offset to keep."><input type="text" inputmode="numeric" pattern="[0-9]+" required bind:value={offset} /></Field>{/if}
+  {:else if kind === 'offset'}
+    <Field label="Offset" hint="The first offset to keep."><input type="text" inputmode="numeric" pattern="[0-9]+" required bind:value={offset} /></Field>
+  {/if}
   <Field label="Partition"><input type="number" min="0" max={partitions - 1} placeholder="All partitions" bind:value={partition} /></Field>
 </ActionDialog>

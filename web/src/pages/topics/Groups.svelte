@@ -18,7 +18,12 @@
 {#if resource.value}
   {@const { groups, warnings } = resource.value}
   {#if warnings.length}<Warning text={['This list may be incomplete:', ...warnings.slice(0, kWarningsMax)].join('\n')} />{/if}
-  <FilteredTable label="groups" items={groups} text_of={(group) => group.name} empty="No group that you may see has members or committed offsets in this topic.">
+  <FilteredTable
+    label="groups"
+    items={groups}
+    text_of={(group) => group.name}
+    empty="No group that you may see has members or committed offsets in this topic."
+  >
     {#snippet head()}<th>Group</th><th>State</th><th class="n">Lag in this topic</th>{/snippet}
     {#snippet row(group)}
       <td class="m"><a href={href_of('groups', group.name)}>{group.name}</a></td><td>{group.state}</td><td class="n">{count(group.lag)}</td>

@@ -71,7 +71,9 @@
   {#if sending && file}
     <div>
       <Progress done={sending.bytes} total={file.size} label="Upload" />
-      <p class="row note">{bytes(sending.bytes)} of {bytes(file.size)} sent <button type="button" class="l push" onclick={() => sending?.stop.abort()}>Stop</button></p>
+      <p class="row note">
+        {bytes(sending.bytes)} of {bytes(file.size)} sent <button type="button" class="l push" onclick={() => sending?.stop.abort()}>Stop</button>
+      </p>
     </div>
   {/if}
 </ActionDialog>
