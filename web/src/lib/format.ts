@@ -74,11 +74,12 @@ export const time = (at: number, decimals = 0): string => {
 };
 export const minute = (at: number): string => time(at).slice(0, 5);
 
-// Includes the date unless it is today.
+// Includes the date unless it is today, and the year unless it is this one.
 export const moment = (at: number, now: number): string => {
   const then = new Date(at);
   if (then.toDateString() === new Date(now).toDateString()) return time(at);
-  return then.toLocaleDateString('en-GB', { day: 'numeric', month: 'short' }) + ' ' + minute(at);
+  const year = then.getFullYear() === new Date(now).getFullYear() ? undefined : 'numeric';
+  return then.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year }) + ' ' + minute(at);
 };
 
 export const utc = (at: number): string => new Date(at).toISOString().replace('T', ' ').replace('Z', ' UTC');

@@ -37,7 +37,7 @@
   <p class="muted">The alert has no receiver for it.</p>
 {:else}
   <ol class="del">
-    {#if firing.error}
+    {#if firing.error && firing.state !== 'missed'}
       <li>
         <Icon name="warn" tone="warn" /><span></span>
         <span>{firing.error}{firing.attempts > 1 ? ` (${plural(firing.attempts, 'attempt')})` : ''}</span>

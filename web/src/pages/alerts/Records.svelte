@@ -18,7 +18,7 @@
 <table class="t recs">
   <thead>
     <tr>
-      <th class="no"><span class="sr">Number</span></th><th class="at">Time</th><th class="where">Record</th>
+      <th class="no"><span class="sr">Number</span></th><th class="at">Time</th><th class="position">Record</th>
       <th class="opt">Value</th>
     </tr>
   </thead>

@@ -66,8 +66,11 @@ export const is_single_statement = (query: string): boolean =>
 
 const list_of = (columns: string[]): string => `(${columns.map(quoted).join(', ')})`;
 
-const call_of = ({ type, arguments: values }: Notification): string => {
-  const given = Object.entries(values).map(([name, value]) => `${name === 'to' ? name : quoted(name)} => ${sql_literal(value)}`);
+// The arguments for resolutions are valid only with SEND RESOLVED.
+const call_of = ({ type, arguments: values }: Notification, send_resolved: boolean): string => {
+  const given = Object.entries(values)
+    .filter(([name]) => send_resolved || !name.startsWith('resolved_'))
+    .map(([name, value]) => `${name === 'to' ? name : quoted(name)} => ${sql_literal(value)}`);
   return `${type}(${given.join(',\n    ')})`;
 };
 
@@ -82,7 +85,7 @@ export const clauses_of = (alert: Definition): string => {
     alert.key?.length && `KEY ${list_of(alert.key)}`,
     alert.delay && `DELAY ${sql_literal(alert.delay)}`,
     alert.cooldown && `COOLDOWN ${sql_literal(alert.cooldown)}`,
-    alert.notifications.length && `NOTIFY ${alert.notifications.map(call_of).join(',\n  ')}`,
+    alert.notifications.length && `NOTIFY ${alert.notifications.map((one) => call_of(one, alert.send_resolved)).join(',\n  ')}`,
     alert.send_resolved && 'SEND RESOLVED',
     alert.group_wait && `${group} WAIT ${sql_literal(alert.group_wait)}`,
     alert.limit_per_hour != null && `LIMIT ${alert.limit_per_hour} PER HOUR`,

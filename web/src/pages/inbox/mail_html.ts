@@ -37,10 +37,10 @@ const copy_of = (element: Element): HTMLElement => {
 };
 
 export const mail_content = (html: string): DocumentFragment => {
-  // The content security policy reports inline styles even in an inert document. Safety does not depend on this step.
+  // The content security policy reports inline styles and handlers even in an inert document. Safety does not depend on this.
   const without_styles = html
     .replace(/<(\/?)style\b/gi, '<$1template')
-    .replace(/<[a-z][^<>]*>/gi, (tag) => tag.replace(/(\s)style(?=\s*=)/gi, '$1data-style'));
+    .replace(/<[a-z][^<>]*>/gi, (tag) => tag.replace(/(\s)(style|on\w+)(?=\s*=)/gi, '$1data-$2'));
   const content = document.createDocumentFragment();
   copy_children(new DOMParser().parseFromString(without_styles, 'text/html').body, content);
   return content;
