@@ -1,4 +1,4 @@
-// A real node without authentication.
+// A real node. It requires authentication only if it is started with the flag --host.
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,7 +19,7 @@ export class RealNode {
     this.url = `http://127.0.0.1:${this.port + 2}`;
     this.bootstrap = `127.0.0.1:${this.port}`;
     const listeners = {
-      'weir.http.listener': `127.0.0.1:${this.port + 2}`,
+      'weir.http.listener': this.url,
       'weir.postgres.listener': `127.0.0.1:${this.port + 3}`,
     };
     const options = Object.entries({ ...listeners, ...overrides }).flatMap(([name, value]) => ['--override', `${name}=${value}`]);
@@ -35,7 +35,8 @@ export class RealNode {
     this.#process = started;
     this.log = '';
     started.stderr.on('data', (text) => (this.log += text));
-    await eventually(async () => started.exitCode != null || (await fetch(`${this.url}/views`)).ok, 'the node is ready');
+    const probe = this.url + (this.#arguments.includes('--host') ? '/readyz' : '/views');
+    await eventually(async () => started.exitCode != null || (await fetch(probe)).ok, 'the node is ready');
     assert.equal(started.exitCode, null, this.log);
   }
 

@@ -17,5 +17,8 @@ import './editor.mjs';
 import './cluster.mjs';
 import './dashboards.mjs';
 import './alerts.mjs';
+import './topics.mjs';
+import './schemas.mjs';
+import './security.mjs';
 
 after(() => Fixture.end());
