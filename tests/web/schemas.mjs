@@ -76,6 +76,7 @@ describe('schemas', () => {
     await shows(page, /Referenced by schema ID/);
 
     const value_base64 = Buffer.from([0, 0, 0, 0, id, 2, 0x61]).toString('base64');
+    await node.weir(['topic', 'create', 'readings']);
     await node.weir(['produce', 'readings', '--input', 'json'], JSON.stringify({ value_base64 }) + '\n');
     const topic = await fixture.page('/topics/readings');
     await shows(topic, /room: "a"[^]*Decoded with schema ID/);

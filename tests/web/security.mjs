@@ -14,7 +14,7 @@ const kActions = [
   ['POST', '/api/topics/made/partitions', { count: 2 }],
   ['POST', '/topics/made?envelope=true', { value: 1 }],
   ['POST', '/topics/made', 'n\n1\n', 'text/csv'],
-  ['PUT', '/api/groups/billing/offsets', { offsets: [{ topic: 'made', partition: 0, offset: '0' }] }],
+  ['PUT', '/api/groups/billing/offsets', { offsets: [{ topic: 'invoices', partition: 0, offset: '0' }] }],
   ['DELETE', '/api/groups/billing'],
   ['DELETE', '/api/topics/made/records?all=true'],
   ['POST', '/registry/subjects/made-value/versions', { schema: '"string"' }],
@@ -70,8 +70,18 @@ describe('security', () => {
   // Fails if an action succeeds without permission or from another site, or is missing from the audit log.
   test('every action is authorized and audited', async () => {
     const [admin, guest] = [await session('admin'), await session('guest')];
+    for (const command of [
+      'weir topic create invoices',
+      'echo 1 | weir produce invoices',
+      'weir consume invoices --group billing --from beginning --max 1',
+    ])
+      await as_owner(command);
     for (const action of kActions) {
-      assert.equal((await guest(action)).status, 403, action.join(' '));
+      // A group that the user may not describe appears not to exist.
+      assert.ok(
+        (action[1].startsWith('/api/groups/') ? [403, 404] : [403]).includes((await guest(action)).status),
+        action.join(' '),
+      );
       assert.equal((await admin(action, { origin: 'http://other.test' })).status, 403, action.join(' '));
       const response = await admin(action);
       assert.equal(response.status, 200, `${action.join(' ')}: ${await response.text()}`);
@@ -159,7 +169,7 @@ describe('security', () => {
     await click(page, 'Search');
     await until(
       page,
-      () => [...document.querySelector('tbody').rows].every((row) => /dave/.test(row.innerText)),
+      () => [...document.querySelector('main tbody').rows].every((row) => /dave/.test(row.innerText)),
       'it is filtered',
     );
     await shows(page, /admin 127\.0\.0\.1\s+HTTP DELETE \/api\/users\/dave\s+done/);

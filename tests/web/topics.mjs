@@ -152,6 +152,7 @@ describe('topics', () => {
 
   // Fails if bytes that are not valid UTF-8 are lost, or a page hides that the node is gone.
   test('shows exact bytes, and reports a lost connection', async () => {
+    await node.weir(['topic', 'create', 'binary']);
     await node.weir(['produce', 'binary', '--input', 'json'], '{"key":"k","value_base64":"/0EA"}\n');
     const page = await fixture.page('/topics/binary');
     await shows(page, /not valid UTF-8/);

@@ -61,8 +61,7 @@
       <p><button class="b main" onclick={open_upload}>Choose a file</button></p>
       <p class="muted">Or send a record, which creates its topic:</p>
       <Command text={`${curl('/topics/readings')} -d '{"sensor":"a1","value":21.5}'`} />
-      <p class="muted">Or run the demo:</p>
-      <Command text="weir demo run" />
+      <p class="muted">Or run the demo with <code>weir demo run</code>.</p>
     </div>
   {/if}
   {#if is_creating}<CreateTopic close={() => (is_creating = false)} />{/if}
