@@ -39,7 +39,8 @@ describe('security', () => {
   const as_owner = (command) => node.shell(`${command} --data-dir ${node.data}`);
   before(async () => {
     fixture = await node.start({ flags: ['--host', 'weir.test'] });
-    for (const user of ['admin', 'guest']) await as_owner(`echo ${kPassword} | weir user add ${user} --password-file -`);
+    for (const user of ['admin', 'guest', 'viewer'])
+      await as_owner(`echo ${kPassword} | weir user add ${user} --password-file -`);
   });
   afterEach(() => fixture.close_pages());
   after(() => node.stop());
@@ -68,20 +69,18 @@ describe('security', () => {
   };
 
   // Fails if an action succeeds without permission or from another site, or is missing from the audit log.
-  test('every action is authorized and audited', async () => {
-    const [admin, guest] = [await session('admin'), await session('guest')];
+  test('every action is authorized and audited', async (context) => {
+    context.after(() => as_owner('weir acl remove viewer --all'));
+    const [admin, viewer] = [await session('admin'), await session('viewer')];
     for (const command of [
       'weir topic create invoices',
       'echo 1 | weir produce invoices',
       'weir consume invoices --group billing --from beginning --max 1',
     ])
       await as_owner(command);
+    for (const type of ['topic', 'group']) await as_owner(`weir acl allow viewer describe ${type} '*'`);
     for (const action of kActions) {
-      // A group that the user may not describe appears not to exist.
-      assert.ok(
-        (action[1].startsWith('/api/groups/') ? [403, 404] : [403]).includes((await guest(action)).status),
-        action.join(' '),
-      );
+      assert.equal((await viewer(action)).status, 403, action.join(' '));
       assert.equal((await admin(action, { origin: 'http://other.test' })).status, 403, action.join(' '));
       const response = await admin(action);
       assert.equal(response.status, 200, `${action.join(' ')}: ${await response.text()}`);
@@ -100,11 +99,15 @@ describe('security', () => {
         entries.some(
           (one) => one.who === who && one.from === '127.0.0.1' && one.to === target && (one.outcome === 'done') === is_done,
         );
-      assert.deepEqual([has('User:admin', true), has('User:guest', false), has('User:guest', true)], [true, true, false], target);
+      assert.deepEqual(
+        [has('User:admin', true), has('User:viewer', false), has('User:viewer', true)],
+        [true, true, false],
+        target,
+      );
     }
     assert.ok(!(log + node.log).includes(kPassword));
 
-    const page_of = async (query) => (await admin(['GET', '/api/audit?user=guest&failed=true&' + query])).json();
+    const page_of = async (query) => (await admin(['GET', '/api/audit?user=viewer&failed=true&' + query])).json();
     const first = await page_of('limit=3');
     const second = await page_of(`limit=3&before=${first.before}`);
     const all = (await page_of(`before=${BigInt(first.entries[0].offset) + 1n}`)).entries;

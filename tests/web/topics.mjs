@@ -23,7 +23,7 @@ describe('topics', () => {
     await (await page.waitForSelector('dialog[open] [type=file]')).uploadFile(join(node.home, name));
   };
 
-  // Fails if a file's rows, warnings or errors are lost, or the result does not lead to the chart.
+  // Fails if a file's rows, options or errors are lost, or the result does not lead to the chart.
   test('uploads a file', async () => {
     const page = await fixture.page('/topics');
     await check_page(page, 'topics-empty');
@@ -31,8 +31,11 @@ describe('topics', () => {
     await choose_file(page, 'Room Readings.csv', 'Exported today\nroom;celsius\nlab;21,5\nhall;19,0\n');
     await shows(page, /topic create room_readings/);
     await check_page(page, 'topics-upload');
+    await click(page, 'Upload');
+    await shows(page, /specify skip-lines=1/);
+    await fill(page, 'CSV options', 'skip-lines=1\ndecimal=comma');
     await submit(page);
-    await shows(page, /Stored 2 records in room_readings\.\s+line 1: skipped/);
+    await shows(page, /Stored 2 records in room_readings/);
     assert.deepEqual(JSON.parse((await values('room_readings'))[0]), { room: 'lab', celsius: 21.5 });
     assert.match(await page.$eval('.uploaded .main', (link) => link.href), /\/topics\/room_readings\?chart$/);
     await until(page, () => document.querySelector('.pick'), 'the topic is listed');

@@ -8,7 +8,7 @@
   import { curl } from '../../lib/curl.js';
   import { bytes } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
-  import { kTopicHint, kTopicPattern } from './topic_input.js';
+  import { kTopicHint, kTopicPattern, parse_pairs } from './topic_input.js';
   import { kFileTypes, topic_of_file, type_of_file, upload, type FileType, type Uploaded } from './upload.js';
 
   interface Props {
@@ -22,6 +22,7 @@
   let name = $state('');
   let type = $state<FileType>('text/csv');
   let key = $state('');
+  let option_lines = $state('');
   $effect(() => {
     if (file) [name, type] = [topic_of_file(file.name), type_of_file(file.name)];
   });
@@ -29,7 +30,10 @@
   let known = $state<string | null>(null); // a topic that exists, but may not be listed yet
   let sending = $state.raw<{ bytes: number; stop: AbortController } | null>(null);
   const exists = $derived(name === known || !!topics?.some((topic) => topic.name === name));
-  const path = $derived(`/topics/${encodeURIComponent(name || 'NAME')}${key && '?key=' + encodeURIComponent(key)}`);
+  const is_csv = $derived(type.startsWith('text/'));
+  const options = $derived(is_csv ? parse_pairs(option_lines) : []);
+  const query = $derived([...(key ? [['key', key]] : []), ...(options ?? [])].map((pair) => pair.map(encodeURIComponent).join('=')).join('&'));
+  const path = $derived(`/topics/${encodeURIComponent(name || 'NAME')}${query && '?' + query}`);
   // One partition keeps the rows in the order of the file.
   const command = $derived(
     (exists ? '' : named_command(['topic', 'create'], name || 'NAME', '--partitions', 1) + ' &&\n') +
@@ -39,6 +43,7 @@
   const run = async () => {
     const [topic, target, source, format] = [name, path, file!, type];
     if (!source.size) return 'The file is empty.';
+    if (!options) return 'Each CSV option must have the form NAME=VALUE.';
     if (!exists) {
       const created = await send_json('POST', '/api/topics', { name: topic, partitions: 1 });
       if (!('error' in created) || created.status === 409) known = topic;
@@ -64,10 +69,15 @@
   <Field label="Topic" hint={exists && !sending ? 'This topic exists. The records are appended to it.' : kTopicHint}>
     <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={name} />
   </Field>
-  <Field label="Format" hint={type.startsWith('text/') ? 'The delimiter, the encoding and the column types are detected.' : ''}>
+  <Field label="Format" hint={is_csv ? 'The delimiter, the encoding and the column types are detected.' : ''}>
     <select bind:value={type}>{#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
   </Field>
   <Field label="Key field" hint="Optional: the column whose value becomes the record's key."><input type="text" spellcheck="false" bind:value={key} /></Field>
+  {#if is_csv}
+    <Field label="CSV options" hint="Optional, one NAME=VALUE per line: delimiter, decimal, encoding, skip-lines, columns, text-columns.">
+      <textarea rows="1" spellcheck="false" bind:value={option_lines}></textarea>
+    </Field>
+  {/if}
   {#if sending && file}
     <div>
       <Progress done={sending.bytes} total={file.size} label="Upload" />
