@@ -76,8 +76,9 @@
   .conversion { margin-left: 50%; white-space: nowrap; }
   .inset { position: absolute; z-index: 1; padding-left: var(--s4); }
   .steps { display: grid; grid-auto-columns: minmax(0, 1fr); grid-auto-flow: column; margin-top: var(--s2); }
-  li { padding-right: var(--s1); }
-  h3, .fig { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
-  h3 { font-weight: 400; }
+  li { display: grid; grid-row: span 3; grid-template: subgrid / minmax(0, 1fr); padding-right: var(--s1); }
+  .fig { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  h3 { display: -webkit-box; overflow: hidden; -webkit-box-orient: vertical; -webkit-line-clamp: 3; line-clamp: 3; }
+  h3 { font-weight: 400; overflow-wrap: anywhere; }
   @container (max-width: 520px) { .steps .fig { font-size: 1rem; } }
 </style>

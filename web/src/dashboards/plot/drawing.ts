@@ -3,7 +3,7 @@ import { theme } from '../../lib/theme.svelte.js';
 import type { TimeRange } from '../model.js';
 import { spacing_of, type ChartData } from '../series.js';
 import { format_number } from '../values.js';
-import { number_scale, point_time, time_ticks } from './ticks.js';
+import { is_midnight, kDay, number_scale, point_time, time_ticks } from './ticks.js';
 
 export interface Surface {
   context: CanvasRenderingContext2D;
@@ -62,7 +62,8 @@ export interface Axis {
 // With `banded`, the axis leaves room for a bar or a cell around each point.
 export const horizontal_axis = (data: ChartData, range: TimeRange | null, box: Box, banded: boolean): Axis => {
   const is_time = data.axis === 'time';
-  const step = data.axis === 'label' ? 1 : spacing_of(data.x).step || (is_time ? 60_000 : 1);
+  const is_dates = is_time && !range && data.x.every(is_midnight);
+  const step = data.axis === 'label' ? 1 : spacing_of(data.x).step || (is_dates ? kDay : is_time ? 60_000 : 1);
   let [from, to] = is_time && range ? [range.from, range.to] : [data.x[0] ?? 0, data.x.at(-1) ?? 0];
   if (banded || data.axis === 'label' || from === to)
     [from, to] = [Math.min(from, (data.x[0] ?? from) - step / 2), Math.max(to, (data.x.at(-1) ?? to) + step / 2)];
@@ -72,7 +73,7 @@ export const horizontal_axis = (data: ChartData, range: TimeRange | null, box: B
   const name = (x: number) => (is_time ? point_time(x) : (data.labels[x] ?? format_number(x, { unit: '', decimals: null })));
 
   const ticks = (context: CanvasRenderingContext2D): { at: number; text: string }[] => {
-    if (is_time) return time_ticks(from, to, width / kTickWidth);
+    if (is_time) return time_ticks(from, to, Math.min(width / kTickWidth, is_dates ? Math.ceil((to - from) / kDay) : Infinity));
     if (data.axis === 'number')
       return number_scale(from, to, Math.max(1, width / kTickWidth), from, to).ticks.map((at) => ({ at, text: name(at) }));
     const longest = data.labels.slice(0, 100).reduce((most, label) => Math.max(most, context.measureText(label).width), 0);

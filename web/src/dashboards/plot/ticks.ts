@@ -25,16 +25,20 @@ export const number_scale = (least: number, most: number, intervals: number, min
   if (max == null) high = Math.ceil(high / step) * step;
   const first = Math.ceil(low / step - 1e-9);
   const length = Math.floor(high / step + 1e-9) - first + 1;
-  const ticks = Array.from({ length: Number.isFinite(length) ? length : 0 }, (_, i) => Number(((first + i) * step).toPrecision(15)));
+  const ticks = Array.from({ length: Number.isFinite(length) ? length : 0 }, (_, i) =>
+    Number(((first + i) * step).toPrecision(15)),
+  );
   return { min: low, max: high, ticks, step };
 };
 
-const kDay = 86_400_000;
-const kTimeSteps = [0.1, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200].map((s) => s * 1000);
+export const kDay = 86_400_000;
+const kTimeSteps = [0.1, 0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200].map(
+  (s) => s * 1000,
+);
 
 const day_text = (at: number, year: boolean): string =>
   new Date(at).toLocaleDateString('en-GB', { day: 'numeric', month: 'short', year: year ? 'numeric' : undefined });
-const is_midnight = (at: number): boolean => at === new Date(at).setHours(0, 0, 0, 0);
+export const is_midnight = (at: number): boolean => at === new Date(at).setHours(0, 0, 0, 0);
 
 // The complete time of a point.
 export const point_time = (at: number): string => {
@@ -52,7 +56,10 @@ export const time_ticks = (from: number, to: number, most: number): { at: number
   if (step) {
     const zone = new Date(to).getTimezoneOffset() * 60_000;
     for (let at = Math.ceil((from - zone) / step) * step + zone; at <= to; at += step)
-      ticks.push({ at, text: is_midnight(at) ? day_text(at, false) : step < 60_000 ? time(at, step < 1000 ? 1 : 0) : minute(at) });
+      ticks.push({
+        at,
+        text: is_midnight(at) ? day_text(at, false) : step < 60_000 ? time(at, step < 1000 ? 1 : 0) : minute(at),
+      });
     return ticks;
   }
   const days = [1, 2, 7, 14].find((n) => n * kDay >= rough);
@@ -61,7 +68,9 @@ export const time_ticks = (from: number, to: number, most: number): { at: number
   date.setHours(0, 0, 0, 0);
   if (!days) date.setMonth(0, 1);
   for (; +date <= to; days ? date.setDate(date.getDate() + days) : date.setMonth(date.getMonth() + months)) {
-    const text = days ? day_text(+date, false) : date.toLocaleDateString('en-GB', { month: months < 12 ? 'short' : undefined, year: 'numeric' });
+    const text = days
+      ? day_text(+date, false)
+      : date.toLocaleDateString('en-GB', { month: months < 12 ? 'short' : undefined, year: 'numeric' });
     if (+date >= from) ticks.push({ at: +date, text });
   }
   return ticks;

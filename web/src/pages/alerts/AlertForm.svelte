@@ -4,6 +4,7 @@
   import Code from '../../parts/Code.svelte';
   import Field from '../../parts/Field.svelte';
   import SqlError from '../../parts/SqlError.svelte';
+  import { trim_query } from '../../dashboards/editor/tokens.js';
   import { error_of, run_sql } from '../../lib/api.js';
   import { quoted } from '../../lib/names.js';
   import { describe } from '../../lib/query.js';
@@ -15,7 +16,7 @@
   import TestResults from './TestResults.svelte';
   import TimingFields from './TimingFields.svelte';
   import type { Mode, Query } from './condition.js';
-  import { alert_path, clauses_of, is_single_statement, without_semicolon, type Definition, type TestResult } from './definition.js';
+  import { alert_path, clauses_of, query_error, type Definition, type TestResult } from './definition.js';
   import { kPresets, missing_argument } from './presets.js';
 
   let { initial, stored = null }: { initial: Definition; stored?: string | null } = $props();
@@ -37,7 +38,8 @@
   const statement = $derived(`CREATE ${stored == null ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`);
   const incomplete = $derived.by(() => {
     if (!alert.query.trim()) return 'Complete the condition.';
-    if (!is_single_statement(alert.query)) return 'The query must be a single statement.';
+    const invalid = query_error(alert.query);
+    if (invalid) return invalid;
     const missing = alert.notifications.map(missing_argument).find(Boolean);
     return missing ? `Enter ${missing}, or remove the receiver.` : null;
   });
@@ -46,17 +48,25 @@
     alert.query = query?.query ?? '';
     alert.key = query?.key ?? null;
   };
+  // The SQL that was written comes back, unless another mode has produced a query.
+  let written: Query | null = null;
+  const set_mode = (next: Mode) => {
+    if (mode === 'sql') written = { query: alert.query, key: alert.key };
+    else if (next === 'sql' && !alert.query) use(written);
+    mode = next;
+  };
   $effect(() => {
     const query = alert.query;
     const load = async () => {
-      const found = query.trim() ? await describe(without_semicolon(query)) : null;
+      const found = query.trim() ? await describe(trim_query(query)) : null;
       if (query === alert.query) columns = found?.map((column) => column.name) ?? [];
     };
     const timer = setTimeout(() => void load(), kDescribeDelay);
     return () => clearTimeout(timer);
   });
+  const has_unsaved = () => alert.query !== '' && clauses !== clauses_of(initial);
   $effect(() => {
-    route.may_leave = () => !alert.query || clauses === clauses_of(initial) || confirm('Discard the changes to this alert?');
+    route.may_leave = () => !has_unsaved() || confirm('Discard the changes to this alert?');
     return () => (route.may_leave = null);
   });
 
@@ -73,6 +83,8 @@
   };
 </script>
 
+<svelte:window onbeforeunload={(event) => has_unsaved() && event.preventDefault()} />
+
 <div class="alert-form">
   <form onsubmit={save}>
     <section class="s" aria-labelledby="form-condition">
@@ -80,7 +92,7 @@
       <div class="fields">
         <Field label="Name"><input type="text" required pattern=".*\S.*" spellcheck="false" readonly={stored != null} bind:value={name} /></Field>
         <Field label="Fire when">
-          <select bind:value={mode}>{#each Object.entries(kModes) as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
+          <select bind:value={() => mode, set_mode}>{#each Object.entries(kModes) as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
         </Field>
       </div>
       <ConditionFields {mode} change={use} />

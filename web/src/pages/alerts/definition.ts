@@ -1,4 +1,5 @@
 // The definition of an alert as GET /api/alerts returns it (docs/http.md, "Alerts"), and the SQL that the form writes for it.
+import { embedding_error, tokens_of, trim_query } from '../../dashboards/editor/tokens.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 
@@ -57,12 +58,11 @@ export const new_definition = (query: string): Definition => ({
   limit_per_hour: null,
 });
 
-export const without_semicolon = (query: string): string => query.trim().replace(/;+$/, '');
-
-const kQuotedOrComment = /\be'(?:[^'\\]|\\.)*'|'[^']*'|"[^"]*"|(\$\w*\$).*?\1|--[^\n]*|\/\*.*?\*\//gis;
-// A query can come from a link, so it must not bring further statements with it.
-export const is_single_statement = (query: string): boolean =>
-  !without_semicolon(query).replace(kQuotedOrComment, '').includes(';');
+// A query can come from a link, so it must not bring further statements with it. Returns null if the query can be embedded.
+export const query_error = (query: string): string | null =>
+  tokens_of(trim_query(query)).some(({ text }) => text === ';')
+    ? 'The query must be a single statement.'
+    : embedding_error(query);
 
 const list_of = (columns: string[]): string => `(${columns.map(quoted).join(', ')})`;
 
@@ -80,7 +80,7 @@ export const clauses_of = (alert: Definition): string => {
   const group = alert.group_by.length ? `GROUP BY ${list_of(alert.group_by)}` : 'GROUP';
   return [
     options.length ? `WITH (${options.join(', ')}) AS` : 'AS',
-    without_semicolon(alert.query),
+    trim_query(alert.query),
     alert.emit_on_window_close && 'EMIT ON WINDOW CLOSE',
     alert.key?.length && `KEY ${list_of(alert.key)}`,
     alert.delay && `DELAY ${sql_literal(alert.delay)}`,

@@ -35,7 +35,7 @@
   </p>
 </div>
 <ResourceError {resource} what="The groups" />
-{#each resource.value?.warnings ?? [] as warning (warning)}<p class="stop">The list is incomplete: {warning}</p>{/each}
+{#each resource.value?.warnings ?? [] as warning, i (i)}<p class="stop">The list is incomplete: {warning}</p>{/each}
 
 {#if all.length}
   <section class="s">

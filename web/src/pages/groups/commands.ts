@@ -1,13 +1,10 @@
 // The commands that are equivalent to the actions on a group. `weir group` changes only classic and consumer groups.
 import type { Group } from '../../lib/cluster.js';
-import { shell_word, weir_command } from '../../lib/command.js';
+import { named_command, shell_word } from '../../lib/command.js';
 import { live } from '../../live/live.svelte.js';
 
 const command_of = (group: Group, verb: string, options: string[], kafka_options: string[]): string => {
-  if (group.type !== 'share' && group.type !== 'streams')
-    return group.name.startsWith('-')
-      ? weir_command('group', verb, ...options, '--', group.name)
-      : weir_command('group', verb, group.name, ...options);
+  if (group.type !== 'share' && group.type !== 'streams') return named_command(['group', verb], group.name, ...options);
   const address = live.rows('~about')?.[0]?.kafka;
   const words = ['--bootstrap-server', typeof address === 'string' ? address : 'localhost:9092', '--group', group.name];
   return [`kafka-${group.type}-groups.sh`, ...words, ...kafka_options].map(shell_word).join(' ');

@@ -16,8 +16,8 @@
   let moment = $state(''); // in local time
   let offset = $state('');
   let partition = $state<number | null>(null);
-  const ms = $derived(moment ? new Date(moment).getTime() : null);
-  const before = $derived({ time: ms == null ? 'TIME' : new Date(ms).toISOString(), offset: offset || 'OFFSET', all: 'end' }[kind]);
+  const ms = $derived(Date.parse(moment));
+  const before = $derived({ time: Number.isNaN(ms) ? 'TIME' : new Date(ms).toISOString(), offset: offset || 'OFFSET', all: 'end' }[kind]);
   const query = $derived({ time: `before_time=${ms}`, offset: `before_offset=${offset}`, all: 'all=true' }[kind]);
   const command = $derived(named_command(['topic', 'delete-records'], name, '--before', before, ...(partition == null ? [] : ['--partition', partition])));
 </script>

@@ -5,6 +5,7 @@
   import ResourceError from '../../parts/ResourceError.svelte';
   import VirtualTable from '../../parts/VirtualTable.svelte';
   import Warning from '../../parts/Warning.svelte';
+  import { offset_text } from '../../lib/cluster.js';
   import { named_command } from '../../lib/command.js';
   import { bytes, plural } from '../../lib/format.js';
   import { poll } from '../../lib/resource.svelte.js';
@@ -31,7 +32,6 @@
   let only_degraded = $state(false);
   const shown = $derived(only_degraded && degraded.length ? degraded : partitions);
   let chosen = $state<number | null>(null);
-  const offset = (text: string | null) => (text == null ? '-' : BigInt(text).toLocaleString('en-GB'));
 
   let dialog = $state<'add' | 'delete' | null>(null);
   let total = $state<number | null>(null);
@@ -59,7 +59,7 @@
       {@const one = shown[at]!}
       <td>{one.partition}</td><td class:bad={one.leader == null}>{one.leader ?? 'offline'}</td><td>{one.replicas.join(', ')}</td>
       <td>{one.isr.join(', ')} {#if one.isr.length < one.replicas.length}<span class="warn">under-replicated</span>{/if}</td>
-      <td class="n">{offset(one.first)}</td><td class="n">{offset(one.next)}</td><td class="n">{bytes(one.bytes)}</td>
+      <td class="n">{offset_text(one.first)}</td><td class="n">{offset_text(one.next)}</td><td class="n">{bytes(one.bytes)}</td>
     {/snippet}
   </VirtualTable>
 {/if}

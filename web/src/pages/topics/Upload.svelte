@@ -19,12 +19,13 @@
   }
   let { file = $bindable(), topics, done, close }: Props = $props();
 
-  let name = $state('');
+  let typed_name = $state<string | null>(null);
+  const name = $derived(typed_name ?? (file ? topic_of_file(file.name) : ''));
   let type = $state<FileType>('text/csv');
   let key = $state('');
   let option_lines = $state('');
   $effect(() => {
-    if (file) [name, type] = [topic_of_file(file.name), type_of_file(file.name)];
+    if (file) type = type_of_file(file.name);
   });
 
   let known = $state<string | null>(null); // a topic that exists, but may not be listed yet
@@ -67,7 +68,7 @@
     </Field>
   </div>
   <Field label="Topic" hint={exists && !sending ? 'This topic exists. The records are appended to it.' : kTopicHint}>
-    <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={name} />
+    <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={() => name, (text) => (typed_name = text)} />
   </Field>
   <Field label="Format" hint={is_csv ? 'The delimiter, the encoding and the column types are detected.' : ''}>
     <select bind:value={type}>{#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
