@@ -96,6 +96,10 @@ describe('editor', () => {
     await fill(page, 'Title', 'B');
     await fill(page, 'Kind', 'bar');
     await type_query(page, 'SELECT room, celsius FROM rooms');
+    await fill(page, 'Thresholds', '> 7,5');
+    await click(page, 'Apply');
+    await shows(page, /Write 7\.5 for one number/);
+    await fill(page, 'Thresholds', '');
     await apply(page);
     await page.focus('[aria-label="Move B"]');
     await page.keyboard.press('ArrowLeft');
@@ -233,6 +237,39 @@ describe('editor', () => {
     const query = decodeURIComponent(link[1]);
     assert.match(query, /WHERE sum_net_amount > 19$/);
     await node.sql(`CREATE ALERT high_sales AS ${query}`);
+  });
+
+  // Fails if a text cell hides decimal commas, a part of the time is the series, a short year is misread, or old rows fire unannounced.
+  test('charts a German spreadsheet', async () => {
+    const upload = (lines) =>
+      fetch(node.url + '/topics/cold', {
+        method: 'POST',
+        headers: { 'content-type': 'text/csv' },
+        body: ['Datum;Uhrzeit;Raum;Grad', ...lines].join('\n'),
+      });
+    const days = [13, 14, 15, 16, 17].flatMap((day) => [`${day}.11.2020;08:30;Labor;8,4`, `${day}.11.2020;20:30;Plasma;-20,1`]);
+    await upload([...days, '18.11.2020;08:30;Labor;defekt', '18.11.2020;20:30;Plasma;']);
+    const page = await fixture.page('/topics/cold?chart', { zone: 'Europe/Berlin' });
+    await previewed(page);
+    const { Value, Series } = await choices(page);
+    assert.deepEqual([Value, Series], ['grad', 'raum']);
+    await shows(page, /is not a number: 1 record[^]*is empty: 1 record/);
+    await check_page(page, 'chart-this-german');
+    await create(page, 'Create chart');
+    await upload(['22.12.20;08:30;Labor;14,5', '23.12.2020;08:30;Labor;7,5']);
+    const values = (await panel_rows('cold')).map((row) => row[2] && Number(row[2]));
+    assert.deepEqual([values.length, values[0], values.at(-1)], [13, 8.4, 7.5]);
+    await click(page, 'Open dashboard');
+    await shows(page, /unexpected time format: 22\.12\.20 08:30/);
+
+    const { sql } = (await stored('cold')).panels[0];
+    await page.goto(`${fixture.url}/alerts/new#${encodeURIComponent(`${sql} WHERE avg_grad > 8`)}`);
+    await shows(page, /5 rows match now/);
+    await fill(page, 'Name', 'warm');
+    await click(page, 'Remove E-mail');
+    await click(page, 'Create alert');
+    await shows(page, /Why[^]*avg_grad 8\.4[^]*has no receiver/);
+    await shows(page, /0 firings were sent today/);
   });
 
   // Fails if nested fields or Unix times are not offered, if bad records go unmentioned, or if the dashboard's range hides the chart.

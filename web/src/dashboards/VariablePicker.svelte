@@ -14,7 +14,6 @@
   const current = $derived(value ?? variable.default);
   const listed = $derived((choices?.rows ?? []).map(([cell]) => cell).filter((cell) => cell != null));
   const values = $derived([...new Set([...listed, ...[variable.default, current].filter((cell) => cell != null)])]);
-  const problem = $derived(choices?.error?.split('\n')[0] ?? choices?.warnings.join(' '));
 
   // The prefix distinguishes an empty string from no value.
   const kPrefix = '=';
@@ -37,7 +36,6 @@
     />
   {/if}
 </label>
-{#if problem}<span class="note warn">{problem}</span>{/if}
 
 <style>
   label { display: inline-flex; align-items: center; gap: 6px; font-size: var(--t2); }

@@ -72,6 +72,11 @@
   {#if requested === 'invalid'}
     <div class="stop"><p role="alert">The time range in the URL is not valid. The dashboard's default range is shown.</p></div>
   {/if}
+  {#each dashboard.variables as variable (variable.name)}
+    {@const choices = data.choices(variable.name)}
+    {@const problem = choices?.error?.split('\n')[0] ?? choices?.warnings.join(' ')}
+    {#if problem}<p class="note warn problem">Variable <code>{variable.name}</code>: {problem}</p>{/if}
+  {/each}
   <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
     {#snippet cell(panel)}<PanelFrame {panel} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
   </PanelGrid>
@@ -80,7 +85,8 @@
 
 <style>
   .head { grid-template-columns: minmax(0, 1fr) fit-content(65%); }
-  h1, .say { overflow-wrap: anywhere; }
+  .problem { margin-bottom: var(--s3); }
+  h1, .say, .problem { overflow-wrap: anywhere; }
   .controls { display: flex; flex-wrap: wrap; align-items: center; justify-content: flex-end; gap: var(--s2); }
   @media (max-width: 760px) { h1, .controls { grid-column: 1 / -1; justify-content: flex-start; } .controls { order: 1; margin-top: var(--s2); } }
 </style>

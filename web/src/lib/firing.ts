@@ -75,6 +75,10 @@ export const details_of = (firing: Firing): string =>
     .map(([name, value]) => `${name} ${text_of(value)}`)
     .join(', ');
 
+// Sums the rows of ~alerts. A firing of an alert without receivers has the state `sent`, but nothing was sent for it.
+export const sent_today = (alerts: Row[] | null): number | null =>
+  alerts && alerts.reduce((sum, alert) => sum + (alert.notifications == null ? 0 : (number_of(alert.sent_today) ?? 0)), 0);
+
 const nth = (n: number) => n + (n % 10 === 2 && n !== 12 ? 'nd' : n % 10 === 3 && n !== 13 ? 'rd' : 'th');
 export const is_mail = ({ to, subject }: Firing): boolean => !to || subject != null;
 

@@ -106,16 +106,17 @@ class Live {
       else this.#errors.delete(panel);
       this.#changed.add(panel);
     }
-    if (message.panels[kFlow]) this.#compare_clocks();
+    if (message.panels[kFlow]) this.#compare_clocks(message.last_contact);
     if (this.#changed.size && (first || Date.now() - this.#painted >= kUpdateInterval)) this.#paint();
   }
 
   // Estimates clock skew from the newest second of throughput data. A difference of a few seconds is treated as latency.
-  #compare_clocks(): void {
+  // The data may come from the stream's cache, so it is compared with the time at which it was `received`: its age is not skew.
+  #compare_clocks(received: number): void {
     let newest = 0;
     for (const key of this.#rows.get(kFlow)!.keys()) newest = Math.max(newest, Number(key));
     if (!newest) return;
-    const skew = Date.now() - (newest < 1e11 ? newest * 1000 : newest);
+    const skew = received - (newest < 1e11 ? newest * 1000 : newest);
     this.#skew = Math.abs(skew) > 5000 ? skew : 0;
   }
 

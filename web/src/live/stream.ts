@@ -7,11 +7,12 @@
 //   dashboard is removed at once, because the node runs its queries.
 import { base_path } from '../lib/base_path.js';
 import { EventClient } from './event_client.js';
-import { apply, is_dashboard, type Change, type Epoch, type Event, type Rows } from './panels.js';
+import { apply, is_dashboard, kFlow, type Change, type Epoch, type Event, type Rows } from './panels.js';
 
 const kPanelsMax = 24;
 const kRetryDelay = 5_000; // ms before a rejected stream is reopened
 const kIdleTimeout = 10_000; // ms without an event before the server's health is checked
+const kJoinIdleTimeout = 3000; // ms without an event after which a page that joins does not trust the stream
 
 export interface Message {
   connected: boolean; // the stream is open
@@ -37,6 +38,7 @@ export class Stream {
   #epoch: Epoch | null = null;
   #connected = false;
   #last_contact = Date.now();
+  #is_ticking = false; // the stream has the throughput, which changes every second, so silence means that it is dead
   #retry_timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor() {
@@ -47,10 +49,12 @@ export class Stream {
   join(reader: Reader): void {
     this.#readers.add(reader);
     this.#recent = [...new Set([...this.#recent.filter((panel) => !reader.panels.includes(panel)), ...reader.panels])];
+    const is_dead = this.#is_silent(kJoinIdleTimeout);
+    if (is_dead) this.#connected = this.#is_ticking = false;
     const known = reader.panels.filter((panel) => this.#rows.has(panel));
     const all = (panel: string): Change => ({ reset: true, rows: [...this.#rows.get(panel)!], error: this.#errors.get(panel) });
     reader.notify(this.#message(Object.fromEntries(known.map((panel) => [panel, all(panel)]))));
-    if (reader.panels.some((panel) => !this.#requested.includes(panel))) this.#open();
+    if (is_dead || reader.panels.some((panel) => !this.#requested.includes(panel))) this.#open();
   }
 
   leave(reader: Reader): void {
@@ -86,6 +90,10 @@ export class Stream {
       const own = Object.entries(panels).filter(([panel]) => reader.panels.includes(panel));
       reader.notify(this.#message(Object.fromEntries(own)));
     }
+  }
+
+  #is_silent(timeout: number): boolean {
+    return this.#is_ticking && this.#requested.includes(kFlow) && Date.now() - this.#last_contact >= timeout;
   }
 
   #needed(): Set<string> {
@@ -135,6 +143,7 @@ export class Stream {
       const panel = this.#requested[Number(id.slice(1))];
       if (!panel) continue;
       named[panel] = change;
+      if (panel === kFlow && !change.reset) this.#is_ticking = true;
       if (is_dashboard(panel)) continue;
       const rows = this.#rows.get(panel) ?? new Map();
       this.#rows.set(panel, rows);
@@ -145,8 +154,14 @@ export class Stream {
   }
 
   // Checks the server's health after a period of silence, because a network failure does not close the connection.
+  // A healthy server does not prove that the stream is alive, so a stream that should have had events is reopened in any case.
   async #check_health(): Promise<void> {
     if (!this.#connected || Date.now() - this.#last_contact < kIdleTimeout) return;
+    if (this.#is_silent(kIdleTimeout)) {
+      this.#is_ticking = false;
+      this.#set_connected(false);
+      return this.#open();
+    }
     const is_healthy = await fetch(base_path + '/healthz', { signal: AbortSignal.timeout(kIdleTimeout / 2) }).then(
       (response) => response.ok,
       () => false,

@@ -3,8 +3,9 @@ import { Stream, type Reader } from './stream.js';
 
 const kTabTimeout = 200_000; // ms; a background tab sends a heartbeat at least once per minute
 
-// `subscribe` doubles as the heartbeat, and resubscribes a tab that timed out while frozen.
-export type WorkerMessage = { subscribe: string[] } | { reconnect: true } | { close: true } | { headers: Record<string, string> };
+// `subscribe` doubles as the heartbeat, and resubscribes a tab that timed out while frozen. `ping` is answered with null.
+export type WorkerMessage =
+  { subscribe: string[] } | { ping: true } | { reconnect: true } | { close: true } | { headers: Record<string, string> };
 
 const stream = new Stream();
 const tabs = new Map<MessagePort, { reader: Reader; seen: number }>();
@@ -31,6 +32,7 @@ const subscribe = (port: MessagePort, panels: string[]) => {
   const port = event.ports[0]!;
   port.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
     if ('subscribe' in data) subscribe(port, data.subscribe);
+    else if ('ping' in data) port.postMessage(null);
     else if ('reconnect' in data) stream.reconnect();
     else if ('headers' in data) stream.log_in(data.headers);
     else leave(port);

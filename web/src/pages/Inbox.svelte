@@ -2,8 +2,8 @@
 <script lang="ts">
   import Icon from '../parts/Icon.svelte';
   import ResourceError from '../parts/ResourceError.svelte';
-  import type { Firing } from '../lib/firing.js';
-  import { count, moment, number_of } from '../lib/format.js';
+  import { sent_today, type Firing } from '../lib/firing.js';
+  import { count, moment } from '../lib/format.js';
   import { login } from '../lib/login.svelte.js';
   import { href_of, path_of, route } from '../lib/route.svelte.js';
   import { reveal, step } from '../lib/list_navigation.js';
@@ -27,7 +27,7 @@
   const is_empty = $derived(firings?.length === 0 && filter === 'All messages' && !list.has_newer);
 
   $effect(() => live.subscribe(['~alerts']));
-  const today = $derived(live.rows('~alerts')?.reduce((sum, alert) => sum + (number_of(alert.sent_today) ?? 0), 0));
+  const today = $derived(sent_today(live.rows('~alerts')));
   const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.smtp_server : undefined); // null if no mail server is configured
 
   let first = $state<string | null>(null);
@@ -53,7 +53,7 @@
   <h1>Inbox</h1>
   <p class="say">
     {#if is_empty}No notifications have been sent yet.
-    {:else}<b>{count(today)}</b> {today === 1 ? 'notification' : 'notifications'} today{server === null ? '; e-mails are stored here only.' : '.'}{/if}
+    {:else}<b>{count(today)}</b> {today === 1 ? 'firing was' : 'firings were'} sent today{server === null ? '; e-mails are stored here only.' : '.'}{/if}
   </p>
 </div>
 

@@ -35,7 +35,11 @@
   {/if}
   {#if needs_zone}{@render select('Zone of the data', choice.zone, plain([local_zone, 'UTC']), (zone) => form.change({ zone }))}{/if}
 </div>
+{#if form.partly_numeric.length}
+  <p class="note">Not offered as Value, because more than a tenth of the values are not numbers: {form.partly_numeric.map(({ label }) => label).join(', ')}.</p>
+{/if}
 
 <style>
-  .fields { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(190px, 45%), 1fr)); gap: var(--s3); }
+  .fields { display: flex; flex-wrap: wrap; gap: var(--s3); }
+  .fields > :global(*) { flex: 1 1 auto; max-width: 100%; }
 </style>

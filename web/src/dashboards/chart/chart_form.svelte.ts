@@ -5,7 +5,7 @@ import { live } from '../../live/live.svelte.js';
 import { time_in } from '../values.js';
 import { bad_values_query, default_interval, kRetentions, order_of, span_ms, survey_query, view_query } from './chart_sql.js';
 import type { Aggregate, Choice } from './chart_sql.js';
-import { distinct_count, is_key, is_value, type Field, type TimeField } from './fields.js';
+import { distinct_count, is_key, is_partly_numeric, is_value, type Field, type TimeField } from './fields.js';
 import { WatchedQuery } from './query_result.svelte.js';
 import type { TopicInput } from './topic_input.js';
 
@@ -28,7 +28,8 @@ interface Survey {
 // Call while a component is initialized.
 export const chart_form = (input: TopicInput) => {
   const opened = untrack(() => live.now);
-  const is_time = (field: Field) => input.times.some((time) => time.field === field && time.rank > 0);
+  const is_time = (field: Field) =>
+    input.times.some((time) => (time.field === field || time.field?.parts?.includes(field)) && time.rank > 0);
   const values = input.fields.filter((field) => is_value(field) && !is_time(field));
   const labels = input.fields.filter((field) => field.type !== 'time');
   const first_value =
@@ -90,17 +91,16 @@ export const chart_form = (input: TopicInput) => {
   const preview = new WatchedQuery(() =>
     is_surveyed ? view_query(input.relation, choice, true) + (choice.time ? ' ORDER BY 1 DESC' : order_of(choice)) : null,
   );
-  const bad_values = new WatchedQuery(() =>
-    choice.value?.type === 'text' ? bad_values_query(input.relation, choice.value) : null,
-  );
+  const bad_values = new WatchedQuery(() => (choice.value ? bad_values_query(input.relation, choice.value) : null));
 
   const warnings = $derived.by(() => {
     const untimed = choice.time && survey ? survey.records - survey.readable : 0;
-    const unusable = Number(bad_values.result?.rows[0]?.[0] ?? 0);
+    const [unusable, empty] = (bad_values.result?.rows[0] ?? []).map(Number);
     return [
       untimed &&
         `Not in the chart, because the time is missing or has another format: ${count(untimed)} of ${plural(survey!.records, 'record')}.`,
       unusable && `Ignored, because ${choice.value?.label} is not a number: ${plural(unusable, 'record')}.`,
+      empty && `Ignored, because ${choice.value?.label} is empty: ${plural(empty, 'record')}.`,
       preview.result?.warning,
     ].filter(Boolean);
   });
@@ -119,6 +119,7 @@ export const chart_form = (input: TopicInput) => {
   return {
     values,
     labels,
+    partly_numeric: input.fields.filter((field) => is_partly_numeric(field) && !is_time(field)),
     preview,
     surveying,
     // The interval depends on the time, and the aggregate on the value.

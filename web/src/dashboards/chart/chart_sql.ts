@@ -47,8 +47,15 @@ export const default_interval = (span: number, times: number, is_live: boolean):
 
 const instant_sql = ({ sql, is_local }: TimeField, zone: string): string =>
   is_local ? `${sql} AT TIME ZONE ${sql_literal(zone)}` : sql;
-const is_readable = ({ text, pattern, field }: TimeField): string | null =>
-  text != null ? `${text} ~ ${sql_literal(pattern!)}` : field && `${field.sql} IS NOT NULL`;
+const is_readable = ({ condition, field }: TimeField): string | null => condition ?? (field && `${field.sql} IS NOT NULL`);
+
+// Parsing is lenient: the format DD.MM.YYYY reads 22.12.26 as a date in the year 26. The cast makes such a row fail instead.
+const checked_instant_sql = (time: TimeField, zone: string): string =>
+  time.condition == null
+    ? instant_sql(time, zone)
+    : `CASE WHEN ${time.condition}
+      THEN ${instant_sql(time, zone)}
+      ELSE ('unexpected time format: ' || ${time.text!})::timestamptz END`;
 
 const bucket_sql = (instant: string, { interval, zone }: Choice): string =>
   span_ms(interval) < kUnits.day
@@ -69,9 +76,9 @@ export const date_order_query = (relation: string, { text }: TimeField): string 
   return `SELECT ${having('')}, ${having('[0-9]+[-./]')} FROM ${relation}`;
 };
 
-// One row: the number of values that are present but are not numbers.
+// One row: the numbers of values that are present but are not numbers, and of missing values.
 export const bad_values_query = (relation: string, value: Field): string =>
-  `SELECT count(${value.sql}) - count(${value_sql(value)}) FROM ${relation}`;
+  `SELECT count(${value.sql}) - count(${value_sql(value)}), count(*) - count(${value.sql}) FROM ${relation}`;
 
 // The names of the view's columns.
 const names_of = ({ time, value, aggregate, series }: Choice) => {
@@ -90,7 +97,7 @@ export const view_query = (relation: string, choice: Choice, is_preview: boolean
   const { time, value, aggregate, series, zone } = choice;
   const names = names_of(choice);
   const keys = [
-    ...(time ? [`${bucket_sql(instant_sql(time, zone), choice)} AS time`] : []),
+    ...(time ? [`${bucket_sql(checked_instant_sql(time, zone), choice)} AS time`] : []),
     ...(series ? [series_sql(series, names.series!)] : []),
   ];
   const measure = `${value ? `${aggregate}(${value_sql(value)})` : 'count(*)'} AS ${names.value}`;

@@ -10,13 +10,14 @@ export interface Field {
   type: 'time' | 'number' | 'text';
   column: Column | null; // null if the field is nested, and so has no declared type
   samples: string[]; // without nulls
+  parts?: Field[]; // of a date and a time of day that are joined
 }
 
 export interface TimeField {
   label: string;
   field: Field | null; // null for the timestamp of the record
   text: string | null; // the text that is parsed, if any
-  pattern: string | null; // which texts can be parsed
+  condition: string | null; // the SQL that tells whether a value has the detected form; null if the type ensures it
   sql: string; // a timestamptz, or a timestamp if `is_local`
   is_local: boolean; // the value has no time zone
   day_first: boolean | null; // for dates such as 03/04/2026, which are offered in both readings
@@ -27,7 +28,9 @@ const kDepthMax = 4;
 const kNestedFieldsMax = 200; // per column
 const kMostly = 0.9; // the share of the samples that must have a form
 
-export const kNumberPattern = '^ *[-+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]{1,2})? *$';
+const kNumberPattern = '^ *[-+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]{1,2})? *$';
+const kCommaPattern = '^ *[-+]?[0-9]+([.,][0-9]+)? *$'; // 8,4, and the 8.4 of a later upload without text in that column
+const kGroupedCommaPattern = '^ *[-+]?([0-9]+|[0-9]{1,3}([.][0-9]{3})+)(,[0-9]+)? *$'; // 1.234,5
 
 const mostly = (samples: string[], holds: (text: string) => boolean): boolean =>
   samples.length > 0 && samples.filter(holds).length >= Math.floor(samples.length * kMostly) && samples.some(holds);
@@ -65,16 +68,32 @@ export const fields_of = (columns: Column[], rows: Cell[][]): Field[] =>
 
 export const as_text = ({ sql, column }: Field): string => (column == null || column.type === 'text' ? sql : `${sql}::text`);
 
+// How the numbers of a text field are written. A comma counts as decimal if some value cannot be a group of thousands.
+const number_form = (field: Field): { pattern: string; sql: string } => {
+  const has = (form: RegExp) => field.samples.some((text) => form.test(text));
+  if (!has(/^ *[-+]?[\d.]+,(\d{1,2}|\d{4,}) *$/) || has(/,\d{3}[.,]/)) return { pattern: kNumberPattern, sql: field.sql };
+  return has(/\d\.\d{3},/)
+    ? { pattern: kGroupedCommaPattern, sql: `replace(replace(${as_text(field)}, '.', ''), ',', '.')` }
+    : { pattern: kCommaPattern, sql: `replace(${as_text(field)}, ',', '.')` };
+};
+
 // Text counts if it holds numbers, as Protobuf's 64-bit integers do. Leading zeros indicate a code.
 export const is_value = (field: Field): boolean =>
   field.type === 'number' ||
-  (field.type === 'text' && matches(field, kNumberPattern) && !field.samples.some((text) => /^0\d/.test(text)));
+  (field.type === 'text' && matches(field, number_form(field).pattern) && !field.samples.some((text) => /^0\d/.test(text)));
+
+// The field holds some numbers, but too few for a value.
+export const is_partly_numeric = (field: Field): boolean =>
+  field.type === 'text' &&
+  !matches(field, number_form(field).pattern) &&
+  field.samples.filter((text) => new RegExp(kCommaPattern).test(text)).length * 4 > field.samples.length;
 
 // NULL for text that is not a number: an error in the argument of an aggregate would omit its whole group.
-export const value_sql = (field: Field): string =>
-  field.type === 'number'
-    ? field.sql
-    : `CASE WHEN ${as_text(field)} ~ ${sql_literal(kNumberPattern)} THEN ${field.sql}::double precision END`;
+export const value_sql = (field: Field): string => {
+  if (field.type === 'number') return field.sql;
+  const { pattern, sql } = number_form(field);
+  return `CASE WHEN ${as_text(field)} ~ ${sql_literal(pattern)} THEN ${sql}::double precision END`;
+};
 
 export const is_key = ({ label }: Field): boolean =>
   /(^|[^a-z])(id|key|no|nr|index|zip|code|year|month|day|hour|column_1)$/i.test(label) || /^\w+Id$/.test(label);
@@ -95,23 +114,27 @@ const kCastDates = [
 const kTimeName = /time|date|stamp|epoch|created|(^|[^a-z])(ts|t|at|day|month|year|when|on)($|[^a-z])/i;
 const kEpochUnits = ['seconds', 'milliseconds', 'microseconds', 'nanoseconds'];
 
-type Reading = Pick<TimeField, 'text' | 'pattern' | 'sql' | 'is_local' | 'rank'> &
+type Reading = Pick<TimeField, 'text' | 'condition' | 'sql' | 'is_local' | 'rank'> &
   Partial<Pick<TimeField, 'day_first'>> & { note?: string };
 
 const text_readings = (field: Field, is_named: boolean): Reading[] => {
   const text = as_text(field);
+  const condition_of = (pattern: string) => `${text} ~ ${sql_literal(pattern)}`;
   const parsed = (pattern: string, format: string): Reading => ({
     text,
-    pattern,
+    condition: condition_of(pattern),
     sql: `to_timestamp(${text}, '${format}')::timestamp`,
     is_local: true,
     rank: 4,
   });
   for (const date of kCastDates) {
-    const pattern = `^${date}([T ]${kClock}(${kHalfDay})?(${kZone})?)?$`;
-    if (!matches(field, pattern)) continue;
-    const is_local = !field.samples.some((sample) => new RegExp(`${kClock}(${kHalfDay})?${kZone}$`).test(sample));
-    return [{ text, pattern, sql: `${text}::${is_local ? 'timestamp' : 'timestamptz'}`, is_local, rank: 4 }];
+    const clock = `[T ]${kClock}(${kHalfDay})?`;
+    if (!matches(field, `^${date}(${clock}(${kZone})?)?$`)) continue;
+    // A cast would ignore an unexpected offset, and take a missing one for UTC.
+    const zoned = new RegExp(`${clock}${kZone}$`);
+    const is_local = field.samples.filter((sample) => zoned.test(sample)).length * 2 < field.samples.length;
+    const condition = condition_of(is_local ? `^${date}(${clock})?$` : `^${date}${clock}${kZone}$`);
+    return [{ text, condition, sql: `${text}::${is_local ? 'timestamp' : 'timestamptz'}`, is_local, rank: 4 }];
   }
   for (const year of ['YYYY', 'YY']) {
     for (const [clock, clock_format] of [
@@ -123,16 +146,18 @@ const text_readings = (field: Field, is_named: boolean): Reading[] => {
       if (!matches(field, pattern)) continue;
       const mark = /\d([-./])/.exec(field.samples.find((sample) => new RegExp(pattern).test(sample))!)![1]!;
       return (mark === '/' ? [false, true] : [true, false]).map((day_first) => ({
-        ...parsed(pattern, `${[...(day_first ? ['DD', 'MM'] : ['MM', 'DD']), year].join(mark)} ${clock_format}`),
+        ...parsed(
+          pattern.replaceAll('[-./]', `[${mark}]`),
+          `${[...(day_first ? ['DD', 'MM'] : ['MM', 'DD']), year].join(mark)} ${clock_format}`,
+        ),
         day_first,
         note: day_first ? 'day first' : 'month first',
       }));
     }
   }
-  const partial = [parsed('^[0-9]{4}-(0[1-9]|1[0-2])$', 'YYYY-MM')];
-  if (is_named)
-    partial.push(parsed('^(19|20)[0-9]{2}(0[1-9]|1[0-2])[0-3][0-9]$', 'YYYYMMDD'), parsed('^(1[5-9]|20)[0-9]{2}$', 'YYYY'));
-  return partial.filter(({ pattern }) => matches(field, pattern!)).map((reading) => ({ ...reading, rank: 2 }));
+  const partial: [string, string][] = [['^[0-9]{4}-(0[1-9]|1[0-2])$', 'YYYY-MM']];
+  if (is_named) partial.push(['^(19|20)[0-9]{2}(0[1-9]|1[0-2])[0-3][0-9]$', 'YYYYMMDD'], ['^(1[5-9]|20)[0-9]{2}$', 'YYYY']);
+  return partial.filter(([pattern]) => matches(field, pattern)).map((form) => ({ ...parsed(...form), rank: 2 }));
 };
 
 // Unix times from 1973 to 2096. Without a telling name, such a number may be anything, and is not the default.
@@ -140,10 +165,9 @@ const epoch_readings = (field: Field, is_named: boolean): Reading[] =>
   kEpochUnits.flatMap((unit, power) => {
     const scale = 1000 ** power;
     if (!mostly(field.samples, (text) => Number(text) >= 1e8 * scale && Number(text) < 4e9 * scale)) return [];
-    const is_text = field.type === 'text';
     const sql = `to_timestamp(${field.sql}::double precision${power ? ` / ${scale}` : ''})`;
-    const parsing = { text: is_text ? as_text(field) : null, pattern: is_text ? kNumberPattern : null };
-    return [{ ...parsing, sql, is_local: false, rank: is_named ? 3 : -1, note: `Unix ${unit}` }];
+    const condition = `${value_sql(field)} BETWEEN ${1e8 * scale} AND ${4e9 * scale}`;
+    return [{ text: as_text(field), condition, sql, is_local: false, rank: is_named ? 3 : -1, note: `Unix ${unit}` }];
   });
 
 const readings_of = (field: Field, is_named: boolean): Reading[] => {
@@ -151,7 +175,13 @@ const readings_of = (field: Field, is_named: boolean): Reading[] => {
     return [...text_readings(field, is_named), ...(is_value(field) ? epoch_readings(field, is_named) : [])];
   const is_local = !field.column!.type.endsWith(' with time zone');
   return [
-    { text: null, pattern: null, sql: field.column!.type === 'date' ? `${field.sql}::timestamp` : field.sql, is_local, rank: 5 },
+    {
+      text: null,
+      condition: null,
+      sql: field.column!.type === 'date' ? `${field.sql}::timestamp` : field.sql,
+      is_local,
+      rank: 5,
+    },
   ];
 };
 
@@ -169,6 +199,7 @@ const joined_fields = (fields: Field[]): Field[] => {
       type: 'text',
       column: null,
       samples,
+      parts: [date, clock],
     },
   ];
 };
@@ -189,7 +220,7 @@ export const time_fields = (fields: Field[]): TimeField[] => {
     label: 'Record timestamp',
     field: null,
     text: null,
-    pattern: null,
+    condition: null,
     sql: '_timestamp',
     is_local: false,
     day_first: null,

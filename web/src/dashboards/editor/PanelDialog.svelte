@@ -66,6 +66,8 @@
   const parameters = $derived([...dashboard.variables.map(({ name }) => quoted(name)), 'time_from', 'time_to'].map((name) => ':' + name));
 
   const check = async () => {
+    const comma = /[\d.]*\d,\d+/.exec(panel.options.thresholds ?? '')?.[0];
+    if (comma) return `Thresholds: ${comma} is ambiguous. Write ${comma.replace(',', '.')} for one number, or ${comma.replace(',', ', ')} for two.`;
     const error = unusable ?? (await check_definition({ ...dashboard, panels: [panel] }));
     if (error == null) apply(panel);
     return error;

@@ -9,14 +9,16 @@
   import { quoted } from '../../lib/names.js';
   import { describe } from '../../lib/query.js';
   import { href_of, route } from '../../lib/route.svelte.js';
+  import { object } from '../../live/objects.svelte.js';
   import Backtest from './Backtest.svelte';
   import ConditionFields from './ConditionFields.svelte';
+  import CurrentMatches from './CurrentMatches.svelte';
   import ReceiverFields from './ReceiverFields.svelte';
   import TestDialog from './TestDialog.svelte';
   import TestResults from './TestResults.svelte';
   import TimingFields from './TimingFields.svelte';
   import type { Mode, Query } from './condition.js';
-  import { alert_path, clauses_of, query_error, type Definition, type TestResult } from './definition.js';
+  import { alert_path, clauses_of, inputs_of, query_error, type Definition, type TestResult } from './definition.js';
   import { kPresets, missing_argument } from './presets.js';
 
   let { initial, stored = null }: { initial: Definition; stored?: string | null } = $props();
@@ -42,6 +44,11 @@
     if (invalid) return invalid;
     const missing = alert.notifications.map(missing_argument).find(Boolean);
     return missing ? `Enter ${missing}, or remove the receiver.` : null;
+  });
+  // Such an alert uses the wall clock; see docs/alerts.md, "Alerts over views".
+  const reads_only_views = $derived.by(() => {
+    const kinds = inputs_of(alert.query).map((input) => (input === 'topics' ? 'source' : object(input)?.kind));
+    return query_error(alert.query) == null && kinds.includes('materialized view') && !kinds.includes('source');
   });
 
   const use = (query: Query | null) => {
@@ -116,6 +123,7 @@
       <p class="note">Placeholders: {[...columns, 'alert.title', 'alert.text'].map((column) => `{{${column}}}`).join(' ')}</p>
     </section>
     <TimingFields bind:alert {columns} has_key={mode === 'sql'} />
+    {#if reads_only_views}<CurrentMatches {alert} is_new={stored == null} />{/if}
     {#if error != null}<SqlError {error} />{/if}
     <div class="row">
       <button type="submit" class="b main" disabled={incomplete != null || is_saving}>{stored == null ? 'Create alert' : 'Save alert'}</button>
@@ -130,7 +138,7 @@
       <header><h2 id="form-statement">Statement</h2></header>
       {#if alert.query.trim()}<Code text={statement} label="SQL of the alert" />{:else}<p class="note">It appears once the condition is complete.</p>{/if}
     </section>
-    <Backtest name={stored ?? name.trim()} {clauses} disabled={incomplete != null} />
+    <Backtest name={stored ?? name.trim()} {clauses} {reads_only_views} disabled={incomplete != null} />
   </div>
 </div>
 {#if is_testing}<TestDialog alert="{sql_name} {clauses}" done={(results) => (tested = results)} close={() => (is_testing = false)} />{/if}

@@ -3,6 +3,7 @@
   import Freshness from '../../parts/Freshness.svelte';
   import ResourceError from '../../parts/ResourceError.svelte';
   import Stopped from '../../parts/Stopped.svelte';
+  import { sent_today } from '../../lib/firing.js';
   import { count, number_of, plural } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
   import { poll } from '../../lib/resource.svelte.js';
@@ -21,7 +22,7 @@
 
   const rules = $derived(live.rows(kAlerts));
   const sum = (column: string) => (rules ?? []).reduce((total, rule) => total + (number_of(rule[column]) ?? 0), 0);
-  const [today, pending, failed] = $derived([sum('sent_today'), sum('pending'), sum('failed')]);
+  const [today, pending, failed] = $derived([sent_today(rules), sum('pending'), sum('failed')]);
   const delivery_error = $derived(live.rows(kMostRetried)?.[0]?.error);
 
   // The alert in the URL; otherwise the alert of the firing in the URL, or the first alert.

@@ -9,7 +9,13 @@
   import { live } from '../../live/live.svelte.js';
   import BacktestTimeline from './BacktestTimeline.svelte';
 
-  let { name, clauses = '', disabled = false }: { name: string; clauses?: string; disabled?: boolean } = $props();
+  interface Props {
+    name: string;
+    clauses?: string;
+    reads_only_views?: boolean;
+    disabled?: boolean;
+  }
+  let { name, clauses = '', reads_only_views = false, disabled = false }: Props = $props();
 
   interface Totals {
     since: string;
@@ -96,7 +102,7 @@
       {#if totals.failed}<span class="bad">{plural(totals.failed, 'message')} would have been invalid.</span>{/if}
     </p>
     <Warning text={result.warning} />
-    {#if clauses && totals.firings && time_of(totals.last_event) < live.now - kLateMax}
+    {#if clauses && !reads_only_views && totals.firings && time_of(totals.last_event) < live.now - kLateMax}
       <p class="note warn">
         These records are more than an hour old. The saved alert lists their firings as missed and does not send them; it sends for new records.
       </p>

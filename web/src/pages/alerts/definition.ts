@@ -1,5 +1,5 @@
 // The definition of an alert as GET /api/alerts returns it (docs/http.md, "Alerts"), and the SQL that the form writes for it.
-import { embedding_error, tokens_of, trim_query } from '../../dashboards/editor/tokens.js';
+import { embedding_error, is_code, is_word, tokens_of, trim_query } from '../../dashboards/editor/tokens.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 
@@ -63,6 +63,17 @@ export const query_error = (query: string): string | null =>
   tokens_of(trim_query(query)).some(({ text }) => text === ';')
     ? 'The query must be a single statement.'
     : embedding_error(query);
+
+// The names that follow FROM and JOIN. Of a qualified name outside the schema `public`, it is the schema.
+export const inputs_of = (query: string): string[] => {
+  const code = tokens_of(query).filter(is_code);
+  return code.flatMap((token, i) => {
+    if (!is_word(token, 'from') && !is_word(token, 'join')) return [];
+    const name = code[is_word(code[i + 1], 'public') && code[i + 2]?.text === '.' ? i + 3 : i + 1];
+    if (name?.kind === 'name') return [name.text.slice(1, -1).replaceAll('""', '"')];
+    return name?.kind === 'word' ? [name.text.toLowerCase()] : [];
+  });
+};
 
 const list_of = (columns: string[]): string => `(${columns.map(quoted).join(', ')})`;
 

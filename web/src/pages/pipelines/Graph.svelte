@@ -7,6 +7,7 @@
   let { vertices, selected, rate_of }: { vertices: Vertex[]; selected: Vertex | undefined; rate_of: RateOf } = $props();
 
   const kLabel = 156; // px
+  const [kNameMax, kNameEnd] = [17, 8]; // characters that fit, and that are kept at the end of a longer name
   const [kGapMin, kGapMax] = [40, 160]; // px between layers
   let available = $state(0);
   const layout = $derived(layout_of(vertices));
@@ -43,7 +44,10 @@
       <foreignObject x={left_of(layer)} y={y - kVertexHeight / 2} width={kLabel} height={kVertexHeight}>
         <div class="vertex {state?.tone}" class:outside={!vertex.object} class:on={vertex === selected} title={vertex.name}>
           {#snippet label()}
-            <span class="name">{vertex.name}</span>
+            {@const letters = [...vertex.name]}
+            {#if letters.length > kNameMax}
+              <span class="name long"><span>{letters.slice(0, -kNameEnd).join('')}</span>{letters.slice(-kNameEnd).join('')}</span>
+            {:else}<span class="name">{vertex.name}</span>{/if}
             <span class="note">
               {vertex.kind.replace('materialized', 'mat.')}{#if state?.tone},
                 <span class={state.tone}>{state.text.replace('has ', '')}</span>{:else if rate != null}, {rate_text(rate)}{/if}
@@ -71,8 +75,9 @@
   a:focus-visible { outline-offset: -2px; }
   a:hover { text-decoration: none; }
   a:hover .name, .on .name { color: var(--water); font-weight: 600; }
-  .name, .note { display: block; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  .name, .note, .long > span { display: block; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
   .name { font-size: var(--t2); line-height: 19px; }
+  .name.long { display: flex; }
   .note { font-family: var(--sans); }
   @media (max-width: 760px) { .graph { display: none; } }
 </style>
