@@ -77,6 +77,9 @@ export class Fixture {
     const fixture = new Fixture();
     fixture.browser = browser ?? (await (Fixture.#browser ??= Fixture.#start()));
     fixture.url = (url || (await (Fixture.#shop ??= start_shop(program, await free_port()))).url).replace(/\/$/, '');
+    // The demo begins with half an hour of earlier events.
+    const has_caught_up = async () => Date.parse((await fixture.ask('/views/flow?limit=1')).watermark) > Date.now() - 20_000;
+    if (!url) await eventually(has_caught_up, 'the shop has caught up');
     return fixture;
   }
 

@@ -11,7 +11,7 @@ const fixture = await Fixture.open();
 try {
   const page = await fixture.page('/dashboards/shop', { width: 1280, height: 926 });
   await until(page, () => document.querySelectorAll('.firings li').length >= 5, 'five shoppers hesitated');
-  await until(page, () => !/Loading/.test(document.body.innerText), 'all panels are loaded');
+  await until(page, () => !/Loading|Catching up|Sending/.test(document.body.innerText), 'all panels are current');
   await until(page, () => !document.querySelector('main .note.warn'), 'no panel has a warning');
   await page.screenshot({ path: file });
 } finally {
