@@ -5,8 +5,6 @@
 namespace weir {
 namespace {
 
-using namespace std::string_literals;
-
 std::string in_utf16(std::u16string_view text, bool is_big) {
   std::string bytes;
   for (const char16_t unit : text) {
@@ -34,6 +32,7 @@ TEST(TextFile, decodes_each_encoding) {
 
 // Property: invalid input is rejected with a message that names the problem. Fails if corrupt data is read as text.
 TEST(TextFile, rejects_invalid_text_with_a_reason) {
+  using std::string_literals::operator""s;
   EXPECT_NE(text_of_file("\xFF\xFE\0\0a\0\0\0"s).error().message().find("UTF-32"), std::string::npos);
   EXPECT_NE(text_of_file("\xFF\xFE" + in_utf16(u"ab", false) + "c").error().message().find("truncated"), std::string::npos);
   EXPECT_NE(text_of_file("\xFF\xFE\x00\xD8"s).error().message().find("invalid"), std::string::npos);
@@ -42,6 +41,7 @@ TEST(TextFile, rejects_invalid_text_with_a_reason) {
 
 // Property: a byte order mark is removed only at the start of a stream, and UTF-16 is reported there.
 TEST(TextFile, strips_the_byte_order_mark_of_a_stream) {
+  using std::string_literals::operator""s;
   EXPECT_EQ(text_of_first_piece("\xEF\xBB\xBF"
                                 "a"),
             "a");
