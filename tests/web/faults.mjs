@@ -59,7 +59,7 @@ describe('faults', () => {
 
   // Fails if any user data is interpreted as markup.
   test('user text is not interpreted as HTML', async () => {
-    const evil = '<img src=x onerror="document.title=1"><script>document.title=2</script>{{7*7}}';
+    const evil = '<img src=x onerror=document.title=1><script>document.title=2</script>{{7*7}}';
     await node.produce('notes', [{ note: evil, [evil]: evil }]);
     await node.sql(`CREATE SOURCE notes (note text) WITH (topic = 'notes', format = 'json');
       CREATE MATERIALIZED VIEW counted AS SELECT note, count(*) AS n FROM notes GROUP BY note;

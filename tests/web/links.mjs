@@ -64,6 +64,7 @@ describe('links and CSV', () => {
   test('a plan changes nothing', async () => {
     const page = await fixture.page(link('SELECT id FROM items'));
     await has_rows(page);
+    await (await page.waitForSelector('.ed >>> .cm-content')).focus(); // the editor is loaded on demand
     await page.keyboard.down('Control');
     await page.keyboard.press('End');
     await page.keyboard.up('Control');
