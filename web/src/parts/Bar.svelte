@@ -11,6 +11,13 @@
 
   let { search }: { search?: () => void } = $props();
 
+  // On a narrow screen, the navigation scrolls to the open page.
+  let nav = $state<HTMLElement>();
+  $effect(() => {
+    const link = nav?.querySelector<HTMLElement>(`[href$="/${route.page}"]`);
+    if (nav && link) nav.scrollLeft = link.offsetLeft - (nav.clientWidth - link.clientWidth) / 2;
+  });
+
   const flows = $derived.by(() => {
     if (!login.sees_node) return '';
     if (live.lost != null) return live.is_unreachable ? 'Disconnected' : 'Reconnecting';
@@ -25,7 +32,7 @@
       <path d="M0 5h24v3h-6.2L15.4 14H8.6L6.2 8H0z" fill="currentColor" opacity=".38" /><path d="M0 7.5h6.5L9 14h6l2.5-6.5H24" fill="none" stroke="currentColor" stroke-width="2" />
     </svg>weir</a>
   {#if login.is_logged_in}
-    <nav class="nav" aria-label="Pages">
+    <nav class="nav" aria-label="Pages" bind:this={nav}>
       {#each pages as page (page.name)}
         <a href="{base_path}/{page.name}" aria-current={route.page === page.name ? 'page' : undefined}>{page.title}</a>
       {/each}
