@@ -263,7 +263,9 @@ describe('editor', () => {
     await shows(page, /unexpected time format: 22\.12\.20 08:30/);
 
     const { sql } = (await stored('cold')).panels[0];
-    await page.goto(`${fixture.url}/alerts/new#${encodeURIComponent(`${sql} WHERE avg_grad > 8`)}`);
+    await page.goto(`${fixture.url}/alerts/new#${encodeURIComponent(`${sql}\nWHERE avg_grad > 8`)}`);
+    // With the room as the only key, a new breach would be reported with the value of an earlier day.
+    await shows(page, /Comparison[^]*KEY \(raum, "?time"?\)/);
     await shows(page, /5 rows match now/);
     await fill(page, 'Name', 'warm');
     await click(page, 'Remove E-mail');

@@ -34,7 +34,7 @@ Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>
   engine::DashboardQuery query;
   for (const http::Field& parameter : parameters) {
     const auto& [name, value] = parameter;
-    if (const std::string both = name + "=" + value; http::sanitize_utf8(both) != both || both.contains('\0'))
+    if (const std::string both = fmt::format("{}={}", name, value); http::sanitize_utf8(both) != both || both.contains('\0'))
       return fail(ErrorCode::kInvalidArgument, "the parameters of a dashboard must be UTF-8 without zero bytes");
     if (name == "name") {
       query.name = value;

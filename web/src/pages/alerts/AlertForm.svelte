@@ -17,7 +17,7 @@
   import TestDialog from './TestDialog.svelte';
   import TestResults from './TestResults.svelte';
   import TimingFields from './TimingFields.svelte';
-  import type { Mode, Query } from './condition.js';
+  import { threshold_in, type Mode, type Query } from './condition.js';
   import { alert_path, clauses_of, inputs_of, query_error, type Definition, type TestResult } from './definition.js';
   import { kPresets, missing_argument } from './presets.js';
 
@@ -28,7 +28,8 @@
 
   let alert = $state(untrack(() => structuredClone(initial)));
   let name = $state(untrack(() => stored ?? ''));
-  let mode = $state<Mode>(untrack(() => (initial.query ? 'sql' : 'threshold')));
+  const threshold = untrack(() => (stored ? null : threshold_in(initial.query)));
+  let mode = $state<Mode>(untrack(() => (initial.query && !threshold ? 'sql' : 'threshold')));
   let columns = $state.raw<string[]>([]);
   let error = $state<string | null>(null);
   let is_saving = $state(false);
@@ -102,7 +103,7 @@
           <select bind:value={() => mode, set_mode}>{#each Object.entries(kModes) as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
         </Field>
       </div>
-      <ConditionFields {mode} change={use} />
+      <ConditionFields {mode} initial={threshold} change={use} />
       {#if mode === 'sql'}
         <Field label="Query" hint="The alert fires for each new row."><textarea rows="6" spellcheck="false" bind:value={alert.query}></textarea></Field>
       {/if}

@@ -2,36 +2,52 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import Field from '../../parts/Field.svelte';
+  import { get_json } from '../../lib/api.js';
   import { is_number, type Column } from '../../lib/query.js';
   import { live } from '../../live/live.svelte.js';
-  import { kObjects } from '../../live/objects.svelte.js';
+  import { kObjects, object } from '../../live/objects.svelte.js';
   import { columns_of, kTopicNames, relations } from '../sql/relations.js';
-  import { is_time, kComparisons, query_of, type Condition, type Mode, type Query } from './condition.js';
+  import { is_time, kComparisons, query_of, type Condition, type Mode, type Query, type Threshold } from './condition.js';
 
-  let { mode, change }: { mode: Mode; change: (query: Query | null) => void } = $props();
+  let { mode, initial, change }: { mode: Mode; initial: Threshold | null; change: (query: Query | null) => void } = $props();
 
   $effect(() => live.subscribe([kObjects, kTopicNames]));
   const choices = $derived(relations().filter(({ kind }) => kind !== 'dashboard'));
   const chosen: Condition = $state({
-    relation: '', column: '', comparison: '>', value: '', key: '', time: '', is_latest: false, minutes: 10, group: '',
+    relation: '', column: '', comparison: '>', value: '', key: '', time: '', window: '', is_latest: false, minutes: 10, group: '',
   });
   let columns = $state.raw<Column[] | null>([]); // null while they are loaded
   const has_records = $derived(columns?.some(({ name }) => name === '_offset') ?? false);
   const times = $derived(columns?.filter(is_time) ?? []);
 
-  const choose = async (relation: string) => {
+  // The key columns of a materialized view; none for other relations.
+  const key_of = async (relation: string): Promise<string[]> => {
+    const name = relation.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"');
+    if (object(name)?.kind !== 'materialized view' && relation !== initial?.relation) return [];
+    const view = await get_json<{ key: string[] }>(`/views/${encodeURIComponent(name)}?limit=1`);
+    return 'value' in view ? view.value.key : [];
+  };
+
+  const choose = async (relation: string, column?: string) => {
     chosen.relation = relation;
     columns = null;
-    const found = await columns_of(relation);
+    const [found, view_key] = await Promise.all([columns_of(relation), key_of(relation)]);
     if (relation !== chosen.relation) return;
     const own = found.filter(({ name }) => !name.startsWith('_'));
-    chosen.column = (own.find(is_number) ?? own[0])?.name ?? '';
+    chosen.window = found.find((one) => (is_time(one) || one.type === 'date') && view_key.includes(one.name))?.name ?? '';
+    chosen.column = column ?? (own.find(is_number) ?? own[0])?.name ?? '';
     chosen.key = own.find(({ type }) => type === 'text')?.name ?? '';
     // The event time of a topic is the timestamp of its records.
     chosen.time = relation.startsWith('topics.') ? '_timestamp' : (found.find(is_time)?.name ?? '');
     chosen.is_latest = false;
     columns = found;
   };
+
+  untrack(() => {
+    if (!initial) return;
+    chosen.value = initial.value;
+    void choose(initial.relation, initial.column);
+  });
 
   $effect(() => {
     if (mode === 'sql') return;

@@ -12,6 +12,7 @@ export interface Condition {
   value: string;
   key: string; // empty for the relation as a whole
   time: string;
+  window: string; // the time column in the key of a view, whose every value is a separate firing; empty if there is none
   is_latest: boolean; // compare only the latest record of each key
   minutes: number | null;
   group: string; // empty for all consumer groups
@@ -32,11 +33,20 @@ export const kComparisons = {
 
 export const is_time = ({ type }: Column): boolean => type.startsWith('timestamp');
 
-const threshold = ({ relation, column, comparison, value, key, time, is_latest }: Condition, columns: Column[]): Query | null => {
+export type Threshold = Pick<Condition, 'relation' | 'column' | 'value'>;
+
+// The choices for a query that only compares one column of a relation, as in the link from a chart. Null for any other query.
+export const threshold_in = (query: string): Threshold | null => {
+  const parts = /^SELECT (?:\*|\w+(?:, \w+)*) FROM ([a-z0-9_]+)\nWHERE ([a-z0-9_]+) > (-?[\d.]+)$/.exec(query);
+  return parts && { relation: parts[1]!, column: parts[2]!, value: parts[3]! };
+};
+
+const threshold = (condition: Condition, columns: Column[]): Query | null => {
+  const { relation, column, comparison, value, key, time, window, is_latest } = condition;
   const compared = columns.find(({ name }) => name === column);
   if (!compared || !value) return null;
   const constant = is_number(compared) && /^-?\d+(\.\d+)?$/.test(value.trim()) ? value.trim() : sql_literal(value);
-  const selected = [...new Set([key, column])].filter(Boolean).map(quoted).join(', ');
+  const selected = [...new Set([key, window, column])].filter(Boolean).map(quoted).join(', ');
   const order = `${quoted(time)} DESC, _offset DESC`;
   const latest = key
     ? `SELECT DISTINCT ON (${quoted(key)}) ${selected} FROM ${relation} ORDER BY ${quoted(key)}, ${order}`
@@ -45,7 +55,8 @@ const threshold = ({ relation, column, comparison, value, key, time, is_latest }
   // Without a key, each distinct value would have its own cooldown.
   const whole = column === 'relation' ? 'relation_name' : 'relation';
   const items = key ? selected : `${sql_literal(relation)} AS ${whole}, ${selected}`;
-  return { query: `SELECT ${items} FROM ${from} WHERE ${quoted(column)} ${comparison} ${constant}`, key: [key || whole] };
+  const query = `SELECT ${items} FROM ${from} WHERE ${quoted(column)} ${comparison} ${constant}`;
+  return { query, key: [...new Set([key || whole, window])].filter(Boolean) };
 };
 
 const absence = ({ relation, key, time, minutes }: Condition): Query | null => {
