@@ -78,10 +78,10 @@ Task<Result<void>> OrdersDatabase::open(DemoNode& node) {
   if (!created) co_return fail(created.error().within("cannot create the orders table in PostgreSQL"));
   has_schema_ = true;
   WEIR_CO_CHECK(co_await node.post(
-      "/sql", fmt::format("CREATE SOURCE shop WITH ({0}, tables = 'weir_demo.orders');\n"
+      "/sql", fmt::format("CREATE SOURCE shop_db WITH ({0}, tables = 'weir_demo.orders');\n"
                           "CREATE MATERIALIZED VIEW revenue AS\n  {1};\n"
                           "CREATE SINK revenue_warehouse FROM revenue WITH ({0}, table = 'weir_demo.revenue');",
-                          connection_options_, revenue_query("shop.orders"))));
+                          connection_options_, revenue_query("shop_db.orders"))));
   has_source_ = true;
   co_return Result<void>();
 }
@@ -116,7 +116,7 @@ Task<Result<uint64_t>> OrdersDatabase::compare(Duration timeout, runtime::StopTo
 
 Task<Result<void>> OrdersDatabase::close(DemoNode& node, bool keeps_tables) {
   if (has_source_) {
-    const Result<std::string> dropped = co_await node.post("/sql", "DROP SOURCE shop CASCADE");
+    const Result<std::string> dropped = co_await node.post("/sql", "DROP SOURCE shop_db CASCADE");
     if (!dropped) co_return fail(dropped.error().within("the demo's replication slot remains; see pg_replication_slots"));
   }
   if (!has_schema_ || keeps_tables) co_return Result<void>();
