@@ -30,7 +30,10 @@ const draw_text = (context: Context, node: Text, style: CSSStyleDeclaration): vo
 const draw_shape = (context: Context, shape: SVGGraphicsElement, style: CSSStyleDeclaration): void => {
   const { x, y, width, height } = shape.getBBox();
   const path = new Path2D();
-  path.addPath(new Path2D(shape.getAttribute('d') ?? `M${x} ${y}h${width}v${height}h${-width}z`), shape.getScreenCTM() ?? undefined);
+  path.addPath(
+    new Path2D(shape.getAttribute('d') ?? `M${x} ${y}h${width}v${height}h${-width}z`),
+    shape.getScreenCTM() ?? undefined,
+  );
   context.fillStyle = style.fill;
   if (style.fill !== 'none') context.fill(path);
   context.strokeStyle = style.stroke;

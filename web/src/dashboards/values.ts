@@ -30,7 +30,10 @@ export interface Format {
   unit: string;
   decimals: number | null;
 }
-export const format_of = (options: Options): Format => ({ unit: options.unit ?? '', decimals: number_option(options, 'decimals') });
+export const format_of = (options: Options): Format => ({
+  unit: options.unit ?? '',
+  decimals: number_option(options, 'decimals'),
+});
 
 // The format of one column: its entry in the option `units`, or else the panel's unit.
 export const column_format = (options: Options, column: string): Format => {
@@ -97,7 +100,8 @@ export const format_cell = (cell: Cell | undefined, column: Column, format: Form
   if (number == null) return cell;
   const exact = /^-?\d+(?:\.(\d+))?$/.exec(cell);
   const scale = exact?.[1]?.length ?? 0;
-  if (!exact || is_scaled_unit(format.unit) || (format.decimals == null && scale > kLongFraction)) return format_number(number, format);
+  if (!exact || is_scaled_unit(format.unit) || (format.decimals == null && scale > kLongFraction))
+    return format_number(number, format);
   const decimals = format.decimals ?? scale;
   return with_unit(grouped(cell, decimals, decimals), format.unit);
 };

@@ -20,13 +20,24 @@ const kKeyWidth = 80; // px
 const shade = (share: number): string => theme.color('--water', 0.1 + 0.9 * Math.min(1, Math.max(0, share)));
 
 // A cell beyond a threshold has a triangle for a warning and a diamond for a critical value.
-const draw_cell = (context: CanvasRenderingContext2D, x: number, y: number, width: number, height: number, color: string | Threshold) => {
+const draw_cell = (
+  context: CanvasRenderingContext2D,
+  x: number,
+  y: number,
+  width: number,
+  height: number,
+  color: string | Threshold,
+) => {
   context.fillStyle = typeof color === 'string' ? color : theme.color(`--${tone_of(color)}`);
   context.fillRect(x - width / 2, y - height / 2, width, height);
   const r = Math.min(4, width / 2, height / 2);
   if (typeof color === 'string' || r < 2) return;
   context.fillStyle = theme.color('--bg');
-  context.fill(new Path2D(`M${x} ${y - r}` + (color.level === 'critical' ? `l${r} ${r}l${-r} ${r}l${-r} ${-r}z` : `l${r} ${2 * r}h${-2 * r}z`)));
+  context.fill(
+    new Path2D(
+      `M${x} ${y - r}` + (color.level === 'critical' ? `l${r} ${r}l${-r} ${r}l${-r} ${-r}z` : `l${r} ${2 * r}h${-2 * r}z`),
+    ),
+  );
 };
 
 const draw_key = ({ context, width, height }: Surface, { format, thresholds }: Heatmap, least: number, most: number) => {

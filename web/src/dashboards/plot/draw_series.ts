@@ -3,7 +3,16 @@ import { theme } from '../../lib/theme.svelte.js';
 import type { Threshold, TimeRange } from '../model.js';
 import { extent_of, nearest, spacing_of, value_at, type ChartData, type Series } from '../series.js';
 import { exceeded, format_number, is_scaled_unit, threshold_text, tone_of, type Format } from '../values.js';
-import { horizontal_axis, kAxisHeight, series_style, set_font, type Axis, type Box, type Drawing, type Surface } from './drawing.js';
+import {
+  horizontal_axis,
+  kAxisHeight,
+  series_style,
+  set_font,
+  type Axis,
+  type Box,
+  type Drawing,
+  type Surface,
+} from './drawing.js';
 import { number_scale, type Scale } from './ticks.js';
 
 export interface SeriesChart {
@@ -63,7 +72,12 @@ interface Frame {
   py: (y: number) => number;
 }
 
-const draw_line = ({ context, axis, py }: Frame, { x, style }: SeriesChart['series'][number], { base, top }: Band, fill: string | null) => {
+const draw_line = (
+  { context, axis, py }: Frame,
+  { x, style }: SeriesChart['series'][number],
+  { base, top }: Band,
+  fill: string | null,
+) => {
   const { color, dash } = series_style(style);
   const dot = (i: number, radius: number) => {
     context.beginPath();
@@ -89,7 +103,13 @@ const draw_line = ({ context, axis, py }: Frame, { x, style }: SeriesChart['seri
   if (runs.length) dot(runs.at(-1)![1], 2.6);
 };
 
-const draw_bars = ({ context, axis, py }: Frame, { x, style }: SeriesChart['series'][number], { base, top }: Band, slot: number, slots: number) => {
+const draw_bars = (
+  { context, axis, py }: Frame,
+  { x, style }: SeriesChart['series'][number],
+  { base, top }: Band,
+  slot: number,
+  slots: number,
+) => {
   const whole = Math.min(64 * slots, axis.band * 0.8);
   context.fillStyle = theme.color(series_style(style).color);
   top.forEach((value, i) => {
