@@ -22,7 +22,7 @@ weir_optimize(admin -Oz)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
 weir_optimize(console -Oz -O0 "console/admin/")
-foreach(module backup coordinator metadata raft registry s3 schema shell sql)
+foreach(module backup chain coordinator metadata placement raft registry s3 schema shell sql)
   weir_optimize(${module} -Oz)
 endforeach()
 

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/weir_topics.h"
 #include "weir/client/group/subscription.h"
 #include "weir/protocol/consumer_group_describe.h"
 #include "weir/protocol/delete_groups.h"
@@ -58,7 +59,9 @@ Task<Result<std::vector<ListedGroup>>> GroupAdmin::list(Patience patience) {
   std::vector<ListedGroup> groups;
   for (const Broker& broker : brokers) {
     WEIR_CO_TRY(const protocol::ListGroupsResponse answer, co_await list_at(broker.endpoint, patience));
-    for (const auto& one : answer.groups) groups.push_back({one.group_id, one.protocol_type, one.group_state, one.group_type, broker.id});
+    for (const auto& one : answer.groups) {
+      if (one.group_id != kSqlGroup) groups.push_back({one.group_id, one.protocol_type, one.group_state, one.group_type, broker.id});
+    }
   }
   std::ranges::sort(groups, {}, &ListedGroup::name);
   co_return groups;

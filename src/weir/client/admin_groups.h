@@ -47,7 +47,7 @@ class GroupAdmin {
  public:
   explicit GroupAdmin(Cluster& cluster) : cluster_(cluster) {}
 
-  // Every broker's, by name.
+  // Every broker's, by name, without the internal group of Weir's SQL processes.
   Task<Result<std::vector<ListedGroup>>> list(Patience patience);
   // Errors: kGroupIdNotFound.
   Task<Result<GroupDescription>> describe(std::string group, Patience patience);

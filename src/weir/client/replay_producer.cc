@@ -74,6 +74,7 @@ struct ReplayProducer::SendState {
   std::vector<ReadyBatch> batches;
   std::vector<BatchResult> results;
   Patience patience;
+  Precondition* precondition;
 };
 
 Task<void> ReplayProducer::send_to(ReplayProducer* self, SendState* state, BrokerId leader, std::vector<size_t> indexes) {
@@ -83,6 +84,10 @@ Task<void> ReplayProducer::send_to(ReplayProducer* self, SendState* state, Broke
   const Patience once = self->cluster_.one_attempt(state->patience);
   const Result<ConnectionPtr> connection = co_await self->cluster_.broker(leader, rpc::Lane::kQuick, once);
   if (!connection) co_return fail_all(connection.error());
+  if (state->precondition != nullptr) {
+    const Result<void> checked = co_await state->precondition->check(once.stop);
+    if (!checked) co_return fail_all(checked.error());
+  }
   std::vector<ReadyBatch> batches;
   for (const size_t i : indexes) batches.push_back(state->batches[i]);
   const Result<std::vector<ProducedPartition>> produced =
@@ -97,8 +102,10 @@ Task<void> ReplayProducer::send_to(ReplayProducer* self, SendState* state, Broke
   }
 }
 
-Task<std::vector<ReplayProducer::BatchResult>> ReplayProducer::send(std::vector<ReadyBatch> batches, Patience patience) {
-  SendState state{.topic = nullptr, .batches = std::move(batches), .results = {}, .patience = patience};
+Task<std::vector<ReplayProducer::BatchResult>> ReplayProducer::send(std::vector<ReadyBatch> batches, Patience patience,
+                                                                    Precondition* precondition) {
+  SendState state{
+      .topic = nullptr, .batches = std::move(batches), .results = {}, .patience = patience, .precondition = precondition};
   state.results.resize(state.batches.size(), {ErrorCode::kLeaderNotAvailable});
   const Result<TopicPtr> topic = co_await cluster_.topic(topic_, cluster_.one_attempt(patience));
   if (!topic) {

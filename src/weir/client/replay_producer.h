@@ -51,8 +51,14 @@ class ReplayProducer {
     // Returns whether the same batch can be sent again without being duplicated.
     bool is_retriable() const { return reaction_to(code) != Reaction::kFail; }
   };
+  // Awaited between connecting to a leader and sending to it. An error becomes the result of that leader's batches.
+  class Precondition {
+   public:
+    virtual ~Precondition() = default;
+    virtual Task<Result<void>> check(runtime::StopToken stop) = 0;
+  };
   // Sends at most one batch per partition. Returns the results in the same order.
-  Task<std::vector<BatchResult>> send(std::vector<ReadyBatch> batches, Patience patience);
+  Task<std::vector<BatchResult>> send(std::vector<ReadyBatch> batches, Patience patience, Precondition* precondition = nullptr);
 
  private:
   struct SendState;

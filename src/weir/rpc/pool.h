@@ -49,6 +49,8 @@ class Pool {
 
   // Closes the connections of `lane`; whoever asks again opens new ones.
   void close_lane(Lane lane);
+  // Fails the requests and connection attempts that are waiting for `to`.
+  void disconnect(const runtime::Endpoint& to);
 
   // Closes every connection and waits until their loops have ended.
   Task<void> shut_down();
@@ -60,6 +62,7 @@ class Pool {
     runtime::WaitQueue waiters;
     int failures = 0;
     MonoTime next_attempt;
+    runtime::StopSource attempt_stop;
   };
   using Key = std::pair<std::string, Lane>;
 
