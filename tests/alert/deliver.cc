@@ -9,6 +9,7 @@
 
 #include "weir/alert/dispatcher.h"
 #include "weir/runtime/real/process.h"
+#include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/job/job.h"
 
 namespace {
@@ -17,8 +18,6 @@ using namespace weir;
 using alert::Firing;
 using alert::Notification;
 using Settings = std::map<std::string, std::string>;
-
-constexpr std::string_view kStates[] = {"waiting", "cancelled", "pending", "sent", "missed", "failed"};
 
 streams::SourceDefinition source() {
   using columnar::TypeKind;
@@ -83,6 +82,7 @@ runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {
                                .timeout = std::chrono::milliseconds(std::atoi(setting(settings, "timeout_ms", "5000").c_str()))};
   client::Cluster cluster(env, {.bootstrap = {{"127.0.0.1", 9092}}});  // never used
   streams::Job job(env, cluster, {}, {}, {});
+  job.durable_epoch_tracker()->advance(INT64_MAX);  // the job does not run
   alert::AlertDataflow part(definition(settings), {source()});
   alert::Dispatcher dispatcher(env, std::move(options));
   dispatcher.add(part, job);
@@ -103,9 +103,10 @@ runtime::Task<int> deliver(runtime::Environment& env, Settings settings) {
     (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 10ms);
     firings = part.firings(SIZE_MAX);
   }
+  job.durable_epoch_tracker()->close();
   co_await dispatcher.remove(part);
   for (const Firing& firing : part.firings(SIZE_MAX)) {
-    fmt::print("{} {} {:016x} {}\n", kStates[static_cast<size_t>(firing.state)], firing.attempts, firing.id, firing.last_error);
+    fmt::print("{} {} {:016x} {}\n", name_of(firing.state), firing.attempts, firing.id, firing.last_error);
   }
   co_return 0;
 }

@@ -69,6 +69,7 @@ class AlertDataflow final : public streams::Dataflow {
   void publish(const streams::Frontier& at) override {}
   std::vector<streams::Table*> tables() override;
   void on_restored() override;
+  std::vector<streams::Table*> result_tables() override { return firings_.tables(); }
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }

@@ -18,7 +18,7 @@ struct ShopWorld {
   ShopWorld(uint64_t seed, size_t partitions) : at(seed) { at.server.create("shop.events", partitions); }
   ~ShopWorld() { stop(); }
 
-  void start() {
+  void start(bool requires_relay = false) {
     streams::SourceDefinition source = shop_source();
     source.delay_us = 2 * kSecondUs;
     auto made = std::make_unique<AlertDataflow>(hesitant_shopper(), std::vector{source});
@@ -29,7 +29,7 @@ struct ShopWorld {
     ASSERT_TRUE(at.life->is_open) << at.life->outcome->error().describe();
     environment = std::make_unique<runtime::Environment>(at.machine.environment());
     dispatcher = std::make_unique<Dispatcher>(*environment, SenderOptions{});
-    dispatcher->add(*alert, at.life->job);
+    dispatcher->add(*alert, at.life->job, requires_relay);
   }
   void stop() {
     dispatcher.reset();
@@ -65,6 +65,18 @@ TEST(AlertJob, fires_on_an_idle_source) {
   EXPECT_EQ(firing.state, State::kSent);
   EXPECT_LT(firing.updated_at - firing.due, 5 * kSecondUs);
   EXPECT_EQ(shop.alert->firing(firing.id)->evidence.size(), 3u);
+}
+
+// Property: on a node without a relay, the e-mails of a job that has had one stay pending, with an error. Fails if they count as
+// sent.
+TEST(AlertJob, waits_for_a_relay) {
+  ShopWorld shop(1, 1);
+  shop.start(true);
+  for (int i = 0; i < 3; ++i) shop.add(7, "look", 0);
+  EXPECT_FALSE(shop.dispatcher->transient_error(*shop.alert));
+  shop.at.world.run_for(60s);
+  EXPECT_EQ(shop.alert->firings(1).at(0).state, State::kPending);
+  EXPECT_THAT(shop.dispatcher->transient_error(*shop.alert).value().message(), testing::HasSubstr("weir.smtp.url"));
 }
 
 // Property: across crashes, each hesitant shopper is notified and listed once, and no other shopper is. Fails if a message is

@@ -8,6 +8,7 @@
 #include "weir/alert/transfer.h"
 #include "weir/base/assert.h"
 #include "weir/runtime/task_group.h"
+#include "weir/streams/job/durable_epoch.h"
 #include "weir/streams/job/job.h"
 
 namespace weir::alert {
@@ -20,6 +21,10 @@ using Kind = SendOutcome::Kind;
 constexpr size_t kInFlightMax = 32 * kServerSendsMax;
 // The maximum number of waiting messages that are expired after one failed attempt.
 constexpr size_t kExpiredMax = 1000;
+// How long a stop waits for the responses to messages that have been transmitted, and then for storing their outcomes.
+constexpr Duration kDrainTimeMax = 10s;
+constexpr Duration kOutcomeStoreTimeMax = 3s;
+constexpr std::string_view kNoRelay = "the job runs on a node without a mail relay; set weir.smtp.url on every node";
 
 // The name under which a server's availability and concurrency are tracked. Two webhooks of an alert may be different services
 // behind one origin, so they are tracked separately.
@@ -34,42 +39,87 @@ std::string server_of(const Message& message) {
 
 // The delivery state of one alert.
 struct Dispatcher::Worker {
-  Worker(runtime::Executor& executor, AlertDataflow& alert, streams::Job& job) : alert(alert), job(job), tasks(executor) {}
+  Worker(runtime::Executor& executor, AlertDataflow& alert, streams::Job& job, bool requires_relay)
+      : alert(alert), job(job), requires_relay(requires_relay), first_epoch(streams::next_epoch_of(job)), tasks(executor) {}
+
+  // Call it after each change of the outbox.
+  void on_changed() {
+    changed_epoch = streams::next_epoch_of(job);
+    job.wake();
+  }
 
   AlertDataflow& alert;
   streams::Job& job;
+  const bool requires_relay;
+  const uint64_t first_epoch;
+  uint64_t changed_epoch = 0;  // includes the latest change of the outbox
+  bool waits_for_relay = false;
   DeliveryQueue queue;
   size_t in_flight = 0;
-  runtime::StopSource stop;
+  MonoTime drain_end = kFarFuture;
+  runtime::StopSource drain;  // no attempt begins
+  runtime::StopSource stop;   // the attempts in flight are abandoned
   runtime::TaskGroup tasks;
 };
 
-Dispatcher::Dispatcher(runtime::Environment& env, SenderOptions options) : env_(env), sender_(env, std::move(options)) {}
+Dispatcher::Dispatcher(runtime::Environment& env, SenderOptions options)
+    : env_(env), has_relay_(!options.smtp_url.empty()), sender_(env, std::move(options)) {}
 Dispatcher::~Dispatcher() = default;
 
-void Dispatcher::add(AlertDataflow& alert, streams::Job& job) {
-  Worker& worker = *workers_.emplace_back(std::make_unique<Worker>(env_.executor, alert, job));
+void Dispatcher::add(AlertDataflow& alert, streams::Job& job, bool requires_relay) {
+  Worker& worker = *workers_.emplace_back(std::make_unique<Worker>(env_.executor, alert, job, requires_relay));
   worker.tasks.spawn(&Dispatcher::run, this, &worker);
 }
 
-Task<void> Dispatcher::remove(AlertDataflow& alert) {
+Dispatcher::Worker* Dispatcher::find_worker(const AlertDataflow& alert) const {
   const auto found = std::ranges::find(workers_, &alert, [](const auto& worker) { return &worker->alert; });
-  WEIR_ASSERT(found != workers_.end(), alert.name());
-  const std::unique_ptr<Worker> worker = std::move(*found);
-  workers_.erase(found);
+  return found == workers_.end() ? nullptr : found->get();
+}
+
+std::optional<Error> Dispatcher::transient_error(const AlertDataflow& alert) const {
+  const Worker* const worker = has_relay_ || alert.unsent() == 0 ? nullptr : find_worker(alert);
+  if (worker == nullptr || !worker->waits_for_relay) return std::nullopt;
+  return Error(ErrorCode::kUnavailable, fmt::format("its e-mails are pending: {}", kNoRelay));
+}
+
+void Dispatcher::drain(const AlertDataflow& alert) {
+  Worker* const worker = find_worker(alert);
+  if (worker == nullptr) return;
+  worker->drain_end = std::min(worker->drain_end, env_.executor.now() + kDrainTimeMax);
+  worker->drain.request_stop();
+}
+
+Task<void> Dispatcher::remove(AlertDataflow& alert) {
+  Worker* const worker = find_worker(alert);
+  WEIR_ASSERT(worker != nullptr, alert.name());
+  drain(alert);
+  // A job that has ended could not store the outcomes.
+  if (!streams::has_job_ended(worker->job) && !co_await worker->tasks.join(Deadline::at(worker->drain_end)))
+    env_.log.warning("alert {}: stopping without the response to {} of its messages", alert.name(), worker->in_flight);
   worker->stop.request_stop();
   (void)co_await worker->tasks.join();
+  // A job that is still waiting for its inputs has stored no mark.
+  if (streams::next_epoch_of(worker->job) > worker->first_epoch) {
+    const Deadline deadline = Deadline::at(env_.executor.now() + kOutcomeStoreTimeMax);
+    (void)co_await streams::make_epoch_durable(&env_.executor, &worker->job, worker->changed_epoch, deadline, {});
+  }
+  std::erase_if(workers_, [&](const auto& one) { return one.get() == worker; });
 }
 
 Task<void> Dispatcher::run(Dispatcher* self, Worker* worker) {
   Outbox& outbox = worker->alert.outbox();
   runtime::Executor& executor = self->env_.executor;
-  while (!worker->stop.stop_requested()) {
-    while (const auto ref = outbox.next()) worker->queue.add({*ref});
+  while (!worker->drain.stop_requested()) {
+    while (const auto ref = outbox.next()) {
+      if (outbox.resolve_doubt(*ref, self->env_.clock.wall_ms() * 1000))
+        worker->queue.add({*ref});
+      else
+        worker->on_changed();
+    }
     const auto next = worker->in_flight < kInFlightMax ? worker->queue.next(executor.now()) : std::nullopt;
     if (!next) {
       const MonoTime until = worker->in_flight < kInFlightMax ? worker->queue.next_at() : kFarFuture;
-      (void)co_await outbox.ready_signal().wait(executor, Deadline::at(until), worker->stop.token());
+      (void)co_await outbox.ready_signal().wait(executor, Deadline::at(until), worker->drain.token());
       continue;
     }
     Message message = outbox.message(next->ref);
@@ -82,11 +132,29 @@ Task<void> Dispatcher::run(Dispatcher* self, Worker* worker) {
 
 Task<void> Dispatcher::deliver(Dispatcher* self, Worker* worker, std::string server, Message message,
                                DeliveryQueue::Attempt attempt) {
-  const SendOutcome outcome = co_await self->sender_.send(std::move(message), worker->stop.token());
+  Outbox& outbox = worker->alert.outbox();
+  streams::Job& job = worker->job;
+  SendOutcome outcome{.kind = Kind::kRetry, .is_server_unavailable = true};
+  if (!message.is_email || self->has_relay_) {
+    outbox.set_sending(attempt.ref, true);
+    const runtime::StopToken drain = worker->drain.token();
+    if (co_await streams::make_epoch_durable(&self->env_.executor, &job, streams::next_epoch_of(job), Deadline::never(), drain))
+      outcome = co_await self->sender_.send(std::move(message), worker->stop.token(), {&job, drain});
+  } else if (worker->requires_relay) {
+    outcome.reason = kNoRelay;
+    worker->waits_for_relay = true;
+  } else {
+    outcome = {};  // the inbox is the only receiver
+  }
   --worker->in_flight;
-  // An attempt that was interrupted by shutdown is not recorded.
-  if (outcome.kind != Kind::kRetry || !worker->stop.stop_requested()) self->record_outcome(*worker, server, outcome, attempt);
-  worker->alert.outbox().ready_signal().notify_all();
+  if (streams::has_job_ended(job) || job.replica_status().is_fenced) worker->drain.request_stop();
+  // An interrupted attempt is not recorded. If the receiver may have the message, its mark remains for the next run.
+  if (outcome.kind != Kind::kRetry || !worker->drain.stop_requested())
+    self->record_outcome(*worker, server, outcome, attempt);
+  else if (!outcome.is_in_doubt)
+    outbox.set_sending(attempt.ref, false);
+  worker->on_changed();
+  outbox.ready_signal().notify_all();
 }
 
 void Dispatcher::record_outcome(Worker& worker, const std::string& server, const SendOutcome& outcome,
@@ -115,7 +183,6 @@ void Dispatcher::record_outcome(Worker& worker, const std::string& server, const
                        without_response(outcome.reason));
     }
   }
-  worker.job.wake();
 }
 
 }  // namespace weir::alert

@@ -31,6 +31,7 @@ struct Message {
   std::vector<std::pair<std::string, std::string>> headers;
   bool has_default_body = false;  // Weir generated the webhook body, so it contains no secret
   std::string html = {};          // e-mails only: the HTML alternative of `body`; empty for none
+  bool skips_on_doubt = false;    // on_doubt => 'skip': not sent again if the receiver may already have it
 };
 
 using Row = std::vector<std::pair<std::string, columnar::Value>>;
@@ -47,6 +48,7 @@ struct Firing {
     kQueued,      // waits for the message of its group
     kGrouped,     // listed in the message of the firing `reported_in`
     kSuppressed,  // not sent because of the hourly limit; counted in the summary `reported_in`
+    kUnknown,     // the receiver may or may not have a message, which is not sent again
   };
   // Messages that do not announce a row are listed like firings.
   enum class Kind : uint8_t { kFiring, kResolution, kSummary, kTest };
@@ -69,8 +71,8 @@ struct Firing {
 };
 
 inline std::string_view name_of(Firing::State state) {
-  constexpr std::string_view kNames[] = {"waiting", "cancelled", "pending", "sent",    "missed",
-                                         "failed",  "silenced",  "queued",  "grouped", "suppressed"};
+  constexpr std::string_view kNames[] = {"waiting",  "cancelled", "pending", "sent",       "missed", "failed",
+                                         "silenced", "queued",    "grouped", "suppressed", "unknown"};
   return kNames[static_cast<size_t>(state)];
 }
 

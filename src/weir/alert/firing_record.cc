@@ -16,6 +16,8 @@ constexpr uint8_t kHasHeaders = 4;
 constexpr uint8_t kHasDefaultBody = 8;
 constexpr uint8_t kHasHtml = 16;
 constexpr uint8_t kHasFailed = 32;
+constexpr uint8_t kIsSending = 64;
+constexpr uint8_t kSkipsOnDoubt = 128;
 // The flags of the extension.
 constexpr int8_t kIsLive = 1;
 constexpr int8_t kHasNotifierFields = 2;
@@ -164,7 +166,8 @@ std::string bytes_of(const FiringRecord& record) {
     writer.integer(static_cast<uint8_t>((message.is_email ? kIsEmail : 0) | (delivery.is_complete ? kIsComplete : 0) |
                                         (delivery.has_headers ? kHasHeaders : 0) |
                                         (message.has_default_body ? kHasDefaultBody : 0) | (message.html.empty() ? 0 : kHasHtml) |
-                                        (delivery.has_failed && !record.dedup_key.empty() ? kHasFailed : 0)));
+                                        (delivery.has_failed && !record.dedup_key.empty() ? kHasFailed : 0) |
+                                        (delivery.is_sending ? kIsSending : 0) | (message.skips_on_doubt ? kSkipsOnDoubt : 0)));
     for (const std::string* text : {&message.id, &message.to, &message.subject, &message.body}) add_text(writer, *text);
     if (!message.html.empty()) add_text(writer, message.html);
   }
@@ -191,9 +194,11 @@ FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool wit
     Message& message = firing.messages.emplace_back();
     message.is_email = (flags & kIsEmail) != 0;
     message.has_default_body = (flags & kHasDefaultBody) != 0;
+    message.skips_on_doubt = (flags & kSkipsOnDoubt) != 0;
     record.deliveries.push_back({.is_complete = (flags & kIsComplete) != 0,
                                  .has_headers = (flags & kHasHeaders) != 0,
-                                 .has_failed = (flags & kHasFailed) != 0});
+                                 .has_failed = (flags & kHasFailed) != 0,
+                                 .is_sending = (flags & kIsSending) != 0});
     for (std::string* text : {&message.id, &message.to, &message.subject}) *text = take_text(reader);
     const std::string_view body = take_text(reader);
     const std::string_view html = (flags & kHasHtml) != 0 ? take_text(reader) : std::string_view();

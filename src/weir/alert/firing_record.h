@@ -25,6 +25,7 @@ struct Delivery {
   bool has_headers = false;  // the message's headers are stored until its delivery is complete
   uint32_t attempts = 0;
   bool has_failed = false;  // stored only if the record has a deduplication key
+  bool is_sending = false;  // an attempt may have begun, and its outcome is not recorded
 };
 
 struct FiringRecord {

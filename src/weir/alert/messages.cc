@@ -74,6 +74,8 @@ std::optional<std::string_view> argument_of(const Notification& notification, st
   return found->text;
 }
 
+bool skips_on_doubt(const Notification& notification) { return argument_of(notification, "on_doubt") == "skip"; }
+
 std::string message_id(const Firing& firing, size_t notification, size_t recipient) {
   std::string id = fmt::format("{:016x}", firing.id);
   if (notification > 0) id += fmt::format("-{}", notification + 1);
@@ -103,7 +105,7 @@ std::string mail_subject(const Notification& notification, const Firing& firing,
 }
 
 Message mail_content(const Notification& notification, const Firing& firing, const Row& row) {
-  Message mail{.subject = mail_subject(notification, firing, row)};
+  Message mail{.subject = mail_subject(notification, firing, row), .skips_on_doubt = skips_on_doubt(notification)};
   const bool is_resolved = firing.resolved_at != 0;
   const bool is_summary = firing.kind == Firing::Kind::kSummary;
   const auto filled = [&](std::string_view text, EscapeMode mode, std::string_view list) {
@@ -134,7 +136,7 @@ void add_emails(const Notification& notification, size_t number, const Firing& f
 
 // Fills everything but the body. header_x_api_key becomes the header x-api-key, because SQL identifiers have no hyphens.
 Draft webhook_head(const Notification& notification, const Row& row) {
-  Draft draft{.message = {.is_email = false}};
+  Draft draft{.message = {.is_email = false, .skips_on_doubt = skips_on_doubt(notification)}};
   const std::string_view url = argument_of(notification, "url").value_or("");
   Result<std::string> filled = fill_url(url, row);
   if (!filled) draft.failure = filled.error().message();

@@ -1,6 +1,7 @@
 #include "weir/alert/outbox.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "weir/alert/messages.h"
 #include "weir/alert/transfer.h"
@@ -10,9 +11,22 @@ namespace weir::alert {
 namespace {
 
 constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
+constexpr std::string_view kNotRepeated = "not sent again, because it may already have reached ";
 
 std::string sequence_name(const FiringRecord& record, size_t number) {
   return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
+}
+
+// Completes a message that the receiver may or may not have. The firing's error lists all such receivers.
+void skip_message(FiringRecord& record, size_t number, TimestampUs now) {
+  Firing& firing = record.firing;
+  const Message& message = firing.messages[number];
+  if (firing.state != Firing::State::kFailed) {
+    firing.last_error = firing.state == Firing::State::kUnknown ? firing.last_error + ", " : std::string(kNotRepeated);
+    firing.last_error += message.is_email ? message.to : "the webhook of message " + message.id;  // a URL may be secret
+    firing.state = Firing::State::kUnknown;
+  }
+  complete_message(record, number, std::nullopt, now);
 }
 
 }  // namespace
@@ -113,6 +127,22 @@ Message Outbox::message(const FiringRecord& record, size_t number) const {
   return message;
 }
 
+void Outbox::set_sending(const MessageRef& ref, bool is_sending) {
+  FiringRecord record = open_record(ref);
+  record.deliveries[ref.message].is_sending = is_sending;
+  store(record, ref.message);
+}
+
+bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
+  FiringRecord record = open_record(ref);
+  Delivery& delivery = record.deliveries[ref.message];
+  if (!std::exchange(delivery.is_sending, false)) return true;
+  record.firing.attempts = std::max(record.firing.attempts, ++delivery.attempts);
+  if (record.firing.messages[ref.message].skips_on_doubt) skip_message(record, ref.message, now);
+  store(record, ref.message);
+  return !delivery.is_complete;
+}
+
 bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
   const auto record = firings_.find_open(ref.firing);
   return record && now - record->firing.updated_at > kRetryTimeMaxUs;
@@ -123,13 +153,16 @@ bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, T
   Firing& firing = record.firing;
   Delivery& delivery = record.deliveries[ref.message];
   firing.attempts = std::max(firing.attempts, ++delivery.attempts);
+  delivery.is_sending = false;
   if (outcome.kind == SendOutcome::Kind::kSent) {
     complete_message(record, ref.message, std::nullopt, now);
   } else if (outcome.kind == SendOutcome::Kind::kRejected) {
     complete_message(record, ref.message, outcome.reason, now);
+  } else if (outcome.is_in_doubt && firing.messages[ref.message].skips_on_doubt) {
+    skip_message(record, ref.message, now);
   } else if (now - firing.updated_at > kRetryTimeMaxUs) {
     complete_message(record, ref.message, std::string(kGivenUp) + outcome.reason, now);
-  } else if (firing.state != Firing::State::kFailed) {
+  } else if (firing.state == Firing::State::kPending) {
     firing.last_error = outcome.reason;
   }
   store(record, ref.message);

@@ -54,6 +54,12 @@ class Outbox {
   // Like the overload above, for message `number` of `record`.
   Message message(const FiringRecord& record, size_t number) const;
 
+  // Sets or clears the mark that must be durable before an attempt begins. record_attempt() clears it too.
+  void set_sending(const MessageRef& ref, bool is_sending);
+  // Call it for each message that next() returns. If a previous run of the job has left it marked, counts that attempt as one
+  // with an unknown outcome. Returns true if the message must be sent.
+  bool resolve_doubt(const MessageRef& ref, TimestampUs now);
+
   // Whether the message has been pending for longer than kRetryTimeMaxUs.
   bool is_expired(const MessageRef& ref, TimestampUs now) const;
   // Returns true if the message was sent or failed permanently, and false if it must be retried. `now` is the wall clock time.

@@ -9,6 +9,7 @@
 #include "weir/alert/transfer.h"
 #include "weir/alert/webhook.h"
 #include "weir/runtime/semaphore.h"
+#include "weir/streams/job/job.h"
 
 namespace weir::alert {
 namespace {
@@ -31,6 +32,16 @@ SendOutcome outcome_of(const Error& error) {
           .is_server_unavailable = !is_message};
 }
 
+class TransferCanceller final : public runtime::StopCallback {
+ public:
+  TransferCanceller(Transfer& transfer, const runtime::StopToken& stop) : transfer_(transfer) { attach(stop); }
+
+ private:
+  void on_stop() override { transfer_.cancel(); }
+
+  Transfer& transfer_;
+};
+
 }  // namespace
 
 struct Sender::State {
@@ -39,10 +50,16 @@ struct Sender::State {
   }
   ~State() { curl_global_cleanup(); }
 
-  Task<SendOutcome> send_mail(Message message, runtime::StopToken stop);
-  Task<SendOutcome> call_webhook(Message message, runtime::StopToken stop);
+  struct Attempt {
+    runtime::StopToken stop;
+    SendGuard guard;
+    bool may_have_arrived = false;
+    bool was_processed = false;  // a webhook has responded with 303
+  };
+  Task<SendOutcome> send_mail(Message message, Attempt* attempt);
+  Task<SendOutcome> call_webhook(Message message, Attempt* attempt);
   Task<Result<std::string>> password();
-  Task<Result<TransferResult>> transfer(TransferRequest request, runtime::StopToken stop);
+  Task<std::optional<TransferResult>> transfer(TransferRequest request, Attempt* attempt);
 
   runtime::Environment& env;
   SenderOptions options;
@@ -59,24 +76,29 @@ Task<Result<std::string>> Sender::State::password() {
   co_return password;
 }
 
-// libcurl runs on the offload pool in short, non-blocking steps, because the broker uses the same pool for fsync.
-Task<Result<TransferResult>> Sender::State::transfer(TransferRequest request, runtime::StopToken stop) {
+// libcurl runs on the offload pool in short, non-blocking steps, because the broker uses the same pool for fsync. Returns nullopt
+// if the attempt was interrupted.
+Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest request, Attempt* attempt) {
   auto owned = std::make_unique<Transfer>(std::move(request), options.outbound);
   Transfer* const running = owned.get();
-  Transfer::Progress progress = Transfer::Progress::kProgressed;
-  for (Duration pause = kPollIntervalMin; progress != Transfer::Progress::kDone;) {
-    if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    progress = co_await env.offload.run(env.executor, [running] { return running->advance(); });
-    if (progress == Transfer::Progress::kDone) break;
+  TransferCanceller canceller(*running, attempt->stop);
+  const SendGuard& guard = attempt->guard;
+  for (Duration pause = kPollIntervalMin;;) {
+    // The process may have been suspended since the previous step.
+    const runtime::StopToken& stop = attempt->may_have_arrived ? attempt->stop : guard.drain;
+    if (guard.job != nullptr && !co_await guard.job->confirm_ownership(stop)) co_return std::nullopt;
+    if (stop.stop_requested() || attempt->stop.stop_requested()) co_return std::nullopt;
+    const Transfer::Progress progress = co_await env.offload.run(env.executor, [running] { return running->advance(); });
+    attempt->may_have_arrived = attempt->was_processed || running->may_have_arrived();
+    if (progress == Transfer::Progress::kDone) co_return running->result();
     pause = progress == Transfer::Progress::kProgressed ? kPollIntervalMin : std::min(2 * pause, kPollIntervalMax);
-    const Result<void> slept = co_await runtime::sleep_until(env.executor, env.executor.now() + pause, stop);
-    if (!slept) co_return fail(ErrorCode::kCancelled);
+    (void)co_await runtime::sleep_until(env.executor, env.executor.now() + pause, attempt->stop);
   }
-  co_return owned->result();
 }
 
-Task<SendOutcome> Sender::State::send_mail(Message message, runtime::StopToken stop) {
+Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
   if (options.smtp_url.empty()) co_return SendOutcome{};
+  const runtime::StopToken stop = attempt->guard.job != nullptr ? attempt->guard.drain : attempt->stop;
   const Result<void> permitted = co_await mail_permits.acquire(env.executor, 1, Deadline::never(), stop);
   if (!permitted) co_return stopped();
   const runtime::HeldPermit held(mail_permits);
@@ -84,17 +106,18 @@ Task<SendOutcome> Sender::State::send_mail(Message message, runtime::StopToken s
   if (!secret) co_return outcome_of(secret.error());
   const Result<TransferRequest> request = mail_request(message, options, std::move(*secret), env.clock.wall_ms() * 1000);
   if (!request) co_return outcome_of(request.error());
-  const Result<TransferResult> result = co_await transfer(*request, stop);
+  const std::optional<TransferResult> result = co_await transfer(*request, attempt);
   co_return result ? mail_outcome(*result) : stopped();
 }
 
-Task<SendOutcome> Sender::State::call_webhook(Message message, runtime::StopToken stop) {
+Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt) {
   Result<TransferRequest> request = webhook_request(message, options);
   for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
-    const Result<TransferResult> result = co_await transfer(*request, stop);
+    const std::optional<TransferResult> result = co_await transfer(*request, attempt);
     if (!result) co_return stopped();
     if (!is_redirect(*result)) co_return webhook_outcome(*result);
     request = make_redirect_request(message, *request, *result);
+    attempt->may_have_arrived = attempt->was_processed = request && request->is_get;
   }
   if (!request) co_return outcome_of(request.error());
   co_return SendOutcome{.kind = SendOutcome::Kind::kRejected, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
@@ -103,11 +126,13 @@ Task<SendOutcome> Sender::State::call_webhook(Message message, runtime::StopToke
 Sender::Sender(runtime::Environment& env, SenderOptions options) : state_(std::make_unique<State>(env, std::move(options))) {}
 Sender::~Sender() = default;
 
-Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop) {
+Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop, SendGuard guard) {
   const MonoTime began = state_->env.executor.now();
+  State::Attempt attempt{std::move(stop), std::move(guard)};
   Task<SendOutcome> sending =
-      message.is_email ? state_->send_mail(std::move(message), stop) : state_->call_webhook(std::move(message), stop);
+      message.is_email ? state_->send_mail(std::move(message), &attempt) : state_->call_webhook(std::move(message), &attempt);
   SendOutcome outcome = co_await std::move(sending);
+  outcome.is_in_doubt = outcome.kind == SendOutcome::Kind::kRetry && attempt.may_have_arrived;
   outcome.elapsed = state_->env.executor.now() - began;
   co_return outcome;
 }

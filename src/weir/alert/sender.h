@@ -21,6 +21,10 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 
+namespace weir::streams {
+class Job;
+}
+
 namespace weir::alert {
 
 struct SenderOptions {
@@ -39,6 +43,13 @@ struct SendOutcome {
   Duration elapsed{0};
   std::optional<Duration> retry_after;  // a webhook's Retry-After
   bool is_server_unavailable = false;   // set with kRetry if other messages to this server would fail too
+  bool is_in_doubt = false;             // set with kRetry if the message was transmitted, but no response arrived
+};
+
+// Ties an attempt to the job whose message it sends.
+struct SendGuard {
+  streams::Job* job = nullptr;    // the attempt proceeds only while this process owns the job
+  runtime::StopToken drain = {};  // ends the attempt unless the receiver may already have the message
 };
 
 class Sender {
@@ -49,7 +60,7 @@ class Sender {
   ~Sender();
 
   // Makes one attempt. After `stop` it returns promptly with kRetry.
-  runtime::Task<SendOutcome> send(Message message, runtime::StopToken stop = {});
+  runtime::Task<SendOutcome> send(Message message, runtime::StopToken stop = {}, SendGuard guard = {});
 
  private:
   struct State;

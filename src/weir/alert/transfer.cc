@@ -1,9 +1,11 @@
 #include "weir/alert/transfer.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 
 #include <curl/curl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "weir/alert/domain_name.h"
@@ -79,6 +81,7 @@ struct Transfer::State {
   bool may_use_utf8(std::string_view line);
 
   static curl_socket_t open_socket(void* self, curlsocktype, curl_sockaddr* address);
+  static int close_socket(void* self, curl_socket_t socket);
   static size_t on_header(char* text, size_t, size_t size, void* self);
   static size_t on_body(char* text, size_t, size_t size, void* self);
   static size_t on_read(char* into, size_t, size_t size, void* self);
@@ -96,6 +99,8 @@ struct Transfer::State {
   int greetings = 0;  // responses to EHLO so far
   bool offers_utf8 = false;
   bool lacks_utf8 = false;
+  std::atomic<bool> is_cancelled = false;
+  std::vector<curl_socket_t> sockets;  // those that are open
   char error[CURL_ERROR_SIZE] = "";
   std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> headers;
   std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> recipients;
@@ -121,6 +126,8 @@ void Transfer::State::set_up() {
   if (ca_file != nullptr) set(CURLOPT_CAINFO, ca_file);
   set(CURLOPT_OPENSOCKETFUNCTION, &State::open_socket);
   set(CURLOPT_OPENSOCKETDATA, this);
+  set(CURLOPT_CLOSESOCKETFUNCTION, &State::close_socket);
+  set(CURLOPT_CLOSESOCKETDATA, this);
   set(CURLOPT_HEADERFUNCTION, &State::on_header);
   set(CURLOPT_HEADERDATA, this);
   set(CURLOPT_WRITEFUNCTION, &State::on_body);
@@ -168,7 +175,14 @@ curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockad
   const std::string host = parts_of(state.request.url).host;
   const int fd =
       http::open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
-  return fd >= 0 ? fd : CURL_SOCKET_BAD;
+  if (fd < 0) return CURL_SOCKET_BAD;
+  state.sockets.push_back(fd);
+  return fd;
+}
+
+int Transfer::State::close_socket(void* self, curl_socket_t socket) {
+  std::erase(static_cast<State*>(self)->sockets, socket);
+  return ::close(socket);
 }
 
 // Returns false at the end of the last EHLO response if it did not offer SMTPUTF8. libcurl would send the address anyway.
@@ -226,7 +240,7 @@ size_t Transfer::State::on_read(char* into, size_t, size_t size, void* self) {
 
 int Transfer::State::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   State& state = *static_cast<State*>(self);
-  return state.result.is_accepted && ++state.calls_after_end > kQuitCallsMax ? 1 : 0;
+  return state.is_cancelled || (state.result.is_accepted && ++state.calls_after_end > kQuitCallsMax) ? 1 : 0;
 }
 
 void Transfer::State::end(CURLcode code) {
@@ -259,6 +273,8 @@ Transfer::Transfer(TransferRequest request, const http::OutboundRules& rules)
     : state_(std::make_unique<State>(std::move(request), rules)) {}
 
 Transfer::~Transfer() {
+  // Otherwise libcurl would end an incomplete e-mail with a dot, which submits it, and wait for the response.
+  for (const curl_socket_t socket : state_->sockets) ::shutdown(socket, SHUT_RDWR);
   if (state_->easy != nullptr) curl_multi_remove_handle(state_->multi.get(), state_->easy.get());
 }
 
@@ -278,6 +294,19 @@ Transfer::Progress Transfer::advance() {
 }
 
 TransferResult Transfer::result() { return state_->result; }
+
+bool Transfer::may_have_arrived() const {
+  if (state_->request.kind == TransferRequest::Kind::kMail)
+    return state_->sent == state_->request.body.size() && (!state_->is_decided || state_->result.is_accepted);
+  if (state_->easy == nullptr) return false;
+  long request_bytes = 0;
+  long status = 0;
+  curl_easy_getinfo(state_->easy.get(), CURLINFO_REQUEST_SIZE, &request_bytes);
+  curl_easy_getinfo(state_->easy.get(), CURLINFO_RESPONSE_CODE, &status);
+  return request_bytes > 0 && status < 400;
+}
+
+void Transfer::cancel() { state_->is_cancelled = true; }
 
 UrlParts parts_of(const std::string& url) {
   const Url parsed(curl_url());

@@ -2,11 +2,12 @@
 //
 // Owner: Sender.
 //
-// Shard: none. advance() runs on the offload pool, one call at a time.
+// Shard: none. advance() runs on the offload pool, one call at a time. Only cancel() may be called meanwhile.
 //
 // Invariants:
-// - advance() does not block on the network, so a slow server holds no thread of the pool. The exception is QUIT to an
-//   unresponsive mail server, which may take a second.
+// - advance() does not block on the network, so a slow server holds no thread of the pool. The exceptions are QUIT to an
+//   unresponsive mail server, which may take a second, and the response to the end of an e-mail.
+// - Destroying an unfinished transfer sends nothing more.
 // - Proxy environment variables are ignored, and certificates are verified.
 #pragma once
 
@@ -59,6 +60,10 @@ class Transfer {
   Progress advance();
   // Returns the result. Call it only after advance() has returned kDone.
   TransferResult result();
+  // Whether the server may have received the whole message, and has not rejected it.
+  bool may_have_arrived() const;
+  // Makes a running advance() return within a second.
+  void cancel();
 
  private:
   struct State;

@@ -73,12 +73,22 @@ class CommittedRecords {
   virtual Task<Result<void>> scan(size_t table, Visitor* visitor, runtime::StopToken stop) = 0;
 };
 
+// A process that was suspended may continue after another has taken its source over. A connector therefore reads the state of the
+// other system, calls confirm(), and then changes only what it has seen. That cannot be the work of a successor.
+class SourceFence {
+ public:
+  virtual ~SourceFence() = default;
+  // Succeeds if no other process had taken the source over at the time of the call.
+  virtual Task<Result<void>> confirm() = 0;
+};
+
 struct SourceStart {
   // Empty for a new source. Remote resources that a dropped source of the same name left behind must not be continued then.
   std::string position;
   // As describe() returned them when the statement was executed. A source without tables has one entry, for its topic.
   std::vector<SourceTable> tables;
   CommittedRecords* committed = nullptr;  // valid until close()
+  SourceFence* fence = nullptr;           // likewise
 };
 
 class SourceConnector {

@@ -1,6 +1,6 @@
 // Runs a source connector: writes each batch and its checkpoint in one Kafka transaction, and retries after errors.
 //
-// Owner: engine::ConnectorSources.
+// Owner: engine::RunningSource.
 //
 // Shard: runs on the engine's shard.
 //
@@ -9,7 +9,8 @@
 //   therefore continue the source, and fences the previous one when it does.
 // - The connector is opened only after the previous writer's transaction has ended, and a position is acknowledged only after it
 //   has been committed.
-// - A task that finds another writer's checkpoint in place of its own stops, so two tasks never keep fencing each other.
+// - Two tasks never keep fencing each other. A task that finds another writer's checkpoint in place of its own stops; in a group
+//   it continues once the group has confirmed that it is the owner.
 #pragma once
 
 #include <set>
@@ -32,11 +33,25 @@ struct SourceSpec {
   std::vector<SourceTable> tables;  // as in SourceStart; the entry of a source without tables has no columns
 };
 
-class SourceTask final : private CommittedRecords {
+// Decides which member of a group runs a source.
+class SourceOwnership {
  public:
-  // `context`, `cluster` and `status` outlive the task.
-  SourceTask(Context& context, client::Cluster& cluster, SourceSpec spec, Status& status);
+  virtual ~SourceOwnership() = default;
+  virtual const std::string& group() const = 0;
+  // Resolves once this member may take the source over. If `is_contested`, another process may have fenced it, and only a later
+  // decision of the group counts. Errors: kCancelled.
+  virtual Task<Result<void>> wait_until_owner(bool is_contested, runtime::StopToken stop) = 0;
+};
 
+// Takes the transactional ID of a source, which aborts the open transaction of its writer and rejects all later ones.
+Task<Result<void>> fence_source(client::Cluster* cluster, std::string source, client::Patience patience);
+
+class SourceTask final : private CommittedRecords, private SourceFence {
+ public:
+  // `context`, `cluster`, `status` and `ownership` outlive the task. `ownership` is null outside a group.
+  SourceTask(Context& context, client::Cluster& cluster, SourceSpec spec, Status& status, SourceOwnership* ownership);
+
+  const std::vector<SourceTable>& tables() const { return spec_.tables; }
   // Returns after a stop request or a permanent error.
   Task<void> run(runtime::StopToken stop);
   // Resolves when the request is in a committed position. Errors: kDeadlineExceeded and kCancelled; the request then remains
@@ -45,23 +60,31 @@ class SourceTask final : private CommittedRecords {
 
  private:
   Task<Result<void>> scan(size_t table, Visitor* visitor, runtime::StopToken stop) override;
+  Task<Result<void>> confirm() override;
   // These return only with an error.
-  Task<Result<void>> attempt(runtime::StopToken stop);
-  Task<Result<void>> copy(SourceConnector* connector, client::Transaction* transaction, runtime::StopToken stop);
+  Task<Result<void>> attempt();
+  Task<Result<void>> copy(SourceConnector* connector);
+  // Resolves once this task may take the transactional ID.
+  Task<Result<void>> wait_for_turn();
   // Takes the transactional ID, reads the checkpoint and commits it under this task's name. Returns the IDs of the topics.
-  Task<Result<std::vector<std::string>>> take_over(client::Transaction* transaction, runtime::StopToken stop);
-  // Commits `batch` and `checkpoint_`, and begins the next transaction.
-  Task<Result<void>> commit(client::Transaction* transaction, const SourceBatch* batch, runtime::StopToken stop);
-  client::Patience within(Duration time_max, runtime::StopToken stop) const;
+  Task<Result<std::vector<std::string>>> take_over();
+  // Commits `batch` and the text of a checkpoint, and begins the next transaction.
+  Task<Result<void>> commit(const SourceBatch* batch, std::string checkpoint);
+  client::Patience within(Duration time_max) const;
 
   Context& context_;
   client::Cluster& cluster_;
   const SourceSpec spec_;
   Status& status_;
+  SourceOwnership* const ownership_;
   Retry retry_;
   const std::string writer_;
+  runtime::StopToken stop_;
+  client::Transaction* transaction_ = nullptr;  // of the current attempt
   bool has_written_ = false;
+  bool is_contested_ = false;  // the last attempt was fenced, or its transaction timed out
   Checkpoint checkpoint_;
+  std::string committed_text_;  // `checkpoint_` may be ahead of it
   std::set<size_t> snapshots_;  // the tables whose request is not in a committed position yet
   runtime::WaitQueue committed_;
 };

@@ -20,7 +20,7 @@ inline constexpr size_t kSourceRecordBytesMax = size_t{64} << 20;
 
 struct Checkpoint {
   std::string connector;
-  std::string writer;               // random, for each SourceTask
+  std::string writer;               // random, for each SourceTask; in a group, followed by @GROUP
   std::vector<std::string> topics;  // the IDs of the topics that have everything before `position`
   std::string position;
 };

@@ -91,6 +91,12 @@ Task<Result<void>> Table::repair() {
   co_return co_await publish();
 }
 
+Task<Result<void>> Table::repair_version_hint() {
+  WEIR_CO_TRY(const std::string hint, co_await read_metadata_file("version-hint.text"));
+  if (hint == std::to_string(current_->snapshots.back().version)) co_return Result<void>();
+  co_return co_await publish();
+}
+
 Result<void> Table::begin(const TableLayout& layout, Properties properties, bool overwrites) {
   WEIR_ASSERT(buffered_.empty() && uncommitted_keys_.empty());
   Snapshot snapshot;

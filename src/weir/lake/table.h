@@ -51,6 +51,9 @@ class Table {
   std::string location() const { return store_->location(); }
   // Completes what a crash after the last commit may have left undone. The table must exist.
   runtime::Task<Result<void>> repair();
+  // Writes the version hint again if a late request of an earlier writer has set it back. The table must exist. The object
+  // remains usable after an error.
+  runtime::Task<Result<void>> repair_version_hint();
 
   // Starts a commit, which creates or extends the table and sets its properties. `overwrites` discards its rows, columns and
   // snapshots. Performs no I/O. Errors: those of evolve_schema(); kInvalidTableDefinition if the partitioning differs.

@@ -118,6 +118,20 @@ TEST(LakeTable, two_writers) {
   }
 }
 
+// Property: the current writer corrects a version hint that was set back, and an outdated one leaves it alone. Fails if readers
+// of an idle table keep seeing an earlier snapshot.
+TEST(LakeTable, late_version_hint) {
+  SimulatedLake lake(1);
+  ASSERT_TRUE(lake.fill(2).has_value());
+  Table outdated = lake.load();
+  ASSERT_TRUE(lake.fill(3).has_value());
+  Table current = lake.load();
+  ASSERT_TRUE(lake.world.run(lake.node, lake.store->put("metadata/version-hint.text", "2")).has_value());
+  ASSERT_TRUE(lake.world.run(lake.node, current.repair_version_hint()).has_value());
+  EXPECT_FALSE(lake.world.run(lake.node, outdated.repair_version_hint()).has_value());
+  lake.expect_rows(3);
+}
+
 // Property: wherever the disk becomes full, the commit fails with kNoSpace and succeeds later. Fails if a partial file stayed or
 // became part of the table.
 TEST(LakeTable, full_disk) {

@@ -43,6 +43,7 @@ Task<Result<void>> Capture::refresh_tables() {
     // Opening the source again replaces the slot too.
     if (!server.has_publication)
       co_return fail(ErrorCode::kUnavailable, fmt::format("publication {} was dropped", settings_.publication));
+    WEIR_CO_CHECK(co_await start_.fence->confirm());
     WEIR_CO_CHECK(co_await prepare_publication(&connection_, &settings_, &server, &tables, false));
     WEIR_CO_TRY(tables, co_await read_tables(&connection_, &settings_));
   }

@@ -73,7 +73,10 @@ class PostgresSource final : public SourceConnector {
     const bool is_new = stored_.lsn == 0;
     const std::string loss = is_new ? "" : reason_for_new_slot();
     const bool needs_slot = is_new || !loss.empty();
-    if (needs_slot) WEIR_CO_CHECK(co_await drop_slot(connection_.get(), &settings_));
+    fence_ = start.fence;
+    WEIR_CO_CHECK(co_await fence_->confirm());
+    if (needs_slot) WEIR_CO_CHECK(co_await drop_unchanged_slot(connection_.get(), &settings_, &server_));
+    if (!needs_slot && server_.is_slot_user_alike) WEIR_CO_CHECK(co_await release_slot(connection_.get(), &settings_, &server_));
     WEIR_CO_CHECK(co_await prepare_publication(connection_.get(), &settings_, &server_, &tables_, false));
     Position position = needs_slot ? Position() : stored_;
     if (needs_slot) {
@@ -155,7 +158,11 @@ class PostgresSource final : public SourceConnector {
   // Connects, reads the state of the server and the tables, and checks that the source can continue from `position`.
   Task<Result<void>> inspect(std::string position, runtime::StopToken stop) {
     WEIR_CO_TRY(stored_, parse_position(position));
-    if (stored_.lsn != 0 && stored_.slot != settings_.slot) {
+    // The default name ends in a hash of the cluster, so a source that was restored into another cluster gets its own slot.
+    const auto stem = [](std::string_view slot) { return slot.substr(0, slot.rfind('_')); };
+    const bool is_restored =
+        !settings_.is_slot_named && stored_.slot.size() == settings_.slot.size() && stem(stored_.slot) == stem(settings_.slot);
+    if (stored_.lsn != 0 && stored_.slot != settings_.slot && !is_restored) {
       co_return fail(SqlState::kInvalidParameterValue,
                      fmt::format("the source uses replication slot {}; to change the slot, drop the source and create it again",
                                  stored_.slot));
@@ -183,6 +190,8 @@ class PostgresSource final : public SourceConnector {
   // Returns why the slot no longer has all changes after the stored position, or "".
   std::string reason_for_new_slot() const {
     if (has_other_history_) return "the database was restored, failed over or replaced";
+    if (stored_.slot != settings_.slot)
+      return fmt::format("replication slot {} belongs to the cluster of the backup", stored_.slot);
     if (!server_.has_publication) return fmt::format("publication {} did not exist", settings_.publication);
     if (!server_.has_slot) return fmt::format("replication slot {} was dropped", settings_.slot);
     if (server_.is_slot_lost) return fmt::format("replication slot {} exceeded max_slot_wal_keep_size", settings_.slot);
@@ -202,12 +211,15 @@ class PostgresSource final : public SourceConnector {
     }
     // 42704: the slot is missing, or the publication was missing at some point of the WAL. 55000: the slot is invalid.
     if (state != "42704" && state != "55000") co_return error;
-    (void)co_await drop_slot(connection_.get(), &settings_);
+    const Result<ServerState> server = co_await read_server_state(connection_.get(), &settings_);
+    const Result<void> confirmed = co_await fence_->confirm();
+    if (server && confirmed) (void)co_await drop_unchanged_slot(connection_.get(), &settings_, &*server);
     co_return Error(ErrorCode::kUnavailable, error.message());
   }
 
   Context& context_;
   Settings settings_;
+  SourceFence* fence_ = nullptr;  // set by open()
   ConnectionPtr connection_;
   ConnectionPtr replication_;  // until capture_ takes it over
   Position stored_;            // these five are set by inspect()

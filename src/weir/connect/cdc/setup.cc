@@ -17,6 +17,8 @@ using postgres::quote_literal;
 
 constexpr int64_t kServerVersionMin = 14;  // the first whose pgoutput sends logical messages
 constexpr int64_t kRetainedWalWarningBytes = int64_t{1} << 30;
+constexpr int kTerminateAttemptsMax = 10;
+constexpr int kTerminateWaitMs = 500;
 
 // The arguments are the slot, the publication and the owner's comment.
 constexpr std::string_view kServerStateQuery = R"(
@@ -25,8 +27,10 @@ SELECT current_setting('wal_level'), pg_is_in_recovery(), d.oid,
   current_setting('max_slot_wal_keep_size') = '-1', current_setting('synchronous_standby_names') LIKE '%*%',
   has_database_privilege(d.oid, 'CREATE'),
   p.oid IS NOT NULL, obj_description(p.oid, 'pg_publication') = {2},
-  slot_name IS NOT NULL, datoid IS DISTINCT FROM d.oid OR plugin <> 'pgoutput', wal_status = 'lost', confirmed_flush_lsn,
-  restart_lsn, CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_lsn() END
+  slot_name IS NOT NULL, datoid IS DISTINCT FROM d.oid OR plugin <> 'pgoutput', wal_status = 'lost',
+  EXISTS (SELECT FROM pg_stat_activity WHERE pid = active_pid AND usename = current_user
+    AND application_name = current_setting('application_name')), coalesce(active_pid, 0),
+  confirmed_flush_lsn, restart_lsn, CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_lsn() END
 FROM pg_database d
 LEFT JOIN pg_replication_slots ON slot_name = {0} LEFT JOIN pg_publication p ON pubname = {1}
 WHERE datname = current_database())";
@@ -65,6 +69,34 @@ std::string publication_repairs(const Settings& settings, const QueryResult& pub
 
 std::string megabytes_text(int64_t bytes) { return fmt::format("{} MB", bytes >> 20); }
 
+std::string own_slot_clauses(const Settings& settings) {
+  return fmt::format("FROM pg_replication_slots WHERE slot_name = {} AND database = current_database() AND plugin = 'pgoutput'",
+                     quote_literal(settings.slot));
+}
+
+// `slot` are the clauses that select the slot. A session whose client does not read needs a second signal, because it blocks
+// again while it reports the first.
+Task<Result<void>> terminate_slot_session(postgres::Connection* connection, std::string slot) {
+  for (int attempt = 0; attempt < kTerminateAttemptsMax; ++attempt) {
+    WEIR_CO_TRY(const QueryResult ended, co_await connection->query(fmt::format("SELECT pg_terminate_backend(active_pid, {}) {}",
+                                                                                kTerminateWaitMs, slot)));
+    if (ended.text(0, 0) != "f") break;
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> drop_slot(postgres::Connection* connection, const Settings* settings) {
+  WEIR_CO_CHECK(co_await terminate_slot_session(connection, own_slot_clauses(*settings)));
+  WEIR_CO_CHECK(co_await connection->query("SELECT pg_drop_replication_slot(slot_name) " + own_slot_clauses(*settings)));
+  co_return Result<void>();
+}
+
+// A predecessor may have created the object after its absence was checked. The next attempt finds it.
+Error retrying_duplicate(const Error& error) {
+  const std::string_view state = postgres::sqlstate_of(error);
+  return state == "42710" || state == "23505" ? Error(ErrorCode::kUnavailable, error.message()) : error;
+}
+
 }  // namespace
 
 Task<Result<ServerState>> read_server_state(postgres::Connection* connection, const Settings* settings) {
@@ -88,12 +120,13 @@ Task<Result<ServerState>> read_server_state(postgres::Connection* connection, co
                    connection->server().text() + " is a standby; change data capture requires the primary");
   ServerState state;
   state.database_oid = next();
-  for (bool* flag :
-       {&state.has_free_slot, &state.is_slot_wal_unlimited, &state.accepts_any_standby, &state.may_create_publication,
-        &state.has_publication, &state.owns_publication, &state.has_slot, &state.is_slot_foreign, &state.is_slot_lost}) {
+  for (bool* flag : {&state.has_free_slot, &state.is_slot_wal_unlimited, &state.accepts_any_standby,
+                     &state.may_create_publication, &state.has_publication, &state.owns_publication, &state.has_slot,
+                     &state.is_slot_foreign, &state.is_slot_lost, &state.is_slot_user_alike}) {
     *flag = next() == "t";
   }
   state.is_slot_foreign = state.is_slot_foreign && state.has_slot;
+  state.slot_pid = integer_of(next());
   state.confirmed_lsn = postgres::parse_lsn(next()).value_or(0);
   state.restart_lsn = postgres::parse_lsn(next()).value_or(0);
   state.current_lsn = postgres::parse_lsn(next()).value_or(0);
@@ -151,7 +184,8 @@ Task<Result<void>> prepare_publication(postgres::Connection* connection, const S
                                settings->server.address.database, for_administrator));
   }
   if (is_dry_run) co_return Result<void>();
-  WEIR_CO_CHECK(co_await connection->query(statements));
+  const Result<QueryResult> changed = co_await connection->query(statements);
+  if (!changed) co_return fail(retrying_duplicate(changed.error()));
   WEIR_CO_TRY(const QueryResult published, co_await connection->query(published_query));
   if (!publication_repairs(*settings, published, *tables).empty())
     co_return fail(SqlState::kFeatureNotSupported,
@@ -164,18 +198,22 @@ Task<Result<uint64_t>> create_slot(postgres::Connection* replication, const Sett
       fmt::format("CREATE_REPLICATION_SLOT \"{}\" LOGICAL pgoutput NOEXPORT_SNAPSHOT", settings->slot));
   if (!created && postgres::sqlstate_of(created.error()) == "55P03")
     co_return fail(ErrorCode::kUnavailable, "creating the replication slot waits for a transaction to end; see pg_stat_activity");
-  if (!created) co_return fail(created.error());
+  if (!created) co_return fail(retrying_duplicate(created.error()));
   const std::optional<postgres::Lsn> lsn = postgres::parse_lsn(created->text(0, 1));
   if (!lsn) co_return postgres::protocol_violation();
   co_return *lsn;
 }
 
-Task<Result<void>> drop_slot(postgres::Connection* connection, const Settings* settings) {
-  const std::string slot =
-      fmt::format("FROM pg_replication_slots WHERE slot_name = {} AND database = current_database() AND plugin = 'pgoutput'",
-                  quote_literal(settings->slot));
+Task<Result<void>> release_slot(postgres::Connection* connection, const Settings* settings, const ServerState* seen) {
+  return terminate_slot_session(connection, fmt::format("{} AND active_pid = {}", own_slot_clauses(*settings), seen->slot_pid));
+}
+
+Task<Result<void>> drop_unchanged_slot(postgres::Connection* connection, const Settings* settings, const ServerState* seen) {
+  if (!seen->has_slot) co_return Result<void>();
+  WEIR_CO_CHECK(co_await release_slot(connection, settings, seen));
   WEIR_CO_CHECK(co_await connection->query(
-      fmt::format("SELECT pg_terminate_backend(active_pid, 5000) {0}; SELECT pg_drop_replication_slot(slot_name) {0}", slot)));
+      fmt::format("SELECT pg_drop_replication_slot(slot_name) {} AND coalesce(confirmed_flush_lsn, '0/0') = '{}'",
+                  own_slot_clauses(*settings), postgres::lsn_text(seen->confirmed_lsn))));
   co_return Result<void>();
 }
 

@@ -2,6 +2,7 @@
 //
 // Invariants:
 // - The publication is created before the slot. Otherwise decoding fails at the first change in between.
+// - A source that has been fenced must not end the session of its successor, or drop its slot; see SourceFence.
 // - Only a publication with the source's comment is changed or dropped. Any other belongs to the administrator.
 //
 // Errors: those of the connection; SQL errors whose message has the statements for the administrator.
@@ -32,6 +33,8 @@ struct ServerState {
   bool has_slot = false;
   bool is_slot_foreign = false;  // of another database or plugin
   bool is_slot_lost = false;
+  bool is_slot_user_alike = false;  // the session that uses the slot has this session's user and application name
+  int64_t slot_pid = 0;             // of that session; 0 if there is none
   uint64_t confirmed_lsn = 0;
   uint64_t restart_lsn = 0;  // 0 without a valid slot
   uint64_t current_lsn = 0;
@@ -50,8 +53,11 @@ Task<Result<void>> prepare_publication(postgres::Connection* connection, const S
 
 // Waits for the transactions that are writing, and returns the LSN at which the slot starts. Needs a replication connection.
 Task<Result<uint64_t>> create_slot(postgres::Connection* replication, const Settings* settings);
-// Also ends the session that uses the slot. Succeeds if there is no such slot.
-Task<Result<void>> drop_slot(postgres::Connection* connection, const Settings* settings);
+// Ends the session that used the slot in `seen`, if it still does. Its client may be suspended or gone.
+Task<Result<void>> release_slot(postgres::Connection* connection, const Settings* settings, const ServerState* seen);
+// Releases the slot, and drops it unless it has changed since `seen`. Succeeds if there is no such slot.
+Task<Result<void>> drop_unchanged_slot(postgres::Connection* connection, const Settings* settings, const ServerState* seen);
+// Also ends the session that uses the slot.
 Task<Result<void>> drop_slot_and_publication(postgres::Connection* connection, const Settings* settings);
 
 // Returns warnings about the retained WAL and the server's settings, and drops the slot if it exceeds the limit.

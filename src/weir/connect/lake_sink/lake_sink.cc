@@ -100,6 +100,9 @@ class LakeSink final : public SinkConnector {
     co_return retrying_denied_access(std::move(committed));
   }
 
+  // The next commit reports a lasting error.
+  Task<void> on_idle() override { (void)co_await table_->repair_version_hint(); }
+
   void limit_memory(size_t bytes) override {
     constexpr size_t kUnencodedShare = 8;
     limits_.file_bytes = std::min(limits_.file_bytes, bytes / lake::kDataFileCopies);

@@ -6,10 +6,12 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/crc32c.h"
 #include "weir/base/sql_state.h"
 #include "weir/connect/postgres_server.h"
 #include "weir/connect/postgres_sink/write_statements.h"
 #include "weir/postgres/server_error.h"
+#include "weir/runtime/wait_queue.h"
 
 namespace weir::connect {
 namespace {
@@ -21,8 +23,12 @@ constexpr size_t kTargetIdentifierBytesMax = 63;
 constexpr Duration kSinkCheckTimeout = 10s;
 constexpr Duration kSinkWriteTimeout = 600s;
 constexpr Duration kSinkResponseTimeout = 45s;
+constexpr Duration kEarlierWriterTimeMax = 30s;
+constexpr Duration kEarlierWriterPoll = 100ms;
+// The first key of the advisory lock that marks the transactions of a sink: "weir" in ASCII.
+constexpr int32_t kSinkWriterLockClass = 0x77656972;
 
-// idle_in_transaction_session_timeout ends the transaction of a suspended or disconnected writer, which would block its
+// idle_in_transaction_session_timeout ends the transaction of a suspended or disconnected writer that has no
 // successor. A commit that is not durable could be lost after the sink has discarded its rows. With row_security
 // off, a policy causes an error instead of hiding rows from a DELETE.
 constexpr std::string_view kBeginSinkTransactionSql =
@@ -44,7 +50,12 @@ bool is_rejected_row(const Error& error) {
 class PostgresSink final : public SinkConnector {
  public:
   PostgresSink(Context& context, SinkRows rows, PostgresServer server, postgres::TableName name, ExistingRows existing)
-      : context_(context), rows_(std::move(rows)), server_(std::move(server)), existing_(existing), table_{std::move(name)} {}
+      : context_(context),
+        rows_(std::move(rows)),
+        server_(std::move(server)),
+        existing_(existing),
+        writer_key_(crc32c(as_bytes(name.quoted() + rows_.name)) >> 1),
+        table_{std::move(name)} {}
 
   Task<Result<std::string>> check(bool is_new, runtime::StopToken stop) override;
   Task<Result<SinkTarget>> open(bool is_new, runtime::StopToken stop) override;
@@ -57,6 +68,11 @@ class PostgresSink final : public SinkConnector {
 
   // Connects, begins a transaction, and prepares the table and reads the progress in it.
   Task<Result<SinkTarget>> prepare(Purpose purpose, runtime::StopToken stop);
+  std::string begin_writing_sql() const {
+    return fmt::format("{}; SELECT pg_advisory_xact_lock_shared({}, {})", kBeginSinkTransactionSql, kSinkWriterLockClass,
+                       writer_key_);
+  }
+  Task<void> end_earlier_transactions(runtime::StopToken stop);
   Task<Result<void>> describe_table();
   // Runs DDL that may create a primary key, marks that key, and describes the table again.
   Task<Result<void>> change_table(std::string sql, bool creates_key);
@@ -71,6 +87,7 @@ class PostgresSink final : public SinkConnector {
   const SinkRows rows_;
   const PostgresServer server_;
   const ExistingRows existing_;
+  const uint32_t writer_key_;  // the second key of the advisory lock
   TargetTable table_;
   std::unique_ptr<postgres::Connection> connection_;
   // As of open().
@@ -107,6 +124,23 @@ Task<Result<QueryResult>> PostgresSink::run(std::string sql) {
   Result<QueryResult> result = co_await connection_->query(std::move(sql));
   if (!result) co_return failure(result.error());
   co_return std::move(result);
+}
+
+// A writer that is suspended or gone would keep its locks. Only a session that waits for its client is terminated, because any
+// other may be committing. If the user may not do that, the statements that follow wait for the locks.
+Task<void> PostgresSink::end_earlier_transactions(runtime::StopToken stop) {
+  runtime::Executor& executor = context_.env().executor;
+  const std::string sql = fmt::format(
+      "SELECT CASE WHEN wait_event_type = 'Client' THEN pg_terminate_backend(pid) END FROM pg_locks JOIN pg_stat_activity USING "
+      "(pid) WHERE locktype = 'advisory' AND classid = {} AND objid = {} AND objsubid = 2 AND datname = current_database() AND "
+      "usename = current_user",
+      kSinkWriterLockClass, writer_key_);
+  for (const MonoTime end = executor.now() + kEarlierWriterTimeMax; executor.now() < end;) {
+    const Result<QueryResult> writers = co_await connection_->query(sql);
+    if (!writers || writers->rows.empty()) break;
+    const Result<void> slept = co_await runtime::sleep_until(executor, executor.now() + kEarlierWriterPoll, stop);
+    if (!slept) break;
+  }
 }
 
 Task<Result<void>> PostgresSink::describe_table() {
@@ -163,9 +197,10 @@ Task<Result<SinkTarget>> PostgresSink::read_progress(Purpose purpose) {
 }
 
 Task<Result<SinkTarget>> PostgresSink::prepare(Purpose purpose, runtime::StopToken stop) {
-  WEIR_CO_TRY(connection_, co_await connect_to_postgres(&context_, server_, std::move(stop)));
+  WEIR_CO_TRY(connection_, co_await connect_to_postgres(&context_, server_, stop));
   connection_->set_timeout(purpose == Purpose::kCheck ? kSinkCheckTimeout : kSinkResponseTimeout);
-  WEIR_CO_CHECK(co_await run(std::string(kBeginSinkTransactionSql)));
+  if (purpose != Purpose::kCheck) co_await end_earlier_transactions(stop);
+  WEIR_CO_CHECK(co_await run(purpose == Purpose::kCheck ? std::string(kBeginSinkTransactionSql) : begin_writing_sql()));
   WEIR_CO_CHECK(co_await describe_table());
   if (purpose != Purpose::kContinue && !adapt_table_sql(table_, rows_).empty()) {
     WEIR_CO_CHECK(co_await run(std::string(kLockSinkDdlSql)));
@@ -254,15 +289,14 @@ Task<Result<void>> PostgresSink::begin(SinkCommit commit, runtime::StopToken sto
   is_replacing_ = commit.starts_over && replaces_rows_;
   const std::string owns_rows = commit.starts_over ? fmt::format(", owns_rows = {}", !has_rows_ || replaces_rows_) : "";
   // The SELECT locks the table, so that its name refers to the same one until the commit.
-  WEIR_CO_TRY(
-      const QueryResult updated,
-      co_await run(fmt::format("{}; SELECT FROM {} LIMIT 0; UPDATE {} SET commit_id = {}, commit_number = {}, offsets = {}, "
-                               "committed_at = now(){} WHERE table_name = {} AND sink = {} AND commit_id = {} AND relation = {} "
-                               "RETURNING 1",
-                               kBeginSinkTransactionSql, table_.name.quoted(), table_.quoted_progress_table(),
-                               quote_literal(commit.progress.id), commit.progress.number, quote_literal(commit.progress.offsets),
-                               owns_rows, quote_literal(table_.name.name), quote_literal(rows_.name),
-                               quote_literal(commit.previous_id), table_.regclass())));
+  WEIR_CO_TRY(const QueryResult updated,
+              co_await run(fmt::format(
+                  "{}; SELECT FROM {} LIMIT 0; UPDATE {} SET commit_id = {}, commit_number = {}, offsets = {}, "
+                  "committed_at = now(){} WHERE table_name = {} AND sink = {} AND commit_id = {} AND relation = {} "
+                  "RETURNING 1",
+                  begin_writing_sql(), table_.name.quoted(), table_.quoted_progress_table(), quote_literal(commit.progress.id),
+                  commit.progress.number, quote_literal(commit.progress.offsets), owns_rows, quote_literal(table_.name.name),
+                  quote_literal(rows_.name), quote_literal(commit.previous_id), table_.regclass())));
   if (updated.rows.empty()) co_return fail(ErrorCode::kUnavailable, "the sink's row in weir_progress has changed");
   connection_->set_timeout(kSinkWriteTimeout);
   const bool changes_key = commit.starts_over && changes_key_;

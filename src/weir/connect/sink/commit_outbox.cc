@@ -143,6 +143,7 @@ bool CommitOutbox::finish_step(uint64_t epoch, columnar::TimestampUs now) {
     moved_bytes_ += chunks_.bytes() - std::min(before, chunks_.bytes());
   } else {
     moved_bytes_ = 0;
+    if (std::exchange(is_rebased_, false)) unsynced_epoch_ = epoch;
     store_metadata();
     return false;
   }
@@ -190,6 +191,7 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
     }
     state_.replaces_rows = target.replaces_rows ? 1 : 0;
     state_.number = found.number + (sealed_id_.empty() ? 0 : 1);
+    is_rebased_ = is_rebased_ || (!sealed_id_.empty() && found.id != previous_id_);
     previous_id_ = found.id;
     has_new_metadata_ = true;
   } else if (found.id != previous_id_) {
@@ -206,7 +208,7 @@ Result<void> CommitOutbox::open(const SinkTarget& target, std::string nonce) {
 }
 
 std::optional<SinkCommit> CommitOutbox::ready() const {
-  if (sealed_id_.empty() || unsynced_epoch_) return std::nullopt;
+  if (sealed_id_.empty() || unsynced_epoch_ || is_rebased_) return std::nullopt;
   return SinkCommit{.previous_id = previous_id_,
                     .progress = {.id = sealed_id_, .number = state_.number, .offsets = sealed_offsets_},
                     .starts_over = is_new() && state_.starts_over != 0};

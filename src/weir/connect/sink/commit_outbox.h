@@ -10,6 +10,7 @@
 // Invariants:
 // - A commit ends at an epoch boundary, is released only when the epoch that sealed it is durable, and never changes.
 // - At most one commit is sealed and unacknowledged, so the target has either that commit or the previous one.
+// - The commit that a sealed one must follow is durable too, so a process that was fenced cannot take the target back.
 // - A process seals nothing before it has compared the target's progress with its own.
 //
 // Format: docs/internals/connect.md.
@@ -139,7 +140,8 @@ class CommitOutbox {
 
   std::string nonce_;  // empty until open()
   std::optional<uint64_t> unsynced_epoch_;
-  size_t moved_bytes_ = 0;  // in this epoch
+  bool is_rebased_ = false;  // the sealed commit has a new `previous_id_`, which no epoch has yet
+  size_t moved_bytes_ = 0;   // in this epoch
   uint64_t progress_ = 0;
   uint64_t furthest_chunk_ = 0;  // that the writer has read
   uint64_t written_rows_ = 0;

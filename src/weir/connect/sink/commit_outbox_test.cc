@@ -146,5 +146,23 @@ TEST_F(CommitOutboxTest, RejectsUnexpectedProgress) {
   EXPECT_TRUE(outbox->open({progress}, "a"));
 }
 
+// Property: a first commit that is to follow another commit than before waits for a durable epoch. Fails if a writer that was
+// fenced, and can store nothing, could send its first commit again after those of its successor.
+TEST_F(CommitOutboxTest, NewBaseMustBeDurable) {
+  ASSERT_TRUE(outbox->open({}, "a"));
+  change(1, 1);
+  finish_epoch();
+  finish_epoch();
+  sync();
+  ASSERT_TRUE(outbox->ready());
+  ASSERT_TRUE(outbox->open({{.id = "successor", .number = 2, .offsets = ""}}, "b"));
+  EXPECT_FALSE(outbox->ready());
+  EXPECT_TRUE(outbox->needs_epoch(0));
+  finish_epoch();
+  EXPECT_FALSE(outbox->ready());
+  sync();
+  EXPECT_EQ(outbox->ready().value_or(SinkCommit()).previous_id, "successor");
+}
+
 }  // namespace
 }  // namespace weir::connect

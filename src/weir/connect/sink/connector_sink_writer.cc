@@ -20,6 +20,7 @@ namespace {
 
 constexpr Duration kSinkDeadLetterTimeout = 30s;
 constexpr Duration kSlowTargetWarningAfter = 15s;
+constexpr Duration kSinkIdleInterval = 30s;
 
 // A rejected deletion is a tombstone, unless the sink has no key to identify its row.
 streams::DeadLetter rejected_row_letter(const SinkRows& sink, const columnar::Batch& rows, const RejectedRow& rejected) {
@@ -80,28 +81,27 @@ Task<void> ConnectorSinkWriter::run(runtime::StopToken stop) {
     batch_started_at_.reset();
     sink_.set_connector_bytes(0);
     if (!stop.stop_requested()) error_ = ended.error();
-    changes_.notify_all();
+    if (job_.replica_status().is_fenced) break;
     again = co_await retry_.after_failure(ended.error(), stop);
   }
 }
 
-Task<bool> ConnectorSinkWriter::flush(Deadline deadline, runtime::StopToken stop) {
+void ConnectorSinkWriter::request_flush() {
   sink_.outbox().request_flush();
   job_.wake();
-  while (!sink_.outbox().is_flushed() && !error_) {
-    const Result<void> woken = co_await changes_.wait(context_.env().executor, deadline, stop);
-    if (!woken) break;
-  }
-  co_return sink_.outbox().is_flushed();
 }
 
 Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   CommitOutbox& outbox = sink_.outbox();
   WEIR_CO_TRY(const std::unique_ptr<SinkConnector> connector, make_sink_connector(context_, sink_.definition()));
   connector->limit_memory(sink_.connector_bytes_max());
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   WEIR_CO_TRY(const SinkTarget target, co_await connector->open(outbox.is_new(), stop));
   const bool follows_earlier_sink = !outbox.has_base() && !target.progress.id.empty();
-  WEIR_CO_CHECK(outbox.open(target, context_.env().random.uuid().text()));
+  const Result<void> compared = outbox.open(target, context_.env().random.uuid().text());
+  // The other writer may be the successor of this job.
+  if (!compared) WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
+  WEIR_CO_CHECK(compared);
   if (follows_earlier_sink && outbox.starts_over()) {
     context_.env().log.warning("sink \"{}\" starts over, and {} the rows that its target has", sink_.name(),
                                target.replaces_rows ? "replaces" : "keeps");
@@ -117,12 +117,17 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
     connector_warning_ = connector->warning();
     error_.reset();
     retry_.reset();
-    changes_.notify_all();
-    while (!outbox.ready()) WEIR_CO_CHECK(co_await outbox.wakeups().wait(context_.env().executor, Deadline::never(), stop));
+    while (!outbox.ready()) {
+      runtime::Executor& executor = context_.env().executor;
+      const Result<void> woken = co_await outbox.wakeups().wait(executor, Deadline::at(executor.now() + kSinkIdleInterval), stop);
+      if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+      if (!woken) co_await connector->on_idle();
+    }
   }
 }
 
 Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop) {
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   batch_started_at_ = context_.env().executor.now();
   WEIR_CO_CHECK(co_await connector->begin(std::move(commit), stop));
   streams::TimeSlice slice(context_.env());
@@ -142,6 +147,7 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   }
   sink_.outbox().set_rejected_rows(dead_letters);
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   WEIR_CO_CHECK(co_await connector->commit(stop));
   batch_started_at_.reset();
   sink_.set_connector_bytes(0);
@@ -158,6 +164,7 @@ Task<Result<void>> ConnectorSinkWriter::send_dead_letters(const columnar::Batch*
                                "sink with on_error = 'dead_letter'",
                                rejected.front().error.message()));
   }
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkDeadLetterTimeout), stop};
   client::ProducerOptions options;
   options.request_bytes_max = streams::kDeadLetterTopicMessageBytes;

@@ -5,8 +5,11 @@
 //
 // Shard: runs on the job's shard.
 //
-// Invariants: a rejected row is in the dead-letter topic before its commit is in the target. If the commit is retried, the row is
-// sent again.
+// Invariants:
+// - A rejected row is in the dead-letter topic before its commit is in the target. If the commit is retried, the row is sent
+//   again.
+// - A writer whose job was taken over ends without an error. Until it notices, it can only repeat a commit that its successor
+//   has too, and the target accepts that commit once.
 #pragma once
 
 #include <cstdint>
@@ -38,8 +41,8 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
   std::optional<Error> transient_error() const override { return error_; }
   const ConnectorSink& sink() const { return sink_; }
   Status status() const;
-  // Commits the waiting rows now. Returns false if the target does not have them by `deadline`, or at once after an error.
-  runtime::Task<bool> flush(Deadline deadline, runtime::StopToken stop);
+  // Commits the waiting rows now. CommitOutbox::is_flushed() becomes true when the target has them.
+  void request_flush();
 
  private:
   // Returns only with an error.
@@ -58,7 +61,6 @@ class ConnectorSinkWriter final : public streams::SinkWriter {
   Retry retry_;
   std::optional<Error> error_;
   std::optional<MonoTime> batch_started_at_;  // while a commit is being written
-  runtime::WaitQueue changes_;                // notified after each commit and each error
 };
 
 }  // namespace weir::connect

@@ -71,6 +71,8 @@ class SinkConnector {
   // Returns the rows that it skipped. The writer sends them to the dead-letter topic, or stops without calling commit().
   virtual runtime::Task<Result<std::vector<RejectedRow>>> write(const columnar::Batch* rows, runtime::StopToken stop) = 0;
   virtual runtime::Task<Result<void>> commit(runtime::StopToken stop) = 0;
+  // Called after each 30 seconds without a commit.
+  virtual runtime::Task<void> on_idle() { co_return; }
 
   // For a connector that buffers rows until commit(). The limit is set before open(); the usage counts toward the sink's memory.
   virtual void limit_memory(size_t bytes) {}

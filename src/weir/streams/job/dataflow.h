@@ -55,6 +55,14 @@ class Dataflow {
   // The tables that may be moved to disk between two epochs.
   virtual std::vector<Table*> spillable_tables() { return {}; }
 
+  // A job that follows another owner's epoch log fills the tables without running the dataflow, which must not change them, and
+  // calls on_restored() only if it takes over. These are the tables that readers see. They change atomically for each epoch.
+  virtual std::vector<Table*> result_tables() { return {}; }
+  // Called before a follower puts or erases (nullopt) a row of one of result_tables(), at most once per key and epoch.
+  virtual void before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) {}
+  // Called when result_tables() have reached `epoch`, also after they were loaded.
+  virtual void publish_replicated(uint64_t epoch) {}
+
   // The memory used outside the tables, plus the amount by which they will grow when this epoch is published.
   virtual size_t pending_bytes() const { return 0; }
   // Sets the maximum size of each internal buffer. Called before the first epoch.

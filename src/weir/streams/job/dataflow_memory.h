@@ -60,6 +60,10 @@ class DataflowMemory {
   bool spill_step();
   // The same between two records of recovery. The rows were admitted before, so SpillOptions::bytes_max does not apply.
   Result<bool> spill_recovered_step();
+  // Discards the steps of an incomplete spill, so that the tables may change.
+  void cancel_spilling() {
+    if (spiller_ != nullptr) spiller_->cancel();
+  }
 
   uint64_t table_bytes() const;
   uint64_t spilled_bytes() const;

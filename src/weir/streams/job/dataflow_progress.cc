@@ -60,12 +60,15 @@ DataflowProgress::DataflowProgress(const std::vector<const Dataflow*>& dataflows
 }
 
 void DataflowProgress::on_restored() {
+  publish_watermarks();
+  for (Member& member : members_) member.issues.on_restored(member.dataflow->dropped_rows());
+}
+
+void DataflowProgress::publish_watermarks() {
   Frontier unused;
   for (size_t dataflow = 0; dataflow < members_.size(); ++dataflow) {
-    Member& member = members_[dataflow];
     prepare(dataflow, unused);
-    member.published = member.watermark;
-    member.issues.on_restored(member.dataflow->dropped_rows());
+    members_[dataflow].published = members_[dataflow].watermark;
   }
 }
 

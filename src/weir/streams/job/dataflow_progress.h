@@ -29,6 +29,8 @@ class DataflowProgress {
   std::span<const size_t> upstream_sources(size_t dataflow) const { return members_[dataflow].upstream_sources; }
   // Called after recovery and set_watermark().
   void on_restored();
+  // The part of on_restored() that a follower needs, after each epoch.
+  void publish_watermarks();
 
   void on_records_read(size_t source, PartitionIndex partition, Offset first, Offset last);
   void set_watermark(size_t source, Watermark watermark) { watermarks_[source] = watermark; }

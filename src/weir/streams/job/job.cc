@@ -6,6 +6,7 @@
 #include "weir/runtime/temporary_file.h"
 #include "weir/streams/job/job_state.h"
 #include "weir/streams/source/topic_reader.h"
+#include "weir/streams/state/log_initializer.h"
 
 namespace weir::streams {
 
@@ -51,18 +52,29 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
       own_readers(own_readers_for(environment, cluster, options)),
       feed(own_readers != nullptr ? *own_readers : *options.readers, sources, source_reads_of(dataflows), watermarks,
            !options.dir.empty()),
-      log(environment, options.dir),
+      directory_log(environment, options.dir),
+      state_cluster(cluster),
+      topic_log(options.state_topic.name.empty()
+                    ? nullptr
+                    : std::make_unique<TopicEpochStore>(cluster, options.state_topic, [this] { on_topic_log_change(); })),
+      log(topic_log != nullptr ? static_cast<EpochStore&>(*topic_log) : directory_log),
       tasks(environment.executor) {
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow)
     std::ranges::copy(dataflows.tables(dataflow), std::back_inserter(tables));
+  if (topic_log == nullptr) return;
+  WEIR_ASSERT(!options.dir.empty(), options.state_topic.name);
+  const JobFollower::Callbacks callbacks{.on_epoch = [this] { on_followed_epoch(); }, .on_change = options.on_published};
+  follower = std::make_unique<JobFollower>(env, dataflows, *topic_log, log_catalog_of(sources, dataflows), callbacks);
+  if (options.keeps_only_results) follower->keep_only_results();
 }
 
 Task<Result<void>> Job::State::open() {
   if (options.dir.empty()) co_return Result<void>();
   dataflows.enable_spilling(
       {.create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }, .bytes_max = options.spill_max});
+  if (follower != nullptr) co_return co_await follower->load();
   const RecoverySpill spill = [this] { return dataflows.spill_recovered_step(); };
-  WEIR_CO_TRY(const Recovered recovered, co_await log.open(log_catalog_of(sources, dataflows), tables, spill));
+  WEIR_CO_TRY(const Recovered recovered, co_await directory_log.open(log_catalog_of(sources, dataflows), tables, spill));
   if (recovered.epoch > 0) WEIR_CO_CHECK(catch_spill_failure([&] { restore(recovered); }));
   has_unstored_start = feed.needs_start_offsets();
   if (has_unstored_start) (void)co_await store_start_offsets({Deadline::at(now() + kStartOffsetsWait), runtime::StopToken()});
@@ -71,6 +83,11 @@ Task<Result<void>> Job::State::open() {
 
 void Job::State::restore(const Recovered& recovered) {
   feed.restore(recovered.positions);
+  adopt_epoch(recovered);
+  dataflows.on_restored();
+}
+
+void Job::State::adopt_epoch(const Recovered& recovered) {
   for (size_t source = 0; source < sources.size(); ++source) {
     watermarks[source].restore(recovered.source_watermarks[source]);
     dataflows.progress().set_watermark(source, Watermark({.time = watermarks[source].watermark(),
@@ -81,9 +98,46 @@ void Job::State::restore(const Recovered& recovered) {
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
   frontier.positions = known_positions(recovered.positions);
   for (const StoppedDataflow& stopped : recovered.stopped) dataflows.stop(stopped.dataflow, stopped.reason);
-  dataflows.on_restored();
   notified_durable_epoch = recovered.epoch;
   durable_epoch_tracker->advance(recovered.epoch);
+}
+
+void Job::State::on_followed_epoch() {
+  const Recovered recovered = follower->recovered();
+  if (recovered.epoch == 0) return;
+  adopt_epoch(recovered);
+  dataflows.progress().publish_watermarks();
+  publications.notify_all();
+}
+
+Task<Result<void>> Job::State::take_over(std::string member, client::Patience patience) {
+  WEIR_ASSERT(follower != nullptr && !is_promoted);
+  WEIR_CO_CHECK(co_await follower->take_over(std::move(member), patience));
+  if (follower->has_only_results()) co_return Result<void>();
+  const Recovered recovered = follower->recovered();
+  topic_log->resume(follower->catalog(), tables, recovered);
+  if (recovered.epoch > 0) WEIR_CO_CHECK(catch_spill_failure([&] { restore(recovered); }));
+  is_promoted = true;
+  has_unstored_start = feed.needs_start_offsets();
+  // A job that is only read must leave the state of the other dataflows in the log.
+  if (!has_unstored_start || follower->has_other_dataflows()) co_return Result<void>();
+  patience.deadline.when = std::min(patience.deadline.when, now() + kStartOffsetsWait);
+  (void)co_await store_start_offsets(patience);
+  if (sync_failure) co_return fail(*sync_failure);
+  co_return Result<void>();
+}
+
+Task<Result<chain::LogTopic>> Job::State::write_state_to(chain::LogTopic topic, client::Patience patience) {
+  const bool has_all_tables = !is_released && (follower == nullptr || !follower->has_only_results());
+  if (!has_all_tables || dataflows.is_abandoned())
+    co_return fail(ErrorCode::kInvalidArgument, "the job no longer has its complete state in memory");
+  if (is_promoted) stored_positions = feed.positions();
+  if (frontier.now == 0) frontier.now = wall_us();
+  LogInitializer initializer(state_cluster, topic, patience);
+  const Result<chain::LogTopic> written =
+      co_await initializer.initialize_with_tables(log_catalog_of(sources, dataflows), tables, epoch_header());
+  co_await initializer.close();
+  co_return written;
 }
 
 std::vector<Position> Job::State::known_positions(const std::vector<StoredPosition>& positions) {
@@ -97,13 +151,13 @@ std::vector<Position> Job::State::known_positions(const std::vector<StoredPositi
 
 Task<Result<void>> Job::State::store_start_offsets(client::Patience patience) {
   WEIR_CO_CHECK(co_await feed.find_start_offsets(patience));
-  const Result<void> stored = co_await store_before_first_epoch();
+  const Result<void> stored = co_await store_before_first_epoch(patience);
   disk_error = stored ? std::nullopt : std::optional(stored.error().within("cannot store the start offsets"));
   has_unstored_start = !stored;
   co_return stored;
 }
 
-Task<Result<void>> Job::State::store_before_first_epoch() {
+Task<Result<void>> Job::State::store_before_first_epoch(client::Patience patience) {
   if (sync_failure) co_return fail(*sync_failure);
   if (has_unwritten_record) WEIR_CO_CHECK(co_await log.write());
   ++frontier.epoch;
@@ -113,16 +167,22 @@ Task<Result<void>> Job::State::store_before_first_epoch() {
   has_unwritten_record = true;
   WEIR_CO_CHECK(co_await log.write());
   has_unwritten_record = false;
-  const Result<void> synced = co_await log.sync();
+  const Result<void> synced = co_await log.sync(patience.deadline, patience.stop);
   if (!synced && synced.error().code() != ErrorCode::kUnavailable) sync_failure = synced.error();
   if (synced) durable_epoch_tracker->advance(log.durable_epoch());
   co_return synced;
 }
 
+std::optional<Error> Job::State::blocking_error() const {
+  if (failure) return failure;
+  const std::optional<Error> stall = topic_log != nullptr ? topic_log->stall() : std::nullopt;
+  return stall ? stall : disk_error;
+}
+
 JobStatus Job::State::status() const {
   JobStatus status;
   status.frontier = frontier;
-  status.durable_epoch = log.durable_epoch();
+  status.durable_epoch = std::max(log.durable_epoch(), durable_epoch_tracker->durable_epoch());
   status.records = records;
   status.late_rows = dataflows.late_rows();
   status.tombstones = feed.counts().tombstones;
@@ -134,7 +194,8 @@ JobStatus Job::State::status() const {
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
     if (dataflows.stopped(dataflow)) status.stopped.push_back({dataflows[dataflow].name(), *dataflows.stopped(dataflow)});
   }
-  status.failure = failure ? failure : disk_error ? disk_error : feed.transient_error();
+  status.failure = blocking_error();
+  if (!status.failure) status.failure = feed.transient_error();
   if (failure) status.over_limit = dataflows.over_limit();
   if (failure && !status.over_limit) status.failed_topic = feed.failed_topic();
   status.is_catching_up = is_stale({});
@@ -159,7 +220,8 @@ DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
   if (const std::optional<std::string>& reason = dataflows.stopped(dataflow))
     status.failure = Error(ErrorCode::kUnavailable, *reason);
   else
-    status.failure = failure ? failure : disk_error ? disk_error : feed.transient_error(below);
+    status.failure = blocking_error();
+  if (!status.failure) status.failure = feed.transient_error(below);
   return dataflows.progress().status(dataflow, std::move(status));
 }
 
@@ -172,6 +234,34 @@ Task<Result<void>> Job::open() { return state_->open(); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
 const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const { return state_->durable_epoch_tracker; }
 JobStatus Job::status() const { return state_->status(); }
+
+void Job::cancel_open() {
+  if (state_->follower != nullptr) state_->follower->cancel_load();
+}
+
+Task<Result<void>> Job::follow(runtime::StopToken stop) {
+  WEIR_ASSERT(state_->follower != nullptr);
+  return state_->follower->follow(std::move(stop));
+}
+
+Task<Result<void>> Job::take_over(std::string member, client::Patience patience) {
+  return state_->take_over(std::move(member), std::move(patience));
+}
+
+Task<Result<void>> Job::confirm_ownership(runtime::StopToken stop) {
+  if (state_->topic_log == nullptr) co_return Result<void>();
+  co_return co_await state_->topic_log->confirm_ownership(kOwnershipLease, stop);
+}
+
+Task<void> Job::release(client::Patience patience) {
+  if (state_->topic_log != nullptr) co_await state_->topic_log->release(patience);
+}
+
+Task<Result<chain::LogTopic>> Job::write_state_to(chain::LogTopic topic, client::Patience patience) {
+  return state_->write_state_to(std::move(topic), std::move(patience));
+}
+
+ReplicaStatus Job::replica_status() const { return state_->topic_log != nullptr ? state_->topic_log->status() : ReplicaStatus(); }
 
 JobStatus Job::status(std::string_view dataflow) const {
   JobStatus status = state_->status();

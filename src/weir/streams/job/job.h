@@ -19,10 +19,12 @@
 
 #include <memory>
 
+#include "weir/chain/log_topic.h"
 #include "weir/client/cluster.h"
 #include "weir/runtime/event.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/job_status.h"
+#include "weir/streams/job/replica_status.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/plan.h"
 
@@ -39,6 +41,7 @@ inline constexpr size_t kEpochBytesMax = 8 << 20;
 inline constexpr Duration kEpochTimeMax = 50ms;
 inline constexpr Duration kEpochIdleTimeout = 5ms;
 inline constexpr Duration kStopGrace = 2s;
+inline constexpr Duration kOwnershipLease = 2s;
 // A source with a WATERMARK clause that has had no records for this long no longer delays alerts that also read other sources.
 inline constexpr Duration kSourceIdleAfter = 10s;
 
@@ -62,6 +65,9 @@ struct JobOptions {
   runtime::WorkerPool* workers = nullptr;  // outlives the job; if null, everything runs on the job's shard
   Callback<> on_published = {};            // called after each epoch has become visible
   uint64_t spill_max = 0;                  // weir.sql.spill.max, per dataflow; 0 disables spilling
+  // If it has a name, the epoch log is in this topic, and `dir` is an existing directory that is used only for spilling.
+  chain::LogTopic state_topic = {};
+  bool keeps_only_results = false;  // the job only follows, and loads just the tables that readers see
 
   // Deliberate bugs that the simulator must detect. No configuration can set them.
   bool planted_position_before_state = false;
@@ -88,6 +94,34 @@ class Job {
   // Frees the operator state of a job that will not run again. The remaining memory still counts against the budget. Published
   // rows stay readable, and nothing changes on disk.
   void release_state();
+
+  // With JobOptions::state_topic, open() reads the log to its current end and writes nothing; the dataflows can be read
+  // afterwards. The job may then follow(), and must take_over() before run(). If another owner takes over, run() fails and
+  // ReplicaStatus::is_fenced is set. After any error of these functions the job must be opened anew, except that readers may
+  // still use it. Errors of open() and follow(): also those of chain::TopicLog. kInvalidArgument or kUnsupportedFeature: this
+  // program cannot read the state.
+  //
+  // Makes a running or later open() fail with kCancelled.
+  void cancel_open();
+  // Applies the epochs that the owner stores, until `stop`. Observers of views see their changes, and on_published is called
+  // after each epoch and whenever ReplicaStatus::is_released changes. May be called again.
+  Task<Result<void>> follow(runtime::StopToken stop);
+  // Reads the rest of the log and fences the previous owner. `member` names this process in the log. Only now are the dataflows
+  // restored beyond what readers see (Dataflow::on_restored). With JobOptions::keeps_only_results or after release_state(), the
+  // job then owns the log but cannot run. The log must be initialized.
+  Task<Result<void>> take_over(std::string member, client::Patience patience);
+  // Resolves once it is known that this job was the owner at most kOwnershipLease ago; at once without a state topic. Any task
+  // may call it, and must do so before each request that has an external effect. Errors: kProducerFenced, kCancelled.
+  Task<Result<void>> confirm_ownership(runtime::StopToken stop);
+  // Closes the log, and tells the next owner that this one has stopped. Call it before destruction, when no other call is running
+  // except confirm_ownership(). Readers may still use the job afterwards.
+  Task<void> release(client::Patience patience);
+  // Initializes `topic` with all rows of the tables, and returns it with its start offset. Call it after open() of a topic that
+  // is not initialized, without take_over(); or after run() has failed with ReplicaStatus::is_lost. Errors: kProducerFenced if
+  // another process has initialized it, or is trying to; kInvalidArgument if the job has abandoned an epoch or lacks tables.
+  // Sink writers and dispatchers must have stopped.
+  Task<Result<chain::LogTopic>> write_state_to(chain::LogTopic topic, client::Patience patience);
+  ReplicaStatus replica_status() const;
 
   JobStatus status() const;
   // Whether the job ended inside an epoch. Its dataflows are then inconsistent, except for their published rows.

@@ -146,6 +146,10 @@ Result<bool> JobDataflows::spill_recovered_step() {
   return false;
 }
 
+void JobDataflows::cancel_spilling() {
+  for (const Member& member : members_) member.memory->cancel_spilling();
+}
+
 runtime::Task<void> JobDataflows::spill() {
   for (const Member& member : members_) {
     if (member.stopped || !member.memory->is_near_limit()) continue;

@@ -53,6 +53,7 @@ class JobDataflows {
   void enable_spilling(const SpillOptions& options);
   // See RecoverySpill.
   Result<bool> spill_recovered_step();
+  void cancel_spilling();
   // Called after recovery has filled the tables.
   void on_restored();
   // Starts charging the dataflows to the memory budget. An epoch still running kStopGrace after `stop` is abandoned.

@@ -23,6 +23,10 @@ constexpr size_t kTakenChunksMax = 16;
 // With many jobs, those that have only views share this rate of stores, because each store is followed by an fsync.
 constexpr Duration kStoreIntervalPerSubscription = 100ms;
 constexpr Duration kStoreIntervalMax = 10s;
+// With the log in a topic, other nodes read views from it, so the interval is short and independent of the number of jobs.
+constexpr Duration kTopicStoreInterval = 100ms;
+// While a record is being appended, epochs continue for this long. Then the job prepares the next record and waits.
+constexpr Duration kAppendOverlapMax = 1s;
 constexpr Duration kDiskRetryDelay = 1s;
 constexpr Duration kBadRecordLogInterval = 60s;
 
@@ -31,12 +35,13 @@ bool is_retriable(const Error& error) { return error.code() == ErrorCode::kNoSpa
 }  // namespace
 
 Task<Result<void>> Job::State::run(runtime::StopToken stop) {
-  WEIR_ASSERT(!is_released);
+  WEIR_ASSERT(!is_released && (follower == nullptr || is_promoted));
+  if (topic_log != nullptr) topic_log->begin_run(stop);
   // The job of a query is never abandoned: its dataflow ends the work itself.
   dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
   Result<void> running = co_await wait_for_start_offsets(stop);
   if (running && !has_unstored_start) feed.start();
-  if (running && !options.dir.empty()) tasks.spawn(&sync_loop, this);
+  if (running && !options.dir.empty() && topic_log == nullptr) tasks.spawn(&sync_loop, this);
   while (running && !stop.stop_requested() && !dataflows.is_abandoned()) {
     notify_durable();
     count_buffers();
@@ -49,6 +54,10 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
     }
     running = co_await run_epoch(stop);
   }
+  // The next owner must neither miss rows that readers have seen, nor repeat output that was acknowledged.
+  if (running && topic_log != nullptr && !dataflows.is_abandoned() && !has_unstored_start &&
+      (has_deferred_store || has_changes()))
+    running = co_await run_epoch(stop);
   if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
   if (!running) failure = running.error();
   if (dataflows.over_limit()) release_state();
@@ -79,6 +88,8 @@ Task<void> Job::State::end() {
   is_ending = true;
   sync_wakeups.notify_all();
   (void)co_await tasks.join();
+  if (topic_log != nullptr) co_await topic_log->end_run();
+  count_buffers();
   durable_epoch_tracker->close();
   if (!dataflows.is_abandoned()) notify_durable();
 }
@@ -88,6 +99,7 @@ void Job::State::interrupt() { feed.wakeups().notify_all(); }
 void Job::State::release_state() {
   is_released = true;
   tables.clear();
+  if (follower != nullptr) follower->keep_only_results();
   dataflows.release_state();
 }
 
@@ -104,7 +116,9 @@ Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
 
 Job::State::IdleWait Job::State::idle_wait() const {
   const MonoTime latest = epoch_finished_at + kIdleEpochInterval;
-  const MonoTime epoch_at{latest.ns - latest.ns % kIdleEpochGrid.count()};
+  MonoTime epoch_at{latest.ns - latest.ns % kIdleEpochGrid.count()};
+  // A record is prepared only directly after an epoch, when the tables of an outbox are consistent.
+  if (has_deferred_store) epoch_at = std::min(epoch_at, topic_store_due());
   if (now() >= epoch_at) return {epoch_at, epoch_at};
   const TimestampUs wall = wall_us();
   if (!is_woken && !dataflows.needs_epoch(wall + (epoch_at - now()) / 1us)) return {epoch_at, epoch_at};
@@ -199,6 +213,7 @@ TimestampUs Job::State::advance_watermarks() {
     const bool is_known = feed.has_partition_metadata(source);
     const bool has_time_column = sources[source].time_column.has_value();
     SourceWatermark& own = watermarks[source];
+    if (has_time_column && options.readers != nullptr && now() < options.readers->records_delayed_until()) own.reset_idleness();
     const TimestampUs time = own.advance(is_known);
     // The watermark of a stream keeps advancing while it is idle, so waiting for it costs little. The watermark of a table is the
     // time of its last change.
@@ -235,7 +250,9 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
   const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
-  if (is_awaited || (has_progress && !can_defer_store(stop))) stored = co_await store(std::move(positions), stop);
+  const bool stores = (is_awaited && topic_log == nullptr) || ((is_awaited || has_progress) && !can_defer_store(stop));
+  has_deferred_store = topic_log != nullptr && (is_awaited || has_progress) && !stores;
+  if (stores) stored = co_await store(std::move(positions), stop);
   if (stored) co_await dataflows.spill();
   if (options.planted_position_before_state) co_await process_taken();
   co_return stored;
@@ -243,6 +260,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
 
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {
   if (is_last_epoch || stop.stop_requested() || dataflows.needs_store()) return false;
+  if (topic_log != nullptr) return now() < topic_store_due();
   if (const std::optional<Duration> interval = extended_store_interval())
     return log.written_epoch() > 0 && now() < stored_at + *interval;
   if (now() >= stored_at + options.sync_interval) return false;
@@ -254,6 +272,19 @@ std::optional<Duration> Job::State::extended_store_interval() const {
   if (options.readers == nullptr || !dataflows.has_only_views()) return std::nullopt;
   const Duration share = static_cast<int64_t>(options.readers->subscriptions()) * kStoreIntervalPerSubscription;
   return share > options.sync_interval ? std::optional(std::min(share, kStoreIntervalMax)) : std::nullopt;
+}
+
+MonoTime Job::State::topic_store_due() const {
+  if (topic_log->is_appending()) return stored_at + kAppendOverlapMax;
+  if (durable_epoch_tracker->requested_epoch() > log.written_epoch() || dataflows.has_unsynced_output()) return now();
+  return stored_at + (is_catching_up() ? options.sync_interval : kTopicStoreInterval);
+}
+
+void Job::State::on_topic_log_change() {
+  sync_failure = topic_log->failure();
+  if (log.durable_epoch() > durable_epoch_tracker->durable_epoch()) durable_epoch_tracker->advance(log.durable_epoch());
+  count_buffers();
+  interrupt();
 }
 
 void Job::State::on_sync_request() {

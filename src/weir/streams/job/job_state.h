@@ -10,6 +10,7 @@
 #include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_dataflows.h"
+#include "weir/streams/job/job_follower.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/topic_readers.h"
@@ -22,7 +23,15 @@ struct Job::State {
         std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options);
 
   Task<Result<void>> open();
+  // Prepares the job to run from a stored epoch.
   void restore(const Recovered& recovered);
+  // The part of restore() that the status reflects.
+  void adopt_epoch(const Recovered& recovered);
+  void on_followed_epoch();
+  Task<Result<void>> take_over(std::string member, client::Patience patience);
+  Task<Result<chain::LogTopic>> write_state_to(chain::LogTopic topic, client::Patience patience);
+  // The error that keeps the job from running or from storing its state.
+  std::optional<Error> blocking_error() const;
   static std::vector<Position> known_positions(const std::vector<StoredPosition>& positions);
   Task<Result<void>> run(runtime::StopToken stop);
   JobStatus status() const;
@@ -53,13 +62,16 @@ struct Job::State {
   // Determines the start offsets of the sources that start at the log end or at a time, and stores them durably.
   Task<Result<void>> store_start_offsets(client::Patience patience);
   // Stores the positions and the tables durably, as an epoch of their own. May be retried.
-  Task<Result<void>> store_before_first_epoch();
+  Task<Result<void>> store_before_first_epoch(client::Patience patience = {});
   // Advances the watermark of each source, and returns that of the job.
   TimestampUs advance_watermarks();
   // Whether this epoch's changes may be stored together with those of later epochs.
   bool can_defer_store(const runtime::StopToken& stop) const;
   // The interval between two stores of a job that has no output to release, if it exceeds the usual one.
   std::optional<Duration> extended_store_interval() const;
+  // When the changes of the published epochs must be passed to `topic_log`.
+  MonoTime topic_store_due() const;
+  void on_topic_log_change();
   bool is_catching_up() const;
   bool has_changes() const;
   void log_bad_records();
@@ -117,12 +129,18 @@ struct Job::State {
   bool is_last_epoch = false;
   bool is_woken = false;
   bool is_released = false;
+  bool has_deferred_store = false;  // only with `topic_log`: a published epoch waits for topic_store_due()
   bool has_unstored_start = false;
   bool has_unwritten_record = false;  // store_before_first_epoch() has failed
   uint64_t bad_records_logged = 0;
   MonoTime bad_records_logged_at;
 
-  EpochLog log;
+  EpochLog directory_log;
+  client::Cluster& state_cluster;
+  const std::unique_ptr<TopicEpochStore> topic_log;  // null without JobOptions::state_topic
+  EpochStore& log;                                   // `topic_log`, or else `directory_log`
+  std::unique_ptr<JobFollower> follower;             // exists with `topic_log`
+  bool is_promoted = false;                          // the follower has taken over, and the dataflows are restored
   MemoryAccount buffers{{.account_max = 0, .budget = options.budget}, {}};  // counts only buffers
   const std::shared_ptr<DurableEpochTracker> durable_epoch_tracker =
       std::make_shared<DurableEpochTracker>([this] { on_sync_request(); });

@@ -8,15 +8,12 @@
 #include "weir/record/record.h"
 #include "weir/record/sequence.h"
 #include "weir/streams/dead_letter.h"
-#include "weir/streams/sink/outbox_rows.h"
+#include "weir/streams/sink/outbox_notes.h"
 
 namespace weir::streams {
 namespace {
 
 constexpr size_t kRecordsPerStep = 1000;
-constexpr std::string_view kTopicKey = "topic";
-
-std::string offset_key(PartitionIndex partition) { return "p" + big_endian(partition.value()); }
 
 PartitionIndex partition_of(std::string_view row) { return PartitionIndex(from_big_endian<int32_t>(row)); }
 ByteView batch_of(std::string_view row) { return as_bytes(row.substr(sizeof(int32_t))); }
@@ -51,13 +48,13 @@ void BatchOutbox::begin(uint64_t epoch) {
   if (!next_writer_) return;
   writer_ = std::exchange(next_writer_, std::nullopt);
   sequences_.assign(writer_->ends.size(), 0);
-  metadata_.put(kTopicKey, big_endian(writer_->topic.high) + big_endian(writer_->topic.low));
+  metadata_.put(kSinkTopicNote, uuid_bytes(writer_->topic));
   for (size_t i = 0; i < writer_->ends.size(); ++i) update_safe_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
   reassign_sequences();
 }
 
 void BatchOutbox::update_safe_offset(PartitionIndex partition, Offset offset) {
-  const std::string note = offset_key(partition);
+  const std::string note = safe_offset_note(partition);
   const std::string value = big_endian(offset.value());
   if (metadata_.find(note) != std::string_view(value)) metadata_.put(note, value);
 }
@@ -254,13 +251,13 @@ void BatchOutbox::acknowledge(const PendingBatch& pending, Offset next_offset) {
 }
 
 std::optional<Uuid> BatchOutbox::topic() const {
-  const auto note = metadata_.find(kTopicKey);
+  const auto note = metadata_.find(kSinkTopicNote);
   if (!note) return std::nullopt;
-  return Uuid{from_big_endian<uint64_t>(*note), from_big_endian<uint64_t>(note->substr(sizeof(uint64_t)))};
+  return uuid_from_bytes(*note);
 }
 
 Offset BatchOutbox::safe_offset(PartitionIndex partition) const {
-  const auto note = metadata_.find(offset_key(partition));
+  const auto note = metadata_.find(safe_offset_note(partition));
   return note ? Offset(from_big_endian<int64_t>(*note)) : Offset(0);
 }
 

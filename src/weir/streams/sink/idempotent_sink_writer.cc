@@ -25,6 +25,15 @@ bool is_producer_state_lost(ErrorCode code) {
          code == ErrorCode::kInvalidProducerEpoch || code == ErrorCode::kInvalidProducerIdMapping;
 }
 
+class SinkOwnershipCheck final : public client::ReplayProducer::Precondition {
+ public:
+  explicit SinkOwnershipCheck(Job& job) : job_(job) {}
+  Task<Result<void>> check(runtime::StopToken stop) override { return job_.confirm_ownership(std::move(stop)); }
+
+ private:
+  Job& job_;
+};
+
 }  // namespace
 
 IdempotentSinkWriter::IdempotentSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job,
@@ -46,7 +55,7 @@ void IdempotentSinkWriter::report_error(const Error& error) {
 Task<void> IdempotentSinkWriter::run(runtime::StopToken stop) {
   while (!stop.stop_requested()) {
     const Result<void> ended = co_await send_all(stop);
-    if (stop.stop_requested()) co_return;
+    if (stop.stop_requested() || job_.replica_status().is_fenced) co_return;
     const bool is_retriable = client::reaction_to(ended.error().code()) != client::Reaction::kFail;
     if (!is_retriable || ++failures_ >= kFailuresBeforeReport) report_error(ended.error());
     const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
@@ -68,6 +77,9 @@ Task<Result<void>> IdempotentSinkWriter::acknowledge_stored(Patience patience) {
       if (!next_offset) continue;
       // Earlier batches of the producer may have been acknowledged with the same offset. The offset never decreases.
       outbox_.acknowledge(pending, *next_offset);
+      // A broker also rejects a batch that a previous owner of the job has sent, followed by several others. That owner may
+      // still send the remaining batches, so they must keep their producer ID and sequences.
+      rejected_partitions_.erase(pending.partition);
       any = true;
     }
   }
@@ -119,6 +131,7 @@ Result<void> IdempotentSinkWriter::handle_results(const PendingBatches& pending_
 // Returns only with an error.
 Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
   const auto patience = [&] { return Patience{Deadline::at(env_.executor.now() + kSinkRequestTimeout), stop}; };
+  SinkOwnershipCheck ownership(job_);
   WEIR_CO_CHECK(co_await lookup_sink_topic(cluster_, sink_.definition(), outbox_.topic(), patience()));
   if (!planted_blind_) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
   if (planted_blind_ && !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
@@ -131,7 +144,10 @@ Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
     }
     if (pending_batches.empty()) {
       // Batches that the topic lacks need a new producer: no broker accepts their old sequence numbers any more.
-      if (!rejected_partitions_.empty()) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
+      if (const size_t rejected = rejected_partitions_.size(); rejected > 0) {
+        WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
+        if (rejected_partitions_.size() < rejected) continue;
+      }
       if (!rejected_partitions_.empty() || !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
       rejected_partitions_.clear();
       failures_ = 0;
@@ -141,7 +157,7 @@ Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
     }
     std::vector<client::ReadyBatch> batches;
     for (const BatchOutbox::PendingBatch& pending : pending_batches) batches.push_back({pending.partition, pending.bytes});
-    const auto results = co_await producer_.send(std::move(batches), patience());
+    const auto results = co_await producer_.send(std::move(batches), patience(), &ownership);
     WEIR_CO_CHECK(handle_results(pending_batches, results));
   }
 }

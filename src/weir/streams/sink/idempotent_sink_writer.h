@@ -2,6 +2,7 @@
 //
 // After a restart, the batches that were in flight are handled first, under their original producer ID. The writer reads the
 // topic to determine which batches were already written, and resends the others. It then continues with a new producer ID.
+// A previous owner of the job that is still running can only send the same batches, which the brokers deduplicate.
 //
 // Owner: the object that owns the job.
 //

@@ -10,6 +10,7 @@
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/row_record.h"
+#include "weir/streams/sink/key_compatibility.h"
 #include "weir/streams/source/source_columns.h"
 
 namespace weir::streams {
@@ -35,13 +36,6 @@ std::string registered_key_text(const SinkDefinition& sink) {
 
 bool writes_change_events(const SinkDefinition& sink) { return sink.encoder != nullptr && sink.encoder->writes_change_events(); }
 
-// Change events spell a key as an object, {"id":1} instead of 1. Readers take both for the same key, so deleting the old
-// spelling would delete the new row.
-bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) {
-  return a.key && b.key && a.topic == b.topic && registered_key_text(a) == registered_key_text(b) &&
-         writes_change_events(a) == writes_change_events(b);
-}
-
 OutboxRecords outbox_records_of(const SinkDefinition& sink) {
   if (sink.writes_dead_letters) return OutboxRecords::kDeadLetters;
   if (!sink.key) return OutboxRecords::kUnkeyed;
@@ -49,6 +43,13 @@ OutboxRecords outbox_records_of(const SinkDefinition& sink) {
 }
 
 }  // namespace
+
+// Change events spell a key as an object, {"id":1} instead of 1. Readers take both for the same key, so deleting the old
+// spelling would delete the new row.
+bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) {
+  return a.key && b.key && a.topic == b.topic && registered_key_text(a) == registered_key_text(b) &&
+         writes_change_events(a) == writes_change_events(b);
+}
 
 TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
   const OutboxRecords records = outbox_records_of(definition_);

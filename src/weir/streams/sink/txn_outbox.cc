@@ -3,14 +3,13 @@
 #include <utility>
 
 #include "weir/base/assert.h"
-#include "weir/streams/sink/outbox_rows.h"
+#include "weir/streams/sink/outbox_notes.h"
 
 namespace weir::streams {
 namespace {
 
 constexpr size_t kTxnRecordsPerStep = 1000;
 constexpr std::string_view kTransactionKey = "load";
-constexpr std::string_view kWriterKey = "writer";
 
 }  // namespace
 
@@ -25,20 +24,23 @@ void TxnOutbox::open(Writer writer) {
 }
 
 std::optional<TxnOutbox::Writer> TxnOutbox::writer() const {
-  const auto note = metadata_.find(kWriterKey);
+  const auto note = metadata_.find(kSinkWriterNote);
   if (!note) return std::nullopt;
-  const auto word = [&](size_t i) { return from_big_endian<uint64_t>(note->substr(i * sizeof(uint64_t))); };
-  return Writer{{word(0), word(1)}, {word(2), word(3)}};
+  return Writer{uuid_from_bytes(*note), uuid_from_bytes(note->substr(sizeof(Uuid)))};
 }
 
 void TxnOutbox::begin(uint64_t epoch) {
   epoch_ = epoch;
   has_writer_update_ = false;
   if (std::exchange(is_committed_, false)) transaction_.clear();
+  for (const auto& [partition, end] : std::exchange(committed_ends_, {})) {
+    const std::string key = safe_offset_note(partition);
+    const std::string row = big_endian(end.value());
+    if (metadata_.find(key) != std::string_view(row)) metadata_.put(key, row);
+  }
   if (next_writer_) {
     const Writer writer = *std::exchange(next_writer_, std::nullopt);
-    metadata_.put(kWriterKey, big_endian(writer.id.high) + big_endian(writer.id.low) + big_endian(writer.topic.high) +
-                                  big_endian(writer.topic.low));
+    metadata_.put(kSinkWriterNote, uuid_bytes(writer.id) + uuid_bytes(writer.topic));
     wakeups_.notify_all();
   }
   is_building_transaction_ = writer() && transaction_.size() == 0;
@@ -114,8 +116,9 @@ void TxnOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> visi
   });
 }
 
-void TxnOutbox::acknowledge() {
+void TxnOutbox::acknowledge(Ends ends) {
   WEIR_ASSERT(is_ready_ && !is_committed_, number_);
+  committed_ends_ = std::move(ends);
   ++acknowledgements_;
   is_ready_ = false;
   is_committed_ = has_writer_update_ = true;

@@ -12,11 +12,14 @@
 // Format: three tables.
 // - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
 // - load (the current transaction): the record's index -> key size (4 bytes), key, and the row from `waiting`.
-// - notes (metadata): "load" -> the number of the last transaction; "writer" -> Writer.
+// - notes (metadata): "load" -> the number of the last transaction; "writer" -> Writer; 'p' and the partition -> an offset above
+//   the records of all acknowledged transactions, up to which a backup copies the partition.
 #pragma once
 
 #include <deque>
+#include <map>
 
+#include "weir/base/ids.h"
 #include "weir/base/uuid.h"
 #include "weir/runtime/wait_queue.h"
 #include "weir/streams/sink/outbox.h"
@@ -62,8 +65,9 @@ class TxnOutbox final : public Outbox {
   };
   // Returns the next records of that transaction, starting at index `from`. Empty after the last record.
   std::vector<Record> records(uint64_t from) const;
-  // Records that the transaction is committed.
-  void acknowledge();
+  // Records that the transaction is committed. `ends` are those of the partitions after its records were written.
+  using Ends = std::map<PartitionIndex, Offset>;
+  void acknowledge(Ends ends = {});
   // Notified when a transaction is ready, and when open() has taken effect.
   runtime::WaitQueue& wakeups() { return wakeups_; }
 
@@ -83,6 +87,7 @@ class TxnOutbox final : public Outbox {
   std::optional<uint64_t> unsynced_epoch_;  // the epoch that created the transaction, until it is durable
   bool is_ready_ = false;
   bool is_committed_ = false;  // the next epoch removes the committed transaction
+  Ends committed_ends_;
   std::optional<Writer> next_writer_;
   bool has_writer_update_ = false;
   runtime::WaitQueue wakeups_;

@@ -6,8 +6,10 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
+#include "weir/streams/job/durable_epoch.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/sink/sink_topic.h"
+#include "weir/streams/sink/sink_transactions.h"
 
 namespace weir::streams {
 
@@ -22,6 +24,12 @@ constexpr Duration kLastAbortTimeMax = 2s;  // when the sink stops; otherwise th
 constexpr int kTxnFailuresBeforeReport = 3;
 
 PartitionIndex first_partition() { return PartitionIndex(0); }
+
+// Whether another producer may have initialized the transactional ID.
+bool is_transaction_fenced(ErrorCode code) {
+  return code == ErrorCode::kProducerFenced || code == ErrorCode::kInvalidProducerEpoch || code == ErrorCode::kInvalidTxnState ||
+         code == ErrorCode::kInvalidProducerIdMapping || code == ErrorCode::kTransactionAbortable;
+}
 
 uint64_t number_in(std::string_view text) {
   uint64_t number = 0;
@@ -38,7 +46,7 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
   while (!stop.stop_requested()) {
     Result<void> ended = co_await open(stop);
     if (ended) {
-      const std::string id = fmt::format("weir-{}-{}", sink_.name(), outbox_.writer()->id.text());
+      const std::string id = sink_transactional_id(sink_.name(), outbox_.writer()->id);
       client::Transaction transaction(cluster_, {.id = id, .timeout = kTimeout, .producer = {}});
       ended = co_await write_all(&transaction, stop);
       const Patience patience{Deadline::at(env_.executor.now() + kLastAbortTimeMax), {}};
@@ -46,8 +54,9 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
         (void)co_await transaction.abort(patience);
       co_await transaction.close();
     }
-    if (stop.stop_requested()) co_return;
-    const bool is_retriable = client::reaction_to(ended.error().code()) != client::Reaction::kFail;
+    if (stop.stop_requested() || job_.replica_status().is_fenced) co_return;
+    const bool is_fenced = is_transaction_fenced(ended.error().code());
+    const bool is_retriable = is_fenced || client::reaction_to(ended.error().code()) != client::Reaction::kFail;
     if (!is_retriable || ++failures_ >= kTxnFailuresBeforeReport) {
       const bool is_known = transient_error_ && transient_error_->message() == ended.error().message();
       transient_error_ = ended.error();
@@ -55,6 +64,8 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
     }
     const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);
+    // Either this process or the one that fenced it no longer owns the job. Only the owner can store an epoch.
+    if (is_fenced && !co_await make_epoch_durable(&env_.executor, &job_, next_epoch_of(job_), Deadline::never(), stop)) co_return;
   }
 }
 
@@ -75,11 +86,18 @@ Task<Result<void>> TxnSinkWriter::open(runtime::StopToken stop) {
 // Returns only with an error.
 Task<Result<void>> TxnSinkWriter::write_all(client::Transaction* transaction, runtime::StopToken stop) {
   // Taking over the transactional ID first completes or aborts any transaction that a previous process left open.
-  WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
+  // The deadline keeps the client from retrying that long after the check. If a previous owner takes the ID anyway, it sees which
+  // transactions are committed, and has no others than this writer.
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
+  const Duration init_time = std::min<Duration>(kOwnershipLease * (1 + failures_), kTxnRequestTimeout);
+  WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + init_time), stop}));
   if (const std::optional<uint64_t> number = outbox_.ready()) {
     WEIR_CO_TRY(const bool was_committed, co_await is_committed(transaction->id(), *number,
                                                                 {Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
-    if (was_committed) outbox_.acknowledge();
+    if (was_committed) {
+      WEIR_CO_TRY(TxnOutbox::Ends ends, co_await partition_ends({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
+      outbox_.acknowledge(std::move(ends));
+    }
     job_.wake();
   }
   for (;;) {
@@ -90,16 +108,27 @@ Task<Result<void>> TxnSinkWriter::write_all(client::Transaction* transaction, ru
       WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
       continue;
     }
-    WEIR_CO_CHECK(co_await write_transaction(transaction, *number, {Deadline::at(env_.executor.now() + kTimeout), stop}));
-    outbox_.acknowledge();
+    WEIR_CO_TRY(TxnOutbox::Ends ends,
+                co_await write_transaction(transaction, *number, {Deadline::at(env_.executor.now() + kTimeout), stop}));
+    outbox_.acknowledge(std::move(ends));
     job_.wake();
     WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
   }
 }
 
-Task<Result<void>> TxnSinkWriter::write_transaction(client::Transaction* transaction, uint64_t number, Patience patience) {
+Task<Result<TxnOutbox::Ends>> TxnSinkWriter::partition_ends(Patience patience) {
+  client::Admin admin(cluster_);
+  WEIR_CO_TRY(const auto found, co_await admin.list_offsets(sink_.definition().topic, {}, client::kLatest, patience));
+  TxnOutbox::Ends ends;
+  for (const client::PartitionOffset& end : found) ends.emplace(end.partition, end.offset);
+  co_return ends;
+}
+
+Task<Result<TxnOutbox::Ends>> TxnSinkWriter::write_transaction(client::Transaction* transaction, uint64_t number,
+                                                               Patience patience) {
   const std::string& topic = sink_.definition().topic;
   const bool has_keys = sink_.definition().key.has_value();
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(patience.stop));
   for (uint64_t sent = 0;;) {
     const std::vector<TxnOutbox::Record> records = outbox_.records(sent);
     if (records.empty()) break;
@@ -112,12 +141,14 @@ Task<Result<void>> TxnSinkWriter::write_transaction(client::Transaction* transac
     sent += records.size();
   }
   WEIR_CO_CHECK(co_await transaction->flush(patience));
-  client::Admin admin(cluster_);
-  WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {first_partition()}, client::kLatest, patience));
+  WEIR_CO_TRY(TxnOutbox::Ends ends, co_await partition_ends(patience));
   client::CommittedOffsets progress;
-  progress[{topic, first_partition()}] = {.offset = ends.front().offset, .metadata = fmt::format("{}", number)};
+  progress[{topic, first_partition()}] = {.offset = ends[first_partition()], .metadata = fmt::format("{}", number)};
   WEIR_CO_CHECK(co_await transaction->send_offsets({.group = transaction->id()}, std::move(progress), patience));
-  co_return co_await transaction->commit(patience);
+  // The successor of a dropped sink has another transactional ID, so the producer epoch alone does not prevent this commit.
+  WEIR_CO_CHECK(co_await job_.confirm_ownership(patience.stop));
+  WEIR_CO_CHECK(co_await transaction->commit(patience));
+  co_return ends;
 }
 
 Task<Result<bool>> TxnSinkWriter::is_committed(std::string id, uint64_t number, Patience patience) {

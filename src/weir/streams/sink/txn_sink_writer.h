@@ -14,6 +14,7 @@
 //
 // Errors: all are reported by transient_error(), and stall only this sink.
 // - Retriable errors are retried with backoff.
+// - A writer that was fenced initializes its ID again, but only after the job has stored another epoch, which proves ownership.
 // - A transaction that a broker rejects is retried every kRejectedRetryDelay.
 // - A recreated topic does not contain the records that were already sent, so nothing more is sent to it.
 #pragma once
@@ -40,7 +41,9 @@ class TxnSinkWriter final : public SinkWriter {
  private:
   runtime::Task<Result<void>> open(runtime::StopToken stop);
   runtime::Task<Result<void>> write_all(client::Transaction* transaction, runtime::StopToken stop);
-  runtime::Task<Result<void>> write_transaction(client::Transaction* transaction, uint64_t number, client::Patience patience);
+  runtime::Task<Result<TxnOutbox::Ends>> partition_ends(client::Patience patience);
+  runtime::Task<Result<TxnOutbox::Ends>> write_transaction(client::Transaction* transaction, uint64_t number,
+                                                           client::Patience patience);
   runtime::Task<Result<bool>> is_committed(std::string id, uint64_t number, client::Patience patience);
 
   runtime::Environment& env_;

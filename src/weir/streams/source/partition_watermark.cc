@@ -36,6 +36,11 @@ bool SourceWatermark::is_idle_for(Duration duration) const {
                              [duration](const PartitionWatermark& partition) { return partition.is_idle(duration); });
 }
 
+void SourceWatermark::reset_idleness() {
+  idle_confirmed_until_.reset();
+  for (PartitionWatermark& partition : partitions_) partition.at_log_end_since_.reset();
+}
+
 TimestampUs SourceWatermark::advance(bool all_known) {
   TimestampUs least = INT64_MAX;
   TimestampUs newest = kNoTime;
@@ -51,8 +56,7 @@ TimestampUs SourceWatermark::advance(bool all_known) {
     }
   }
   if (!all_idle && idle_confirmed_until_) {
-    idle_confirmed_until_.reset();
-    for (PartitionWatermark& partition : partitions_) partition.at_log_end_since_.reset();
+    reset_idleness();
     return advance(all_known);
   }
   if (!all_idle) {

@@ -82,6 +82,8 @@ class SourceWatermark {
   // Recomputes and returns the watermark. `all_known` is false while partitions may exist that were not added yet.
   TimestampUs advance(bool all_known = true);
   TimestampUs watermark() const { return watermark_; }
+  // Makes all partitions count as active, until they have been idle again.
+  void reset_idleness();
   // Whether every partition has been idle for `duration`.
   bool is_idle_for(Duration duration) const;
 

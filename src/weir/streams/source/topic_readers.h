@@ -53,6 +53,10 @@ class TopicReaders {
   size_t readers() const { return readers_.size(); }
   size_t subscriptions() const { return subscriptions_; }
 
+  // After the failure of a broker, a partition can look idle only because its producers still wait for that broker.
+  void expect_delayed_records(MonoTime until) { delayed_until_ = until > delayed_until_ ? until : delayed_until_; }
+  MonoTime records_delayed_until() const { return delayed_until_; }
+
   // The remaining functions are for TopicReader.
   // Merges `reader`, which is between two rounds, with another reader if possible.
   void merge(TopicReader& reader);
@@ -78,6 +82,7 @@ class TopicReaders {
   MemoryLimits limits_;
   SchemaRegistries* schemas_;
   size_t subscriptions_ = 0;
+  MonoTime delayed_until_;
   Readers readers_;
   runtime::TaskGroup tasks_;
 };

@@ -69,13 +69,12 @@ runtime::Task<Result<void>> copy_renamed_catalogs(FileCopy* copy, const LogRenam
     WEIR_CO_TRY(const std::optional<ByteView> body, co_await reader.next());
     if (!body) co_return Result<void>();
     if (!parse_catalog_epoch(*body)) continue;
-    CatalogRenamer renamer(*renames);
-    WEIR_CO_CHECK(read_frame(*body, renamer));
+    WEIR_CO_TRY(const Bytes frame, renamed_catalog_frame(*body, *renames));
     WEIR_CO_CHECK(co_await copy_until(copy, begin));
-    const ByteView parts[] = {ByteView(renamer.frame())};
+    const ByteView parts[] = {ByteView(frame)};
     WEIR_CO_CHECK(co_await copy->to->write_at(copy->written, parts));
     copy->read = reader.position();
-    copy->written += renamer.frame().size();
+    copy->written += frame.size();
   }
 }
 
@@ -97,6 +96,12 @@ std::string renamed(std::string name, const LogRenames& renames) {
     if (name == from) name = to;
   }
   return name;
+}
+
+Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames) {
+  CatalogRenamer renamer(renames);
+  WEIR_CHECK(read_frame(body, renamer));
+  return renamer.frame();
 }
 
 runtime::Task<Result<void>> copy_epoch_log(runtime::Disk* disk, std::string from, std::string to, const LogRenames* renames) {

@@ -19,6 +19,8 @@ struct LogRenames {
 
 // Returns `name` after all of `renames.names`.
 std::string renamed(std::string name, const LogRenames& renames);
+// Returns a whole catalog frame with the new names. Errors: those of read_frame().
+Result<Bytes> renamed_catalog_frame(ByteView body, const LogRenames& renames);
 
 // No job may write to `from` during the copy. `to` is an empty directory; the copy is durable afterwards. `renames` may be null.
 // Propagates disk errors.

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "weir/base/assert.h"
-#include "weir/streams/state/spill.h"
-#include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
 
@@ -13,16 +11,13 @@ using runtime::OpenMode;
 using runtime::Task;
 
 Task<Result<Recovered>> EpochLog::open(LogCatalog catalog, std::vector<Table*> tables, RecoverySpill spill) {
-  catalog_ = std::move(catalog);
-  tables_ = std::move(tables);
   WEIR_CO_CHECK(co_await env_.disk.create_directories(dir_));
   WEIR_CO_TRY(lock_, co_await env_.disk.lock(dir_ + "/lock"));
-  WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalog_, &tables_, spill));
-  logged_state_bytes_ = state_bytes();
+  WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalog, &tables, spill));
+  encoder_.resume(std::move(catalog), std::move(tables), recovered.epoch, recovered.files.empty() ? kRanges : recovered.images);
   for (const uint64_t number : recovered.files) files_.push_back(std::make_shared<LogFile>(LogFile{number, nullptr, true}));
   WEIR_CO_CHECK(co_await open_last());
   size_bytes_ = recovered.size_bytes;
-  next_range_ = recovered.images;
   written_epoch_ = recovered.epoch;
   // After a process crash, the recovered data may be in the page cache only.
   for (const auto& file : files_) file->is_clean = false;
@@ -38,71 +33,6 @@ Task<Result<void>> EpochLog::open_last() {
   co_return Result<void>();
 }
 
-void EpochLog::prepare(EpochHeader head) {
-  WEIR_ASSERT(prepared_.size() == 0 && head.epoch > written_epoch_, head.epoch, written_epoch_);
-  begins_file_ = files_.empty() || next_range_ == kRanges;
-  needs_catalog_ = needs_catalog_ || begins_file_;
-  if (begins_file_) {
-    next_range_ = 0;
-    credit_bytes_ = 0;
-  }
-  if (needs_catalog_) {
-    catalog_.epoch = written_epoch_;
-    prepared_catalog_ = encode(catalog_);
-  }
-  std::vector<StoredPosition> all = head.positions;
-  if (!needs_catalog_) {
-    // Both lists are in the same order. A new partition shifts the positions after it, which are then written again.
-    size_t at = 0;
-    std::erase_if(head.positions, [&](const StoredPosition& one) { return at < positions_.size() && positions_[at++] == one; });
-    if (head.stopped.size() == stopped_) head.stopped.clear();
-  }
-  positions_ = std::move(all);
-  stopped_ = std::max(stopped_, head.stopped.size());
-  head.durable = durable_epoch_;
-
-  EpochWriter record(head);
-  for (size_t number = 0; number < tables_.size(); ++number) {
-    if (tables_[number]->changes() == 0) continue;
-    record.begin_table(number);
-    tables_[number]->take_changes([&](std::string_view key, std::optional<std::string_view> row) { record.row(key, row); });
-    record.end_table();
-  }
-  // Whatever did not add to the state has made as many bytes of the log obsolete.
-  const uint64_t before = std::exchange(logged_state_bytes_, state_bytes());
-  credit_bytes_ += static_cast<int64_t>(record.size() + before) - static_cast<int64_t>(logged_state_bytes_);
-  preparation_ = catch_spill_failure([&] { add_images(record); });
-  prepared_epoch_ = head.epoch;
-  prepared_ = std::move(record).finish();
-  needs_catalog_ = false;
-}
-
-uint64_t EpochLog::state_bytes() const {
-  uint64_t bytes = 0;
-  for (const Table* table : tables_) bytes += table->rows().data_bytes();
-  return bytes;
-}
-
-void EpochLog::add_images(EpochWriter& record) {
-  const auto expected = static_cast<int64_t>(std::max<uint64_t>(logged_state_bytes_ / kRanges, image_bytes_min_));
-  for (; next_range_ < kRanges && credit_bytes_ >= expected; ++next_range_) {
-    const size_t before = record.size();
-    record.begin_image(next_range_);
-    for (size_t number = 0; number < tables_.size(); ++number) {
-      bool is_begun = false;
-      scanned_table_ = tables_[number];
-      tables_[number]->scan_range(next_range_, [&](std::string_view key, std::string_view row) {
-        if (!is_begun) record.begin_table(number);
-        is_begun = true;
-        record.row(key, row);
-        return true;
-      });
-      if (is_begun) record.end_table();
-    }
-    credit_bytes_ -= static_cast<int64_t>(std::max(record.size() - before, image_bytes_min_));
-  }
-}
-
 Task<Result<void>> EpochLog::begin_file() {
   const uint64_t number = files_.empty() ? 1 : files_.back()->number + 1;
   // The file may exist already, if this retries a write that failed for lack of space.
@@ -111,17 +41,17 @@ Task<Result<void>> EpochLog::begin_file() {
   WEIR_CO_CHECK(co_await env_.disk.sync_directory(dir_));
   files_.push_back(std::make_shared<LogFile>(LogFile{number, std::move(file), false}));
   size_bytes_ = 0;
-  begins_file_ = false;
+  prepared_->begins_cycle = false;
   co_return Result<void>();
 }
 
 Task<Result<void>> EpochLog::write() {
-  WEIR_ASSERT(prepared_.size() > 0);
-  if (!preparation_) co_return preparation_;
-  if (begins_file_) WEIR_CO_CHECK(co_await begin_file());
+  WEIR_ASSERT(prepared_);
+  if (!prepared_->outcome) co_return prepared_->outcome;
+  if (prepared_->begins_cycle) WEIR_CO_CHECK(co_await begin_file());
   const std::shared_ptr<LogFile> file = files_.back();
-  std::vector<ByteView> parts = {prepared_catalog_};
-  for (const ByteView part : prepared_.parts()) parts.push_back(part);
+  std::vector<ByteView> parts = {prepared_->catalog};
+  for (const ByteView part : prepared_->record.parts()) parts.push_back(part);
   const Result<void> written = co_await file->file->write_at(size_bytes_, parts);
   if (!written) {
     // An unknown part of the record was written.
@@ -129,16 +59,15 @@ Task<Result<void>> EpochLog::write() {
     co_return written;
   }
   file->is_clean = false;
-  const size_t bytes = prepared_catalog_.size() + prepared_.size();
+  const size_t bytes = prepared_->catalog.size() + prepared_->record.size();
   size_bytes_ += bytes;
   written_bytes_ += bytes;
-  written_epoch_ = prepared_epoch_;
-  prepared_catalog_ = Bytes();  // clear() would keep the memory while the job is idle
-  prepared_.clear();
+  written_epoch_ = prepared_->epoch;
+  prepared_.reset();
   co_return Result<void>();
 }
 
-Task<Result<void>> EpochLog::sync() {
+Task<Result<void>> EpochLog::sync(Deadline, runtime::StopToken) {
   const uint64_t epoch = written_epoch_;
   // Work on a copy, because new files may be added meanwhile.
   const std::vector<std::shared_ptr<LogFile>> files(files_.begin(), files_.end());

@@ -112,20 +112,6 @@ EpochHeader get_head(Reader& in, FrameKind kind) {
   return head;
 }
 
-// Reads tables and their rows, up to the terminator.
-void read_tables(Reader& in, FrameVisitor& visitor) {
-  for (uint32_t table = in.unsigned_varint(); table > 0; table = in.unsigned_varint()) {
-    for (uint32_t key_size = in.unsigned_varint(); key_size > 0; key_size = in.unsigned_varint()) {
-      const std::string_view key = as_text(in.bytes(key_size - 1));
-      const uint32_t row_size = in.unsigned_varint();
-      std::optional<std::string_view> row;
-      if (row_size > 0) row = as_text(in.bytes(row_size - 1));
-      if (in.failed()) return;
-      visitor.row(table - 1, key, row);
-    }
-  }
-}
-
 }  // namespace
 
 Bytes encode(const LogCatalog& catalog) {
@@ -202,20 +188,48 @@ std::optional<ByteView> frame_body(ByteView bytes) {
 }
 
 Result<void> read_frame(ByteView body, FrameVisitor& visitor) {
-  Reader in(body);
-  const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
-  if (kind == FrameKind::kCatalog) return read_catalog(in, visitor);
-  if (!is_epoch(kind)) return malformed("unknown frame kind");
-  EpochHeader head = get_head(in, kind);
-  if (in.failed()) return malformed("invalid epoch header");
-  WEIR_CHECK(visitor.epoch(std::move(head)));
-  read_tables(in, visitor);
-  for (uint32_t range = in.unsigned_varint(); range > 0 && !in.failed(); range = in.unsigned_varint()) {
-    visitor.image(range - 1);
-    read_tables(in, visitor);
-  }
-  if (in.failed() || in.remaining() > 0) return malformed("invalid rows");
+  WEIR_CHECK(FrameCursor(body).read(visitor, SIZE_MAX));
   return {};
+}
+
+Result<bool> FrameCursor::read(FrameVisitor& visitor, size_t rows_max) {
+  Reader in(rest_);
+  if (!std::exchange(has_begun_, true)) {
+    const auto kind = static_cast<FrameKind>(in.integer<uint8_t>());
+    if (kind == FrameKind::kCatalog) {
+      WEIR_CHECK(read_catalog(in, visitor));
+      return false;
+    }
+    if (!is_epoch(kind)) return malformed("unknown frame kind");
+    EpochHeader head = get_head(in, kind);
+    if (in.failed()) return malformed("invalid epoch header");
+    WEIR_CHECK(visitor.epoch(std::move(head)));
+  }
+  // A failed reader returns zeros, which end the table and the frame.
+  while (rows_max > 0) {
+    if (table_ == 0) table_ = in.unsigned_varint();
+    if (table_ == 0) {
+      const uint32_t range = in.unsigned_varint();
+      if (range == 0 && (in.failed() || in.remaining() > 0)) return malformed("invalid rows");
+      if (range == 0) return false;
+      visitor.image(range - 1);
+      continue;
+    }
+    const uint32_t key_size = in.unsigned_varint();
+    if (key_size == 0) {
+      table_ = 0;
+      continue;
+    }
+    const std::string_view key = as_text(in.bytes(key_size - 1));
+    const uint32_t row_size = in.unsigned_varint();
+    std::optional<std::string_view> row;
+    if (row_size > 0) row = as_text(in.bytes(row_size - 1));
+    if (in.failed()) return malformed("invalid rows");
+    visitor.row(table_ - 1, key, row);
+    --rows_max;
+  }
+  rest_ = in.rest();
+  return true;
 }
 
 std::optional<EpochNumbers> parse_epoch_numbers(ByteView body) {

@@ -100,6 +100,19 @@ class FrameVisitor {
 std::optional<ByteView> frame_body(ByteView bytes);
 // Errors: kMalformedFile for a malformed body. Also propagates errors from the visitor.
 Result<void> read_frame(ByteView body, FrameVisitor& visitor);
+// Like read_frame(), in steps.
+class FrameCursor {
+ public:
+  explicit FrameCursor(ByteView body) : rest_(body) {}
+  // The first call passes the catalog or the epoch's header to `visitor`. Each call passes at most `rows_max` rows. Returns false
+  // at the end of the frame.
+  Result<bool> read(FrameVisitor& visitor, size_t rows_max);
+
+ private:
+  ByteView rest_;
+  bool has_begun_ = false;
+  uint32_t table_ = 0;  // 1-based; 0 between two tables
+};
 struct EpochNumbers {
   uint64_t epoch = 0;
   uint64_t durable = 0;

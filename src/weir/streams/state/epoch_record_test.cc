@@ -120,13 +120,13 @@ TEST(EpochRecord, watermarks_of_both_formats_are_restored) {
   };
   apply(old);
   EXPECT_EQ(groups.find("a"), "3");
-  EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{kNoTime, kExampleTime}));
+  EXPECT_EQ(replay.recovered().source_watermarks, (std::vector<TimestampUs>{kNoTime, kExampleTime}));
 
   LogCatalog next = example_catalog();
   next.sources.push_back({"mails", "mail"});
   apply(encode(next));
   apply(bytes_of_record(EpochWriter({.epoch = 2, .watermark = 5, .positions = {}, .stopped = {}, .source_watermarks = {7, 9}})));
-  EXPECT_EQ(replay.source_watermarks(), (std::vector<TimestampUs>{9, 7}));
+  EXPECT_EQ(replay.recovered().source_watermarks, (std::vector<TimestampUs>{9, 7}));
 }
 
 // Property: a body that is truncated at any byte is rejected, even if its checksum happens to match. Fails if a partial frame is

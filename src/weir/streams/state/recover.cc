@@ -51,8 +51,14 @@ size_t count_leftovers(const std::vector<uint64_t>& numbers) {
 class Recovery {
  public:
   Recovery(runtime::Environment& env, std::string dir, const LogCatalog& expected, const std::vector<Table*>& tables,
-           RecoverySpill spill)
-      : env_(env), dir_(std::move(dir)), tables_(tables), spill_(spill), replay_(expected, tables), time_slice_(env) {}
+           RecoverySpill spill, OpenMode mode)
+      : env_(env),
+        dir_(std::move(dir)),
+        tables_(tables),
+        spill_(spill),
+        mode_(mode),
+        replay_(expected, tables),
+        time_slice_(env) {}
 
   Task<Result<Recovered>> run() {
     WEIR_CO_TRY(files_, co_await epoch_files(&env_.disk, dir_));
@@ -68,16 +74,13 @@ class Recovery {
       if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
     }
     WEIR_CO_CHECK(co_await spill());
-    for (const uint64_t number : leftovers) WEIR_CO_CHECK(co_await env_.disk.remove(path_of(number)));
-    co_return Recovered{.epoch = replay_.epoch(),
-                        .watermark = replay_.watermark(),
-                        .now = replay_.now(),
-                        .positions = replay_.positions(),
-                        .stopped = replay_.stopped(),
-                        .source_watermarks = replay_.source_watermarks(),
-                        .files = files_,
-                        .size_bytes = size_bytes_,
-                        .images = replay_.images()};
+    for (const uint64_t number : leftovers) {
+      if (mode_ != OpenMode::kRead) WEIR_CO_CHECK(co_await env_.disk.remove(path_of(number)));
+    }
+    Recovered recovered = replay_.recovered();
+    recovered.files = files_;
+    recovered.size_bytes = size_bytes_;
+    co_return recovered;
   }
 
  private:
@@ -97,7 +100,7 @@ class Recovery {
       // A file begins only when the previous one has all images, so the previous file has lost its tail.
       if (i > 0 && replay_.images() < kRanges) co_return co_await truncate_tail(i - 1);
       const std::string path = path_of(files_[i]);
-      WEIR_CO_TRY(const std::unique_ptr<File> file, co_await env_.disk.open(path, OpenMode::kReadWrite));
+      WEIR_CO_TRY(const std::unique_ptr<File> file, co_await env_.disk.open(path, mode_));
       FrameReader frames(*file);
       const Result<void> read = co_await read_file(&frames, i == 0);
       if (!read) co_return fail(read.error().within(path));
@@ -138,6 +141,10 @@ class Recovery {
                                                             "rebuild the state from the topics, or restore it from a backup",
                                                             path, size_bytes_, dir_));
     }
+    if (mode_ == OpenMode::kRead) {
+      files_.resize(index + 1);
+      co_return Result<void>();
+    }
     env_.log.info("{}: truncating an incomplete write at byte {}", path, size_bytes_);
     for (; files_.size() > index + 1; files_.pop_back()) WEIR_CO_CHECK(co_await env_.disk.remove(path_of(files_.back())));
     WEIR_CO_CHECK(co_await env_.disk.sync_directory(dir_));
@@ -150,6 +157,7 @@ class Recovery {
   std::string dir_;
   const std::vector<Table*>& tables_;
   RecoverySpill spill_;
+  OpenMode mode_;  // with kRead, a torn tail is only skipped
   Replay replay_;
   TimeSlice time_slice_;
   std::vector<uint64_t> files_;
@@ -162,7 +170,14 @@ std::string epoch_file_name(uint64_t number) { return fmt::format("{:08}{}", num
 
 Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
                                 const std::vector<Table*>* tables, RecoverySpill spill) {
-  Recovery recovery(env, std::move(dir), *expected, *tables, spill);
+  Recovery recovery(env, std::move(dir), *expected, *tables, spill, OpenMode::kReadWrite);
+  co_return co_await recovery.run();
+}
+
+Task<Result<Recovered>> validate_epoch_files(runtime::Environment& env, std::string dir) {
+  const LogCatalog nothing;
+  const std::vector<Table*> no_tables;
+  Recovery recovery(env, std::move(dir), nothing, no_tables, {}, OpenMode::kRead);
   co_return co_await recovery.run();
 }
 

@@ -29,7 +29,7 @@ struct Recovered {
   // The point at which the log continues.
   std::vector<uint64_t> files;  // consecutive file numbers, ascending
   uint64_t size_bytes = 0;      // the size of the last file
-  size_t images = 0;            // the number of key-range snapshots in the last file
+  size_t images = 0;            // the number of key-range snapshots in the last cycle
 };
 
 std::string epoch_file_name(uint64_t number);
@@ -40,5 +40,7 @@ using RecoverySpill = Callback<Result<bool>>;
 // `tables` must be empty and in the order of `expected`.
 runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
                                          const std::vector<Table*>* tables, RecoverySpill spill = {});
+// Finds the point at which recover() would continue the log, without changing any file.
+runtime::Task<Result<Recovered>> validate_epoch_files(runtime::Environment& env, std::string dir);
 
 }  // namespace weir::streams

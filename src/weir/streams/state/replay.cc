@@ -10,12 +10,23 @@
 namespace weir::streams {
 
 Result<void> Replay::apply(ByteView body) {
-  Result<void> read;
+  FrameCursor frame(body);
+  WEIR_CHECK(apply_some(frame, SIZE_MAX));
+  return {};
+}
+
+Result<bool> Replay::apply_some(FrameCursor& frame, size_t rows_max) {
+  Result<bool> read;
   WEIR_CHECK(catch_spill_failure([&] {
-    read = read_frame(body, *this);
+    read = frame.read(*this, rows_max);
     restore_queued();
   }));
   return read;
+}
+
+void Replay::defer(size_t table) {
+  is_deferred_.resize(tables_.size());
+  is_deferred_[table] = true;
 }
 
 Result<void> Replay::catalog(LogCatalog catalog) {
@@ -28,17 +39,19 @@ void Replay::apply_pending_catalog() {
   catalog_ = std::move(*pending_catalog_);
   pending_catalog_.reset();
   numbered_.clear();
+  stored_tables_ = 0;
   for (const LogCatalog::DataflowState& dataflow : catalog_.dataflows) {
     for (const std::string& name : dataflow.tables) {
-      Table* found = nullptr;
+      size_t found = kUnexpected;
       size_t number = 0;
       for (const LogCatalog::DataflowState& expected : expected_.dataflows) {
         for (const std::string& table : expected.tables) {
-          if (expected.name == dataflow.name && table == name) found = tables_[number];
+          if (expected.name == dataflow.name && table == name) found = number;
           ++number;
         }
       }
       numbered_.push_back(found);
+      if (found != kUnexpected) ++stored_tables_;
     }
   }
   // The first epoch after a catalog repeats all positions and all stopped dataflows.
@@ -63,29 +76,45 @@ Result<void> Replay::epoch(EpochHeader head) {
 }
 
 void Replay::row(size_t table, std::string_view key, std::optional<std::string_view> row) {
-  if (table >= numbered_.size() || numbered_[table] == nullptr) return;
+  if (table >= numbered_.size() || numbered_[table] == kUnexpected || tables_[numbered_[table]] == nullptr) return;
   const bool is_needed =
       section_ == Section::kChanges ? has_all_ranges_ || is_complete_[Table::range_of(key)] : section_ == Section::kFirstImage;
   if (!is_needed) return;
   constexpr size_t kQueuedRowsMax = 64;
-  if (queued_table_ != numbered_[table] || queued_keys_.size() == kQueuedRowsMax) restore_queued();
-  queued_table_ = numbered_[table];
-  queued_keys_.push_back(key);
-  queued_rows_.push_back(row);
+  if (queued_.table != numbered_[table] || queued_.keys.size() == kQueuedRowsMax) restore_queued();
+  queued_.table = numbered_[table];
+  queued_.keys.push_back(key);
+  queued_.rows.push_back(row);
 }
 
 void Replay::restore_queued() {
-  if (queued_keys_.empty()) return;
-  queued_table_->prefetch(queued_keys_);
-  for (size_t i = 0; i < queued_keys_.size(); ++i) queued_table_->rows().restore(queued_keys_[i], queued_rows_[i]);
-  queued_keys_.clear();
-  queued_rows_.clear();
+  if (queued_.keys.empty()) return;
+  if (!is_deferred_.empty() && is_deferred_[queued_.table]) {
+    deferred_.push_back(queued_);
+  } else {
+    Table& table = *tables_[queued_.table];
+    table.prefetch(queued_.keys);
+    for (size_t i = 0; i < queued_.keys.size(); ++i) table.rows().restore(queued_.keys[i], queued_.rows[i]);
+  }
+  queued_.keys.clear();
+  queued_.rows.clear();
 }
 
 void Replay::image(size_t range) {
-  ++images_;
+  images_ = images_ % kRanges + 1;  // a copy in a topic does not mark where the cycles of its origin began
   section_ = range < kRanges && !is_complete_[range] ? Section::kFirstImage : Section::kLaterImage;
   if (section_ == Section::kFirstImage) is_complete_.set(range);
+}
+
+Recovered Replay::recovered() const {
+  return {.epoch = epoch_,
+          .watermark = watermark_,
+          .now = now_,
+          .positions = positions(),
+          .stopped = stopped(),
+          .source_watermarks = source_watermarks(),
+          .files = {},
+          .images = images_};
 }
 
 std::vector<StoredPosition> Replay::positions() const {

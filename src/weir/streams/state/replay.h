@@ -11,34 +11,54 @@
 #include <vector>
 
 #include "weir/streams/state/epoch_record.h"
+#include "weir/streams/state/recover.h"
 #include "weir/streams/state/table.h"
 
 namespace weir::streams {
 
 class Replay final : public FrameVisitor {
  public:
-  // `tables` must be in the order of `expected`.
+  // Changes of one table, which point into their frame. They are restored in groups, which allows prefetching.
+  struct Rows {
+    size_t table = 0;  // indexed as in `expected`
+    std::vector<std::string_view> keys;
+    std::vector<std::optional<std::string_view>> rows;
+  };
+
+  // `tables` must be in the order of `expected`. The rows of a null table are skipped.
   Replay(const LogCatalog& expected, const std::vector<Table*>& tables) : expected_(expected), tables_(tables) {}
 
   Result<void> apply(ByteView body);
-  // Called at the start of each file.
+  // Applies a part of a frame; see FrameCursor::read().
+  Result<bool> apply_some(FrameCursor& frame, size_t rows_max);
+  // Called at the start of each cycle.
   void begin_file() { images_ = 0; }
+  // From now on, the changes of this table are returned by take_deferred() instead of being applied.
+  void defer(size_t table);
+  std::vector<Rows> take_deferred() { return std::exchange(deferred_, {}); }
 
   uint64_t epoch() const { return epoch_; }
-  TimestampUs watermark() const { return watermark_; }
-  TimestampUs now() const { return now_; }
-  size_t images() const { return images_; }  // the key-range snapshots in the current file
-  // The results are indexed as in `expected`. Sources and dataflows that are not in `expected` are omitted.
-  std::vector<StoredPosition> positions() const;
-  std::vector<StoppedDataflow> stopped() const;
-  // Returns one watermark for each source of `expected`; kNoTime for a source that the log does not have.
-  std::vector<TimestampUs> source_watermarks() const;
+  size_t images() const { return images_; }  // the key-range snapshots in the current cycle
+  // Whether the tables have the rows of every range.
+  bool has_all_ranges() const { return is_complete_.all(); }
+  // The last epoch, without the files. Sources and dataflows that are not in `expected` are omitted.
+  Recovered recovered() const;
+  // Whether the next epoch has a new catalog.
+  bool has_pending_catalog() const { return pending_catalog_.has_value(); }
+  // Of the last epoch's catalog: the number of all dataflows, and of the tables that are in `expected`.
+  size_t stored_dataflows() const { return catalog_.dataflows.size(); }
+  size_t stored_tables() const { return stored_tables_; }
   // Errors: kInvalidArgument if the last stored catalog is incompatible with `expected`.
   Result<void> check() const;
 
  private:
   enum class Section : uint8_t { kChanges, kFirstImage, kLaterImage };
+  static constexpr size_t kUnexpected = SIZE_MAX;
 
+  std::vector<StoredPosition> positions() const;
+  std::vector<StoppedDataflow> stopped() const;
+  // Returns one watermark for each source of `expected`; kNoTime for a source that the log does not have.
+  std::vector<TimestampUs> source_watermarks() const;
   Result<void> catalog(LogCatalog catalog) override;
   void apply_pending_catalog();
   Result<void> epoch(EpochHeader head) override;
@@ -50,7 +70,8 @@ class Replay final : public FrameVisitor {
   const std::vector<Table*>& tables_;
   std::optional<LogCatalog> pending_catalog_;  // takes effect with the next epoch, and is ignored if none follows
   LogCatalog catalog_;                         // the catalog of the last epoch
-  std::vector<Table*> numbered_;               // indexed as in catalog_; null for a table that is not in expected_
+  std::vector<size_t> numbered_;               // for each table of catalog_, its index in tables_, or kUnexpected
+  size_t stored_tables_ = 0;
   uint64_t epoch_ = 0;
   TimestampUs watermark_ = kNoTime;
   std::vector<TimestampUs> source_watermarks_;  // numbered as in catalog_
@@ -59,10 +80,9 @@ class Replay final : public FrameVisitor {
   std::bitset<kRanges> is_complete_;  // the range has had an image, or the log began with empty tables
   bool has_all_ranges_ = false;
   Section section_ = Section::kChanges;
-  // Rows of one table and of the current frame. They are restored in groups, which allows prefetching.
-  Table* queued_table_ = nullptr;
-  std::vector<std::string_view> queued_keys_;
-  std::vector<std::optional<std::string_view>> queued_rows_;
+  Rows queued_;                    // of the current frame
+  std::vector<bool> is_deferred_;  // indexed as tables_; empty if none is
+  std::vector<Rows> deferred_;
   std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // numbered as in catalog_
   std::map<size_t, std::string> stopped_;
 };

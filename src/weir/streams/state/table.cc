@@ -56,6 +56,11 @@ const KeyOrder& TableRows::order() {
   return *order_;
 }
 
+void TableRows::keep_order() {
+  if (is_sorted_) order();
+  keeps_order_ = true;
+}
+
 SpilledRows& TableRows::spilled() {
   if (!spilled_) spilled_ = std::make_unique<SpilledRows>();
   return *spilled_;
@@ -161,7 +166,7 @@ void TableRows::retire(Entry* entry, uint64_t hash) {
 
 void TableRows::restore(std::string_view key, std::optional<std::string_view> row) {
   WEIR_ASSERT(changed_.empty(), name_);
-  order_.reset();
+  if (!keeps_order_) order_.reset();
   const uint64_t hash = hash_of_key(key);
   Entry* const entry = find_for_change(key, hash);
   if (weight_ != nullptr) {

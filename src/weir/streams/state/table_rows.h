@@ -39,6 +39,8 @@ class TableRows {
 
   // Puts or erases a recovered row, which is not a change. The ordered index is dropped, because building it once is faster.
   void restore(std::string_view key, std::optional<std::string_view> row);
+  // Builds the ordered index of a sorted table, and makes restore() maintain it from now on.
+  void keep_order();
   // The entries that are not erased. Builds the index if restore() has dropped it.
   const KeyOrder& order();
 
@@ -85,6 +87,7 @@ class TableRows {
   uint64_t data_bytes_ = 0;
   RowWeight weight_ = nullptr;
   int64_t restored_weight_ = 0;
+  bool keeps_order_ = false;
   bool was_changed_ = false;  // other than by restore()
 };
 

@@ -79,15 +79,63 @@ PublishedRows::PublishedRows(ViewLayout layout)
 }
 
 void PublishedRows::on_restored() {
-  cached_orders_.clear();
+  if (!is_replica_) cached_orders_.clear();
+  refresh();
+}
+
+void PublishedRows::refresh() {
   indexes_.on_restored();
   size_ = is_counted_ ? total_weight(table_) : static_cast<int64_t>(table_.size());
+}
+
+void PublishedRows::age_cached_orders() {
+  std::erase_if(cached_orders_, [](CachedOrder& cached) { return ++cached.unread > kUnreadEpochsMax; });
+}
+
+void PublishedRows::before_replicated_row(std::string_view key, std::optional<std::string_view> row, bool collects) {
+  if (!collects && cached_orders_.empty()) return;
+  if (replicated_ == nullptr) replicated_ = std::make_unique<ReplicatedChanges>(BatchBuilder(schema_), collects);
+  const std::optional<std::string_view> stored = table_.peek(key, bytes_);
+  const StoredRow before = stored ? format_.row_of(key, *stored) : StoredRow();
+  const StoredRow after = row ? format_.row_of(key, *row) : StoredRow();
+  if (before.values == after.values) return add_replicated_change(key, after.values, after.count - before.count, after.count > 0);
+  add_replicated_change(key, before.values, -before.count, false);
+  add_replicated_change(key, after.values, after.count, after.count > 0);
+}
+
+void PublishedRows::add_replicated_change(std::string_view key, std::string_view values, int64_t weight, bool is_present) {
+  if (weight == 0) return;
+  const auto is_read = read_row(values, replicated_->builder, weight);
+  WEIR_ASSERT(is_read.has_value(), format_.layout().name);
+  replicated_->keys.next() += key;
+  replicated_->keys.keep();
+  replicated_->is_present.push_back(is_present);
+  if (replicated_->builder.is_full()) finish_replicated_batch();
+}
+
+void PublishedRows::finish_replicated_batch() {
+  ReplicatedChanges& changes = *replicated_;
+  if (changes.builder.rows() == 0) return;
+  Batch batch = changes.builder.finish();
+  for (uint32_t row = 0; row < batch.rows; ++row) update_cached_orders(changes.keys[row], batch, row, changes.is_present[row]);
+  changes.keys.clear();
+  changes.is_present.clear();
+  if (changes.is_collected) changes.batches.push_back(std::move(batch));
+}
+
+std::vector<Batch> PublishedRows::finish_replicated_epoch() {
+  is_replica_ = true;
+  refresh();
+  if (replicated_ == nullptr) return {};
+  finish_replicated_batch();
+  age_cached_orders();
+  return std::move(std::exchange(replicated_, nullptr)->batches);
 }
 
 // Retractions are applied before insertions, because an update is one of each. Almost always the retracted row is stored. If it
 // is not, it was inserted in the same epoch, as happens with joins, and the remaining changes are summed first.
 void PublishedRows::apply(const std::vector<Batch>& changes) {
-  std::erase_if(cached_orders_, [](CachedOrder& cached) { return ++cached.unread > kUnreadEpochsMax; });
+  age_cached_orders();
   std::vector<Batch> unmatched;
   for (const Batch& batch : changes) apply(batch, false, &unmatched);
   if (unmatched.empty()) {

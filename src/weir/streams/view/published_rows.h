@@ -10,6 +10,7 @@
 //   the table only once.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +36,9 @@ class PublishedRows {
   // Called after recovery has filled the tables.
   void on_restored();
   void apply(const std::vector<Batch>& changes);
+  // See Dataflow::before_replicated_row(). With `collects`, finish_replicated_epoch() returns the change.
+  void before_replicated_row(std::string_view key, std::optional<std::string_view> row, bool collects);
+  std::vector<Batch> finish_replicated_epoch();
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request);
   // See View::scan.
   void scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume);
@@ -49,6 +53,20 @@ class PublishedRows {
     size_t unread = 0;  // epochs since the last read
   };
 
+  // The changes of the epoch that a follower is applying.
+  struct ReplicatedChanges {
+    columnar::BatchBuilder builder;
+    bool is_collected;
+    KeyList keys = {};                  // of the rows in the builder
+    std::vector<bool> is_present = {};  // whether the view has each of them afterwards
+    std::vector<Batch> batches = {};
+  };
+
+  void add_replicated_change(std::string_view key, std::string_view values, int64_t weight, bool is_present);
+  void finish_replicated_batch();
+  // Updates what is derived from the tables, except the cached orders.
+  void refresh();
+  void age_cached_orders();
   // Applies either the insertions or the retractions of `batch`. With `unmatched`, a retraction is applied only if exactly that
   // row is stored; the others are appended to `unmatched`.
   void apply(const Batch& batch, bool is_insert, std::vector<Batch>* unmatched = nullptr);
@@ -81,6 +99,8 @@ class PublishedRows {
   ViewIndexes indexes_;
   int64_t size_ = 0;
   std::vector<CachedOrder> cached_orders_;
+  std::unique_ptr<ReplicatedChanges> replicated_;
+  bool is_replica_ = false;  // a follower has filled the tables, and has kept the cached orders up to date
   // Scratch space for the current batch.
   std::vector<uint32_t> rows_;
   KeyList keys_;

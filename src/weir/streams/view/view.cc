@@ -51,7 +51,8 @@ struct View::State {
   std::vector<FailedRow> failed_rows;
   std::vector<ViewObserver*> observers;
   uint64_t changed_epoch = 0;
-  uint64_t applied_rows = 0;  // since the start
+  uint64_t applied_rows = 0;         // since the start
+  bool has_replicated_rows = false;  // in the epoch that a follower is applying
 };
 
 void View::State::note(const std::vector<FailedRow>& faults) {
@@ -160,10 +161,25 @@ void View::remove_observer(ViewObserver& observer) { std::erase(state_->observer
 
 std::vector<Table*> View::tables() {
   std::vector<Table*> all = state_->graph.tables();
-  all.push_back(&state_->published.table());
-  all.push_back(&state_->missing);
-  all.push_back(&state_->published.indexes().table());
+  for (Table* const table : result_tables()) all.push_back(table);
   return all;
+}
+
+std::vector<Table*> View::result_tables() {
+  return {&state_->published.table(), &state_->missing, &state_->published.indexes().table()};
+}
+
+void View::before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) {
+  if (&table != &state_->published.table()) return;
+  state_->has_replicated_rows = true;
+  state_->published.before_replicated_row(key, row, !state_->observers.empty());
+}
+
+void View::publish_replicated(uint64_t epoch) {
+  const std::vector<Batch> changes = state_->published.finish_replicated_epoch();
+  if (std::exchange(state_->has_replicated_rows, false)) state_->changed_epoch = epoch;
+  if (changes.empty()) return;
+  for (ViewObserver* const observer : state_->observers) observer->on_view_changed(changes);
 }
 
 size_t View::pending_bytes() const {

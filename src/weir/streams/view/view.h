@@ -82,6 +82,9 @@ class View final : public Dataflow {
   std::vector<Table*> tables() override;
   std::vector<Table*> spillable_tables() override { return tables(); }
   void on_restored() override;
+  std::vector<Table*> result_tables() override;
+  void before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) override;
+  void publish_replicated(uint64_t epoch) override;
   bool needs_epoch(TimestampUs now) const override;
   // The steps of the plan, then the published rows with their indexes.
   std::vector<StepStatistics> statistics() const override;

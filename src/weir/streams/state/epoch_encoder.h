@@ -1,0 +1,70 @@
+// Encodes the changes of a job's tables as the frames of an epoch log, with incremental checkpoints. Performs no I/O, except that
+// tables may read their spilled rows.
+//
+// Owner: an EpochStore.
+//
+// Format: docs/formats/epoch-log.md.
+//
+// Invariants:
+// - A record has the changes of every table together with the source positions that they correspond to.
+// - The key ranges are checkpointed in turn: the image (snapshot) of a range is written once as many bytes of the log as a range
+//   has are obsolete. Rows that are only inserted are therefore written once, and other changes about twice.
+// - A cycle begins with a catalog, and is complete when every range has an image. The next record begins a new cycle.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "weir/streams/state/epoch_record.h"
+#include "weir/streams/state/slab_buffer.h"
+#include "weir/streams/state/table.h"
+
+namespace weir::streams {
+
+// Each image is accounted as at least this size, so that a job with little state does not begin a new cycle every few seconds.
+inline constexpr size_t kImageBytesMin = size_t{16} << 10;
+
+struct EncodedEpoch {
+  uint64_t epoch = 0;
+  Bytes catalog = {};  // a frame that precedes the record; may be empty
+  SlabBuffer record = {};
+  bool begins_cycle = false;
+  bool completes_cycle = false;
+  // An error if an image could not read a spilled row of `unreadable_table`. The record must then not be stored.
+  Result<void> outcome = {};
+  const Table* unreadable_table = nullptr;
+
+  size_t memory_bytes() const { return catalog.capacity() + record.capacity(); }
+  // The record without its frame header.
+  std::vector<ByteView> record_body() const;
+};
+
+class EpochEncoder {
+ public:
+  explicit EpochEncoder(size_t image_bytes_min = kImageBytesMin) : image_bytes_min_(image_bytes_min) {}
+
+  // Continues a log that ends with `epoch`, and whose last cycle has `images` images; kRanges begins a new cycle. `tables` are in
+  // the order of `catalog`.
+  void resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images);
+  // Takes the changes of the tables. `head` has all positions and all stopped dataflows. With `forces_images`, the record has a
+  // few megabytes of images even if nothing is obsolete.
+  EncodedEpoch encode_epoch(EpochHeader head, bool forces_images = false);
+
+ private:
+  uint64_t state_bytes() const;
+  int64_t expected_image_bytes() const;
+  void add_images(EpochWriter& record, const Table*& scanned_table);
+
+  size_t image_bytes_min_;
+  LogCatalog catalog_;
+  std::vector<Table*> tables_;
+  uint64_t epoch_ = 0;                     // of the last record
+  bool needs_catalog_ = true;              // the next record is preceded by the catalog and has every position
+  std::vector<StoredPosition> positions_;  // the last stored positions
+  size_t stopped_ = 0;                     // the number of stopped dataflows, as stored
+  size_t next_range_ = kRanges;
+  int64_t credit_bytes_ = 0;         // the bytes that may be spent on images
+  uint64_t logged_state_bytes_ = 0;  // state_bytes() as of the last record
+};
+
+}  // namespace weir::streams
