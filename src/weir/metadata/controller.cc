@@ -92,6 +92,7 @@ Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
     leadership->is_activated = true;
     self->tasks_.spawn(&Controller::fence_expired_brokers, leadership);
     self->tasks_.spawn(&Controller::run_election_timer, self, leadership);
+    self->tasks_.spawn(&Controller::replicate_internal_topics, self, leadership);
     if (!token_key(self->options_.static_config).empty()) self->tasks_.spawn(&Controller::expire_tokens, self, leadership);
   } else if (!leadership->writes.failure()) {
     leadership->writes.close(activated.error());
@@ -107,6 +108,10 @@ Task<void> Controller::fence_expired_brokers(LeadershipPtr leadership) {
 
 Task<void> Controller::run_election_timer(Controller* self, LeadershipPtr leadership) {
   co_await run_periodic_elections(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
+}
+
+Task<void> Controller::replicate_internal_topics(Controller* self, LeadershipPtr leadership) {
+  co_await run_internal_replication(self->environment_, leadership->writes, self->changes_, leadership->ended.token());
 }
 
 Task<void> Controller::expire_tokens(Controller* self, LeadershipPtr leadership) {

@@ -1,6 +1,7 @@
 #include "weir/security/authorizer.h"
 
 #include "weir/base/text.h"
+#include "weir/base/weir_topics.h"
 #include "weir/metadata/client_limits.h"
 
 namespace weir::security {
@@ -35,6 +36,12 @@ AuthorizerOptions authorizer_options_of(const metadata::StaticConfig& config) {
 
 bool Authorizer::may(std::string_view principal, std::string_view host, Operation operation, const Resource& resource) const {
   if (!options_.is_enabled || options_.super_users.contains(principal)) return true;
+  const bool is_sql_group = resource.type == ResourceType::kGroup && resource.name == kSqlGroup;
+  if (is_sql_group || (resource.type == ResourceType::kTopic && is_sql_state_topic(resource.name))) {
+    if (may(principal, host, Operation::kClusterAction, kCluster)) return true;
+    if (operation != Operation::kDescribe && operation != Operation::kDescribeConfigs) return false;
+    if (is_sql_group) return may(principal, host, operation, kCluster);  // its assignment names all SQL objects
+  }
   const Permissions permissions = index_.permissions(principal, host, resource);
   if (permissions.may(operation)) return true;
   return allows_without_acl() && !index_.has_acl_for(resource);

@@ -1,5 +1,6 @@
 // Authorizes operations with the ACLs in the metadata log. As in Kafka, super users are always allowed; for other users a DENY
-// ACL takes precedence, and an ALLOW ACL is required.
+// ACL takes precedence, and an ALLOW ACL is required. SQL's own topics and group (base/weir_topics.h) are the exception: using
+// them requires CLUSTER_ACTION on the cluster, which nodes have, regardless of their own ACLs.
 //
 // Owner: the node.
 //

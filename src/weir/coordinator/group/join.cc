@@ -197,7 +197,8 @@ void Stepper::prepare_rebalance() {
   group_.awaited_syncs.clear();
   group_.sync_by = kFarFuture;
   const int64_t timeout_ms = rebalance_timeout_ms();
-  group_.in_initial_delay = is_in(Phase::kEmpty);
+  // Weir's SQL processes wait for each other themselves, and only if there is work to distribute.
+  group_.in_initial_delay = is_in(Phase::kEmpty) && group_.protocol_type != "weir-sql";
   if (group_.in_initial_delay) {
     group_.member_added = false;
     group_.initial_remaining_ms = std::max<int64_t>(timeout_ms - rules_.initial_delay_ms, 0);

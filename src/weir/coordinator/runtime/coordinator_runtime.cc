@@ -15,6 +15,7 @@ namespace weir::coordinator {
 namespace {
 
 constexpr Duration kRetryPause = 10s;
+constexpr Duration kReloadDelayMin = 1s;
 constexpr Duration kAbsentRetryPause = 100ms;  // while the log is being created or recovered
 constexpr Duration kControllerTimeout = 30s;
 constexpr std::string_view kAnyKey = "weir:AAAAAAAAAAAAAAAAAAAAAQ:0";  // a valid key for every coordinator type
@@ -232,6 +233,14 @@ void CoordinatorRuntime::unload(PartitionIndex index) {
   const Duration pause = services_.partitions.find(topic_.name, index) ? kRetryPause : kAbsentRetryPause;
   failures_.insert_or_assign(index, Failure{entry->epoch, services_.environment.executor.now() + pause});
   close(*entry);
+  if (resigned_) return;
+  // Clients may ask other brokers for the coordinator, so nothing else need trigger the next attempt.
+  const auto reload = [](CoordinatorRuntime* self, Duration delay) -> Task<void> {
+    runtime::Executor& executor = self->services_.environment.executor;
+    if (co_await runtime::sleep_until(executor, executor.now() + delay, self->stop_.token()))
+      self->on_metadata(*self->services_.metadata.image());
+  };
+  tasks_.spawn(reload, this, std::max(pause, kReloadDelayMin));
 }
 
 void CoordinatorRuntime::close(Entry& entry) {

@@ -63,10 +63,10 @@ bool BrokerSessions::may_expire_early(const Session& session, MonoTime at) const
 MonoTime BrokerSessions::expiration_time(const Session& session) const {
   if (session.grace_deadline) return *session.grace_deadline;
   MonoTime end = session.last_contact + timeout_;
-  MonoTime early = session.last_contact + (session.has_contact ? kQuickSessionTimeout : kNoContactTimeout);
-  if (session.disconnected_at)
-    early = std::min(early, std::max(*session.disconnected_at + kDisconnectTimeout, session.last_contact + kHeartbeatOverdue));
+  const MonoTime early = session.last_contact + (session.has_contact ? kQuickSessionTimeout : kNoContactTimeout);
   if (may_expire_early(session, early)) end = std::min(end, early);
+  if (session.disconnected_at && session.supports_early_expiry && (session.has_contact || majority_has_contact()))
+    end = std::min(end, std::max(*session.disconnected_at + kDisconnectTimeout, session.last_contact + kHeartbeatOverdue));
   return end;
 }
 

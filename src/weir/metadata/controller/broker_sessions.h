@@ -7,8 +7,8 @@
 // - 500 ms after the broker's connection closed, once the next heartbeat is overdue;
 // - after 1 s if the broker has not contacted this controller but a majority of the brokers has.
 //
-// The session of a broker incarnation expires early at most once per minute, so that an unreliable network does not make leaders
-// flap.
+// The session of a broker incarnation expires early for lack of heartbeats at most once per minute, so that an unreliable network
+// does not make leaders flap.
 //
 // A new incarnation waits for the session to expire, unless it has the broker's directories and the old one is not connected.
 //

@@ -142,6 +142,17 @@ TEST(Sessions, a_flapping_broker_gets_the_full_timeout) {
   EXPECT_EQ(members.lost_after(2s).size(), 1u) << "early expiry resumes after a minute";
 }
 
+// Property: a broker whose connection closes is fenced early, even directly after an early expiry. Fails if a process that is
+// killed after a pause keeps its leadership for the full timeout.
+TEST(Sessions, a_closed_connection_always_expires_early) {
+  Members members(1, true);
+  members.heartbeat(members.of(1));
+  EXPECT_EQ(members.lost_after(2s).size(), 1u);
+  members.heartbeat(members.of(1));
+  members.sessions.on_connection_closed(BrokerId(1), members.now);
+  EXPECT_EQ(members.lost_after(750ms).size(), 1u);
+}
+
 // Property: once a majority of brokers has contacted a new controller, a broker that has not is fenced after one second. Fails if
 // the partitions of a broker that failed with the previous controller wait for the full timeout.
 TEST(Sessions, a_broker_that_failed_with_the_controller_expires_early) {

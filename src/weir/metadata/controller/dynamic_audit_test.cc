@@ -36,6 +36,7 @@ constexpr std::string_view kReadFromTheImage[] = {
     "producer.id.expiration.ms",                       // replication/partition_config.cc
     "replica.alter.log.dirs.io.max.bytes.per.second",  // replication/log_moves.cc
     "transaction.partition.verification.enable",       // server/handlers/00_produce.cc
+    "weir.sql.drain",                                  // node/sql/registered_nodes.cc
 };
 
 // Dynamic options without effect that concern only performance. Those of tiered storage, which cannot be enabled, are left out.

@@ -19,6 +19,8 @@ inline constexpr int16_t kTransactionVersion = 2;
 // Says that a broker is Weir's: that it sends a heartbeat every 500 ms and connects again at once when a connection ends.
 // Nobody finalizes it; Apache Kafka's controllers keep it without asking what it means.
 inline constexpr std::string_view kQuickSessions = "weir.quick.sessions";
+// Announces that a broker can keep its SQL objects in the shared catalog. Like kQuickSessions, it is never finalized.
+inline constexpr std::string_view kSharedSqlFeature = "weir.sql.shared";
 
 struct SupportedFeature {
   std::string_view name;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "weir/metadata/controller/elections.h"
+#include "weir/metadata/controller/internal_replicas.h"
 #include "weir/metadata/controller/tokens.h"
 
 namespace weir::metadata {
@@ -37,6 +38,24 @@ Task<void> run_periodic_elections(runtime::Environment& environment, WriteQueue&
     const PendingChanges::Guard guard(changes);
     const Result<void> done = co_await writes.append(std::move(records), false);
     if (!done) environment.log.warning("cannot elect leaders: {}", done.error().describe());
+  }
+}
+
+Task<void> run_internal_replication(runtime::Environment& environment, WriteQueue& writes, PendingChanges& changes,
+                                    runtime::StopToken stop) {
+  // A new controller does not know which brokers have just been drained, so it first lets their removal finish.
+  constexpr Duration kFirstPause = 5s;
+  constexpr Duration kInterval = 1s;
+  runtime::Executor& executor = environment.executor;
+  InternalReplicas replicas;
+  Duration pause = kFirstPause;
+  while (co_await runtime::sleep_until(executor, executor.now() + std::exchange(pause, kInterval), stop)) {
+    std::vector<MetadataRecord> records = replicas.plan(writes.context(), writes.pending(), executor.now());
+    if (records.empty()) continue;
+    environment.log.info("raising the replication of internal topics; metadata changes: {}", records.size());
+    const PendingChanges::Guard guard(changes);
+    const Result<void> done = co_await writes.append(std::move(records), false);
+    if (!done) environment.log.warning("cannot add replicas to internal topics: {}", done.error().describe());
   }
 }
 

@@ -17,6 +17,10 @@ namespace weir::metadata {
 runtime::Task<void> run_periodic_elections(runtime::Environment& environment, WriteQueue& writes, PendingChanges& changes,
                                            runtime::StopToken stop);
 
+// Adds the replicas that internal topics lack (internal_replicas.h).
+runtime::Task<void> run_internal_replication(runtime::Environment& environment, WriteQueue& writes, PendingChanges& changes,
+                                             runtime::StopToken stop);
+
 // Removes expired delegation tokens from the metadata (delegation.token.expiry.check.interval.ms). Authentication rejects a
 // token as soon as it expires, whether or not it has been removed.
 runtime::Task<void> run_token_expiry(runtime::Environment& environment, WriteQueue& writes, PendingChanges& changes,

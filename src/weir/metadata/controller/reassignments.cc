@@ -120,6 +120,10 @@ Result<Decision<protocol::AlterPartitionReassignmentsResponse>> alter_partition_
   return Decision<protocol::AlterPartitionReassignmentsResponse>{std::move(draft).take(), std::move(response)};
 }
 
+Result<void> start_reassignment(Draft& draft, const std::string& topic, PartitionIndex index, std::vector<BrokerId> replicas) {
+  return move_one(draft, topic, {.partition_index = index, .replicas = std::move(replicas)}, true);
+}
+
 protocol::ListPartitionReassignmentsResponse list_partition_reassignments(
     const MetadataImage& image, const protocol::ListPartitionReassignmentsRequest& request) {
   protocol::ListPartitionReassignmentsResponse response;

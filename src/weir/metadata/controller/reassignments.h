@@ -4,7 +4,7 @@
 // reassignment when all adding replicas are in sync.
 #pragma once
 
-#include "weir/metadata/controller/decision.h"
+#include "weir/metadata/controller/draft.h"
 #include "weir/protocol/alter_partition_reassignments.h"
 #include "weir/protocol/list_partition_reassignments.h"
 
@@ -16,6 +16,9 @@ namespace weir::metadata {
 // kRecordsPerChangeMax records).
 Result<Decision<protocol::AlterPartitionReassignmentsResponse>> alter_partition_reassignments(
     const ControllerContext& context, const protocol::AlterPartitionReassignmentsRequest& request);
+
+// Starts or replaces the reassignment of one partition. Errors: as above.
+Result<void> start_reassignment(Draft& draft, const std::string& topic, PartitionIndex index, std::vector<BrokerId> replicas);
 
 // Lists the reassignments in progress, for all topics or the given partitions. Any node can serve this request.
 protocol::ListPartitionReassignmentsResponse list_partition_reassignments(

@@ -81,6 +81,14 @@ class ReplicaPlacer {
     return placed;
   }
 
+  void extend(std::vector<BrokerId>& ids, size_t replicas) {
+    Members members;
+    for (const BrokerId id : ids)
+      members.push_back(static_cast<size_t>(std::ranges::find(brokers_, id, &PlacerBroker::id) - brokers_.begin()));
+    add_followers(members, replicas);
+    for (size_t i = ids.size(); i < members.size(); ++i) ids.push_back(brokers_[members[i]].id);
+  }
+
  private:
   using Members = std::vector<size_t>;                              // indexes into brokers_, the leader first
   using PairCounts = std::map<std::pair<size_t, size_t>, int64_t>;  // by leader and follower
@@ -123,7 +131,7 @@ class ReplicaPlacer {
   }
 
   void add_followers(Members& members, size_t replicas) {
-    mark(members.front(), true);
+    for (const size_t member : members) mark(member, true);
     while (members.size() < replicas) {
       const size_t follower = members.emplace_back(best_follower(members.front()));
       mark(follower, true);
@@ -177,6 +185,15 @@ std::vector<std::vector<BrokerId>> spread_replicas(const std::vector<PlacementBr
   ReplicaPlacer placer(interleave_racks(brokers, random));
   if (existing != nullptr) placer.count_existing(*existing);
   return placer.place(count, replicas);
+}
+
+std::vector<BrokerId> extend_replicas(const std::vector<PlacementBroker>& brokers, const Topic& topic,
+                                      std::vector<BrokerId> current, size_t replicas, runtime::Random& random) {
+  WEIR_ASSERT(!current.empty() && replicas <= brokers.size(), replicas, brokers.size());
+  ReplicaPlacer placer(interleave_racks(brokers, random));
+  placer.count_existing(topic);
+  placer.extend(current, replicas);
+  return current;
 }
 
 }  // namespace weir::metadata

@@ -20,4 +20,9 @@ namespace weir::metadata {
 std::vector<std::vector<BrokerId>> spread_replicas(const std::vector<PlacementBroker>& brokers, const Topic* existing,
                                                    size_t count, size_t replicas, runtime::Random& random);
 
+// Returns `current`, the replicas of a partition of `topic`, with followers appended up to `replicas`. `brokers` must include
+// `current`, and have at least `replicas` entries.
+std::vector<BrokerId> extend_replicas(const std::vector<PlacementBroker>& brokers, const Topic& topic,
+                                      std::vector<BrokerId> current, size_t replicas, runtime::Random& random);
+
 }  // namespace weir::metadata

@@ -7,6 +7,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/base/topic_name.h"
+#include "weir/base/weir_topics.h"
 #include "weir/protocol/create_partitions.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/protocol/delete_records.h"
@@ -31,6 +32,11 @@ bool may_write_as_node(const HandlerContext& context, const protocol::ProduceReq
   const metadata::Topic* const known = topic.topic_id.is_zero() ? nullptr : context.image().topic(topic.topic_id);
   return !is_written_by_nodes(known == nullptr ? topic.name : known->name) ||
          context.may(Operation::kClusterAction, security::kCluster);
+}
+
+// A permission on the cluster covers every topic except SQL's own.
+bool may_manage_topic(const HandlerContext& context, Operation operation, std::string_view name, bool may_on_cluster) {
+  return (may_on_cluster && !is_sql_state_topic(name)) || context.may(operation, security::topic(name));
 }
 
 }  // namespace
@@ -149,9 +155,9 @@ bool guard(HandlerContext& context, protocol::DescribeProducersRequest& request,
 }
 
 bool guard(HandlerContext& context, protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& denied) {
-  if (context.may(Operation::kCreate, security::kCluster)) return true;
+  const bool may_all = context.may(Operation::kCreate, security::kCluster);
   remove_denied(
-      request.topics, [&](const auto& topic) { return context.may(Operation::kCreate, security::topic(topic.name)); },
+      request.topics, [&](const auto& topic) { return may_manage_topic(context, Operation::kCreate, topic.name, may_all); },
       [&](const auto& topic) {
         auto& result = denied.topics.emplace_back();
         result.name = topic.name;
@@ -165,9 +171,7 @@ bool guard(HandlerContext& context, protocol::CreateTopicsRequest& request, prot
 // given by ID omits the name unless the caller has DESCRIBE.
 bool guard(HandlerContext& context, protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& denied) {
   const bool may_all = context.may(Operation::kDelete, security::kCluster);
-  const auto may_delete = [&](std::string_view name) {
-    return may_all || context.may(Operation::kDelete, security::topic(name));
-  };
+  const auto may_delete = [&](std::string_view name) { return may_manage_topic(context, Operation::kDelete, name, may_all); };
   const auto may_name = [&](std::string_view name) {
     return context.may(Operation::kDescribe, security::topic(name)) &&
            (may_delete(name) || context.image().topic(name) == nullptr);

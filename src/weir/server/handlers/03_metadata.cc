@@ -11,6 +11,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/base/topic_name.h"
+#include "weir/base/weir_topics.h"
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/protocol/create_topics.h"
@@ -52,7 +53,7 @@ TopicAnswer describe(const HandlerContext& context, const MetadataRequest& reque
   TopicAnswer answer;
   answer.name = topic.name;
   answer.topic_id = topic.id;
-  answer.is_internal = is_internal_topic(topic.name);
+  answer.is_internal = is_internal_topic(topic.name) || is_sql_state_topic(topic.name);
   if (request.include_topic_authorized_operations) answer.topic_authorized_operations = context.operations(security::topic(topic.name));
   add_partitions(context, topic, answer);
   return answer;
@@ -70,7 +71,7 @@ Task<protocol::CreateTopicsResponse> ask_to_create(HandlerContext& context, cons
 // coordinator's alone to make. Returns kNone if the controller has the topic now.
 Task<ErrorCode> create_automatically(HandlerContext& context, std::string name) {
   if (name == kOffsetsTopic) co_await context.services().groups.ensure_topic();
-  if (is_internal_topic(name)) co_return ErrorCode::kUnknownTopicOrPartition;
+  if (is_internal_topic(name) || is_sql_state_topic(name)) co_return ErrorCode::kUnknownTopicOrPartition;
   protocol::CreateTopicsRequest create;
   auto& topic = create.topics.emplace_back();
   topic.name = std::move(name);

@@ -7,6 +7,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/base/topic_name.h"
+#include "weir/base/weir_topics.h"
 #include "weir/protocol/describe_topic_partitions.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/partition_row.h"
@@ -86,7 +87,7 @@ Task<DescribeTopicPartitionsResponse> describe_topic_partitions(HandlerContext& 
       continue;
     }
     answer.topic_id = topic->id;
-    answer.is_internal = is_internal_topic(name);
+    answer.is_internal = is_internal_topic(name) || is_sql_state_topic(name);
     const int32_t next = add_partitions(context.image(), *topic, first, room, answer);
     if (next < topic->partition_count()) {
       response.next_cursor.emplace();

@@ -3,6 +3,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/base/topic_name.h"
+#include "weir/base/weir_topics.h"
 #include "weir/coordinator/group/modern/member.h"
 #include "weir/coordinator/group/streams/machine.h"
 
@@ -30,7 +31,7 @@ Result<void> check_features(const Request& request) {
 }
 
 Result<void> check_topic(const std::string& name) {
-  if (is_internal_topic(name))
+  if (is_internal_topic(name) || is_sql_state_topic(name))
     return invalid_topology("Use of Kafka internal topics " + name + " in a Kafka Streams topology is prohibited.");
   if (!is_topic_name(name)) return invalid_topology("Topic names " + name + " are not valid topic names.");
   return {};
