@@ -7,6 +7,7 @@
 #include "weir/alert/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/columnar/expression/expression.h"
+#include "weir/engine/failover/local_reads.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::engine {
@@ -94,6 +95,9 @@ alert::Firing AlertTester::sample_firing(const sql::TestAlert& test, const alert
 
 Task<Result<StatementResult>> AlertTester::run(const sql::TestAlert* test, Request* request) {
   const Names readable = co_await privileges_.allowed(&request->caller, auth::Permission::kRead, std::vector(1, test->name));
+  // Without the latest firing, the test uses placeholder values.
+  co_await load_objects(&context_, &jobs_, std::vector(readable.begin(), readable.end()), kShortLoadTimeMax,
+                        request->stop.token());
   const DataflowDefinition* const stored = store_.objects().dataflow(test->name);
   if (!test->unsaved && (stored == nullptr || !stored->is_alert()))
     co_return fail(SqlState::kObjectNotInPrerequisiteState, fmt::format("alert \"{}\" is invalid or was dropped", test->name));

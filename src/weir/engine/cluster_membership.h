@@ -5,6 +5,7 @@
 #include <string>
 
 #include "weir/base/ids.h"
+#include "weir/base/uuid.h"
 
 namespace weir::engine {
 
@@ -12,6 +13,11 @@ struct ClusterMembership {
   BrokerId node;
   std::string address;       // the node's SQL listener; empty if it has none
   std::set<BrokerId> nodes;  // all registered nodes, including this one
+  // The shared catalog exists, or the cluster has several nodes and all announce weir.sql.shared.
+  bool shares_objects = false;
+  bool is_draining = false;  // weir.sql.drain
+  Uuid export_topic = {};    // the ID of TopicNames::exports(); zero if that topic does not exist
+  friend bool operator==(const ClusterMembership&, const ClusterMembership&) = default;
 };
 
 }  // namespace weir::engine

@@ -4,6 +4,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector_sources.h"
+#include "weir/engine/failover/failover.h"
 #include "weir/sql/planning_cancel.h"
 
 namespace weir::engine {
@@ -24,6 +25,8 @@ std::string claimed_kind(const ObjectEntry& entry, const ObjectsFile& file) {
 
 }  // namespace
 
+bool ClusterNames::is_needed() const { return !context_.failover->is_active(); }
+
 Task<Result<std::vector<sql::Prepared>>> ClusterNames::prepare(std::string_view sql, sql::Catalog* catalog,
                                                                const auth::Caller* caller, const Request* request,
                                                                std::vector<columnar::Type>* parameters,
@@ -32,8 +35,7 @@ Task<Result<std::vector<sql::Prepared>>> ClusterNames::prepare(std::string_view 
     const sql::PlanningCancelScope cancel(request->is_cancelled);
     return sql::prepare(sql, *catalog, parameters, now);
   }();
-  if (prepared || !cluster_catalog_.has_other_nodes() || prepared.error().sql_state() != SqlState::kUndefinedTable)
-    co_return prepared;
+  if (prepared || !has_other_nodes() || prepared.error().sql_state() != SqlState::kUndefinedTable) co_return prepared;
   const Redirects redirects = co_await redirects_for(caller);
   co_return fail(with_redirect(prepared.error(), redirects));
 }
@@ -50,6 +52,7 @@ Task<ClusterNames::Redirects> ClusterNames::redirects_for(const auth::Caller* ca
 }
 
 Task<Result<void>> ClusterNames::reserve_names(const ObjectsFile* next) {
+  if (!is_needed()) co_return Result<void>();
   std::vector<ClaimedObject> added;
   for (const ObjectEntry& entry : next->objects) {
     const ObjectEntry* const before = store_.objects().entry(entry.name);
@@ -61,7 +64,7 @@ Task<Result<void>> ClusterNames::reserve_names(const ObjectsFile* next) {
 }
 
 Task<Result<void>> ClusterNames::publish(Duration time_max, runtime::StopToken stopping) {
-  if (cluster_catalog_.is_published()) co_return Result<void>();
+  if (!is_needed() || cluster_catalog_.is_published()) co_return Result<void>();
   std::vector<ClaimedObject> present;
   const ObjectsFile& file = store_.objects().file;
   for (const ObjectEntry& entry : file.objects)

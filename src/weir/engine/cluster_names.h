@@ -1,5 +1,5 @@
 // Manages the object names that the nodes of a cluster share: reserves them, publishes them, and redirects callers to the owning
-// node.
+// node. It does nothing once the catalog is shared (failover/failover.h).
 //
 // Owner: Engine, on its shard. reserve_names() and publish() are called under the DDL lock.
 #pragma once
@@ -26,7 +26,7 @@ class ClusterNames {
         cluster_catalog_(context.env, context.cluster, context.options.membership) {}
 
   void set_nodes(std::set<BrokerId> nodes) { cluster_catalog_.set_nodes(std::move(nodes)); }
-  bool has_other_nodes() const { return cluster_catalog_.has_other_nodes(); }
+  bool has_other_nodes() const { return is_needed() && cluster_catalog_.has_other_nodes(); }
 
   // Calls sql::prepare, which `request` can cancel. If that fails on a name that another node owns, the error names that node.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
@@ -39,11 +39,15 @@ class ClusterNames {
   // Reserves the names that `next` adds to the current objects.
   Task<Result<void>> reserve_names(const ObjectsFile* next);
   void mark_stale() { cluster_catalog_.mark_stale(); }
-  bool is_publish_due() const { return !cluster_catalog_.is_published() && context_.env.executor.now() >= next_publish_at_; }
+  bool is_publish_due() const {
+    return is_needed() && !cluster_catalog_.is_published() && context_.env.executor.now() >= next_publish_at_;
+  }
   // Publishes the objects of this node, unless the published claims are up to date.
   Task<Result<void>> publish(Duration time_max, runtime::StopToken stopping);
 
  private:
+  bool is_needed() const;
+
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;

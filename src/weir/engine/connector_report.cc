@@ -3,14 +3,22 @@
 #include <fmt/core.h>
 
 #include "weir/engine/connector_sources.h"
+#include "weir/engine/failover/job_reports.h"
 #include "weir/engine/job_manager.h"
 #include "weir/engine/view_warnings.h"
+#include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 
 std::optional<connect::Status> connector_status(const JobManager& jobs, std::string_view name) {
+  const ObjectReport* const remote = jobs.reports().remote_object(name);
+  if (remote != nullptr && remote->connector) return remote->connector;
   const RunningJob* const job = jobs.serving(name);
   if (auto sink = job == nullptr ? std::nullopt : job->connector_sink_status(name)) return sink;
+  // The job of a sink is being opened.
+  const DataflowDefinition* const dataflow = jobs.objects().dataflow(name);
+  if (dataflow != nullptr && dataflow->connector() != nullptr)
+    return connect::Status{.connector = dataflow->connector()->options.connector.value};
   std::optional<connect::Status> status = jobs.sources().status(name);
   // A source that stores unreadable records in a dead-letter topic has a dataflow for them.
   if (status) status->dead_letters += jobs.status(name).bad_records;

@@ -1,11 +1,12 @@
 // Runs a task for each source that has a connector, and performs the I/O of the statements on such sources.
 //
-// Owner: Engine, on its shard. All non-const functions are called under the DDL lock.
+// Owner: Engine, on its shard. All non-const functions are called under the DDL lock. Once the objects are shared, the tasks
+// belong to SharedSources, and statements send requests to their owners instead (failover/owner_requests.h).
 //
 // Invariants:
 // - A source has at most one task, which is stopped before its successor starts.
-// - DROP removes the remote resources before the source is removed from `objects`, so a crash cannot leave them unnoticed. The
-//   topics are deleted afterwards, the checkpoint last.
+// - DROP removes the remote resources before the source is removed from the file `objects`, so a crash cannot leave them
+//   unnoticed. The topics are deleted afterwards, the checkpoint last.
 #pragma once
 
 #include <map>
@@ -21,6 +22,8 @@
 
 namespace weir::engine {
 
+class RunningSource;
+
 // Whether `entry`, which may be null, is a source with a connector. Its statement need not be valid.
 bool has_source_connector(const ObjectEntry* entry);
 
@@ -33,6 +36,8 @@ class ConnectorSources {
   std::optional<connect::Status> status(std::string_view name) const;
   // The sources with a connector that the object is, or reads directly or indirectly.
   std::vector<std::pair<std::string, connect::Status>> inputs_of(std::string_view name) const;
+  // Empty unless the source is paused.
+  std::string pause_reason(const ObjectEntry& source) const;
 
   // Validates the options, and asks the connector for its tables. Moves `request->at` to an invalid option.
   Task<Result<sql::Resolution>> resolve(sql::ResolveRequest* request, client::Patience patience);
@@ -52,13 +57,11 @@ class ConnectorSources {
   Task<void> stop_all();
 
  private:
-  struct Source;
-  Task<void> remove_remote_resources(sql::ObjectPtr source, StatementResult* result);
-  Task<Result<void>> snapshot(const sql::SnapshotTable* statement);
+  bool is_shared() const;
 
   EngineContext& context_;
   const ObjectStore& store_;
-  std::map<std::string, std::unique_ptr<Source>, std::less<>> sources_;
+  std::map<std::string, std::unique_ptr<RunningSource>, std::less<>> sources_;
   std::map<std::string, Error, std::less<>> unauthorized_;
 };
 

@@ -17,6 +17,9 @@ class SchemaRegistries;
 namespace weir::engine {
 
 class ConnectorSources;
+class DirectoryImport;
+class Failover;
+class JobReports;
 class SystemViews;
 
 struct EngineContext {
@@ -33,6 +36,9 @@ struct EngineContext {
   streams::SchemaRegistries* schemas = nullptr;  // set by Engine
   ConnectorSources* sources = nullptr;           // set by Engine
   SystemViews* system_views = nullptr;           // set by Engine
+  Failover* failover = nullptr;                  // set by Engine
+  JobReports* reports = nullptr;                 // set by Engine
+  DirectoryImport* directory_import = nullptr;   // set by Engine
   runtime::StopSource stop = {};
 };
 

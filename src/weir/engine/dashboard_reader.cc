@@ -7,6 +7,8 @@
 #include <fmt/format.h>
 
 #include "weir/engine/dashboard_json.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/local_reads.h"
 #include "weir/engine/required_privileges.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/dashboard.h"
@@ -124,6 +126,10 @@ std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& qu
       const WarningSubject subject = warnings.subject(name);
       result.version = mixed_version(result.version, entry == nullptr ? 0 : entry->serving_job());
       result.version = mixed_version(result.version, view == nullptr ? 0 : view->changed_epoch() + 1);
+      // A follower that is opened again may have other rows, although it has seen no change.
+      const JobReplica* const replica = entry == nullptr ? nullptr : context_.failover->scheduler().replica(entry->serving_job());
+      if (replica != nullptr) keep_loaded(context_, jobs_, name);
+      if (replica != nullptr) result.version = mixed_version(result.version, replica->opening());
       for (const std::string& line : view_warnings(subject, true)) result.version = mixed_version(result.version, line);
       result.updated_ms = std::max(result.updated_ms, subject.status.frontier.now / 1000);
     }
@@ -179,6 +185,7 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
       co_return DashboardRows{.definition_version = query.definition_version};
   }
   Reading reading{.query = std::move(query), .caller = std::move(caller)};
+  if (store_.objects().entry(reading.query.name) == nullptr) co_await refresh_before_listing(&context_);
   sql::Catalog visible = co_await privileges_.catalog_for(&reading.caller);
   if (reading.query.name.empty() && reading.query.draft.empty())
     co_return DashboardRows{.definition = dashboard_list_json(store_.objects(), visible)};
@@ -198,6 +205,19 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
     const Result<void> prepared = co_await prepare(&reading, &run);
     // The error may name an object that the caller may not describe.
     if (!prepared) run.result.error = reading.shows_sql ? sql::summary_of(prepared.error()) : "permission denied for this query";
+  }
+  std::vector<std::string> views;
+  for (const Run& run : runs) {
+    const std::vector<std::string>& read = dashboard.queries[run.result.index].views;
+    if (run.result.error.empty()) views.insert(views.end(), read.begin(), read.end());
+  }
+  co_await load_objects(&context_, &jobs_, std::move(views), kShortLoadTimeMax);
+  for (Run& run : runs) {
+    for (const std::string& name : dashboard.queries[run.result.index].views) {
+      const Result<void> loaded = check_loaded(context_, jobs_, name);
+      if (!loaded && run.result.error.empty())
+        run.result.error = reading.shows_sql ? loaded.error().message() : "a view of this query is not available yet";
+    }
   }
   runtime::Executor& executor = context_.env.executor;
   runtime::TaskGroup running(executor);

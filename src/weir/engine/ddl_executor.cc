@@ -8,11 +8,18 @@
 
 #include "weir/alert/messages.h"
 #include "weir/base/sql_state.h"
+#include "weir/base/weir_topics.h"
 #include "weir/client/admin.h"
 #include "weir/engine/alert_silences.h"
 #include "weir/engine/change_report.h"
 #include "weir/engine/connector_sinks.h"
 #include "weir/engine/connector_sources.h"
+#include "weir/engine/failover/alert_warnings.h"
+#include "weir/engine/failover/directory_import.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_reports.h"
+#include "weir/engine/failover/local_files.h"
+#include "weir/engine/failover/unit_versions.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/rename_plan.h"
 #include "weir/engine/sink_schemas.h"
@@ -23,6 +30,7 @@
 #include "weir/sql/planning_cancel.h"
 #include "weir/sql/session_time_zone.h"
 #include "weir/streams/dead_letter.h"
+#include "weir/streams/sink/key_compatibility.h"
 
 namespace weir::engine {
 namespace {
@@ -30,7 +38,9 @@ namespace {
 constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
 constexpr Duration kPublishTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
+constexpr Duration kStartupLoadReadTimeMax = 2s;
 constexpr Duration kOwnerCheck = 1s;
+constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
     "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
 
@@ -75,10 +85,16 @@ std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& pl
   if (create == nullptr) return "";
   const std::string& name = create->sink.name;
   const auto change = std::ranges::find(plan.changes, name, &ObjectChange::name);
+  const DataflowDefinition* const dataflow = jobs.objects().dataflow(name);
+  if (change == plan.changes.end() || change->action != ObjectChange::Action::kRebuilt || dataflow == nullptr) return "";
+  const auto* const old = std::get_if<streams::SinkDefinition>(&dataflow->definition);
+  if (old == nullptr || !old->key || old->topic != create->sink.topic) return "";
+  // Only its owner knows whether the old sink has written anything.
   const RunningJob* const job = jobs.serving(name);
-  if (change == plan.changes.end() || change->action != ObjectChange::Action::kRebuilt || job == nullptr) return "";
-  const streams::TopicSink* const old = job->sink(name);
-  if (old == nullptr || streams::TopicSink(create->sink).can_inherit(*old)) return "";
+  const streams::TopicSink* const running = job == nullptr || job->is_follower() ? nullptr : job->sink(name);
+  if (running != nullptr ? streams::TopicSink(create->sink).can_inherit(*running)
+                         : streams::write_keys_to_one_topic(create->sink, *old))
+    return "";
   return fmt::format(
       "sink \"{}\" does not delete the keys that only its old query wrote to topic \"{}\": use a new topic if they must not "
       "remain",
@@ -103,12 +119,26 @@ Error without_names(const Error& error) {
           "permission denied: the change affects objects that you are not authorized to describe"};
 }
 
+bool is_known_version(const EngineContext& context, const std::string& file_name, std::string_view sql) {
+  if (!context.failover->is_active()) return false;
+  const UnitVersion version = find_unit_version(context.failover->catalog().latest(), sql);
+  if (version == UnitVersion::kCurrent) context.env.log.info("the group has loaded this version of {} already", file_name);
+  if (version == UnitVersion::kEarlier) {
+    context.env.log.warning(
+        "ignoring {}, because the group has loaded a later version; to go back to this one, use weir sql load", file_name);
+  }
+  return version != UnitVersion::kNew;
+}
+
 }  // namespace
 
 Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
   for (size_t i = 0; i < text->prepared.size(); ++i) {
     const sql::Prepared& one = text->prepared[i];
     for (RowTopic& topic : topics_of(one)) {
+      if (is_sql_state_topic(topic.name))
+        co_return fail(SqlState::kReservedName,
+                       fmt::format("topic name \"{}\" is reserved for the state of SQL objects", topic.name));
       const client::Patience patience = context_.patience(kTopicTimeMax);
       const Result<void> existing = co_await ensure_topic(&context_.cluster, topic, patience);
       if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
@@ -175,6 +205,18 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
                                                                        const auth::Caller* caller, TopicSwitch topic) {
+  const MonoTime deadline = context_.env.executor.now() + kConflictRetryTimeMax;
+  for (;;) {
+    co_await context_.failover->update_objects();
+    auto results = co_await execute_once(sql, options, caller, topic);
+    context_.failover->set_commit_property("", "");
+    if (results || results.error().code() != ErrorCode::kConcurrentTransactions) co_return results;
+    if (context_.env.executor.now() >= deadline) co_return fail(ErrorCode::kUnavailable, results.error().message());
+  }
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string sql, ExecuteOptions options,
+                                                                     const auth::Caller* caller, TopicSwitch topic) {
   if (topic.replaced != nullptr) {
     const ObjectEntry* const now = store_.objects().entry(topic.replaced->name);
     if (now == nullptr || now->sql != topic.replaced->text)
@@ -182,8 +224,19 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
                      fmt::format("table \"{}\" was dropped or replaced by another session", topic.replaced->name));
   }
   const std::string owner = caller->is_owner ? "" : caller->principal.text();
+  if (options.skips_known_version && is_known_version(context_, options.unit, sql)) co_return std::vector<StatementResult>();
+  if (options.skips_known_version && context_.failover->is_active()) {
+    // The caller retries. A write would wait much longer, and delay a shutdown.
+    WEIR_CO_CHECK(co_await context_.failover->catalog().sync(context_.patience(kStartupLoadReadTimeMax)));
+    options.unit = choose_group_unit(store_.objects().file, options.unit, sql);
+    WEIR_CO_CHECK(check_same_file(store_.objects().file, options.unit, sql));
+  }
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
+  if (!context_.options.group.empty() && !unit.name.empty()) {
+    context_.failover->set_commit_property(unit_versions_property(unit.name),
+                                           unit_versions_with(context_.failover->catalog().latest(), unit.name, sql));
+  }
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
@@ -199,6 +252,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   }
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
+  WEIR_CO_CHECK(context_.directory_import->check_changeable());
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
@@ -222,24 +276,34 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
   co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warning, unit.warning);
-  for (size_t i = 0; i < text.prepared.size(); ++i)
+  for (size_t i = 0; i < text.prepared.size(); ++i) {
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
+    if (context_.failover->is_active()) append_warning(text.results[i].warning, loopback_webhook_warning(text.prepared[i]));
+  }
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &jobs_, sql, &text.prepared, &*plan, privileges_.is_restricted(*caller),
                                                &text.results));
   ConnectorSources& sources = *context_.sources;
   WEIR_CO_CHECK(co_await sources.check(&plan->next, &text.prepared, &text.results.back()));
+  Failover& failover = *context_.failover;
+  if (failover.is_active()) {
+    WEIR_CO_CHECK(explain_failover_limits(store_.objects(), *plan, failover.catalog().latest(), failover.member(),
+                                          context_.options.group.empty() ? "node" : "member", text.results.back()));
+  }
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
   WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
   names_.mark_stale();
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
-  const std::string unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
+  std::string unsent;
+  if (!failover.is_active()) unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
   if (!unsent.empty()) append_warning(text.results.back().warning, unsent);
   WEIR_CO_TRY(std::vector<std::string> obsolete, co_await sources.begin_change(&plan->next, &text.results.back()));
   default_topics_.record(chosen.topics, plan->next.file);
+  auto dropped_sinks = dropped_connector_sinks(store_.objects(), *plan);
   WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
-  co_await restart_resumed(&text.prepared);
+  if (failover.is_active()) awaited_.push_back({failover.revision(), std::move(dropped_sinks)});
+  WEIR_CO_CHECK(co_await restart_resumed(&text.prepared));
   update_indexes();
   WEIR_CO_CHECK(co_await sources.end_change(std::move(obsolete), &text.prepared, &text.results.back()));
   co_return std::move(text.results);
@@ -256,7 +320,10 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
     // The whole text is valid, so only a failure of the disk or of the cluster can stop it between two runs.
     if (options->dry_run) co_return std::move(text->results);
     std::vector<StatementResult> results;
+    const uint64_t first_revision = context_.failover->revision();
     for (const std::string_view run : split_at_renames(sql)) {
+      // A run may need the state of the jobs that the previous one has created.
+      if (!results.empty()) (void)co_await context_.failover->wait_until_applied(first_revision, context_.failover->revision());
       Result<std::vector<StatementResult>> some = co_await execute_locked(std::string(run), *options, caller);
       if (!some && results.empty()) co_return some;
       if (!some) co_return fail(some.error().within(fmt::format("the first {} statements have taken effect", results.size())));
@@ -264,6 +331,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
     }
     co_return results;
   }
+  WEIR_CO_CHECK(context_.directory_import->check_changeable());
   Result<RenamePlan> plan = plan_renames(store_.objects(), text->prepared, context_.env.clock.wall_ms() * 1000);
   if (!plan && privileges_.is_restricted(*caller))
     co_return fail(plan.error().sql_state(), "cannot rename, because an object could not continue from its state");
@@ -292,9 +360,9 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
     for (const streams::SourceDefinition& source : dataflow->sources) {
       if (!has_lost.contains(source.topic))
         has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
-      const RunningJob* const old = jobs_.serving(change.name);
-      const bool was_recreated = old != nullptr && old->status().failed_topic == source.topic &&
-                                 old->status().failure->code() != ErrorCode::kInvalidRecord;
+      const streams::JobStatus old = jobs_.status(change.name);
+      const bool was_recreated =
+          old.failed_topic == source.topic && old.failure && old.failure->code() != ErrorCode::kInvalidRecord;
       change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated || source.range.starts_at_log_end;
     }
   }
@@ -308,17 +376,23 @@ Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const a
 }
 
 // RESUME also retries an object that has failed.
-Task<void> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepared) {
+Task<Result<void>> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepared) {
   for (const sql::Prepared& one : *prepared) {
     const auto* const change = std::get_if<sql::SetPaused>(&one.what);
     const ObjectEntry* const entry = change == nullptr || change->is_paused ? nullptr : store_.objects().entry(change->name);
+    if (entry != nullptr && context_.failover->is_active()) {
+      WEIR_CO_CHECK(co_await context_.failover->resume(entry->job));
+      continue;
+    }
     const auto job = entry == nullptr ? jobs_.jobs().end() : jobs_.jobs().find(entry->job);
     if (job != jobs_.jobs().end() && job->second->needs_restart(change->name)) co_await jobs_.restart(job->first);
   }
+  co_return Result<void>();
 }
 
 void DdlExecutor::update_indexes() {
   indexed_jobs_ = jobs_.opened_jobs();
+  indexed_revision_ = context_.failover->revision();
   const sql::Catalog& catalog = store_.objects().catalog;
   std::map<std::string_view, std::vector<std::vector<size_t>>> indexes;  // by view
   for (const auto& [name, object] : catalog.all()) {
@@ -337,7 +411,10 @@ void DdlExecutor::update_indexes() {
 
 Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
   const RunningJob* const job = result->object_name.empty() ? nullptr : jobs_.serving(result->object_name);
-  if (job == nullptr || (!job->is_paused() && job->is_open())) co_return result->text;
+  const ObjectReport* const remote = jobs_.reports().remote_object(result->object_name);
+  const bool is_running =
+      remote != nullptr ? !remote->is_paused && remote->is_open : job == nullptr || (!job->is_paused() && job->is_open());
+  if (is_running) co_return result->text;
   const Error failure = jobs_.status(result->object_name).failure.value_or(Error(ErrorCode::kUnavailable));
   const bool is_unauthorized = failure.code() == ErrorCode::kTopicAuthorizationFailed;
   std::string why = failure.message().substr(0, failure.message().find_first_of("\r\n"));
@@ -351,17 +428,28 @@ Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
                                                                 const auth::Caller* caller, TopicSwitch topic) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
+  co_await context_.directory_import->before_change();
+  Failover& failover = *context_.failover;
+  const uint64_t revision_before = failover.revision();
+  const uint64_t commits_before = failover.commits();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
   // Dropped names are released before the response. If the announcement fails, maintain() retries it.
   (void)co_await names_.publish(kPublishTimeMax, context_.stop.token());
+  const std::vector<AwaitedChange> awaited = std::exchange(awaited_, {});
   lock_.release();
+  for (size_t i = 0; results && !results->empty() && i < awaited.size(); ++i)
+    WEIR_CO_CHECK(co_await wait_for_owners(&context_, &awaited[i], &results->back()));
+  if (results && !results->empty() && failover.commits() != commits_before)
+    append_warning(results->back().warning, co_await failover.wait_until_applied(revision_before, failover.revision()));
   co_return results;
 }
 
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
+  co_await context_.directory_import->maintain(stopping);
+  if (context_.directory_import->is_stopped()) co_return lock_.release();
   co_await supervisor_.check();
-  if (indexed_jobs_ != jobs_.opened_jobs()) update_indexes();
+  if (indexed_jobs_ != jobs_.opened_jobs() || indexed_revision_ != context_.failover->revision()) update_indexes();
   co_await table_retention_.check(stopping);
   co_await default_topics_.delete_unused(stopping);
   if (names_.is_publish_due()) {

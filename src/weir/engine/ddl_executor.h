@@ -2,7 +2,7 @@
 //
 // Owner: Engine, on its shard.
 //
-// Invariants: the objects and the set of jobs change only under this class's lock, the DDL lock.
+// Invariants: the objects and the set of jobs change only under the DDL lock; but see job_manager.h.
 #pragma once
 
 #include <string>
@@ -11,6 +11,7 @@
 #include "weir/engine/change_plan.h"
 #include "weir/engine/cluster_names.h"
 #include "weir/engine/default_topics.h"
+#include "weir/engine/failover/awaited_change.h"
 #include "weir/engine/file_edit.h"
 #include "weir/engine/job_supervisor.h"
 #include "weir/engine/statement_resolver.h"
@@ -46,8 +47,11 @@ class DdlExecutor {
     std::vector<sql::Prepared> with_implicit = {};  // `prepared`, and the statements for the tables of sources
   };
 
+  // Plans the text again if another node changes the objects at the same time.
   Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller,
                                                             TopicSwitch topic = {});
+  Task<Result<std::vector<StatementResult>>> execute_once(std::string sql, ExecuteOptions options, const auth::Caller* caller,
+                                                          TopicSwitch topic);
   // Executes a text that contains ALTER ... RENAME TO. Consecutive renames are one change.
   Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
                                                              const auth::Caller* caller);
@@ -59,7 +63,7 @@ class DdlExecutor {
   Task<void> mark_lost_records(ChangePlan* plan);
   // Removes the objects that the caller may not describe.
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
-  Task<void> restart_resumed(const std::vector<sql::Prepared>* prepared);
+  Task<Result<void>> restart_resumed(const std::vector<sql::Prepared>* prepared);
   // Tells each running view which indexes it should have.
   void update_indexes();
   // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
@@ -76,9 +80,11 @@ class DdlExecutor {
   StatementResolver resolver_{context_, store_, privileges_, names_};
   TableRetention table_retention_{context_, store_};
   DefaultTopics default_topics_{context_, store_};
-  runtime::Semaphore lock_{1};
+  runtime::Semaphore& lock_ = store_.ddl_lock();
+  std::vector<AwaitedChange> awaited_;  // the changes that the holder of the lock has stored in the shared catalog
   MonoTime next_owner_check_;
-  uint64_t indexed_jobs_ = 0;  // JobManager::opened_jobs() at the last update_indexes()
+  uint64_t indexed_jobs_ = 0;      // JobManager::opened_jobs() at the last update_indexes()
+  uint64_t indexed_revision_ = 0;  // Failover::revision() at that time
 };
 
 }  // namespace weir::engine

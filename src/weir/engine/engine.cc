@@ -11,6 +11,14 @@
 #include "weir/engine/connector_sources.h"
 #include "weir/engine/dashboard_reader.h"
 #include "weir/engine/ddl_executor.h"
+#include "weir/engine/failover/directory_export.h"
+#include "weir/engine/failover/directory_import.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_health.h"
+#include "weir/engine/failover/job_reports.h"
+#include "weir/engine/failover/local_reads.h"
+#include "weir/engine/job_listing.h"
+#include "weir/engine/job_statements.h"
 #include "weir/engine/object_flow.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
@@ -46,6 +54,9 @@ size_t value_rows_bytes(const std::vector<std::vector<columnar::Value>>& rows) {
 struct Engine::State {
   State(runtime::Environment& env, client::Cluster& cluster, EngineOptions options) : context{env, cluster, std::move(options)} {}
 
+  // Returns the alerts that the caller may read, once their firings are here. If `alert` is not empty, only that one.
+  Task<Result<Names>> load_alerts(std::string alert, const auth::Caller* caller);
+
   EngineContext context;
   RegistryClient schemas{context};
   ObjectStore store{context};
@@ -54,6 +65,10 @@ struct Engine::State {
   ConnectorSources sources{context, store};
   SystemViews system_views{context, store};
   JobManager jobs{context, store};
+  JobReports reports{context, store, jobs};
+  Failover failover{context, store, jobs};
+  DirectoryImport directory_import{context, store, privileges, jobs};
+  DirectoryExport directory_export{context, store, jobs};
   ObjectWarnings warnings{store, privileges, jobs};
   QueryService queries{context, store, privileges, names, jobs};
   DashboardReader dashboards{context, store, privileges, names, jobs, queries};
@@ -61,32 +76,48 @@ struct Engine::State {
   DdlExecutor ddl{context, store, privileges, names, jobs};
 };
 
+Task<Result<Names>> Engine::State::load_alerts(std::string alert, const auth::Caller* caller) {
+  if (!alert.empty() && store.objects().entry(alert) == nullptr) co_await refresh_before_listing(&context);
+  std::vector<std::string> wanted;
+  for (const ObjectEntry& entry : store.objects().file.objects) {
+    if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) wanted.push_back(entry.name);
+  }
+  Names readable = co_await privileges.allowed(caller, auth::Permission::kRead, std::move(wanted));
+  co_await load_objects(&context, &jobs, std::vector(readable.begin(), readable.end()), kShortLoadTimeMax);
+  for (const std::string& name : readable) {
+    const Result<void> loaded = check_loaded(context, jobs, name);
+    // An alert that cannot run does not hide the firings of the others. It has a warning of its own.
+    if (!loaded && (!alert.empty() || loaded.error().code() == ErrorCode::kUnavailable)) co_return fail(loaded.error());
+  }
+  co_return readable;
+}
+
 Engine::Engine(runtime::Environment& env, client::Cluster& cluster, EngineOptions options)
     : state_(std::make_unique<State>(env, cluster, std::move(options))) {}
 
 Engine::~Engine() = default;
 
-Task<Result<void>> Engine::open() {
-  WEIR_CO_TRY(const bool exists, co_await state_->store.open());
-  if (!exists) co_return Result<void>();
-  Unauthorized unauthorized = co_await state_->privileges.unauthorized_objects();
-  state_->sources.set_unauthorized(unauthorized);
-  WEIR_CO_CHECK(co_await state_->jobs.start_stored(std::move(unauthorized)));
-  co_await state_->sources.reconcile();
-  co_return Result<void>();
-}
+Task<Result<void>> Engine::open() { return state_->directory_import.open(); }
 
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
   state.system_views.start(*this);
-  while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) co_await state.ddl.maintain(stop);
+  state.failover.limit_statements_after(stop);
+  while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
+    state.directory_export.check();
+    co_await state.ddl.maintain(stop);
+  }
+  co_await state.directory_export.close();
+  co_await state.failover.hand_over();
   co_await state.ddl.close();
   state.context.stop.request_stop();
   state.schemas.request_stop();
   co_await state.queries.close();
   co_await state.sources.stop_all();
+  co_await state.failover.close();
   co_await state.jobs.stop_all();
+  co_await state.jobs.close();
   co_await state.system_views.close();
   co_return Result<void>();
 }
@@ -99,9 +130,13 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
   for (const sql::Prepared& one : queries.statements) {
     const auto* const test = std::get_if<sql::TestAlert>(&one.what);
-    if (test == nullptr) continue;
-    if (queries.statements.size() > 1) co_return fail(SqlState::kFeatureNotSupported, "TEST ALERT must be sent alone");
-    WEIR_CO_TRY(const StatementResult result, co_await state_->alert_tester.run(test, queries.request.get()));
+    if (test == nullptr && !is_job_statement(one)) continue;
+    if (queries.statements.size() > 1) co_return fail(SqlState::kFeatureNotSupported, one.tag + " must be sent alone");
+    Request* const request = queries.request.get();
+    Task<Result<StatementResult>> running =
+        test != nullptr ? state_->alert_tester.run(test, request)
+                        : execute_job_statement(&state_->context, &state_->jobs, &state_->privileges, &one, request);
+    WEIR_CO_TRY(const StatementResult result, co_await std::move(running));
     co_return std::vector(1, result);
   }
   if (std::ranges::any_of(queries.statements, rebuilds_table)) {
@@ -126,6 +161,13 @@ Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector
   return state_->queries.describe(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
 }
 
+JobSummaries Engine::jobs() const { return summarize_jobs(state_->context, state_->jobs); }
+
+Task<JobSummaries> Engine::jobs_for(auth::Caller caller) {
+  co_await refresh_before_listing(&state_->context);
+  co_return co_await visible_jobs(&state_->context, &state_->jobs, &state_->privileges, &caller);
+}
+
 streams::MemoryUsage Engine::memory_usage() const { return state_->context.budget.usage(); }
 
 namespace {
@@ -135,6 +177,24 @@ void copy_warnings_to_connector(ObjectStatus& status) {
   if (status.kind == "sink" && status.connector && !status.job.issues.empty()) status.connector->warnings = status.warnings;
 }
 
+// The last report of a job that runs nowhere says that it is running.
+void set_object_placement(const EngineContext& context, const ObjectEntry& entry, ObjectStatus& status) {
+  const bool is_source = has_source_connector(&entry);
+  if (!is_source && entry.job == 0) return;
+  const JobHealth health = is_source ? health_of_source(context, entry.name) : health_of_job(context, entry.serving_job());
+  status.job_name = is_source ? source_workload(entry.name) : job_workload(entry.serving_job());
+  status.job_owner = health.owner;
+  status.is_remote = health.owner != context.failover->member();
+  if (health.state == JobHealth::State::kRunning) return;
+  status.job.records_lag = -1;
+  if (status.connector && status.connector->state < connect::State::kRetrying) {
+    status.connector->state = connect::State::kStarting;
+    status.connector->lag_ms = status.connector->lag_bytes = status.connector->lag_records = -1;
+  }
+  if (health.state == JobHealth::State::kUnassigned && !status.job.failure)
+    status.job.failure = Error(ErrorCode::kUnavailable, health.problem);
+}
+
 }  // namespace
 
 std::vector<ObjectStatus> Engine::objects() const {
@@ -142,7 +202,6 @@ std::vector<ObjectStatus> Engine::objects() const {
   for (const ObjectEntry& entry : state_->store.objects().file.objects) {
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
-    const RunningJob* const job = state_->jobs.serving(entry.name);
     WarningSubject subject = state_->warnings.subject(entry.name);
     status.warnings = view_warnings(subject, true);
     set_flow_names(status.flow, *state_->store.objects().catalog.find(entry.name));
@@ -155,21 +214,21 @@ std::vector<ObjectStatus> Engine::objects() const {
     for (const alert::Silence& silence : entry.silences) {
       if (silence.until_us > state_->context.env.clock.wall_ms() * 1000) status.silences.push_back(silence);
     }
-    if (job == nullptr) continue;
-    set_flow_figures(status.flow, *job, entry.name);
-    if (const streams::View* const view = job->view(entry.name)) status.rows = view->rows();
-    if (const alert::AlertDataflow* const alert = job->alert(entry.name)) status.unsent = alert->unsent();
-    if (const streams::TopicSink* const sink = job->sink(entry.name)) {
-      status.unsent = sink->outbox().unsent();
-      if (sink->definition().writes_dead_letters && !status.connector) status.dead_letters = status.job.bad_records;
-    }
-    if (const auto sink = job->connector_sink_status(entry.name)) status.unsent = std::max<int64_t>(sink->lag_records, 0);
+    set_object_placement(state_->context, entry, status);
+    const std::optional<ObjectReport> report = entry.job == 0 ? std::nullopt : state_->reports.object(entry.name);
+    if (!report) continue;
+    const DataflowDefinition* const dataflow = state_->reports.serving_dataflow(entry.name);
+    if (report->is_open && dataflow != nullptr) set_flow_figures(status.flow, *dataflow, report->statistics);
+    status.rows = report->rows;
+    status.unsent = report->unsent;
+    if (report->writes_dead_letters && !status.connector) status.dead_letters = status.job.bad_records;
   }
   return found;
 }
 
 Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   State& state = *state_;
+  co_await refresh_before_listing(&state.context);
   if (!state.privileges.is_restricted(caller)) co_return objects();
   const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);
   const sql::Catalog filtered = visible.filter(state.store.objects().catalog);
@@ -191,7 +250,10 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   co_return found;
 }
 
-void Engine::set_nodes(std::set<BrokerId> nodes) { state_->names.set_nodes(std::move(nodes)); }
+void Engine::set_membership(ClusterMembership membership) {
+  state_->names.set_nodes(membership.nodes);
+  state_->context.options.membership = std::move(membership);
+}
 
 Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller caller) {
   std::vector<ReadQuery> one;
@@ -202,6 +264,8 @@ Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller caller) {
 
 Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> queries, auth::Caller caller) {
   State& state = *state_;
+  const auto is_unknown = [&](const ReadQuery& query) { return state.store.objects().entry(query.view) == nullptr; };
+  if (std::ranges::any_of(queries, is_unknown)) co_await refresh_before_listing(&state.context);
   std::optional<sql::Catalog> known;
   std::vector<Result<void>> allowed(queries.size());
   if (state.privileges.is_restricted(caller)) {
@@ -211,6 +275,12 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
         allowed[i] = co_await state.privileges.require(&caller, read_privileges(queries[i].view, state.store.objects().catalog));
     }
   }
+  std::vector<std::string> views;
+  for (size_t i = 0; i < queries.size(); ++i) {
+    const sql::ObjectPtr object = (known ? *known : state.store.objects().catalog).find(queries[i].view);
+    if (allowed[i] && object != nullptr && object->kind == sql::ObjectKind::kMaterializedView) views.push_back(object->name);
+  }
+  co_await load_objects(&state.context, &state.jobs, std::move(views), kShortLoadTimeMax);
   std::vector<Result<ViewRows>> found;
   std::vector<WarningSubject> subjects;
   for (size_t i = 0; i < queries.size(); ++i) {
@@ -243,8 +313,12 @@ Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& 
   const RunningJob* const job = state_->jobs.serving(query.view);
   const streams::View* const view = job == nullptr ? nullptr : job->view(query.view);
   if (view == nullptr) {
-    if (object->kind == sql::ObjectKind::kMaterializedView)
-      return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" is starting", query.view));
+    if (object->kind == sql::ObjectKind::kMaterializedView) {
+      WEIR_CHECK(check_loaded(state_->context, state_->jobs, query.view));
+      const std::string_view state =
+          job != nullptr && job->has_failed() ? "cannot be read; run SHOW CREATE for the reason" : "is starting";
+      return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", query.view, state));
+    }
     return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is {}; only materialized views can be read", query.view,
                                                          sql::kind_with_article(object->kind)));
   }
@@ -290,15 +364,12 @@ Task<Result<uint64_t>> Engine::changed(uint64_t change, Deadline deadline, runti
   co_return state.context.notifier.change;
 }
 
-Task<std::vector<alert::Firing>> Engine::firings(std::string alert, size_t limit, auth::Caller caller,
-                                                 alert::FiringFilter filter) {
+Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size_t limit, auth::Caller caller,
+                                                         alert::FiringFilter filter) {
   State& state = *state_;
-  std::vector<std::string> names;
-  for (const ObjectEntry& entry : state.store.objects().file.objects) {
-    if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) names.push_back(entry.name);
-  }
+  WEIR_CO_TRY(const Names readable, co_await state.load_alerts(alert, &caller));
   std::vector<alert::Firing> found;
-  for (const std::string& name : co_await state.privileges.allowed(&caller, auth::Permission::kRead, std::move(names))) {
+  for (const std::string& name : readable) {
     const RunningJob* const job = state.jobs.serving(name);
     const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
@@ -327,6 +398,7 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   for (const alert::Firing* const test : state.alert_tester.visible_to(caller)) {
     if (test->id == id) co_return *test;
   }
+  const Result<Names> loaded = co_await state.load_alerts("", &caller);
   std::optional<alert::Firing> found;
   std::string name;
   for (const ObjectEntry& entry : state.store.objects().file.objects) {
@@ -335,7 +407,7 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
     if (part != nullptr && !found) found = part->firing(id);
     if (found && name.empty()) name = entry.name;
   }
-  if (!found) co_return missing();
+  if (!found) co_return loaded ? missing() : fail(loaded.error());
   if (!state.privileges.is_restricted(caller)) co_return std::move(*found);
   std::vector<std::string> names = found->topics;
   names.push_back(name);

@@ -44,7 +44,8 @@ using runtime::Task;
 
 struct DashboardQuery;  // dashboard_query.h
 struct DashboardRows;
-struct Request;  // request.h
+struct JobSummaries;  // job_summary.h
+struct Request;       // request.h
 
 struct ViewRows {
   columnar::Schema schema;
@@ -60,6 +61,7 @@ struct ExecuteOptions {
   std::string origin = {};                // the path of the unit's file on the client; empty if unknown
   bool dry_run = false;                   // report what DDL would change, and change nothing
   std::shared_ptr<Request> request = {};  // null if the statement has no session, as in Engine's methods
+  bool skips_known_version = false;       // do nothing if the shared catalog has, or has had, this text as a unit
 };
 
 struct StatementResult {
@@ -108,6 +110,10 @@ struct ObjectStatus {
   ObjectFlow flow = {};
   bool is_paused = false;                     // by ALTER ... PAUSE
   std::vector<alert::Silence> silences = {};  // of an alert: those that have not expired
+  // As in JobSummary; empty if the object has no job, or the job has no owner.
+  std::string job_name = {};
+  std::string job_owner = {};
+  bool is_remote = false;  // it has a job that this process does not own
 
   // Redacts the status for a user who may not see the object's inputs.
   void redact_sources() {
@@ -154,10 +160,12 @@ class Engine {
   Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                               auth::Caller caller = internal_caller(), std::shared_ptr<Request> request = {});
   std::vector<ObjectStatus> objects() const;
+  JobSummaries jobs() const;  // without replica counts
   streams::MemoryUsage memory_usage() const;
   Task<std::vector<ObjectStatus>> objects_for(auth::Caller caller);
-  // Sets the nodes that are currently registered with the cluster.
-  void set_nodes(std::set<BrokerId> nodes);
+  Task<JobSummaries> jobs_for(auth::Caller caller);
+  // Updates EngineOptions::membership.
+  void set_membership(ClusterMembership membership);
 
   struct ReadOrder {
     std::string column;
@@ -179,10 +187,10 @@ class Engine {
   // Resolves with the new change number once readers can see a change after `change`. Errors: kDeadlineExceeded, kCancelled.
   Task<Result<uint64_t>> changed(uint64_t change, Deadline deadline, runtime::StopToken stop = {});
 
-  // Returns firings, newest first. If `alert` is empty, returns the firings of all alerts.
-  Task<std::vector<alert::Firing>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller(),
-                                           alert::FiringFilter filter = {});
-  // Errors: kNotFound.
+  // Returns firings, newest first. If `alert` is empty, returns the firings of all alerts. Errors: kUnavailable.
+  Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, auth::Caller caller = internal_caller(),
+                                                   alert::FiringFilter filter = {});
+  // Errors: kNotFound, kUnavailable.
   Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller caller = internal_caller());
 
  private:

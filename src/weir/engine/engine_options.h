@@ -26,6 +26,12 @@ struct EngineOptions {
   runtime::WorkerPoolOptions workers = {};          // weir.sql.threads
   bool may_register_schemas = false;                // in the topic _schemas, which only the nodes of a Weir cluster may write
   connect::AccessOptions connector_access = {};
+  // Of `weir sql run --group`: the catalog and the state are in topics, and the processes of the group share the jobs.
+  std::string group = {};
+  std::string member = {};  // the name of this process in `group`
+  int standbys = 1;         // weir.sql.standbys
+  // Identifies `dir`, and its snapshots, in the catalog's record of imports. If empty, the member's name does.
+  std::string directory_id = {};
 };
 
 }  // namespace weir::engine

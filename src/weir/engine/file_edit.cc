@@ -78,12 +78,12 @@ void sort_entries(const sql::Catalog& catalog, ObjectsFile& file) {
   std::ranges::sort(file.objects, {}, [&](const ObjectEntry& entry) { return places.at(entry.name); });
 }
 
+}  // namespace
+
 std::string resume_statement(const ObjectEntry& entry) {
   const bool is_plain = entry.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
   return fmt::format("ALTER {} {} RESUME", ascii_upper(entry.kind), is_plain ? entry.name : as_identifier(entry.name));
 }
-
-}  // namespace
 
 RemainingObjects without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
                               const std::vector<std::string>& creates) {

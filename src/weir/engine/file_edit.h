@@ -27,6 +27,8 @@ RemainingObjects without_unit(const Objects& objects, const std::string& unit, c
 // `rest.catalog` is the catalog after the statements. Returns the objects that they create or replace.
 Names apply_statements(const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options, const Owners& owners,
                        RemainingObjects& rest);
+// "ALTER SINK name RESUME"
+std::string resume_statement(const ObjectEntry& entry);
 void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file);
 // Pauses the objects of EngineOptions::crashed. Returns false if none of them exists.
 bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file);

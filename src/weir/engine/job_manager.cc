@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_reports.h"
 #include "weir/engine/rename_plan.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/streams/encode/row_encoder.h"
@@ -38,13 +40,6 @@ bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   return !a.is_alert() || std::get<alert::Definition>(a.definition).text == std::get<alert::Definition>(b.definition).text;
 }
 
-bool can_keep_running(const RunningJob& job, const JobSpec& wanted) {
-  if (!std::ranges::is_permutation(job.spec().dataflows, wanted.dataflows, is_same_text)) return false;
-  if (job.is_paused()) return !wanted.paused.empty();
-  // A failed job may show rows that were never stored.
-  return !job.is_stopped() && (wanted.paused.empty() || !job.has_failed());
-}
-
 // Whether the job builds a view that is to replace another.
 bool builds_replacement(const Objects& objects, uint64_t id) {
   return std::ranges::any_of(objects.file.objects, [&](const ObjectEntry& entry) { return entry.job == id && entry.previous; });
@@ -61,7 +56,32 @@ bool needs_other_version(const Objects& objects, uint64_t id, const JobSpec& job
   });
 }
 
+// The owner's status of an object, for the rows that `follower` has. It may be null.
+streams::JobStatus with_local_frontier(const ObjectReport& remote, const RunningJob* follower) {
+  streams::JobStatus status = remote.status;
+  if (follower == nullptr || !follower->is_open()) return status;
+  status.frontier = follower->status(remote.name).frontier;
+  if (status.frontier.epoch >= remote.changed_epoch) {
+    // Epochs that change nothing are not stored.
+    status.frontier.watermark = std::max(status.frontier.watermark, remote.status.frontier.watermark);
+    status.frontier.now = std::max(status.frontier.now, remote.status.frontier.now);
+  }
+  status.is_catching_up = status.is_catching_up || status.frontier.epoch < remote.caught_up_epoch;
+  return status;
+}
+
 }  // namespace
+
+bool has_same_dataflows(const JobSpec& a, const JobSpec& b) {
+  return std::ranges::is_permutation(a.dataflows, b.dataflows, is_same_text);
+}
+
+bool can_keep_running(const RunningJob& job, const JobSpec& wanted) {
+  if (!has_same_dataflows(job.spec(), wanted)) return false;
+  if (job.is_paused()) return !wanted.paused.empty();
+  // A failed job may show rows that were never stored.
+  return !job.is_stopped() && (wanted.paused.empty() || !job.has_failed());
+}
 
 JobManager::JobManager(EngineContext& context, ObjectStore& store)
     : context_(context),
@@ -82,28 +102,35 @@ std::string JobManager::job_dir(uint64_t id) const { return fmt::format("{}/job-
 
 const RunningJob* JobManager::serving(std::string_view name) const {
   const ObjectEntry* const entry = store_.objects().entry(name);
-  const auto found = entry == nullptr ? jobs_.end() : jobs_.find(entry->serving_job());
-  return found == jobs_.end() ? nullptr : found->second.get();
+  if (entry == nullptr) return nullptr;
+  if (const auto found = jobs_.find(entry->serving_job()); found != jobs_.end()) return found->second.get();
+  const JobReplica* const replica = context_.failover->scheduler().replica(entry->serving_job());
+  return replica == nullptr ? nullptr : replica->job();
 }
+
+bool JobManager::is_shared() const { return context_.failover->is_active(); }
 
 streams::JobStatus JobManager::status(std::string_view name) const {
   const Objects& objects = store_.objects();
   const RunningJob* const job = serving(name);
   streams::JobStatus status = job == nullptr ? streams::JobStatus() : job->status(name);
+  if (const ObjectReport* const remote = reports().remote_object(name)) status = with_local_frontier(*remote, job);
   if (const auto invalid = objects.invalid.find(name); invalid != objects.invalid.end()) status.failure = invalid->second;
   const ObjectEntry* const entry = objects.entry(name);
   // The job is being reopened.
   if (!status.failure && job == nullptr && entry != nullptr && entry->pause)
     status.failure = Error(ErrorCode::kUnavailable, entry->pause->reason);
-  const auto successor = entry != nullptr && entry->previous ? jobs_.find(entry->job) : jobs_.end();
-  if (status.failure || successor == jobs_.end()) return status;
-  if (const std::optional<Error> reason = successor->second->stop_reason(name))
-    status.failure = reason->within("serving rows of the previous definition, because the new definition has stopped");
+  if (status.failure || entry == nullptr || !entry->previous) return status;
+  std::optional<Error> reason;
+  if (const auto successor = jobs_.find(entry->job); successor != jobs_.end()) reason = successor->second->stop_reason(name);
+  if (const ObjectReport* const remote = reports().remote_object(entry->job, name); remote != nullptr && remote->is_stopped)
+    reason = remote->status.failure;
+  if (reason) status.failure = reason->within("serving rows of the previous definition, because the new definition has stopped");
   return status;
 }
 
-std::unique_ptr<RunningJob> JobManager::make_job(uint64_t id, JobSpec spec) {
-  return std::make_unique<RunningJob>(context_, dispatcher_, readers_.get(), job_dir(id), std::move(spec),
+std::unique_ptr<RunningJob> JobManager::make_job(JobStorage storage, JobSpec spec) {
+  return std::make_unique<RunningJob>(context_, dispatcher_, readers_.get(), std::move(storage), std::move(spec),
                                       [this] { connect_inputs(); });
 }
 
@@ -149,38 +176,56 @@ Task<Result<void>> JobManager::remove_unused_directories() {
 }
 
 Task<void> JobManager::stop_all() {
+  for (const auto& [id, job] : jobs_) {
+    for (const DataflowDefinition& dataflow : job->spec().dataflows) {
+      if (const alert::AlertDataflow* const alert = job->alert(dataflow.name)) dispatcher_.drain(*alert);
+    }
+  }
   for (const auto& [id, job] : jobs_) co_await job->stop();
   jobs_.clear();
-  co_await readers_->close();
+  connect_inputs();
 }
+
+Task<void> JobManager::close() { co_await readers_->close(); }
 
 Task<void> JobManager::stop_job(uint64_t id) {
   if (const auto found = jobs_.find(id); found != jobs_.end()) co_await found->second->stop();
 }
 
 Task<void> JobManager::restart(uint64_t id) {
+  if (is_shared()) co_return context_.failover->scheduler().restart(id);
   co_await stop_job(id);
   co_await reconcile();
+}
+
+void JobManager::note_unauthorized(Unauthorized unauthorized) {
+  for (const auto& [name, reason] : unauthorized) {
+    if (!unauthorized_.contains(name)) context_.env.log.warning("{}: {}", name, reason.message());
+  }
+  unauthorized_ = std::move(unauthorized);
+  needs_authorization_split_ = !unauthorized_.empty();
 }
 
 Task<Result<void>> JobManager::set_unauthorized(Unauthorized unauthorized) {
   const auto is_same = [](const auto& a, const auto& b) {
     return a.first == b.first && a.second.message() == b.second.message();
   };
-  if (std::ranges::equal(unauthorized, unauthorized_, is_same)) co_return Result<void>();
-  for (const auto& [name, reason] : unauthorized) {
-    if (!unauthorized_.contains(name)) context_.env.log.warning("{}: {}", name, reason.message());
-  }
-  unauthorized_ = std::move(unauthorized);
+  if (!needs_authorization_split_ && std::ranges::equal(unauthorized, unauthorized_, is_same)) co_return Result<void>();
+  note_unauthorized(std::move(unauthorized));
   Objects next = store_.objects();
   isolate_dataflows(next, [&](uint64_t, const DataflowDefinition& dataflow) { return unauthorized_.contains(dataflow.name); });
-  if (next.file.next_job != store_.objects().file.next_job) co_return co_await commit(std::move(next));
-  co_await reconcile();
-  co_return Result<void>();
+  Result<void> split;
+  const bool needs_split = next.file.next_job != store_.objects().file.next_job;
+  if (needs_split) split = co_await commit(std::move(next));
+  if (!needs_split || (is_shared() && !split)) co_await reconcile();
+  // All members attempt the split. The next check repeats it, in case the other change was an unrelated one.
+  needs_authorization_split_ = is_shared() && !split;
+  co_return split || split.error().code() == ErrorCode::kConcurrentTransactions ? Result<void>() : split;
 }
 
 Task<Result<void>> JobManager::commit(Objects next, Names new_dataflows) {
   normalize_jobs(next);
+  if (is_shared()) co_return co_await context_.failover->commit(std::move(next), &new_dataflows, nullptr);
   Result<void> done = co_await write_new_jobs(&next, &new_dataflows);
   if (done) {
     // If this fails, the file may still have been replaced, so the new directories stay until the next start.
@@ -193,8 +238,12 @@ Task<Result<void>> JobManager::commit(Objects next, Names new_dataflows) {
 }
 
 Task<Result<void>> JobManager::commit_renames(RenamePlan* plan) {
-  Result<void> done = co_await write_renamed_jobs(plan);
-  if (done) {
+  const Names no_new_dataflows;
+  Result<void> done;
+  if (!is_shared()) done = co_await write_renamed_jobs(plan);
+  if (is_shared()) {
+    done = co_await context_.failover->commit(std::move(plan->next), &no_new_dataflows, plan);
+  } else if (done) {
     done = co_await store_.commit(std::move(plan->next));
   } else {
     (void)co_await remove_unused_directories();
@@ -243,14 +292,14 @@ Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) 
   }
   if (successors.empty()) co_return Result<void>();
   spec.paused.clear();
-  const std::unique_ptr<RunningJob> job = make_job(id, std::move(spec));
+  const std::unique_ptr<RunningJob> job = make_job({job_dir(id)}, std::move(spec));
   WEIR_CO_CHECK(co_await job->open());
   for (const std::string& name : successors) {
     const uint64_t old = store_.objects().entry(name)->job;
     co_await stop_job(old);
     if (jobs_.at(old)->has_abandoned_epoch()) {
       // Its successors take over from its last stored epoch.
-      std::unique_ptr<RunningJob> stored = make_job(old, jobs_.at(old)->spec());
+      std::unique_ptr<RunningJob> stored = make_job({job_dir(old)}, jobs_.at(old)->spec());
       destroy_job(old);
       WEIR_CO_CHECK(co_await stored->open());
       co_await stored->stop();
@@ -263,6 +312,7 @@ Task<Result<void>> JobManager::write_inherited_state(uint64_t id, JobSpec spec) 
 }
 
 Task<void> JobManager::reconcile() {
+  if (is_shared()) co_return context_.failover->scheduler().update_specs(context_.failover->revision());
   std::map<uint64_t, JobSpec> wanted = desired_jobs();
   std::set<uint64_t> obsolete;
   for (const auto& [id, job] : jobs_) {
@@ -295,8 +345,21 @@ void JobManager::destroy_job(uint64_t id) {
   for (const auto& [other, job] : jobs_) job->unsubscribe(*removed.mapped());
 }
 
+void JobManager::adopt(uint64_t id, std::unique_ptr<RunningJob> job) {
+  job->start();
+  jobs_.emplace(id, std::move(job));
+  ++opened_jobs_;
+  connect_inputs();
+  context_.notifier.notify();
+}
+
+void JobManager::remove(uint64_t id) {
+  destroy_job(id);
+  connect_inputs();
+}
+
 Task<void> JobManager::open_job(uint64_t id, JobSpec spec) {
-  std::unique_ptr<RunningJob> job = make_job(id, std::move(spec));
+  std::unique_ptr<RunningJob> job = make_job({job_dir(id)}, std::move(spec));
   // A corrupt job must not prevent the others from starting.
   const Result<void> opened = co_await job->open();
   if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());

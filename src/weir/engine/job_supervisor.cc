@@ -40,10 +40,10 @@ Task<void> JobSupervisor::check() {
   if (context_.env.executor.now() < retry_at_) co_return;
   if (std::optional<Objects> next = next_objects()) {
     const Result<void> stored = co_await jobs_.commit(std::move(*next));
-    if (!stored) {
+    if (!stored) handled_failures_.clear();
+    if (!stored && stored.error().code() != ErrorCode::kConcurrentTransactions) {
       context_.env.log.error("cannot store a change of the SQL jobs; will retry: {}", stored.error().describe());
       retry_at_ = context_.env.executor.now() + kStoreRetry;
-      handled_failures_.clear();
     }
   }
   if (!jobs_.has_failed_job()) co_return;
@@ -82,6 +82,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
       isolate_failure(id, *job, changed());
   }
   for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (!jobs_.jobs().contains(entry.job)) continue;  // another node supervises it
     if (entry.previous && is_replacement_ready(entry.job)) {
       changed().entry(entry.name)->previous.reset();
       changed().previous_dataflows.erase(entry.name);

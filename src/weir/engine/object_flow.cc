@@ -1,9 +1,9 @@
 #include "weir/engine/object_flow.h"
 
-#include <algorithm>
 #include <set>
+#include <string_view>
 
-#include "weir/engine/running_job.h"
+#include "weir/engine/definitions.h"
 
 namespace weir::engine {
 
@@ -13,15 +13,14 @@ void set_flow_names(ObjectFlow& flow, const sql::Object& object) {
   flow.dead_letter_topic = object.dead_letter_topic;
 }
 
-void set_flow_figures(ObjectFlow& flow, const RunningJob& job, std::string_view name) {
-  const auto dataflow = std::ranges::find(job.spec().dataflows, name, &DataflowDefinition::name);
-  if (!job.is_open() || dataflow == job.spec().dataflows.end()) return;
+void set_flow_figures(ObjectFlow& flow, const DataflowDefinition& dataflow,
+                      const std::vector<streams::StepStatistics>& statistics) {
   flow.input_rows = flow.memory_bytes = flow.spilled_bytes = 0;
   // The steps of the plan come first, in pre-order. Inputs and shared steps are listed at each of their uses.
-  std::vector<const streams::PlanNode*> open{dataflow->plan().get()};
+  std::vector<const streams::PlanNode*> open{dataflow.plan().get()};
   std::set<std::string_view> inputs;
   std::set<const streams::PlanNode*> counted_steps;
-  for (const streams::StepStatistics& step : job.statistics(name)) {
+  for (const streams::StepStatistics& step : statistics) {
     if (!open.empty()) {
       const streams::PlanNode& node = *open.back();
       open.pop_back();

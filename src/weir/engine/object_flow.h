@@ -1,9 +1,10 @@
 // Describes what an object reads and writes, and the work and memory of its dataflow. Performs no I/O.
 #pragma once
 
-#include <string_view>
+#include <vector>
 
 #include "weir/engine/engine.h"
+#include "weir/streams/step_statistics.h"
 
 namespace weir::sql {
 struct Object;
@@ -11,11 +12,12 @@ struct Object;
 
 namespace weir::engine {
 
-class RunningJob;
+struct DataflowDefinition;
 
 // Sets the names of the inputs and topics. They are empty if the object's definition is redacted.
 void set_flow_names(ObjectFlow& flow, const sql::Object& object);
-// Sets the figures of the dataflow `name`, if the job is open and has it.
-void set_flow_figures(ObjectFlow& flow, const RunningJob& job, std::string_view name);
+// Sets the figures of a dataflow whose job is open.
+void set_flow_figures(ObjectFlow& flow, const DataflowDefinition& dataflow,
+                      const std::vector<streams::StepStatistics>& statistics);
 
 }  // namespace weir::engine

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/failover/catalog_state.h"
 #include "weir/engine/file_edit.h"
 
 namespace weir::engine {
@@ -22,6 +23,10 @@ Task<Result<bool>> ObjectStore::open() {
   const Result<Bytes> bytes = co_await runtime::read_file(disk, path(), kObjectsReadBytesMax);
   if (!bytes && bytes.error().code() == ErrorCode::kNotFound) co_return true;
   if (!bytes) co_return fail(bytes.error());
+  if (is_catalog_copy(as_text(*bytes))) {
+    catalog_copy_ = as_text(*bytes);
+    co_return true;
+  }
   Result<ObjectsFile> file = parse_objects_file(as_text(*bytes));
   if (!file) co_return fail(file.error().within(path()));
   if (apply_crashes(context_.options.crashed, *file)) {
@@ -34,6 +39,8 @@ Task<Result<bool>> ObjectStore::open() {
 }
 
 Task<Result<void>> ObjectStore::lock_directory() {
+  WEIR_CO_CHECK(co_await directory_turn_.acquire(context_.env.executor));
+  const runtime::HeldPermit turn(directory_turn_);
   if (lock_ != nullptr) co_return Result<void>();
   WEIR_CO_CHECK(co_await context_.env.disk.create_directories(context_.options.dir));
   WEIR_CO_TRY(lock_, co_await context_.env.disk.lock(context_.options.dir + "/.lock"));
@@ -46,6 +53,11 @@ Result<void> ObjectStore::check_size(const ObjectsFile& next) const {
   return fail(
       SqlState::kProgramLimitExceeded,
       fmt::format("the statements of all objects would exceed {} MiB; drop some objects first", kObjectsFileBytesMax >> 20));
+}
+
+Task<Result<void>> ObjectStore::write_catalog_copy(std::string text) {
+  WEIR_CO_CHECK(co_await lock_directory());
+  co_return co_await runtime::write_file_atomically(context_.env.disk, path(), to_bytes(text));
 }
 
 Task<Result<void>> ObjectStore::commit(Objects next) {

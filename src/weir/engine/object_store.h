@@ -3,7 +3,8 @@
 // Owner: Engine, on its shard.
 //
 // Invariants:
-// - objects() always equals the content of the file `objects`. The file is replaced by a rename.
+// - objects() always equals the content of the file `objects`, which is replaced by a rename. Once the objects are shared
+//   (failover/failover.h), the file is a copy of the shared catalog instead.
 // - The directory is created with the first object.
 #pragma once
 
@@ -12,6 +13,7 @@
 
 #include "weir/engine/context.h"
 #include "weir/engine/objects.h"
+#include "weir/runtime/semaphore.h"
 
 namespace weir::engine {
 
@@ -29,6 +31,17 @@ class ObjectStore {
   // Stores `next` and makes it current. After an error the objects are unchanged.
   Task<Result<void>> commit(Objects next);
 
+  // The content of the file, if open() has found a copy of a shared catalog; objects() is empty then. Otherwise empty.
+  std::string take_catalog_copy() { return std::move(catalog_copy_); }
+  Task<Result<void>> write_catalog_copy(std::string text);
+  // Makes `next` current without storing it.
+  void replace(Objects next) { objects_ = std::move(next); }
+  // Why the objects are not in the shared catalog although they should be; otherwise empty.
+  const std::string& import_problem() const { return import_problem_; }
+  void set_import_problem(std::string problem) { import_problem_ = std::move(problem); }
+  // The objects change only under this lock.
+  runtime::Semaphore& ddl_lock() { return ddl_lock_; }
+
   // References into the result are valid until the next commit(): do not keep them across a co_await.
   const Objects& objects() const { return objects_; }
 
@@ -37,7 +50,11 @@ class ObjectStore {
 
   EngineContext& context_;
   std::unique_ptr<runtime::FileLock> lock_;
+  runtime::Semaphore directory_turn_{1};  // for lock_directory()
+  runtime::Semaphore ddl_lock_{1};
   Objects objects_;
+  std::string catalog_copy_;
+  std::string import_problem_;
 };
 
 }  // namespace weir::engine

@@ -15,6 +15,7 @@ namespace weir::engine {
 namespace {
 
 Result<void> plan_statement(const StoredStatement& statement, sql::Catalog& catalog, Definitions& definitions) {
+  WEIR_CHECK(check_planner_version(statement.planner));
   catalog.set_planner_version(statement.planner);
   catalog.set_resolutions(sql::stored_resolutions(statement.sql, statement.resolution));
   const Result<std::vector<sql::Prepared>> prepared = sql::prepare(statement.sql, catalog);

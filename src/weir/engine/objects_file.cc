@@ -35,10 +35,7 @@ Result<uint64_t> number_field(const codec::JsonValue& object, std::string_view n
 
 Result<int> planner_field(const codec::JsonValue& object) {
   WEIR_TRY(const uint64_t planner, number_field(object, "planner"));
-  if (planner >= 1 && planner <= sql::kPlannerVersion) return static_cast<int>(planner);
-  return fail(
-      ErrorCode::kUnsupportedVersion,
-      fmt::format("unsupported planner version {}; this release supports versions up to {}", planner, sql::kPlannerVersion));
+  return static_cast<int>(std::min<uint64_t>(planner, INT32_MAX));
 }
 
 // Writes the recipe as fields of the enclosing object.
@@ -196,17 +193,40 @@ std::string text_of(const ObjectsFile& file) {
   return text + "}\n";
 }
 
+Result<void> check_planner_version(int planner) {
+  if (planner >= 1 && planner <= sql::kPlannerVersion) return {};
+  return fail(
+      ErrorCode::kUnsupportedVersion,
+      fmt::format("unsupported planner version {}; this release supports versions up to {}", planner, sql::kPlannerVersion));
+}
+
+Result<void> check_planner_versions(const ObjectsFile& file) {
+  for (const ObjectEntry& entry : file.objects) {
+    WEIR_CHECK(check_planner_version(entry.planner));
+    for (const StoredStatement& one : entry.recipe.statements) WEIR_CHECK(check_planner_version(one.planner));
+    if (!entry.previous) continue;
+    for (const StoredStatement& one : entry.previous->recipe.statements) WEIR_CHECK(check_planner_version(one.planner));
+  }
+  return {};
+}
+
 Result<ObjectsFile> parse_objects_file(std::string_view text) {
   const Result<codec::JsonValue> parsed = codec::parse_json(text);
   if (!parsed) return fail(ErrorCode::kMalformedFile, parsed.error().message());
-  WEIR_TRY(const uint64_t version, number_field(*parsed, "version"));
+  WEIR_TRY(ObjectsFile file, parse_objects(*parsed));
+  WEIR_CHECK(check_planner_versions(file));
+  return file;
+}
+
+Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
+  WEIR_TRY(const uint64_t version, number_field(json, "version"));
   if (version < 1 || version > kVersion) {
     return fail(ErrorCode::kUnsupportedVersion,
                 fmt::format("unsupported file version {}; this release reads versions up to {}", version, kVersion));
   }
   ObjectsFile file;
-  WEIR_TRY(file.next_job, number_field(*parsed, "next_job"));
-  const codec::JsonValue* const objects = parsed->field("objects");
+  WEIR_TRY(file.next_job, number_field(json, "next_job"));
+  const codec::JsonValue* const objects = json.field("objects");
   if (objects == nullptr || objects->kind != codec::JsonValue::Kind::kArray)
     return fail(ErrorCode::kMalformedFile, "field \"objects\" is missing or is not an array");
   for (const codec::JsonValue& object : objects->items) {
@@ -231,7 +251,7 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
     if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));
     file.objects.push_back(std::move(entry));
   }
-  if (const codec::JsonValue* const topics = parsed->field("table_topics")) {
+  if (const codec::JsonValue* const topics = json.field("table_topics")) {
     for (const codec::JsonValue& item : topics->items) {
       TableTopic& topic = file.table_topics.emplace_back();
       WEIR_TRY(topic.name, text_field(item, "name"));

@@ -16,6 +16,10 @@
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
 
+namespace weir::codec {
+struct JsonValue;
+}
+
 namespace weir::sql {
 struct Resolution;
 }
@@ -92,5 +96,9 @@ struct ObjectsFile {
 
 std::string text_of(const ObjectsFile& file);
 Result<ObjectsFile> parse_objects_file(std::string_view text);
+// Unlike parse_objects_file(), accepts statements of later planner versions, which check_planner_versions() rejects.
+Result<ObjectsFile> parse_objects(const codec::JsonValue& json);
+Result<void> check_planner_versions(const ObjectsFile& file);
+Result<void> check_planner_version(int planner);
 
 }  // namespace weir::engine

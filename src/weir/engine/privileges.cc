@@ -169,14 +169,15 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
   co_return Result<void>();
 }
 
-Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects() {
+Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects(const Objects* objects) {
   std::map<std::string, Error, std::less<>> found;
   if (context_.options.authorizer == nullptr) co_return found;
+  if (objects == nullptr) objects = &store_.objects();
   RequirementsByOwner requirements;
-  for (const ObjectEntry& entry : store_.objects().file.objects) {
+  for (const ObjectEntry& entry : objects->file.objects) {
     Names done;
-    if (entry.job != 0 || store_.objects().catalog.find(entry.name)->source_connector != nullptr)
-      add_requirements(store_.objects(), entry, entry.name, done, requirements);
+    if (entry.job != 0 || objects->catalog.find(entry.name)->source_connector != nullptr)
+      add_requirements(*objects, entry, entry.name, done, requirements);
   }
   const auto pause = [&](const std::string& id, std::string_view why) {
     found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));

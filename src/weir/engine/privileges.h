@@ -31,8 +31,9 @@ class Privileges {
   Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
   // The owners of the objects that the statements create and reassign. Errors: kInvalidArgument, kTopicAuthorizationFailed.
   Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
-  // Views, sinks and alerts whose owners lack a permission, with the reason. The objects must not change during the call.
-  Task<std::map<std::string, Error, std::less<>>> unauthorized_objects();
+  // Views, sinks and alerts whose owners lack a permission, with the reason. The objects, by default those of the store, must
+  // not change during the call.
+  Task<std::map<std::string, Error, std::less<>>> unauthorized_objects(const Objects* objects = nullptr);
 
  private:
   Task<Result<NewOwner>> new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author);

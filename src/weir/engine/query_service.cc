@@ -1,14 +1,16 @@
 #include "weir/engine/query_service.h"
-#include "weir/engine/connector_report.h"
 
 #include <algorithm>
 
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
-#include "weir/engine/alert_tester.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/local_reads.h"
+#include "weir/engine/job_listing.h"
+#include "weir/engine/job_statements.h"
 #include "weir/engine/query_run.h"
-#include "weir/engine/step_report.h"
+#include "weir/engine/result_columns.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/engine/topic_history.h"
 #include "weir/engine/view_reading.h"
@@ -26,15 +28,6 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kTopicNamesMax = 30s;
-constexpr Duration kSuccessorMax = 10s;
-
-// The result columns of a SELECT.
-columnar::Schema columns_of(const sql::SelectRows& statement) {
-  columnar::Schema schema;
-  for (size_t i = 0; i < statement.names.size(); ++i)
-    schema.fields.push_back({statement.names[i], statement.plan->schema->fields[i].type});
-  return schema;
-}
 
 // Appends the rows of `batch` as values, and returns their memory size.
 size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<columnar::Value>>& rows) {
@@ -74,33 +67,26 @@ bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const s
   return now != nullptr && then != nullptr && now->kind == then->kind && *now->schema == *then->schema;
 }
 
-bool is_reading_statement(const sql::Prepared& one) {
-  return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::TextResult>(one.what) ||
-         std::holds_alternative<sql::AnalyzeQuery>(one.what) || std::holds_alternative<sql::ShowSteps>(one.what) ||
-         std::holds_alternative<sql::Subscribe>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what);
-}
-
-// Nullopt if the statement returns no rows.
-std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
-  if (const auto* const query = std::get_if<sql::SelectRows>(&one.what)) return columns_of(*query);
-  if (const auto* const subscribe = std::get_if<sql::Subscribe>(&one.what)) return *subscription_columns(*subscribe->schema);
-  if (const auto* const steps = std::get_if<sql::ShowSteps>(&one.what); steps != nullptr && !steps->style)
-    return statistics_columns();
-  if (std::holds_alternative<sql::TestAlert>(one.what)) return alert_test_columns();
-  if (std::holds_alternative<sql::ShowConnectors>(one.what)) return connector_columns();
-  return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
+bool lists_objects(const sql::Prepared& one) {
+  return std::holds_alternative<sql::ShowJobs>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what) ||
+         std::ranges::any_of(one.reads, [](const std::string& name) { return sql::system_table(name) != nullptr; });
 }
 
 std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
 
 }  // namespace
 
-columnar::Schema text_columns(std::string_view tag) {
-  return {{{tag == "EXPLAIN" ? "QUERY PLAN" : "answer", {.kind = columnar::TypeKind::kText}}}};
-}
-
 Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters,
                                                           auth::Caller caller, RequestPtr request) {
+  const uint64_t revision = context_.failover->revision();
+  Result<StatementDescription> described = co_await describe_once(sql, parameters, caller, request);
+  if (described) co_return described;
+  if (!co_await should_bind_again(&context_, revision, &described.error())) co_return described;
+  co_return co_await describe_once(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
+}
+
+Task<Result<StatementDescription>> QueryService::describe_once(std::string sql, std::vector<columnar::Type> parameters,
+                                                               auth::Caller caller, RequestPtr request) {
   sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
   if (request == nullptr) request = std::make_shared<Request>();
   catalog.set_session(session_of(request));
@@ -157,6 +143,21 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* c
 }
 
 Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request) {
+  const uint64_t revision = context_.failover->revision();
+  Result<PreparedQueries> queries = co_await prepare_queries_once(sql, caller, request);
+  bool is_outdated = false;
+  if (!queries) {
+    is_outdated = co_await should_bind_again(&context_, revision, &queries.error());
+  } else if (context_.failover->is_active() && std::ranges::any_of(queries->statements, lists_objects)) {
+    co_await refresh_before_listing(&context_);
+    is_outdated = context_.failover->revision() != revision;
+  }
+  if (!is_outdated) co_return queries;
+  co_return co_await prepare_queries_once(std::move(sql), caller, std::move(request));
+}
+
+Task<Result<PreparedQueries>> QueryService::prepare_queries_once(std::string sql, const auth::Caller* caller,
+                                                                 RequestPtr request) {
   PreparedQueries queries;
   queries.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
   queries.request->caller = *caller;
@@ -177,7 +178,8 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, con
   }
   const auto is_query = [](const sql::Prepared& one) {
     return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what) ||
-           std::holds_alternative<sql::RefreshView>(one.what) || std::holds_alternative<sql::TestAlert>(one.what);
+           std::holds_alternative<sql::RefreshView>(one.what) || std::holds_alternative<sql::TestAlert>(one.what) ||
+           is_job_statement(one);
   };
   if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
     queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
@@ -248,6 +250,10 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))
     co_return co_await show_steps(steps, &queries->caller);
   if (std::holds_alternative<sql::ShowConnectors>(prepared->what)) co_return co_await show_connectors(&queries->caller);
+  if (std::holds_alternative<sql::ShowJobs>(prepared->what)) {
+    const JobSummaries jobs = co_await visible_jobs(&context_, &jobs_, &privileges_, &queries->caller);
+    co_return StatementResult{.tag = "SHOW", .text = "", .rows = job_rows(jobs)};
+  }
   if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
     co_return fail(SqlState::kFeatureNotSupported,
                    "SUBSCRIBE requires a streaming result; send it alone, through a PostgreSQL client or POST /api/query");
@@ -273,7 +279,7 @@ Task<Result<std::string>> QueryService::stream_rows(const sql::SelectRows* state
 
 Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement, const PreparedQueries* queries,
                                                 QueryControl* control) {
-  ViewRows found{.schema = columns_of(*statement), .key = {}, .rows = {}, .frontier = {}};
+  ViewRows found{.schema = select_columns(*statement), .key = {}, .rows = {}, .frontier = {}};
   const auto append = [&](const columnar::Batch& batch) -> Result<size_t> { return append_value_rows(batch, found.rows); };
   WEIR_CO_TRY(found.warning, co_await stream_rows(statement, queries, control, append));
   co_return found;
@@ -283,6 +289,11 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
                                      QueryControl* control) {
   if (statement->backtest != nullptr) co_return co_await run_backtest(query, statement->backtest.get(), queries, control);
   co_await enable_effects(query, queries);
+  if (context_.failover->is_active()) {
+    std::vector<std::string> read = query->inputs();
+    std::erase_if(read, [&](const std::string& name) { return store_.objects().definitions.source(name) != nullptr; });
+    co_await load_objects(&context_, &jobs_, std::move(read), kLoadTimeMax, control->token());
+  }
   const Result<void> sampled = co_await context_.system_views->prepare(query->inputs(), control->token());
   WEIR_CO_CHECK(control->check());
   WEIR_CO_CHECK(sampled);
@@ -312,7 +323,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       if (!read.connectors.empty()) views.push_back(std::move(read));
     } else {
       WEIR_CO_TRY(const streams::View* const view,
-                  co_await wait_for_view(name, leaf_of(*statement->plan, name)->schema, control));
+                  co_await wait_for_view(&context_, &jobs_, name, leaf_of(*statement->plan, name)->schema, control));
       views.push_back(warnings_.subject(name));
       WEIR_CO_CHECK(query->add_snapshot(input, *view, make_read_request(*statement, name)));
     }
@@ -376,24 +387,6 @@ Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, Qu
   co_return control->check();
 }
 
-// Waits while the view's job is reopened, and while a replacement with other columns is being built.
-Task<Result<streams::View*>> QueryService::wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control) {
-  const Deadline patience = Deadline::at(context_.env.executor.now() + kSuccessorMax);
-  for (;;) {
-    const RunningJob* const job = jobs_.serving(name);
-    streams::View* const view = job == nullptr ? nullptr : job->view(name);
-    if (view != nullptr && view->schema() == *columns) co_return view;
-    if (job != nullptr && !job->is_open())
-      co_return fail(SqlState::kObjectNotInPrerequisiteState,
-                     fmt::format("view \"{}\" cannot be read; run SHOW CREATE for the reason", name));
-    const std::string_view state = view == nullptr ? "is starting" : "is being rebuilt with different columns; try again later";
-    if (!co_await context_.notifier.waiting.wait(context_.env.executor, patience, control->token())) {
-      WEIR_CO_CHECK(control->check());
-      co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", name, state));
-    }
-  }
-}
-
 Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
   const PreparedQueries& queries = cursor->queries();
   cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(queries.statements.front().what), &queries,
@@ -402,7 +395,10 @@ Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
 
 Task<void> QueryService::run_subscription(QueryService* self, Subscription* subscription) {
   const sql::Subscribe& statement = subscription->statement();
-  const Result<streams::View*> view = co_await self->wait_for_view(statement.view, statement.schema, &subscription->control());
+  co_await load_objects(&self->context_, &self->jobs_, std::vector(1, statement.view), kLoadTimeMax,
+                        subscription->control().token());
+  const Result<streams::View*> view =
+      co_await wait_for_view(&self->context_, &self->jobs_, statement.view, statement.schema, &subscription->control());
   if (!view) {
     subscription->end(view.error());
     co_return;

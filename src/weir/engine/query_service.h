@@ -50,6 +50,10 @@ class QueryService final : private SelectRunner {
   Task<void> close();
 
  private:
+  // These two use the objects that this process knows now.
+  Task<Result<PreparedQueries>> prepare_queries_once(std::string sql, const auth::Caller* caller, RequestPtr request);
+  Task<Result<StatementDescription>> describe_once(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
+                                                   RequestPtr request);
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
   // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
@@ -78,8 +82,6 @@ class QueryService final : private SelectRunner {
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
   static Task<void> run_subscription(QueryService* self, Subscription* subscription);
   Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized);
-  // Waits until the serving view has these columns, and returns it. Read it before the next co_await. Errors: kUnavailable.
-  Task<Result<streams::View*>> wait_for_view(std::string name, columnar::SchemaPtr columns, QueryControl* control);
 
   EngineContext& context_;
   const ObjectStore& store_;

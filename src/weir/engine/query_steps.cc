@@ -1,11 +1,11 @@
 // The statements of QueryService that inspect running objects: EXPLAIN ANALYZE, SHOW STATISTICS and SHOW CONNECTORS.
-#include <algorithm>
 #include <chrono>
 
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector_report.h"
+#include "weir/engine/failover/job_reports.h"
 #include "weir/engine/query_service.h"
 #include "weir/engine/step_report.h"
 #include "weir/sql/planner/explain_format.h"
@@ -39,21 +39,20 @@ Task<Result<StatementResult>> QueryService::show_steps(const sql::ShowSteps* sta
     co_return fail(ErrorCode::kTopicAuthorizationFailed,
                    fmt::format("permission denied for the definition of {} \"{}\"", sql::name_of(object->kind), name));
   }
-  const RunningJob* const job = jobs_.serving(name);
-  if (job == nullptr || !job->is_open()) {
+  const std::optional<ObjectReport> report = jobs_.reports().object(name);
+  const DataflowDefinition* const dataflow = jobs_.reports().serving_dataflow(name);
+  if (dataflow == nullptr || (report && !report->is_open)) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("{} \"{}\" is not running; run SHOW CREATE for the reason", sql::name_of(object->kind), name));
   }
-  const auto dataflow = std::ranges::find(job->spec().dataflows, name, &DataflowDefinition::name);
-  if (dataflow == job->spec().dataflows.end())
-    co_return fail(ErrorCode::kUnavailable, fmt::format("{} \"{}\" is starting", sql::name_of(object->kind), name));
+  if (!report) co_return fail(ErrorCode::kUnavailable, fmt::format("{} \"{}\" is starting", sql::name_of(object->kind), name));
   StatementResult result{.tag = statement->style ? "EXPLAIN" : "SHOW", .text = ""};
   if (statement->style) {
     result.text =
-        explain_dataflow(*dataflow, job->statistics(name), *statement->style, visible ? visible->filter(catalog) : catalog);
+        explain_dataflow(*dataflow, report->statistics, *statement->style, visible ? visible->filter(catalog) : catalog);
   } else {
     result.rows = ViewRows{
-        .schema = statistics_columns(), .key = {}, .rows = statistics_rows(*dataflow, job->statistics(name)), .frontier = {}};
+        .schema = statistics_columns(), .key = {}, .rows = statistics_rows(*dataflow, report->statistics), .frontier = {}};
   }
   std::vector<WarningSubject> subjects{warnings_.subject(name)};
   std::string warning = co_await warnings_.text(std::move(subjects), caller);

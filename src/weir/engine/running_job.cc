@@ -19,16 +19,31 @@ Dataflow* dataflow_named(const std::vector<Dataflow*>& dataflows, std::string_vi
   return found == dataflows.end() ? nullptr : *found;
 }
 
+constexpr Duration kJobReleaseTimeMax = 2s;
+
+class OpenCanceller final : public runtime::StopCallback {
+ public:
+  OpenCanceller(streams::Job& job, const runtime::StopToken& stop) : job_(job) {
+    if (!attach(stop) && stop.stop_requested()) job.cancel_open();
+  }
+
+ private:
+  void on_stop() override { job_.cancel_open(); }
+
+  streams::Job& job_;
+};
+
 Task<void> run_sink_writer(streams::SinkWriter* writer, runtime::StopToken stop) { co_await writer->run(stop); }
 
 }  // namespace
 
-RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, std::string dir,
+RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, JobStorage storage,
                        JobSpec spec, Callback<> on_view_ready)
     : context_(context),
       dispatcher_(dispatcher),
       spec_(std::move(spec)),
       on_view_ready_(on_view_ready),
+      is_follower_(!storage.topic.name.empty()),
       inputs_([this] {
         input_changes_.notify_all();
         job_->wake();
@@ -56,35 +71,44 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, st
       made.push_back(std::move(alert));
     }
   }
-  streams::JobOptions options{.dir = std::move(dir),
+  streams::JobOptions options{.dir = std::move(storage.dir),
                               .memory_max = context.options.memory_max,
                               .budget = &context.budget,
                               .readers = readers,
                               .workers = context.workers.get(),
                               .on_published = [this] { on_published(); },
-                              .spill_max = context.options.spill_max};
+                              .spill_max = context.options.spill_max,
+                              .state_topic = std::move(storage.topic),
+                              .keeps_only_results = storage.keeps_only_results};
   if (!inputs_.is_empty()) options.inputs = &inputs_;
   job_ = std::make_unique<streams::Job>(context.env, context.cluster, spec_.sources, std::move(made), std::move(options));
 }
 
 RunningJob::~RunningJob() = default;
 
-Task<Result<void>> RunningJob::open() {
+Task<Result<void>> RunningJob::open(runtime::StopToken stop) {
   if (spec_.dataflows.empty()) co_return Result<void>();
+  OpenCanceller canceller(*job_, stop);
   const Result<void> opened = co_await job_->open();
   is_open_ = opened.has_value();
   if (!opened) failure_ = opened.error().within("its state cannot be opened");
-  if (!opened || is_paused()) job_->release_state();
+  if (!opened && is_follower_ && opened.error().code() == ErrorCode::kUnknownTopicId) {
+    failure_ = opened.error().within(
+        "its state was lost with its topic; drop the object and create it again, which reads the records that its sources still "
+        "have");
+  }
+  if (!opened || (is_paused() && !is_follower_)) job_->release_state();
   co_return opened;
 }
 
 void RunningJob::start() {
+  if (std::exchange(is_follower_, false) && is_open_ && is_paused()) job_->release_state();
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
   for (size_t input = 0; input < spec_.inputs.size(); ++input) {
     if (context_.system_views->contains(spec_.inputs[input].name)) subscribe_to_system_view(input);
   }
-  for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_);
+  for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_, requires_relay_);
   tasks_.spawn(&RunningJob::run_job, this);
   for (streams::TopicSink* const sink : sinks_) {
     if (sink->definition().is_transactional)
@@ -112,6 +136,9 @@ Task<void> RunningJob::run_job(RunningJob* self) {
   const Result<void> ended = co_await self->job_->run(stop);
   self->inputs_.close();
   if (ended || stop.stop_requested()) co_return;
+  // The job continues elsewhere, or here with a new topic.
+  const streams::ReplicaStatus replica = self->job_->replica_status();
+  if (replica.is_fenced || replica.is_lost) co_return self->observer_();
   self->failure_ = ended.error();
   self->on_view_ready_();
   self->context_.notifier.notify();
@@ -119,7 +146,8 @@ Task<void> RunningJob::run_job(RunningJob* self) {
 
 void RunningJob::on_published() {
   if (is_stopped()) return;
-  update_caught_up();
+  if (!is_follower_) update_caught_up();
+  if (is_follower_ && observer_) observer_();
   context_.notifier.notify();
 }
 
@@ -138,11 +166,17 @@ void RunningJob::update_caught_up() {
 Task<void> RunningJob::stop() {
   if (is_stopped()) co_return;
   if (is_started_) {
+    for (const alert::AlertDataflow* const alert : alerts_) dispatcher_.drain(*alert);
     for (alert::AlertDataflow* const alert : alerts_) co_await dispatcher_.remove(*alert);
   }
   stop_.request_stop();
   (void)co_await tasks_.join();
   inputs_.close();
+}
+
+Task<void> RunningJob::release() {
+  co_await stop();
+  co_await job_->release({Deadline::at(context_.env.executor.now() + kJobReleaseTimeMax), runtime::StopToken()});
 }
 
 Task<void> RunningJob::pause(PauseReasons reasons) {
@@ -262,6 +296,8 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
   }
   if (const connect::ConnectorSinkWriter* const writer = connector_writer(dataflow); writer != nullptr && !status.failure)
     status.failure = writer->transient_error();
+  if (const alert::AlertDataflow* const sender = alert(dataflow); sender != nullptr && !status.failure)
+    status.failure = dispatcher_.transient_error(*sender);
   return status;
 }
 

@@ -30,21 +30,42 @@ class ConnectorSinkWriter;
 
 namespace weir::engine {
 
+// Where the state of a job is. See JobOptions.
+struct JobStorage {
+  std::string dir;
+  chain::LogTopic topic = {};
+  bool keeps_only_results = false;
+};
+
 class RunningJob {
  public:
   // `on_view_ready` is called when a view may have become available through subscribable_view().
-  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, std::string dir, JobSpec spec,
-             Callback<> on_view_ready);
+  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, JobStorage storage,
+             JobSpec spec, Callback<> on_view_ready);
   ~RunningJob();
 
   // Restores the dataflows from the epoch log. Propagates errors from Job::open, which status() also reports.
-  Task<Result<void>> open();
+  Task<Result<void>> open(runtime::StopToken stop = {});
   // Runs the job and its sinks in the background, unless it is paused or could not be opened.
   void start();
   // Stops the job. When the call resolves, all published epochs are durable.
   Task<void> stop();
   // Stops the job permanently, and reports these reasons.
   Task<void> pause(PauseReasons reasons);
+
+  // These are for a job whose state is in a topic.
+  //
+  // Stops the job, and releases and closes its log. Required before destruction.
+  Task<void> release();
+  // `observer` is called after each epoch of a follower, and when a running job ends by itself.
+  void set_observer(Callback<> observer) { observer_ = observer; }
+  // Changes the reasons of a job that has not been started.
+  void set_pause_reasons(PauseReasons reasons) { spec_.paused = std::move(reasons); }
+  // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
+  void require_mail_relay() { requires_relay_ = true; }
+  streams::Job& job() const { return *job_; }
+  // Whether the job only follows its log, and another member may be running it.
+  bool is_follower() const { return is_follower_; }
 
   // Takes over the keys that the sink `name` of a stopped job has written. Errors: kDiskError if spilled keys cannot be read.
   Task<Result<void>> inherit_keys(std::string_view name, const RunningJob* predecessor);
@@ -102,6 +123,8 @@ class RunningJob {
   alert::Dispatcher& dispatcher_;
   JobSpec spec_;
   Callback<> on_view_ready_;
+  Callback<> observer_;
+  bool is_follower_;
   streams::JobInputs inputs_;
   runtime::WaitQueue input_changes_;
   std::vector<streams::View*> views_;                     // owned by job_
@@ -115,6 +138,7 @@ class RunningJob {
   Names caught_up_;
   bool is_open_ = false;
   bool is_started_ = false;
+  bool requires_relay_ = false;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;
 };

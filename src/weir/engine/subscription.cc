@@ -7,8 +7,13 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_health.h"
+#include "weir/engine/failover/job_reports.h"
+#include "weir/engine/failover/local_reads.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/view_reading.h"
+#include "weir/engine/view_warnings.h"
 #include "weir/streams/batch_bytes.h"
 
 namespace weir::engine {
@@ -28,6 +33,10 @@ uint64_t subscription_backlog_max(const QueryControl& control) {
 
 std::unexpected<Error> subscription_error(SqlState state, std::string_view view, std::string_view reason, std::string_view hint) {
   return fail(query_error(state, fmt::format("the subscription to view \"{}\" has ended because {}", view, reason), hint));
+}
+
+std::vector<columnar::Batch> all_rows_of_view(const streams::View& view) {
+  return view.snapshot({.equals = {}, .order = {}, .limit = std::numeric_limits<size_t>::max(), .accepts_any_order = true});
 }
 
 }  // namespace
@@ -62,14 +71,55 @@ void Subscription::add_ready(const EpochChanges& changes) {
 }
 
 Result<void> Subscription::add_snapshot(const streams::View& view) {
-  const streams::ReadRequest everything{
-      .equals = {}, .order = {}, .limit = std::numeric_limits<size_t>::max(), .accepts_any_order = true};
   EpochChanges snapshot{.epoch = view.changed_epoch(), .time = context_.env.clock.wall_ms() * 1000, .batches = {}};
-  WEIR_CHECK(read_view(control_, [&] { snapshot.batches = view.snapshot(everything); }));
+  WEIR_CHECK(read_view(control_, [&] { snapshot.batches = all_rows_of_view(view); }));
   add_ready(snapshot);
   update_memory_usage();
   changed_.notify_all();
   return control_.check();
+}
+
+void Subscription::on_view_closed() {
+  remember_rows();
+  view_ = nullptr;
+}
+
+void Subscription::remember_rows() {
+  if (view_ == nullptr || !context_.failover->is_active() || control_.is_stopped()) return;
+  const ObjectEntry* const entry = store_.objects().entry(statement().view);
+  if (entry == nullptr || entry->since_us != since_us_) return;
+  // The rows are held twice at the end. If they do not fit, the subscription ends with an error that asks for a new one.
+  QueryControl reading(context_.env, {control_.bytes_max() / 2, &context_.budget}, queries_.text);
+  EpochChanges rows;
+  if (!read_view(reading, [&] { rows.batches = all_rows_of_view(*view_); })) return;
+  for (columnar::Batch& batch : rows.batches) {
+    batch.weights.resize(batch.rows, 1);
+    for (int64_t& weight : batch.weights) weight = -weight;
+  }
+  remembered_bytes_ = epoch_change_bytes(rows);
+  remembered_ = std::move(rows.batches);
+  update_memory_usage();
+}
+
+Result<void> Subscription::add_difference(const streams::View& view, uint64_t epoch) {
+  changed_epoch_ = std::max(changed_epoch_ + 1, epoch);
+  EpochChanges changes{.epoch = changed_epoch_, .time = context_.env.clock.wall_ms() * 1000, .batches = {}};
+  WEIR_CHECK(read_view(control_, [&] { changes.batches = all_rows_of_view(view); }));
+  changes.batches.insert(changes.batches.end(), remembered_->begin(), remembered_->end());
+  remembered_.reset();
+  remembered_bytes_ = backlog_bytes_ = 0;
+  for (const EpochChanges& earlier : std::exchange(backlog_, {})) add_ready(earlier);
+  add_ready(changes);
+  update_memory_usage();
+  changed_.notify_all();
+  return control_.check();
+}
+
+void Subscription::update_warning() {
+  const std::string problem = health_of_job(context_, store_.objects().entry(statement().view)->serving_job()).problem;
+  if (std::exchange(is_outdated_, !problem.empty()) || problem.empty()) return;
+  warning_ = warning_line(fmt::format("changes of view \"{}\" may be delayed, because {}", statement().view, problem));
+  changed_.notify_all();
 }
 
 Task<Result<void>> Subscription::run(streams::View* view, Privileges* privileges) {
@@ -80,6 +130,7 @@ Task<Result<void>> Subscription::run(streams::View* view, Privileges* privileges
   view_ = view;
   view_->add_observer(*this);
   WEIR_CO_CHECK(follow_view());
+  update_warning();
   if (statement().has_snapshot) WEIR_CO_CHECK(add_snapshot(*view));
   runtime::Executor& executor = context_.env.executor;
   for (MonoTime next_check = executor.now() + kSubscriberCheck;;) {
@@ -87,6 +138,8 @@ Task<Result<void>> Subscription::run(streams::View* view, Privileges* privileges
     WEIR_CO_CHECK(control_.check());
     WEIR_CO_CHECK(follow_view());
     if (executor.now() < next_check) continue;
+    keep_loaded(context_, jobs_, statement().view);
+    update_warning();
     WEIR_CO_CHECK(co_await privileges->require(&queries_.request->caller, queries_.request->required));
     next_check = executor.now() + kSubscriberCheck;
   }
@@ -110,14 +163,20 @@ Result<void> Subscription::follow_view() {
   const RunningJob* const job = jobs_.serving(name);
   if (job == nullptr) return {};
   streams::View* const view = job->view(name);
-  if (view == nullptr || job->stop_reason(name)) {
+  const ObjectReport* const remote = job->is_follower() ? jobs_.reports().remote_object(name) : nullptr;
+  if (view == nullptr || job->stop_reason(name) || (remote != nullptr && remote->is_stopped && !remote->is_paused)) {
     return subscription_error(kInterrupted, name, job->is_paused() ? "the view is paused" : "the view has stopped",
                               "Run SHOW CREATE for the reason.");
   }
   if (view == view_) return {};
   // A job is reopened when one of its other objects changes. The view then has the same rows, unless epochs were not stored.
+  // From a topic it is reopened with the rows of any later epoch, or of another owner.
+  remember_rows();
   detach();
-  if (view->changed_epoch() != 0 || job->status().frontier.epoch < changed_epoch_)
+  const uint64_t epoch = job->status().frontier.epoch;
+  if (remembered_)
+    WEIR_CHECK(add_difference(*view, epoch));
+  else if (context_.failover->is_active() || view->changed_epoch() != 0 || epoch < changed_epoch_)
     return subscription_error(kInterrupted, name, "the view was restarted", kAgain);
   view_ = view;
   view_->add_observer(*this);
@@ -125,7 +184,7 @@ Result<void> Subscription::follow_view() {
 }
 
 void Subscription::on_view_changed(const std::vector<columnar::Batch>& changes) {
-  changed_epoch_ = view_->changed_epoch();
+  changed_epoch_ = std::max(changed_epoch_ + 1, view_->changed_epoch());
   is_too_slow_ = is_too_slow_ || backlog_bytes_ > subscription_backlog_max(control_);
   if (is_too_slow_ || control_.is_stopped()) return discard_rows();
   backlog_.push_back({changed_epoch_, context_.env.clock.wall_ms() * 1000, changes});
@@ -153,6 +212,10 @@ Task<Result<ResultChunk>> Subscription::fetch(Deadline deadline) {
   size_t bytes = 0;
   while (bytes < kFetchedBytesMax) {
     WEIR_CO_CHECK(control_.check());
+    if (!warning_.empty() && found.batches.empty()) {  // it comes without rows
+      found.warning = std::exchange(warning_, {});
+      break;
+    }
     if (!ready_.empty()) {
       const size_t size = streams::memory_bytes(ready_.front());
       bytes += size;

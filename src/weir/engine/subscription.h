@@ -6,10 +6,12 @@
 //
 // Invariants:
 // - The rows that were fetched up to the end of an epoch add up to the view's rows at that epoch, less the omitted snapshot.
+// - If its job is reopened from a topic, the difference between the old and the new rows is one epoch.
 // - The view never waits for the client.
 //
 // Errors: a subscription ends only with an error. 42P01 if the view is dropped; 55000 if it is replaced, is paused, stops or
-// loses epochs; 54000 if the client is too far behind; kTopicAuthorizationFailed. Also propagates errors from QueryControl.
+// loses epochs of its directory; 54000 if the client is too far behind; kTopicAuthorizationFailed. Also propagates errors from
+// QueryControl.
 #pragma once
 
 #include <deque>
@@ -49,14 +51,19 @@ class Subscription final : public RowStream, private streams::ViewObserver {
 
  private:
   void on_view_changed(const std::vector<columnar::Batch>& changes) override;
-  void on_view_closed() override { view_ = nullptr; }
+  void on_view_closed() override;
 
   Result<void> add_snapshot(const streams::View& view);
   // Checks that the view still runs, and attaches to it again after its job was reopened.
   Result<void> follow_view();
+  // Copies the rows of `view_` before it is replaced by that of another job, if the state is in a topic.
+  void remember_rows();
+  // Continues with `view`, whose rows may differ from the remembered ones.
+  Result<void> add_difference(const streams::View& view, uint64_t epoch);
+  void update_warning();
   void detach();
   void discard_rows();
-  void update_memory_usage() { control_.set_working_bytes(backlog_bytes_ + ready_bytes_); }
+  void update_memory_usage() { control_.set_working_bytes(backlog_bytes_ + ready_bytes_ + remembered_bytes_); }
   void add_ready(const EpochChanges& changes);
 
   EngineContext& context_;
@@ -71,7 +78,11 @@ class Subscription final : public RowStream, private streams::ViewObserver {
   // These identify the version of the view that is followed.
   int64_t since_us_ = 0;
   bool is_previous_version_ = false;
-  uint64_t changed_epoch_ = 0;
+  uint64_t changed_epoch_ = 0;  // the last that the client gets; a new owner may repeat epoch numbers
+  std::optional<std::vector<columnar::Batch>> remembered_;
+  uint64_t remembered_bytes_ = 0;
+  bool is_outdated_ = false;  // the client was warned
+  std::string warning_;       // not fetched yet
 
   std::deque<columnar::Batch> ready_;  // the snapshot, or one epoch, as result rows
   std::deque<EpochChanges> backlog_;

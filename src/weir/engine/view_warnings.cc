@@ -88,6 +88,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
   else if (status.is_catching_up)
     add("is catching up");
+  if (!subject.import_problem.empty()) add("is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
   for (const std::string& input : subject.stale_inputs) add(input);
   for (const RowIssue& issue : status.issues) add(issue_text(issue, subject, shows_details));
   for (const auto& [name, connector] : subject.connectors) {

@@ -20,7 +20,8 @@ struct WarningSubject {
   bool has_ttl = false;                 // the object has a ttl, or reports the issues of a view that has one
   // By name: its own connector, and those of the sources that it reads.
   std::vector<std::pair<std::string, connect::Status>> connectors = {};
-  std::vector<std::string> stale_inputs = {};  // the warnings of the system views that it reads, directly or not
+  std::vector<std::string> stale_inputs = {};  // why its rows are outdated; each continues a sentence and names no object
+  std::string import_problem = {};             // see ObjectStore::import_problem()
 };
 
 // Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without

@@ -44,7 +44,11 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   // Clients expect the binary header in one message with the first row. It has no flags and no extension.
   std::string header = std::string(kCopySignature).append(8, '\0');
   for (;;) {
-    if (rows.awaits_changes()) WEIR_CO_CHECK(co_await connection_.send());
+    while (rows.awaits_changes()) {
+      WEIR_CO_CHECK(co_await connection_.send());
+      WEIR_CO_TRY(const std::string warning, co_await rows.await_changes());
+      warn(warning);
+    }
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
     if (!has_row) break;
     if (is_binary) {

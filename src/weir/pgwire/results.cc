@@ -20,9 +20,11 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
         out_.empty_message('s');
         co_return Result<void>();
       }
-      if (rows->awaits_changes()) {
-        if (is_fetch && sent > 0) break;  // FETCH waits only for the first row
+      if (rows->awaits_changes() && is_fetch && sent > 0) break;  // FETCH waits only for the first row
+      while (rows->awaits_changes()) {
         WEIR_CO_CHECK(co_await connection_.send());
+        WEIR_CO_TRY(const std::string warning, co_await rows->await_changes());
+        warn(warning);
       }
       WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
       if (!has_row) break;

@@ -42,13 +42,23 @@ Task<Result<void>> RowReader::resume() {
   co_return Result<void>();
 }
 
+Task<Result<void>> RowReader::fetch() {
+  Result<engine::FetchedRows> more = co_await calls_->wait_for(calls_->backend().fetch(fetched_.cursor));
+  if (!more) co_return close_with_error(more.error());  // an abandoned fetch may have taken rows
+  fetched_ = std::move(*more);
+  batch_ = 0;
+  co_return Result<void>();
+}
+
+Task<Result<std::string>> RowReader::await_changes() {
+  if (fetched_.warning.empty()) WEIR_CO_CHECK(co_await fetch());
+  co_return std::exchange(fetched_.warning, {});
+}
+
 Task<Result<bool>> RowReader::has_next() {
   while (batch_ == fetched_.batches.size()) {
     if (fetched_.cursor == 0) co_return false;
-    Result<engine::FetchedRows> more = co_await calls_->wait_for(calls_->backend().fetch(fetched_.cursor));
-    if (!more) co_return close_with_error(more.error());  // an abandoned fetch may have taken rows
-    fetched_ = std::move(*more);
-    batch_ = 0;
+    WEIR_CO_CHECK(co_await fetch());
   }
   co_return true;
 }

@@ -30,7 +30,11 @@ class RowReader {
   // Whether another row is available, fetching more if needed. Errors: propagates errors from the query; kCancelled.
   Task<Result<bool>> has_next();
   // Whether the rows are those of a subscription, and has_next() would wait until its view changes.
-  bool awaits_changes() const { return batch_ == fetched_.batches.size() && request_ != nullptr && request_->is_subscription; }
+  bool awaits_changes() const {
+    return batch_ == fetched_.batches.size() && fetched_.cursor != 0 && request_ != nullptr && request_->is_subscription;
+  }
+  // Call while awaits_changes(). Waits for rows or for a warning, and returns the warning. Errors: as for has_next().
+  Task<Result<std::string>> await_changes();
   // The current row. Valid after has_next() returned true.
   const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
   uint32_t row() const { return row_; }
@@ -40,6 +44,7 @@ class RowReader {
   const std::string& warning() const { return fetched_.warning; }
 
  private:
+  Task<Result<void>> fetch();
   void close();
   std::unexpected<Error> close_with_error(Error error);
 

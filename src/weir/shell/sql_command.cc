@@ -1,8 +1,9 @@
-// weir sql.
+// weir sql, weir sql jobs and weir sql move.
 #include <unistd.h>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/command/client_command.h"
 #include "weir/command/client_properties.h"
 #include "weir/command/command.h"
@@ -10,6 +11,7 @@
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/command/words.h"
+#include "weir/postgres/quote.h"
 #include "weir/shell/find_server.h"
 #include "weir/shell/history_file.h"
 #include "weir/shell/shell.h"
@@ -35,6 +37,8 @@ usage: weir sql [options]                     open an interactive shell with his
        weir sql -f FILE [options]             run a file and exit
        weir sql load FILE [options]           deploy a file, replacing the objects of its previous version
        weir sql run FILE [options]            run the views and alerts of a file against any Kafka cluster
+       weir sql jobs [options]                show where each job runs
+       weir sql move JOB NODE [options]       move a job to another node
 
   -c, --command SQL           statements to run; repeatable
   -f, --file FILE             file to run; repeatable; - means standard input, which is also the default when
@@ -57,6 +61,42 @@ examples
 See docs/sql.md for the SQL reference. In the shell, \? lists the backslash commands.
 )";
 
+constexpr std::string_view kSqlJobsPage = R"(weir sql jobs: show where each SQL job runs
+
+usage: weir sql jobs [options]
+
+Runs SHOW JOBS, which lists each job with its objects, state, owner, standbys, lag and the replicas of its state.
+
+  --server HOST:PORT          the weir.postgres.listener of any node (default: a node running on this machine)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --format FORMAT             table, expanded, tabs, csv or json, as for weir sql
+  --json                      same as --format json
+
+example
+  weir sql jobs --server node2:5433
+)";
+
+constexpr std::string_view kSqlMovePage = R"(weir sql move: move a SQL job to another node
+
+usage: weir sql move JOB NODE [options]
+
+Runs ALTER JOB ... MOVE TO. The job keeps running until the destination has its state, and returns there whenever that
+node is available. Jobs that are connected to it by views move with it.
+
+  JOB                         a job number, or the name of a materialized view, sink, alert or source with a connector
+  NODE                        a node ID, a member of weir sql run --group, or default to remove an earlier choice
+  --server HOST:PORT          the weir.postgres.listener of any node (default: a node running on this machine)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --format FORMAT             table, expanded, tabs, csv or json, as for weir sql
+  --json                      same as --format json
+
+examples
+  weir sql move revenue 3
+  weir sql move 7 default
+)";
+
 struct SqlArgs {
   std::vector<std::string> words;
   std::vector<std::string> texts;
@@ -69,7 +109,7 @@ struct SqlArgs {
 };
 
 int reject_argument(const std::string& word) {
-  const std::string nearest = command::nearest_word(word, {"run", "load"});
+  const std::string nearest = command::nearest_word(word, {"run", "load", "jobs", "move"});
   if (!nearest.empty())
     report(fmt::format("unknown command \"weir sql {}\"; did you mean {}?\nsee weir sql --help", word, nearest));
   else
@@ -164,21 +204,54 @@ int run_sql(const SqlArgs& args) {
   return kDone;
 }
 
+void declare_server_and_format(OptionList& options, SqlArgs& args) {
+  options.text("--server", args.server);
+  options.text("--command-config", args.config);
+  options.text("--data-dir", args.data_dir);
+  const auto format = options.one_of("--format", args.format, {std::begin(kFormatNames), std::end(kFormatNames)});
+  options.flag("--json", args.json).excludes(format);
+}
+
 std::function<int()> declare_sql(OptionList& options) {
   const auto args = std::make_shared<SqlArgs>();
   options.texts("words", args->words);
   const auto texts = options.texts("-c,--command", args->texts);
   options.texts("-f,--file", args->files).excludes(texts);
-  options.text("--server", args->server);
-  options.text("--command-config", args->config);
-  options.text("--data-dir", args->data_dir);
-  const auto format = options.one_of("--format", args->format, {std::begin(kFormatNames), std::end(kFormatNames)});
-  options.flag("--json", args->json).excludes(format);
+  declare_server_and_format(options, *args);
   return [args] { return run_sql(*args); };
+}
+
+std::function<int()> declare_sql_jobs(OptionList& options) {
+  const auto args = std::make_shared<SqlArgs>();
+  args->texts = {"SHOW JOBS"};
+  declare_server_and_format(options, *args);
+  return [args] { return run_sql(*args); };
+}
+
+std::string move_job_statement(std::string_view job, std::string_view node) {
+  constexpr std::string_view kSourceJobPrefix = "source ";  // as SHOW JOBS names it
+  const bool is_number = !job.empty() && job.find_first_not_of("0123456789") == std::string_view::npos;
+  if (job.starts_with(kSourceJobPrefix)) job.remove_prefix(kSourceJobPrefix.size());
+  return fmt::format("ALTER JOB {} MOVE TO {}", is_number ? std::string(job) : postgres::quote_identifier(job),
+                     equals_ignore_case(node, "default") ? "DEFAULT" : postgres::quote_literal(node));
+}
+
+std::function<int()> declare_sql_move(OptionList& options) {
+  const auto args = std::make_shared<SqlArgs>();
+  const auto move = std::make_shared<std::pair<std::string, std::string>>();
+  options.text("job", move->first).required();
+  options.text("node", move->second).required();
+  declare_server_and_format(options, *args);
+  return [args, move] {
+    args->texts = {move_job_statement(move->first, move->second)};
+    return run_sql(*args);
+  };
 }
 
 }  // namespace
 
 extern constinit const Command kSqlCommand{"sql", kSqlPage, &declare_sql};
+extern constinit const Command kSqlJobsCommand{"sql jobs", kSqlJobsPage, &declare_sql_jobs};
+extern constinit const Command kSqlMoveCommand{"sql move", kSqlMovePage, &declare_sql_move};
 
 }  // namespace weir::shell

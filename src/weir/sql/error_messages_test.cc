@@ -208,7 +208,8 @@ constexpr Mistake kMistakes[] = {
     {"DROP MATERIALIZED VIEW »cart", "materialized view \"cart\" does not exist", "did you mean \"carts\"?"},
     {"DROP TABLE »carts", "\"carts\" is not a table", "use DROP MATERIALIZED VIEW carts"},
     {"SHOW »TRIGGERS", "syntax error at or near \"TRIGGERS\"",
-     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, STATISTICS or CREATE "
+     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, STATISTICS or "
+     "CREATE "
      "and a name"},
     {"SHOW CREATE »cart", "object \"cart\" does not exist", "did you mean \"carts\"?"},
     {"EXPLAIN (»BUFFERS) SELECT 1", "EXPLAIN option \"buffers\" is not supported",
@@ -289,6 +290,8 @@ constexpr Mistake kMistakes[] = {
     {"CREATE VIEW »v AS SELECT * FROM topics.shop.events", "the columns that \"v\" reads are not known without a server",
      "declare a source with a column list"},
     {"SELECT * FROM topics.shop»-events", "a topic name that contains \"-\" must be quoted", "for example: topics.\"my-topic\""},
+    {"ALTER JOB »1.5 MOVE TO 2", "invalid job number", "SHOW JOBS lists the jobs"},
+    {"ALTER JOB 1 MOVE TO »''", "the node name is empty", ""},
     {"»ALTER VIEW big SET SCHEMA other", "ALTER supports only RENAME TO, OWNER TO, PAUSE, RESUME, REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
     {"DELETE FROM »events", "cannot change source \"events\"",

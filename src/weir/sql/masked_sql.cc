@@ -9,7 +9,7 @@ namespace weir::sql {
 namespace {
 
 constexpr std::string_view kMask = "'...'";
-constexpr std::string_view kDefiningWords[] = {"create", "drop", "alter", "reassign", "comment", "test"};
+constexpr std::string_view kDefiningWords[] = {"create", "drop", "alter", "reassign", "comment", "test", "restore"};
 
 class Masker {
  public:

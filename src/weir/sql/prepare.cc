@@ -96,16 +96,19 @@ Outline outline_of(std::string_view text) {
     if (const Identifier* const name = created_name(**statement); name != nullptr && !name->text.empty())
       outline.creates.push_back(name->text);
     const auto* const shown = std::get_if<ShowStatement>(&(*statement)->what);
-    outline.has_query =
-        outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
-        std::holds_alternative<BacktestStatement>((*statement)->what) ||
-        std::holds_alternative<InsertStatement>((*statement)->what) ||
-        std::holds_alternative<UpdateStatement>((*statement)->what) || ((*statement)->is_explain && !outline.topics.empty()) ||
-        std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
-        std::holds_alternative<TestAlertStatement>((*statement)->what) ||
-        std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
-        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
-        (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->name.text.starts_with(kTopicsSchema)));
+    outline.has_query = outline.has_query || std::holds_alternative<SelectStatement>((*statement)->what) ||
+                        std::holds_alternative<BacktestStatement>((*statement)->what) ||
+                        std::holds_alternative<InsertStatement>((*statement)->what) ||
+                        std::holds_alternative<UpdateStatement>((*statement)->what) ||
+                        ((*statement)->is_explain && !outline.topics.empty()) ||
+                        std::holds_alternative<CreateTableAsStatement>((*statement)->what) ||
+                        std::holds_alternative<TestAlertStatement>((*statement)->what) ||
+                        std::holds_alternative<RefreshViewStatement>((*statement)->what) ||
+                        std::holds_alternative<SubscribeStatement>((*statement)->what) ||
+                        std::holds_alternative<MoveJobStatement>((*statement)->what) ||
+                        std::holds_alternative<RestoreCatalogStatement>((*statement)->what) ||
+                        (shown != nullptr && (shown->is_statistics || shown->kind == "connector" || shown->kind == "job" ||
+                                              shown->name.text.starts_with(kTopicsSchema)));
   }
   return outline;
 }

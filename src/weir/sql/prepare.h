@@ -96,6 +96,14 @@ struct SnapshotTable {
   std::string table;  // "shop.orders"
 };
 struct ShowConnectors {};
+struct ShowJobs {};
+// ALTER JOB ... MOVE TO
+struct MoveJob {
+  uint64_t job = 0;         // if `object` is empty
+  std::string object = {};  // one of its objects, or a source with a connector
+  std::string member = {};  // empty for DEFAULT
+};
+struct RestoreCatalog {};
 struct RenameObject {
   std::string from;
   std::string to;
@@ -177,7 +185,7 @@ struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
-               RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard>
+               RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, ShowJobs, MoveJob, RestoreCatalog>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

@@ -20,6 +20,8 @@ views=16307 name:text kind:text state:text lag_records rows unsent memory_bytes 
   failed_rows is_stale:bool
 connectors=16308 name:text kind:text connector:text state:text lag_time:interval lag_bytes lag_records records dead_letters
   errors last_error_at:timestamptz is_stale:bool
+jobs=16309 job:text objects:text[] state:text owner:text standbys:text[] preferred_owner:text lag_records standby_lag_records
+  state_bytes replicas in_sync_replicas reason:text is_stale:bool
 )";
 
 bool is_system_view(std::string_view name) {

@@ -9,6 +9,7 @@
 
 #include "weir/base/amounts.h"
 #include "weir/base/assert.h"
+#include "weir/engine/job_listing.h"
 #include "weir/engine/object_store.h"
 #include "weir/engine/system/cluster_samples.h"
 #include "weir/engine/system/object_samples.h"
@@ -98,12 +99,17 @@ Task<void> SystemViews::run_sampler(SystemViews* self, Relation* relation) {
     if (!relation->is_subscribed && began >= relation->read_until) break;
     const bool is_restarting = began < self->started_at_ + kRestartPeriod;
     Result<Sample> sample;
-    if (relation->name == "weir.views")
+    if (relation->name == "weir.views") {
       sample = sample_views(self->engine_->objects(), is_restarting);
-    else if (relation->name == "weir.connectors")
+    } else if (relation->name == "weir.connectors") {
       sample = sample_connectors(self->engine_->objects(), is_restarting);
-    else
+    } else if (relation->name == "weir.jobs") {
+      JobSummaries jobs = self->engine_->jobs();
+      co_await add_replica_counts(&context, &jobs);
+      sample = sample_jobs(jobs);
+    } else {
       sample = co_await sample_cluster(&context.cluster, self->record_times_.get(), relation->name);
+    }
     if (context.stop.stop_requested()) break;
 
     const bool has_responded = sample.has_value();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/internal_topics.h"
+#include "weir/base/weir_topics.h"
 #include "weir/server/context.h"
 
 namespace weir::node {
@@ -72,8 +73,8 @@ bool BrokerAccessControl::is_allowed(const auth::Caller& caller, auth::Permissio
   // SQL writes to topics as the node, which may write to internal topics. Users must not inherit that permission.
   const bool reads = permission == auth::Permission::kRead || permission == auth::Permission::kDescribe ||
                      permission == auth::Permission::kDescribeConfigs;
-  if (requires_authentication() && !reads && !caller.is_owner && (is_internal_topic(topic) || is_written_by_nodes(topic)))
-    return false;
+  const bool is_reserved = is_internal_topic(topic) || is_written_by_nodes(topic) || is_sql_state_topic(topic);
+  if (requires_authentication() && !reads && !caller.is_owner && is_reserved) return false;
   // CREATE on the cluster allows creating any topic.
   return is_allowed_on(caller, permission, security::topic(topic)) ||
          (permission == auth::Permission::kCreate && is_allowed_on(caller, permission, security::kCluster));

@@ -97,6 +97,11 @@ Task<Result<std::vector<engine::ObjectStatus>>> CallerEngine::objects() {
   co_return co_await host_.call([&] { return engine->objects_for(caller_); });
 }
 
+Task<Result<engine::JobSummaries>> CallerEngine::jobs() {
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
+  co_return co_await host_.call([&] { return engine->jobs_for(caller_); });
+}
+
 Task<std::vector<Result<engine::ViewRows>>> CallerEngine::read(std::vector<engine::Engine::ReadQuery> queries) {
   const Result<engine::Engine*> engine = co_await host_.wait_for_engine();
   if (!engine) co_return std::vector<Result<engine::ViewRows>>(queries.size(), fail(engine.error()));

@@ -41,6 +41,7 @@ class CallerEngine final : public console::EngineAccess {
   Task<Result<engine::StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters,
                                                       std::shared_ptr<engine::Request> request) override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
+  Task<Result<engine::JobSummaries>> jobs() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
   Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;

@@ -116,6 +116,11 @@ Task<Result<ListObjects::Response>> ChildService::handle(ListObjects call) {
   co_return co_await engine.objects();
 }
 
+Task<Result<ListJobs::Response>> ChildService::handle(ListJobs call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  co_return co_await engine.jobs();
+}
+
 Task<Result<GetMetrics::Response>> ChildService::handle(GetMetrics /*call*/) { co_return co_await read_engine_metrics(&host_); }
 
 Task<Result<ReadViews::Response>> ChildService::handle(ReadViews call) {

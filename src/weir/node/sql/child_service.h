@@ -41,6 +41,7 @@ class ChildService {
 
   Task<Result<void>> handle(WaitForEngine call);
   Task<Result<ListObjects::Response>> handle(ListObjects call);
+  Task<Result<ListJobs::Response>> handle(ListJobs call);
   Task<Result<GetMetrics::Response>> handle(GetMetrics call);
   Task<Result<ReadViews::Response>> handle(ReadViews call);
   Task<Result<ReadDashboard::Response>> handle(ReadDashboard call);

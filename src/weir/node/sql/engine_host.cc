@@ -81,9 +81,9 @@ Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::Clien
   co_return opened;
 }
 
-Task<void> EngineHost::set_nodes(std::set<BrokerId> nodes) {
-  co_await runtime::call(caller_shard_, engine_shard_, [&nodes, engine = engine_] {
-    if (engine != nullptr) engine->set_nodes(std::move(nodes));
+Task<void> EngineHost::set_membership(engine::ClusterMembership membership) {
+  co_await runtime::call(caller_shard_, engine_shard_, [&membership, engine = engine_] {
+    if (engine != nullptr) engine->set_membership(std::move(membership));
   });
 }
 

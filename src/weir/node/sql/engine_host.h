@@ -6,7 +6,6 @@
 #pragma once
 
 #include <memory>
-#include <set>
 
 #include "weir/client/cluster.h"
 #include "weir/engine/engine.h"
@@ -32,9 +31,8 @@ class EngineHost {
   // Opens the engine on the cluster that `client` and `tls` describe. Propagates errors from Engine::open() and Dialer::secure().
   // If startup fails, every later call returns the same error.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
-  // Sets the nodes that are registered with the cluster (engine/cluster_membership.h). Makes a round trip to the engine's shard
-  // even without an engine.
-  Task<void> set_nodes(std::set<BrokerId> nodes);
+  // Makes a round trip to the engine's shard even without an engine.
+  Task<void> set_membership(engine::ClusterMembership membership);
   // Makes all state durable. Safe to call even if start() was never called. No other call may be in progress.
   Task<void> stop();
 

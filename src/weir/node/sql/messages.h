@@ -7,7 +7,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -37,11 +36,12 @@ struct ChildStart {
   std::optional<tls::Settings> tls;  // TLS settings for connections to other brokers
   std::map<std::string, std::string> crashed;  // objects to pause, with the reason
   std::vector<RejectedStatement> rejected;
+  std::string directory_id = {};  // see EngineOptions
 };
 
 struct Heartbeat {
   using Response = ProcessStats;
-  std::set<BrokerId> nodes;  // the nodes registered with the cluster
+  engine::ClusterMembership membership;
 };
 
 // --- from the broker to the SQL process ---
@@ -52,6 +52,10 @@ struct WaitForEngine {
 };
 struct ListObjects {
   using Response = std::vector<engine::ObjectStatus>;
+  auth::Caller caller;
+};
+struct ListJobs {
+  using Response = engine::JobSummaries;
   auth::Caller caller;
 };
 struct GetMetrics {
@@ -114,7 +118,7 @@ struct OpenSession {
 };
 
 using ChildRequest = std::variant<WaitForEngine, ListObjects, GetMetrics, ReadViews, WaitForChange, ListFirings, GetFiring,
-                                  CancelSession, RelayHttp, OpenSession, ReadDashboard>;
+                                  CancelSession, RelayHttp, OpenSession, ReadDashboard, ListJobs>;
 
 // --- from the SQL process to the broker ---
 

@@ -1,13 +1,13 @@
-// Tracks the set of registered brokers, for a task that reacts when it changes.
+// Derives the engine's ClusterMembership from the metadata, for a task that reacts when it changes.
 //
 // Owner: the component that subscribes it to the metadata.
 //
 // Shard: runs on the metadata shard.
 #pragma once
 
-#include <set>
-
-#include "weir/base/ids.h"
+#include "weir/base/callback.h"
+#include "weir/engine/cluster_membership.h"
+#include "weir/metadata/static_config.h"
 #include "weir/metadata/subscriber.h"
 #include "weir/runtime/event.h"
 
@@ -15,19 +15,15 @@ namespace weir::node {
 
 class RegisteredNodes final : public metadata::MetadataSubscriber {
  public:
-  runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override {
-    if (delta.changed_brokers().empty()) co_return;
-    std::set<BrokerId> nodes;
-    for (const auto& [id, broker] : image->brokers) nodes.insert(id);
-    if (nodes == nodes_) co_return;
-    nodes_ = std::move(nodes);
-    changed_.set();
-  }
+  // Call it before subscribing. `self` has this node's ID and address. `on_catalog` is called for each image that has the shared
+  // SQL catalog, or a backup's request for the objects.
+  void start(engine::ClusterMembership self, const metadata::StaticConfig& config, Callback<> on_catalog);
+  runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
-  // Returns the current set and clears the change flag.
-  std::set<BrokerId> take() {
+  // Returns the current membership and clears the change flag.
+  engine::ClusterMembership take() {
     changed_.reset();
-    return nodes_;
+    return membership_;
   }
   // Errors: kDeadlineExceeded, kCancelled.
   runtime::Task<Result<void>> wait(runtime::Executor& executor, Deadline deadline, runtime::StopToken stop) {
@@ -35,7 +31,9 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
   }
 
  private:
-  std::set<BrokerId> nodes_;
+  engine::ClusterMembership membership_;
+  const metadata::StaticConfig* config_ = nullptr;
+  Callback<> on_catalog_;
   runtime::Event changed_;
 };
 

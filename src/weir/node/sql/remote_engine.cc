@@ -25,6 +25,11 @@ Task<Result<std::vector<engine::ObjectStatus>>> RemoteEngine::objects() {
   co_return co_await call(ListObjects{caller_});
 }
 
+Task<Result<engine::JobSummaries>> RemoteEngine::jobs() {
+  if (supervisor_.is_unused()) co_return engine::JobSummaries();
+  co_return co_await call(ListJobs{caller_});
+}
+
 Task<std::vector<Result<engine::ViewRows>>> RemoteEngine::read(std::vector<engine::Engine::ReadQuery> queries) {
   const size_t count = queries.size();
   Result<ReadViews::Response> views = fail(ErrorCode::kNotFound, "this node has no views");

@@ -23,6 +23,7 @@ class RemoteEngine final : public console::EngineReader {
 
   bool is_ready() const override;
   Task<Result<std::vector<engine::ObjectStatus>>> objects() override;
+  Task<Result<engine::JobSummaries>> jobs() override;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override;
   Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
   // Change numbers increase monotonically across restarts of the process.

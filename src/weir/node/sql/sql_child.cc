@@ -51,6 +51,7 @@ class SqlChild {
   static Task<void> start_engine(SqlChild* self) {
     engine::EngineOptions options = self->options_.engine;
     options.membership = self->start_.membership;
+    options.directory_id = self->start_.directory_id;
     options.crashed = self->start_.crashed;
     options.workers.work_time_max = SqlInstance::kMissedHeartbeatsMax * SqlInstance::kHeartbeatInterval;
     if (self->start_.requires_login) options.authorizer = &self->broker_;
@@ -78,7 +79,7 @@ class SqlChild {
     for (;;) {
       WEIR_CO_TRY(Heartbeat heartbeat, co_await receive_message<Heartbeat>(control));
       const bool is_recovering = !engine_started_.is_set() && environment_.executor.now() < recovery_end;
-      if (!is_recovering) co_await host_.set_nodes(std::move(heartbeat.nodes));
+      if (!is_recovering) co_await host_.set_membership(std::move(heartbeat.membership));
       WEIR_CO_CHECK(co_await send_message(control, options_.process == nullptr ? ProcessStats() : options_.process->stats()));
     }
   }

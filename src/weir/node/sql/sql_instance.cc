@@ -46,7 +46,7 @@ Task<void> SqlInstance::close() {
   service_.audit_unfinished_changes();
 }
 
-// A heartbeat also carries the cluster's nodes, and is sent early when they change.
+// A heartbeat also carries the cluster's membership, and is sent early when that changes.
 Task<void> SqlInstance::send_heartbeats(SqlInstance* self, ChildStart start) {
   runtime::Executor& executor = self->context_.environment.executor;
   runtime::Stream* const control = self->control_.get();

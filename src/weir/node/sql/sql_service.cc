@@ -10,6 +10,7 @@
 #include "weir/node/sql/remote_engine.h"
 #include "weir/node/sql/session_relay.h"
 #include "weir/node/sql/sql_supervisor.h"
+#include "weir/storage/log_manager.h"
 
 namespace weir::node {
 namespace {
@@ -37,13 +38,16 @@ SqlService::~SqlService() = default;
 Task<Result<void>> SqlService::serve() {
   const NodeOptions& options = context_.options;
   if (options.sql_launcher == nullptr) co_return Result<void>();
+  // Once the catalog is shared, this node has objects to serve and jobs to take, also if its directory is empty.
+  nodes_.start({.node = options.server.node_id, .address = address()}, options.static_config,
+               [this] { supervisor_->request_start(); });
   co_await broker_.services().metadata.subscribe(nodes_);
   is_serving_ = true;
   supervisor_->start(broker_.services(), access_control_, nodes_,
-                     {.membership = {.node = options.server.node_id, .address = address()},
-                      .requires_login = access_control_.requires_authentication(),
+                     {.requires_login = access_control_.requires_authentication(),
                       .broker = inter_broker_address(options),
-                      .tls = options.to_brokers.tls});
+                      .tls = options.to_brokers.tls,
+                      .directory_id = broker_.services().logs.directories().front().id.text()});
   // The engine reports any other error of its directory.
   const Result<runtime::DirEntry> objects = co_await context_.environment.disk.stat(options.engine.dir + "/objects");
   if (objects || objects.error().code() != ErrorCode::kNotFound) supervisor_->request_start();

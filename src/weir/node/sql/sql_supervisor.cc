@@ -78,7 +78,7 @@ Task<void> SqlSupervisor::run_process() {
   launch_error_.clear();
   const auto instance = std::make_shared<SqlInstance>(*context_, std::move(*process), ++launches_);
   environment_.log.info("started the SQL process (pid {})", instance->pid());
-  start_.membership.nodes = context_->nodes.take();
+  start_.membership = context_->nodes.take();
   start_.crashed = crashes_.objects_to_pause();
   start_.rejected = crashes_.rejected_statements(environment_.executor.now());
   co_await instance->start(start_);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/sql_state.h"
 #include "weir/console/local_sql_routes.h"
 #include "weir/node/auth/allow_all.h"
 #include "weir/node/http/http_service.h"
@@ -10,12 +11,17 @@
 #include "weir/node/http/process_metrics.h"
 #include "weir/node/sql/caller_engine.h"
 #include "weir/node/sql/local_sessions.h"
+#include "weir/node/sql/member_name.h"
 #include "weir/node/sql/pg_service.h"
 #include "weir/node/sql/view_metrics.h"
 #include "weir/node/version.h"
+#include "weir/runtime/task_group.h"
 
 namespace weir::node {
 namespace {
+
+constexpr Duration kGroupLoadWaitMax = 15s;  // before the process serves without its file
+constexpr Duration kGroupLoadRetryInterval = 1s;
 
 // Serves metrics and health checks, and provides the console with process information and its backends.
 class SqlPages final : public http::Handler, public console::NodeInfoSource, public console::UserBackendFactory {
@@ -81,6 +87,54 @@ class SqlPages final : public http::Handler, public console::NodeInfoSource, pub
   CallerEngine engine_;
 };
 
+// Loads the file of a process in a group, which takes over jobs meanwhile.
+struct GroupLoad {
+  // Whether the error is not caused by the statements.
+  static bool is_transient(const Error& error) {
+    if (error.sql_state() == SqlState::kObjectNotInPrerequisiteState) return true;
+    return error.code() != ErrorCode::kInvalidArgument && error.code() != ErrorCode::kUnsupportedFeature &&
+           error.code() != ErrorCode::kTopicAuthorizationFailed;
+  }
+
+  static void log_changes(runtime::Environment& environment, const std::vector<engine::ObjectChange>& changes) {
+    using Action = engine::ObjectChange::Action;
+    for (const engine::ObjectChange& change : changes) {
+      if (change.action == Action::kDropped || change.action == Action::kRebuilt)
+        environment.log.warning("{} {} \"{}\"", name_of(change.action), change.kind, change.name);
+    }
+  }
+
+  static Task<void> run(GroupLoad* self) {
+    runtime::Environment& environment = self->environment;
+    const StandaloneSqlOptions& options = self->options;
+    for (ErrorCode last_error = ErrorCode::kNone;;) {
+      const auto made = co_await self->engine.execute(options.sql, {.unit = options.unit, .skips_known_version = true});
+      if (made && self->attempted.is_set()) environment.log.info("loaded {}", options.unit);
+      if (made && !made->empty()) log_changes(environment, made->back().changes);
+      if (made || self->stop.stop_requested()) break;
+      if (!is_transient(made.error())) {
+        if (self->attempted.is_set()) environment.log.error("cannot load {}: {}", options.unit, made.error().describe());
+        self->outcome = fail(made.error());
+        break;
+      }
+      if (made.error().code() != last_error)
+        environment.log.warning("cannot load {} now; will retry: {}", options.unit, made.error().describe());
+      last_error = made.error().code();
+      self->attempted.set();
+      const MonoTime retry_at = environment.executor.now() + kGroupLoadRetryInterval;
+      if (!co_await runtime::sleep_until(environment.executor, retry_at, self->stop.token())) break;
+    }
+    self->attempted.set();
+  }
+
+  runtime::Environment& environment;
+  const StandaloneSqlOptions& options;
+  CallerEngine& engine;
+  runtime::Event attempted = {};
+  runtime::StopSource stop = {};
+  Result<void> outcome = {};
+};
+
 }  // namespace
 
 StandaloneSql::StandaloneSql(runtime::Environment environment, StandaloneSqlOptions options)
@@ -88,6 +142,11 @@ StandaloneSql::StandaloneSql(runtime::Environment environment, StandaloneSqlOpti
 
 Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   const EngineShards& shards = options_.shards;
+  const std::string& group = options_.engine.group;
+  if (!group.empty() && options_.engine.member.empty()) {
+    WEIR_CO_TRY(options_.engine.member, co_await default_member_name(&environment_, options_.engine.dir, options_.host_name));
+  }
+  options_.engine.directory_id = options_.host_name + ":" + options_.engine.dir;
   runtime::Event ready;
   EngineHost host(*shards.here, *shards.there, *shards.environment);
   CallerEngine engine(host);
@@ -103,7 +162,16 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
     http_service.serve();
     outcome = co_await host.start(options_.engine, {.bootstrap = options_.bootstrap, .client_id = "weir-sql"});
   }
-  if (outcome) {
+  GroupLoad load{environment_, options_, engine};
+  runtime::TaskGroup loading(environment_.executor);
+  if (outcome && !group.empty()) {
+    environment_.log.info("joining group {} as member {}", group, options_.engine.member);
+    loading.spawn(&GroupLoad::run, &load);
+    (void)co_await load.attempted.wait(environment_.executor, Deadline::at(environment_.executor.now() + kGroupLoadWaitMax),
+                                       stop);
+    load.attempted.set();
+    outcome = load.outcome;
+  } else if (outcome) {
     const auto made = co_await engine.execute(options_.sql, {.unit = options_.unit});
     if (!made) outcome = fail(made.error());
   }
@@ -120,6 +188,8 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   }
   (void)co_await pg_service.stop();
   co_await http_service.stop();
+  load.stop.request_stop();
+  (void)co_await loading.join();
   co_await host.stop();
   co_return outcome;
 }

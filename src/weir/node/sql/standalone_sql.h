@@ -22,13 +22,15 @@ struct StandaloneSqlOptions {
   std::string sql;   // executed as one unit
   std::string unit;  // the unit's name
   const Process* process = nullptr;
+  std::string host_name = {};  // for the default of EngineOptions::member
 };
 
 class StandaloneSql {
  public:
   StandaloneSql(runtime::Environment environment, StandaloneSqlOptions options);
 
-  // Serves until `stop`. Fails if the engine cannot be opened, a SQL statement fails, or a port cannot be bound.
+  // Serves until `stop`. Fails if the engine cannot be opened, a SQL statement fails, or a port cannot be bound. In a
+  // group, statements that only cannot be stored now are retried in the background.
   Task<Result<void>> run(runtime::StopToken stop);
 
  private:

@@ -119,16 +119,45 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
              });
 }
 
+void add_job_metrics(std::string& text, const engine::JobSummaries& all) {
+  uint64_t owned = 0;
+  uint64_t without_owner = 0;
+  uint64_t without_standby = 0;
+  for (const engine::JobSummary& job : all.jobs) {
+    owned += job.is_owned ? 1 : 0;
+    without_owner += job.state == "unassigned" ? 1 : 0;
+    without_standby += job.wants_standby && job.standbys.empty() ? 1 : 0;
+  }
+  add_metric(text, "weir_sql_jobs_owned", "gauge", "Jobs and connector sources that this node owns.", owned);
+  add_metric(text, "weir_sql_jobs_without_owner", "gauge", "Jobs and connector sources in the cluster that no node can run.",
+             without_owner);
+  add_metric(text, "weir_sql_jobs_without_standby", "gauge", "Jobs in the cluster that should have a standby but have none.",
+             without_standby);
+  add_metric(text, "weir_sql_job_takeovers_total", "counter", "Jobs that this node took over from an owner that had failed.",
+             all.takeovers);
+  add_metric(text, "weir_sql_group_connected", "gauge", "1 while this node is connected to the group that assigns jobs.",
+             all.is_connected ? 1 : 0);
+  add_metric(text, "weir_sql_catalog_failed", "gauge", "1 while the SQL catalog is lost or cannot be read by this release.",
+             all.has_catalog_failure ? 1 : 0);
+  MetricRows lag(text, "weir_sql_standby_lag_records", "gauge", "Records of the job's topic that its best standby has not read.");
+  for (const engine::JobSummary& job : all.jobs) {
+    if (job.is_owned && job.standby_lag_records >= 0) lag.add(fmt::format("sql_job=\"{}\"", job.job), job.standby_lag_records);
+  }
+}
+
 }  // namespace
 
 Task<EngineMetrics> read_engine_metrics(EngineHost* host) {
   const Result<engine::Engine*> engine = host->current_engine();
   if (!engine) co_return EngineMetrics();
-  co_return co_await host->call([&] { return EngineMetrics{(*engine)->objects(), (*engine)->memory_usage()}; });
+  co_return co_await host->call(
+      [&] { return EngineMetrics{(*engine)->objects(), (*engine)->memory_usage(), (*engine)->jobs()}; });
 }
 
 void add_engine_metrics(std::string& text, EngineMetrics metrics) {
   add_sql_memory_metrics(text, metrics.memory);
+  add_job_metrics(text, metrics.jobs);
+  std::erase_if(metrics.objects, [](const engine::ObjectStatus& object) { return object.is_remote; });
   add_connector_metrics(text, metrics.objects);
   add_view_metrics(text, std::move(metrics.objects));
 }

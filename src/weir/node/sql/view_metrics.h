@@ -1,10 +1,12 @@
-// Metrics of the SQL engine for /metrics: memory usage, and one series for each view, alert and sink.
+// Metrics of the SQL engine for /metrics: memory usage, the placement of jobs, and one series for each view, alert and sink
+// that runs in this process.
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "weir/engine/engine.h"
+#include "weir/engine/job_summary.h"
 #include "weir/streams/memory_budget.h"
 
 namespace weir::node {
@@ -12,6 +14,7 @@ namespace weir::node {
 struct EngineMetrics {
   std::vector<engine::ObjectStatus> objects;
   streams::MemoryUsage memory;
+  engine::JobSummaries jobs = {};
 };
 
 class EngineHost;

@@ -44,7 +44,7 @@ class SqlJobsSim : public SqlSim {
   }
 
   std::vector<alert::Firing> firings_of(std::string alert) {
-    return *world_.try_run(machine_, life_->engine.firings(std::move(alert), 100), 60s);
+    return **world_.try_run(machine_, life_->engine.firings(std::move(alert), 100), 60s);
   }
 
  private:

@@ -1,4 +1,4 @@
-// Tests cluster-wide SQL object names with engines on several simulated nodes.
+// Tests the claims of SQL object names, which a cluster uses while it has nodes of a release without the shared catalog.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -123,12 +123,12 @@ TEST_F(SqlNamesSim, existing_names_are_published_on_join) {
   EXPECT_THAT(ask(1, kMakeTotal), ElementsAre("CREATE MATERIALIZED VIEW"));
   world_.run_for(10s);
   EXPECT_FALSE(has_topic());
-  at(1).life->engine.set_nodes({BrokerId(1), BrokerId(2)});
+  at(1).life->engine.set_membership({BrokerId(1), "localhost:9095", {BrokerId(1), BrokerId(2)}});
   world_.run_for(5s);
   start(2);
   EXPECT_THAT(ask(2, "SELECT * FROM total"), ElementsAre(HasSubstr("belongs to node 1")));
   // Removing a node frees its names.
-  at(2).life->engine.set_nodes({BrokerId(2), BrokerId(3)});
+  at(2).life->engine.set_membership({BrokerId(2), "localhost:9195", {BrokerId(2), BrokerId(3)}});
   EXPECT_THAT(ask(2, "CREATE TABLE words (word text)"), ElementsAre("CREATE TABLE"));
   EXPECT_THAT(ask(2, kMakeTotal), ElementsAre("CREATE MATERIALIZED VIEW"));
 }

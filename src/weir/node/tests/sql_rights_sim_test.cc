@@ -346,7 +346,7 @@ TEST_F(SqlRightsSim, a_reader_of_an_alert_gets_no_secrets) {
     std::optional<std::string> seen;
     machine_.spawn(
         [](engine::Engine* engine, auth::Caller caller, std::optional<std::string>* seen) -> runtime::Task<void> {
-          std::vector<alert::Firing> firings = co_await engine->firings("", 10, caller);
+          std::vector<alert::Firing> firings = (co_await engine->firings("", 10, caller)).value();
           if (!firings.empty()) {
             const Result<alert::Firing> whole = co_await engine->firing(firings.front().id, caller);
             if (whole) firings.push_back(*whole);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/client/admin.h"
+#include "weir/client/admin_transactions.h"
 #include "weir/node/tests/sql_sim_fixture_test.h"
 
 namespace weir {
@@ -158,6 +159,81 @@ TEST_F(SqlSim, a_rejected_record_blocks_only_its_sink) {
   EXPECT_THAT(ask("SELECT count(*) FROM words WHERE word = 'a'"), ElementsAre("0"));
   ASSERT_TRUE(world_.run_until_true([&] { return !sink().job.failure && sink().unsent == 0; }, 180s));
   EXPECT_THAT(ask("SELECT length(_value) FROM topics.small"), ElementsAre("5", "5000", "4", "5"));
+}
+
+Task<Result<void>> copy_state_directory(runtime::Disk* from, runtime::Disk* to, std::string dir) {
+  WEIR_CO_CHECK(co_await to->create_directories(dir));
+  WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await from->list(dir));
+  for (const runtime::DirEntry& entry : entries) {
+    const std::string path = dir + "/" + entry.name;
+    if (entry.is_directory) {
+      WEIR_CO_CHECK(co_await copy_state_directory(from, to, path));
+      continue;
+    }
+    WEIR_CO_TRY(Bytes content, co_await runtime::read_file(*from, path, 1 << 30));
+    WEIR_CO_CHECK(co_await runtime::write_file_atomically(*to, path, std::move(content)));
+  }
+  co_return Result<void>();
+}
+
+// Property: two processes that send the same stored batches write each record once, even if neither knows of the other. Fails if
+// the one that falls behind takes OUT_OF_ORDER_SEQUENCE_NUMBER for a lost producer state and renumbers the remaining batches.
+TEST_F(SqlSim, two_senders_write_each_batch_once) {
+  constexpr uint64_t kBatches = 200;
+  const auto allow = [&](std::string bytes) {
+    bool is_done = false;
+    world_.run(machine_, allow_messages_of(life_.get(), "copies", std::move(bytes), &is_done));
+  };
+  const auto run_until_unsent = [&](EngineLife& life, uint64_t unsent_max) {
+    const auto has_sent = [&] {
+      if (!life.is_open) return false;
+      const std::vector<engine::ObjectStatus> objects = life.engine.objects();
+      return std::ranges::find(objects, "copies", &engine::ObjectStatus::name)->unsent <= unsent_max;
+    };
+    ASSERT_TRUE(world_.run_until_true(has_sent, 60s));
+  };
+  ASSERT_THAT(ask("CREATE TABLE numbers (n int); CREATE SINK copies AS SELECT n FROM numbers WITH (partitions = 1)"),
+              ElementsAre("CREATE TABLE", "CREATE SINK"));
+  world_.run_for(1s);
+  allow("20");
+  for (uint64_t i = 0; i < kBatches; ++i) {
+    ASSERT_THAT(ask(fmt::format("INSERT INTO numbers VALUES ({})", i)), ElementsAre("INSERT 0 1"));
+    world_.run_for(100ms);
+  }
+  allow("1000000");
+  stop();
+  runtime::SimNode& other = world_.add_node("other");
+  ASSERT_TRUE(world_.run(other, copy_state_directory(&machine_.environment().disk, &other.environment().disk, options_.dir)));
+
+  start();
+  run_until_unsent(*life_, kBatches - 1);
+  world_.pause(machine_, 5s);
+  EngineLife stale(other.environment(), options_);
+  other.spawn(&EngineLife::live, &stale);
+  run_until_unsent(stale, kBatches / 2);
+  world_.pause(other, 10s);
+  world_.run_for(20s);
+  EXPECT_THAT(ask("SELECT count(*), count(DISTINCT n) FROM topics.copies"), ElementsAre("200|200"));
+  world_.crash(other);
+}
+
+// Property: a transactional sink continues within seconds after another producer has initialized its transactional ID, at any
+// point of a transaction. Fails if it loses or repeats a row, or takes the error for a permanent one.
+TEST_F(SqlSim, a_fenced_sink_continues) {
+  ASSERT_THAT(ask("CREATE TABLE numbers (n int); CREATE SINK copies AS SELECT n FROM numbers WITH (transactional = true)"),
+              ElementsAre("CREATE TABLE", "CREATE SINK"));
+  world_.run_for(5s);
+  client::TransactionAdmin admin(life_->cluster);
+  const client::Patience patience{Deadline::never(), {}};
+  const auto listed = world_.run(machine_, admin.list(std::nullopt, patience));
+  ASSERT_TRUE(listed && listed->size() == 1);
+  const client::TransactionDescription transaction{.id = listed->front().id, .timeout = 1min};
+  for (int i = 1; i <= 30; ++i) {
+    ASSERT_THAT(ask(fmt::format("INSERT INTO numbers VALUES ({})", i)), ElementsAre("INSERT 0 1"));
+    world_.run_for(i * 2ms);
+    ASSERT_TRUE(world_.run(machine_, admin.fence(transaction, patience)));
+    expect_soon("SELECT count(*), count(DISTINCT n) FROM topics.copies", {fmt::format("{0}|{0}", i)});
+  }
 }
 
 }  // namespace

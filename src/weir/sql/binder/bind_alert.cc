@@ -16,9 +16,9 @@ namespace {
 
 using Notification = CreateAlert::Notification;
 
-constexpr std::string_view kEmailArguments[] = {"to",           "subject", "body", "html", "resolved_subject", "resolved_body",
-                                                "resolved_html"};
-constexpr std::string_view kWebhookArguments[] = {"url", "body", "resolved_body", "escape"};
+constexpr std::string_view kEmailArguments[] = {
+    "to", "subject", "body", "html", "resolved_subject", "resolved_body", "resolved_html", "on_doubt"};
+constexpr std::string_view kWebhookArguments[] = {"url", "body", "resolved_body", "escape", "on_doubt"};
 // alert/report.cc provides their values.
 constexpr std::string_view kBuiltinPlaceholders[] = {
     "alert.name", "alert.status", "alert.id",      "alert.dedup_key",    "alert.title",    "alert.text",
@@ -86,6 +86,9 @@ Result<Notification> bind_notification(const SourceText& text, const Notificatio
     if (name == "escape" && argument.value.text != "slack")
       return text.error_at(argument.value.at, SqlState::kInvalidParameterValue, "invalid value for argument \"escape\"",
                            "the only value is 'slack'");
+    if (name == "on_doubt" && argument.value.text != "resend" && argument.value.text != "skip")
+      return text.error_at(argument.value.at, SqlState::kInvalidParameterValue, "invalid value for argument \"on_doubt\"",
+                           "supported values: 'resend', 'skip'");
     WEIR_CHECK(check_template(text, argument.value, schema));
     result.arguments.emplace_back(name, argument.value.text);
   }

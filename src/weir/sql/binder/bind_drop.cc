@@ -153,6 +153,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {
   if (statement.is_statistics) return bind_show_steps(context, statement);
   if (statement.kind == "connector") return Prepared{"SHOW", ShowConnectors{}};
+  if (statement.kind == "job") return Prepared{"SHOW", ShowJobs{}};
   if (statement.kind.empty()) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
     if (object == nullptr) return undefined_object(context, statement.name, "");

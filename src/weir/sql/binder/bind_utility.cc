@@ -1,4 +1,5 @@
-// Binds ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA and REFRESH MATERIALIZED VIEW.
+// Binds ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA, REFRESH MATERIALIZED VIEW, ALTER JOB and RESTORE CATALOG.
+#include <charconv>
 #include <optional>
 #include <string>
 #include <vector>
@@ -96,6 +97,28 @@ Result<Prepared> bind_statement(const StatementContext& context, const RefreshVi
                                  fmt::format("\"{}\" is not a materialized view", other->name));
   WEIR_TRY(const ObjectPtr view, object_named(context, statement.view, "materialized view", false, "REFRESH"));
   return Prepared{"REFRESH MATERIALIZED VIEW", RefreshView{view->name}, false, {view->name}};
+}
+
+Result<Prepared> bind_statement(const StatementContext& context, const MoveJobStatement& statement) {
+  MoveJob move;
+  if (statement.member) {
+    move.member = statement.member->text;
+    if (move.member.empty()) return context.text.error_at(statement.member->at, SqlState::kSyntaxError, "the node name is empty");
+  }
+  if (statement.is_number) {
+    const std::string& digits = statement.job.text;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), move.job);
+    if (error != std::errc() || end != digits.data() + digits.size())
+      return context.text.error_at(statement.job.at, SqlState::kSyntaxError, "invalid job number", "SHOW JOBS lists the jobs");
+  } else {
+    WEIR_TRY(const ObjectPtr object, object_named(context, statement.job, "", false, "ALTER"));
+    move.object = object->name;
+  }
+  return Prepared{"ALTER JOB", std::move(move)};
+}
+
+Result<Prepared> bind_statement(const StatementContext& /*context*/, const RestoreCatalogStatement& /*statement*/) {
+  return Prepared{"RESTORE CATALOG", RestoreCatalog{}};
 }
 
 }  // namespace weir::sql

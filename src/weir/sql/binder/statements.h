@@ -42,6 +42,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSch
 Result<Prepared> bind_statement(const StatementContext& context, const RefreshViewStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const SilenceStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const TestAlertStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const MoveJobStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const RestoreCatalogStatement& statement);
 
 // Resolves a column of an alert's query.
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema);

@@ -54,6 +54,8 @@ Result<Statement> parse_rename(TokenStream& in);
 Result<Statement> parse_comment(TokenStream& in);
 Result<Statement> parse_create_schema(TokenStream& in);
 Result<Statement> parse_refresh_view(TokenStream& in);
+Result<Statement> parse_move_job(TokenStream& in);
+Result<Statement> parse_restore_catalog(TokenStream& in);
 
 // parse_backtest.cc
 Result<Statement> parse_backtest(TokenStream& in, ParseState& state);

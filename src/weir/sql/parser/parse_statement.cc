@@ -125,6 +125,8 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
     WEIR_TRY(show.name, parse_relation_name(in, state, "a name"));
   } else if (in.take_words("connectors")) {
     show.kind = "connector";
+  } else if (in.take_words("jobs")) {
+    show.kind = "job";
   } else if (in.take_words("statistics")) {
     in.take_words("for");
     show.is_statistics = true;
@@ -201,8 +203,8 @@ Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   }
   constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT or DASHBOARD";
   constexpr std::string_view kMany =
-      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, STATISTICS or CREATE and a "
-      "name";
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, STATISTICS or CREATE "
+      "and a name";
   constexpr std::string_view kWords[] = {"source", "table",     "view",       "index",     "sink",  "materialized",
                                          "alert",  "dashboard", "sources",    "tables",    "views", "sinks",
                                          "alerts", "indexes",   "statistics", "dashboards"};
@@ -221,6 +223,8 @@ Result<std::optional<Span>> parse_emit_on_window_close(TokenStream& in) {
 Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.take_words("explain")) return parse_explain(in, state);
   if (is_at_query(in) || in.is_at_symbol("(")) return parse_ad_hoc_query(in, state);
+  if (in.is_at("alter") && in.peek(1).is_word("job")) return parse_move_job(in);
+  if (in.is_at("restore")) return parse_restore_catalog(in);
   if (is_at_source_action(in, "refresh")) return parse_refresh(in);
   if (is_at_source_action(in, "snapshot")) return parse_snapshot(in);
   if (is_at_silence(in)) return parse_silence(in);

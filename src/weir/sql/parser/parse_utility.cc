@@ -1,4 +1,4 @@
-// Parses ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA and REFRESH MATERIALIZED VIEW.
+// Parses ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA, REFRESH MATERIALIZED VIEW, ALTER JOB and RESTORE CATALOG.
 #include <algorithm>
 #include <span>
 #include <tuple>
@@ -70,6 +70,44 @@ Result<Statement> parse_refresh_view(TokenStream& in) {
   in.take_words("with data");
   Statement statement;
   statement.what = std::move(refresh);
+  return statement;
+}
+
+Result<Statement> parse_move_job(TokenStream& in) {
+  const auto take_as_text = [&] {
+    Identifier word;
+    word.text = in.peek().text;
+    word.at = in.peek().at;
+    in.take();
+    return word;
+  };
+  in.skip(2);
+  MoveJobStatement move;
+  move.is_number = in.peek().kind == TokenKind::kNumber;
+  if (move.is_number) {
+    move.job = take_as_text();
+  } else {
+    WEIR_TRY(move.job, parse_object_name(in, "a job number or the name of an object"));
+  }
+  WEIR_CHECK(in.expect_words("move to"));
+  if (!in.take_words("default")) {
+    if (in.peek(1).kind != TokenKind::kEnd && !in.peek(1).is_symbol(";")) in.take_words("node");
+    if (in.peek().kind == TokenKind::kNumber || in.peek().kind == TokenKind::kString) {
+      move.member = take_as_text();
+    } else {
+      WEIR_TRY(move.member, in.expect_name("a node ID, the name of a member, or DEFAULT"));
+    }
+  }
+  Statement statement;
+  statement.what = std::move(move);
+  return statement;
+}
+
+Result<Statement> parse_restore_catalog(TokenStream& in) {
+  in.take();
+  WEIR_CHECK(in.expect_words("catalog"));
+  Statement statement;
+  statement.what = RestoreCatalogStatement{};
   return statement;
 }
 

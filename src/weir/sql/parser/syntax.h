@@ -408,6 +408,13 @@ struct CreateSchemaStatement {
 struct RefreshViewStatement {
   Identifier view;
 };
+// ALTER JOB ... MOVE TO
+struct MoveJobStatement {
+  Identifier job;  // its number, or the name of one of its objects
+  bool is_number = false;
+  std::optional<Identifier> member;  // nullopt for DEFAULT
+};
+struct RestoreCatalogStatement {};
 struct ShowStatement {
   std::string kind;  // as in DropStatement; empty to show the object `name`
   Identifier name;
@@ -427,7 +434,8 @@ struct Statement {
                DropStatement, ShowStatement, CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement,
                OwnerStatement, PauseStatement, CreateConnectorStatement, SnapshotStatement, CreateIndexStatement,
                RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement, CommentStatement,
-               CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement, CreateDashboardStatement>
+               CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement, CreateDashboardStatement,
+               MoveJobStatement, RestoreCatalogStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

@@ -1,0 +1,64 @@
+// Opens the engine's directory, and moves its objects into the shared catalog once the members of a cluster or a group share one.
+//
+//   jobs run from the directory --marker, stop--> stopped --merged--> shared (Failover is active)
+//                ^----------------- not merged -----+
+//
+// Owner: Engine, on its shard. All functions but open() are called under the DDL lock.
+//
+// Invariants:
+// - The jobs of the directory start only when it is certain that the catalog does not have their objects.
+// - While a merge may have been stored, the file `objects` is a marker, which earlier releases reject.
+// - The log of a job is deleted only when no job of the catalog has yet to copy it.
+#pragma once
+
+#include <string>
+
+#include "weir/engine/job_manager.h"
+#include "weir/engine/privileges.h"
+
+namespace weir::engine {
+
+struct DirectoryObjects;  // catalog_merge.h
+
+class DirectoryImport {
+ public:
+  DirectoryImport(EngineContext& context, ObjectStore& store, Privileges& privileges, JobManager& jobs);
+
+  // Errors: those of ObjectStore::open(); 55000 if the directory belongs to a cluster or to another group.
+  Task<Result<void>> open();
+  // Imports the objects if that is due, and deletes the logs that have been copied.
+  Task<void> maintain(runtime::StopToken stop);
+  // Imports the objects if that is due, also if the last attempt was a moment ago.
+  Task<void> before_change();
+
+  // Whether it is unknown if the catalog has the objects. Nothing may run or change then.
+  bool is_stopped() const { return is_stopped_; }
+  // Errors: kUnavailable while is_stopped().
+  Result<void> check_changeable() const;
+
+ private:
+  bool is_due() const;
+  DirectoryObjects directory() const;
+  Task<Result<void>> check_group(bool is_shared);
+  Task<void> attempt(runtime::StopToken stop);
+  // Sets `*is_absent` if the catalog certainly does not have the objects after an error.
+  Task<Result<void>> merge(bool* is_absent, runtime::StopToken stop);
+  Task<Result<void>> write_marker();
+  Task<void> stop_jobs();
+  Task<Result<void>> start_jobs();
+  // Removes the marker, and starts the jobs if they are stopped.
+  Task<Result<void>> resume();
+  Task<void> remove_copied_logs();
+
+  EngineContext& context_;
+  ObjectStore& store_;
+  Privileges& privileges_;
+  JobManager& jobs_;
+  bool has_marker_ = false;
+  bool is_stopped_ = false;
+  MonoTime next_attempt_;
+  bool may_have_logs_ = true;
+  uint64_t cleaned_revision_ = 0;  // CatalogState::revision at the last remove_copied_logs()
+};
+
+}  // namespace weir::engine

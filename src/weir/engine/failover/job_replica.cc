@@ -1,0 +1,288 @@
+#include "weir/engine/failover/job_replica.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/engine/connector_sinks.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kReplicaRetryDelay = 500ms;
+constexpr Duration kReplicaReopenDelay = 10s;
+constexpr Duration kDeclinedReopenDelay = 5min;  // each attempt reads the whole log
+constexpr Duration kReplicaCatalogTimeMax = 10s;
+constexpr int64_t kHotStandbyLagMax = 64;  // records
+// Without a supervising broker, nobody knows which job crashed a process. The counts are those of
+// ReplicaStatus::failed_takeovers.
+constexpr int kSuspectTakeovers = 2;
+constexpr int kCrashingTakeovers = 4;
+constexpr Duration kSuspectInterval = 12s;  // longer than the time after which a takeover counts as successful
+
+bool is_incompatible_state(ErrorCode code) {
+  return code == ErrorCode::kInvalidArgument || code == ErrorCode::kUnsupportedFeature;
+}
+
+}  // namespace
+
+Task<void> JobReplica::run(JobReplica* self) {
+  runtime::Environment& env = self->services_.context.env;
+  for (;;) {
+    self->changed_ = {};
+    self->aborted_ = {};
+    if (self->job_ != nullptr && self->must_close()) {
+      co_await self->close();
+      continue;
+    }
+    if (self->target_.role == JobRole::kNone) break;
+    const Result<void> done = co_await self->step();
+    if (done) self->error_.reset();
+    if (done || self->aborted_.stop_requested()) continue;
+    if (!self->error_ || self->error_->code() != done.error().code())
+      env.log.warning("job {} will retry after an error: {}", self->id_, done.error().describe());
+    self->error_ = done.error();
+    (void)co_await runtime::sleep_until(env.executor, self->now() + kReplicaRetryDelay, self->aborted_.token());
+  }
+  self->is_finished_ = true;
+  self->services_.on_change();
+}
+
+void JobReplica::set_target(ReplicaTarget target) {
+  const ReplicaTarget& old = target_;
+  const bool is_same = target.role == old.role && target.spec == old.spec && target.generation == old.generation &&
+                       target.is_connected == old.is_connected && target.awaits_release == old.awaits_release &&
+                       target.may_initialize == old.may_initialize && target.objects_revision == old.objects_revision &&
+                       target.record.topic_id == old.record.topic_id && target.record.resumes == old.record.resumes &&
+                       target.record.dropped_sinks == old.record.dropped_sinks &&
+                       target.record.uses_relay == old.record.uses_relay && target.may_be_lost == old.may_be_lost;
+  if (is_same) return;
+  const bool has_other_dataflows =
+      target.spec != old.spec && (target.spec == nullptr || old.spec == nullptr || !has_same_dataflows(*target.spec, *old.spec));
+  const bool loses_role = target.role == JobRole::kNone || (old.role == JobRole::kOwner && target.role != JobRole::kOwner);
+  if (has_other_dataflows) is_declined_ = false;
+  if (has_other_dataflows || loses_role || target.record.topic_id != old.record.topic_id) aborted_.request_stop();
+  target_ = std::move(target);
+  changed_.request_stop();
+}
+
+void JobReplica::restart() {
+  needs_reopen_ = true;
+  changed_.request_stop();
+}
+
+bool JobReplica::must_close() const {
+  if (needs_reopen_ || target_.role == JobRole::kNone || target_.spec == nullptr || storage_.topic != topic()) return true;
+  if (!has_same_dataflows(job_->spec(), *target_.spec)) return true;
+  if (storage_.keeps_only_results && target_.role != JobRole::kReader) return true;
+  if (!has_taken_over()) return is_following_ended_ && is_owner();
+  const streams::ReplicaStatus status = job_->job().replica_status();
+  if (!is_owner() || status.is_fenced) return true;
+  return phase_ == Phase::kRunning && job_->is_open() && !status.is_lost && !can_keep_running(*job_, *target_.spec);
+}
+
+bool JobReplica::may_take_over() const {
+  return is_owner() && target_.is_connected && target_.generation > fenced_generation_ &&
+         (!target_.awaits_release || job_->job().replica_status().is_released);
+}
+
+void JobReplica::on_job_changed() {
+  if (job_ == nullptr) return;
+  if (has_taken_over() || may_take_over()) return changed_.request_stop();
+  if (is_hot_ || storage_.keeps_only_results || job_->job().replica_status().lag > kHotStandbyLagMax) return;
+  is_hot_ = true;
+  services_.on_change();
+}
+
+Task<Result<void>> JobReplica::wait_for_change(Deadline deadline) {
+  runtime::WaitQueue never;
+  (void)co_await never.wait(services_.context.env.executor, deadline, changed_.token());
+  co_return Result<void>();
+}
+
+Task<Result<void>> JobReplica::step() {
+  if (target_.spec == nullptr || !target_.record.is_initialized()) {
+    if (!is_owner() || (target_.spec != nullptr && !target_.may_initialize)) co_return co_await wait_for_change();
+    if (target_.spec != nullptr) {
+      WEIR_CO_CHECK(co_await services_.topics.initialize(id_, target_.spec, aborted_.token()));
+    } else {
+      const bool may_be_sending = !target_.record.dropped_sinks.empty() && previous_lease_end_.value_or(kFarFuture) > now();
+      WEIR_CO_CHECK(co_await services_.topics.remove(id_, may_be_sending ? streams::kOwnershipLease : 0s, aborted_.token()));
+    }
+    co_return co_await wait_for_change(Deadline::at(now() + kReplicaRetryDelay));
+  }
+  if (job_ == nullptr) co_return co_await open();
+  if (!job_->is_open()) co_return co_await report_failure();
+  if (phase_ == Phase::kFollowing) co_return co_await (may_take_over() ? take_over() : follow());
+  if (phase_ == Phase::kRunning) co_return co_await maintain();
+  if (target_.objects_revision < required_revision_) co_return co_await wait_for_change();
+  start();
+  co_return Result<void>();
+}
+
+Task<Result<void>> JobReplica::open() {
+  needs_reopen_ = false;
+  storage_ = {.dir = services_.context.options.dir, .topic = topic(), .keeps_only_results = target_.role == JobRole::kReader};
+  resumes_ = target_.record.resumes;
+  std::unique_ptr<RunningJob> job = services_.jobs.make_job(storage_, *target_.spec);
+  job->set_observer([this] { on_job_changed(); });
+  const Result<void> opened = co_await job->open(aborted_.token());
+  const ErrorCode code = opened ? ErrorCode::kNone : opened.error().code();
+  if (code == ErrorCode::kCancelled || code == ErrorCode::kOffsetOutOfRange) {
+    co_await job->release();
+    co_return opened;
+  }
+  if (!opened && now() > reopen_at_ + kReplicaReopenDelay)
+    services_.context.env.log.error("cannot open job {}; its objects are unavailable: {}", id_, opened.error().describe());
+  is_declined_ = job->spec().dataflows.empty() || is_incompatible_state(code);
+  reopen_at_ = opened ? MonoTime() : now() + (is_declined_ ? kDeclinedReopenDelay : kReplicaReopenDelay);
+  follower_ = std::move(job);
+  job_ = follower_.get();
+  opening_ = ++services_.opened_jobs;
+  if (job_->is_open()) on_job_changed();
+  services_.context.notifier.notify();
+  services_.on_change();
+  co_return Result<void>();
+}
+
+// The owner of a job that cannot be opened keeps it, so that its objects report the reason.
+Task<Result<void>> JobReplica::report_failure() {
+  if (is_owner() && phase_ != Phase::kRunning) start();
+  if (is_owner()) WEIR_CO_CHECK(co_await update_record());
+  if (!job_->has_failed()) co_return co_await wait_for_change();  // it has no valid objects
+  needs_reopen_ = needs_reopen_ || now() >= reopen_at_ || resumes_ != target_.record.resumes;
+  if (needs_reopen_) co_return Result<void>();
+  co_return co_await wait_for_change(Deadline::at(reopen_at_));
+}
+
+Task<Result<void>> JobReplica::follow() {
+  job_->set_pause_reasons(target_.spec->paused);
+  if (is_following_ended_) co_return co_await wait_for_change();
+  const Result<void> followed = co_await job_->job().follow(changed_.token());
+  if (followed || followed.error().code() == ErrorCode::kCancelled) co_return Result<void>();
+  // The rows stay readable, with a warning, until the owner has written a new topic.
+  is_following_ended_ = job_->job().replica_status().is_lost;
+  needs_reopen_ = needs_reopen_ || !is_following_ended_;
+  is_hot_ = false;
+  services_.on_change();
+  co_return is_following_ended_ || followed.error().code() == ErrorCode::kOffsetOutOfRange ? Result<void>() : followed;
+}
+
+Task<Result<void>> JobReplica::take_over() {
+  const streams::ReplicaStatus before = job_->job().replica_status();
+  const bool is_unsupervised = !services_.context.options.membership;
+  if (is_unsupervised && !before.is_released && before.failed_takeovers >= kSuspectTakeovers && target_.spec->paused.empty()) {
+    if (before.failed_takeovers >= kCrashingTakeovers) {
+      for (const DataflowDefinition& dataflow : target_.spec->dataflows) {
+        services_.crashed[dataflow.name] =
+            fmt::format("{} processes in a row ended within seconds of starting its job", before.failed_takeovers);
+      }
+      services_.on_change();
+      co_return co_await wait_for_change();
+    }
+    if (now() < services_.next_suspect_at) co_return co_await wait_for_change(Deadline::at(services_.next_suspect_at));
+    services_.next_suspect_at = now() + kSuspectInterval;
+  }
+  const client::Patience patience{Deadline::never(), aborted_.token()};
+  Result<void> taken = co_await job_->job().take_over(services_.member, patience);
+  previous_lease_end_ = before.is_released ? now() : now() + streams::kOwnershipLease;
+  if (taken) {
+    phase_ = Phase::kTakenOver;
+    services_.on_change();
+    taken = co_await services_.catalog.sync(patience);
+  }
+  needs_reopen_ = needs_reopen_ || !taken;
+  required_revision_ = services_.catalog.latest().objects_revision;
+  if (taken && !before.is_released) ++services_.takeovers;
+  if (taken && !before.is_released) services_.context.env.log.info("took over job {} from an owner that did not release it", id_);
+  co_return taken;
+}
+
+void JobReplica::start() {
+  phase_ = Phase::kRunning;
+  if (job_->is_open()) {
+    job_->set_pause_reasons(target_.spec->paused);
+    job_->set_silences(*target_.spec);
+  }
+  if (target_.record.uses_relay) job_->require_mail_relay();
+  services_.jobs.adopt(id_, std::move(follower_));
+  services_.on_change();
+}
+
+Task<Result<void>> JobReplica::maintain() {
+  if (job_->job().replica_status().is_lost && target_.is_connected) {
+    co_await job_->stop();
+    const Result<void> written = co_await services_.topics.rewrite(id_, job_, storage_.topic, aborted_.token());
+    // Without its complete state, the job can only report the loss.
+    needs_reopen_ = needs_reopen_ || (!written && written.error().code() == ErrorCode::kInvalidArgument);
+    WEIR_CO_CHECK(written);
+    co_return co_await wait_for_change(Deadline::at(now() + kReplicaReopenDelay));
+  }
+  if (std::exchange(resumes_, target_.record.resumes) != target_.record.resumes) {
+    needs_reopen_ = needs_reopen_ || std::ranges::any_of(job_->spec().dataflows, [&](const DataflowDefinition& dataflow) {
+                      return job_->needs_restart(dataflow.name);
+                    });
+    if (needs_reopen_) co_return Result<void>();
+  }
+  if (target_.spec->paused.empty()) {
+    job_->set_silences(*target_.spec);
+  } else {
+    PauseReasons reasons = target_.spec->paused;
+    co_await flush_ending_sinks(&services_.context, &services_.jobs, id_, job_);
+    co_await job_->pause(std::move(reasons));
+    co_await job_->release();
+    services_.jobs.connect_inputs();
+    services_.context.notifier.notify();
+  }
+  // The target may have changed meanwhile.
+  if (changed_.stop_requested()) co_return Result<void>();
+  WEIR_CO_CHECK(co_await update_record());
+  if (!target_.may_be_lost || job_->is_stopped()) co_return co_await wait_for_change();
+  // An idle job would not notice the loss until its next write.
+  (void)co_await job_->job().confirm_ownership(changed_.token());
+  co_return co_await wait_for_change(Deadline::at(now() + streams::kOwnershipLease));
+}
+
+// The job runs with the spec of the target, so it no longer has the sinks that were dropped until then.
+Task<Result<void>> JobReplica::update_record() {
+  const uint64_t revision = target_.record.revision;
+  if (std::exchange(applied_revision_, revision) != revision) services_.on_change();
+  const bool starts_using_relay = !target_.record.uses_relay && !services_.context.options.sender.smtp_url.empty() &&
+                                  std::ranges::any_of(job_->spec().dataflows, &DataflowDefinition::is_alert);
+  if (target_.record.dropped_sinks.empty() && !starts_using_relay) co_return Result<void>();
+  if (!target_.record.dropped_sinks.empty()) {
+    const MonoTime lease_end = previous_lease_end_.value_or(now() + streams::kOwnershipLease);
+    WEIR_CO_CHECK(co_await runtime::sleep_until(services_.context.env.executor, lease_end, aborted_.token()));
+    co_await services_.topics.abort_dropped_transactions(id_, aborted_.token());
+  }
+  const auto edit = [&](CatalogState& catalog) -> Result<bool> {
+    const auto found = catalog.jobs.find(id_);
+    if (found == catalog.jobs.end() || found->second.revision != revision) return false;
+    found->second.dropped_sinks.clear();
+    found->second.uses_relay = found->second.uses_relay || starts_using_relay;
+    return true;
+  };
+  co_return co_await services_.catalog.update(edit, {Deadline::at(now() + kReplicaCatalogTimeMax), aborted_.token()});
+}
+
+Task<void> JobReplica::close() {
+  if (phase_ == Phase::kRunning) co_await flush_ending_sinks(&services_.context, &services_.jobs, id_, job_);
+  if (job_->job().replica_status().is_fenced) {
+    services_.context.env.log.warning("job {} has stopped here, because another member has taken it over", id_);
+    fenced_generation_ = target_.generation;
+    previous_lease_end_.reset();
+    services_.needs_rebalance = true;
+  }
+  if (!is_owner()) previous_lease_end_.reset();
+  co_await job_->release();
+  job_ = nullptr;
+  if (follower_ == nullptr) services_.jobs.remove(id_);
+  follower_.reset();
+  phase_ = Phase::kFollowing;
+  is_following_ended_ = is_hot_ = false;
+  applied_revision_ = 0;
+  services_.context.notifier.notify();
+  services_.on_change();
+}
+
+}  // namespace weir::engine
