@@ -105,6 +105,27 @@ groups:
         annotations:
           summary: "{{ $labels.name }} on {{ $labels.instance }} has stopped processing records"
 
+      - alert: WeirSqlJobWithoutOwner
+        expr: weir_sql_jobs_without_owner > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $value }} SQL jobs that no node can run"
+
+      - alert: WeirSqlJobWithoutStandby
+        expr: weir_sql_jobs_without_standby > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $value }} SQL jobs without a standby"
+
+      - alert: WeirSqlCatalogFailed
+        expr: weir_sql_catalog_failed > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the SQL catalog"
+
       - alert: WeirSqlProcessRestarts
         expr: increase(weir_sql_process_restarts_total[15m]) > 0
         labels: {severity: warning}

@@ -22,14 +22,6 @@ void say(Findings& findings, Severity severity, std::string about, std::string w
   findings.push_back({severity, std::move(about), std::move(what), std::move(advice)});
 }
 
-// "a, b, c and 12 more".
-std::string some_names(const std::vector<std::string>& names) {
-  std::string text;
-  for (size_t i = 0; i < std::min(kNamesMax, names.size()); ++i) text += (i == 0 ? "" : ", ") + names[i];
-  if (names.size() > kNamesMax) text += fmt::format(" and {} more", names.size() - kNamesMax);
-  return text;
-}
-
 std::string value_of(const Options& options, std::string_view name, std::string otherwise = "") {
   const auto found = options.find(name);
   return found == options.end() ? otherwise : found->second;
@@ -78,6 +70,13 @@ std::vector<std::string> open_listeners(const Options& options) {
 }
 
 }  // namespace
+
+std::string some_names(const std::vector<std::string>& names) {
+  std::string text;
+  for (size_t i = 0; i < std::min(kNamesMax, names.size()); ++i) text += (i == 0 ? "" : ", ") + names[i];
+  if (names.size() > kNamesMax) text += fmt::format(" and {} more", names.size() - kNamesMax);
+  return text;
+}
 
 Options options_of(const std::vector<client::ConfigEntry>& entries) {
   Options options;

@@ -28,6 +28,9 @@ inline Finding not_checked(std::string about, std::string what, std::string advi
   return {Severity::kWarning, std::move(about), std::move(what), std::move(advice), {}, true};
 }
 
+// Returns a list like "a, b, c and 12 more".
+std::string some_names(const std::vector<std::string>& names);
+
 // Options of a broker by name.
 using Options = std::map<std::string, std::string, std::less<>>;
 

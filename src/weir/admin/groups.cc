@@ -13,6 +13,7 @@
 #include "weir/base/amounts.h"
 #include "weir/base/internal_topics.h"
 #include "weir/base/text.h"
+#include "weir/base/weir_topics.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::admin {
@@ -56,7 +57,7 @@ class CoordinatorReader {
         co_return;
       }
       for (const auto& one : response.groups) {
-        if (*name && one.group_id != **name) continue;
+        if (*name ? one.group_id != **name : one.group_id == kSqlGroup) continue;
         const std::string type = one.group_type.empty() ? "classic" : ascii_lower(one.group_type);
         groups[one.group_id] = {one.group_id, type, one.protocol_type, one.group_state, {}, broker_};
       }

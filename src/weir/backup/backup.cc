@@ -10,10 +10,12 @@
 
 #include "weir/backup/manifest.h"
 #include "weir/backup/run.h"
+#include "weir/backup/sql_backup.h"
 #include "weir/backup/verify.h"
 #include "weir/base/crc32c.h"
 #include "weir/client/admin_groups.h"
 #include "weir/client/consumer.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/gaps.h"
 #include "weir/command/json_text.h"
@@ -57,6 +59,7 @@ class Backup {
     if (!done) {
       // Nothing half done stays, and no directory that was made for it.
       (void)co_await disk_.remove_all(args_.dir + "/topics");
+      (void)co_await disk_.remove_all(args_.dir + "/sql");
       (void)co_await disk_.remove(path(kUnfinishedName));
       if (made_directory_) {
         const auto left = co_await disk_.list(args_.dir);
@@ -81,6 +84,7 @@ class Backup {
       co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} is not empty\nspecify a new or empty directory with --to", args_.dir));
     }
     if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/topics"));
+    if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/sql"));
     co_return co_await write_file_atomically(disk_, path(kUnfinishedName), to_bytes("a backup is in progress; it is incomplete until backup.json exists\n"));
   }
 
@@ -90,18 +94,43 @@ class Backup {
     manifest_.cluster = context_.cluster.cluster_id();
     manifest_.made = iso_text(context_.env.clock.wall_ms());
     if (!args_.no_groups) WEIR_CO_CHECK(co_await read_groups());
+    // The position of a source with a connector must not be ahead of its records.
+    const bool has_sql = args_.topics.empty() && !args_.no_sql;
     for (const client::TopicPtr& topic : known) {
-      if (args_.topics.empty() ? !topic->is_internal : std::ranges::find(args_.topics, topic->name) != args_.topics.end()) WEIR_CO_CHECK(co_await add_topic(topic));
+      if (has_sql && topic->name.starts_with(kCheckpointTopicPrefix)) WEIR_CO_CHECK(co_await add_topic(topic));
+    }
+    for (const client::TopicPtr& topic : known) {
+      if (args_.topics.empty() ? !topic->is_internal && !is_topic_of_sql_group(topic->name, args_.sql_group) : std::ranges::find(args_.topics, topic->name) != args_.topics.end()) WEIR_CO_CHECK(co_await add_topic(topic));
     }
     for (const std::string& name : args_.topics) {
       if (std::ranges::find(manifest_.topics, name, &BackupTopic::name) == manifest_.topics.end()) WEIR_CO_CHECK(co_await find_topic(context_, name));
     }
+    if (has_sql) WEIR_CO_CHECK(co_await add_sql());
+    if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
     keep_positions_of_topics();
     for (const auto& topic : manifest_.topics) for (const auto& one : topic.partitions) offsets_total_ += static_cast<uint64_t>(one.end - one.start);
     WEIR_CO_CHECK(co_await copy_records());
     WEIR_CO_CHECK(co_await write_file_atomically(disk_, path(kManifestName), to_bytes(manifest_text(manifest_))));
     WEIR_CO_CHECK(co_await disk_.remove(path(kUnfinishedName)));
     co_return co_await disk_.sync_directory(args_.dir);
+  }
+
+  Task<Result<void>> add_sql() {
+    auto warnings = co_await back_up_sql(&context_, args_.sql_group, args_.dir, &manifest_);
+    if (!warnings && warnings.error().code() == ErrorCode::kCancelled) co_return fail(warnings.error());
+    if (!warnings) {
+      co_return fail(warnings.error().code(), fmt::format("cannot back up the SQL objects: {}\nuse --no-sql to back up only the topics", warnings.error().message()));
+    }
+    warnings_ = std::move(*warnings);
+    constexpr std::string_view kCatalogSuffix = "-catalog";
+    for (const BackupTopic& topic : manifest_.topics) {
+      if (!topic.name.ends_with(kCatalogSuffix)) continue;
+      const std::string group = topic.name.substr(0, topic.name.size() - kCatalogSuffix.size());
+      if (std::ranges::count(manifest_.topics, group + "-status", &BackupTopic::name) == 0) continue;
+      warnings_.push_back(fmt::format("if topic {0}-catalog belongs to weir sql run --group {0}, its jobs cannot continue after a restore\n"
+                                      "use --sql-group {0} to include them", group));
+    }
+    co_return Result<void>();
   }
 
   Task<Result<void>> read_groups() {
@@ -128,6 +157,7 @@ class Backup {
   Task<Result<void>> add_topic(client::TopicPtr topic) {
     BackupTopic kept;
     kept.name = topic->name;
+    kept.id = topic->id;
     for (const client::Partition& one : topic->partitions) kept.replication_factor = std::max(kept.replication_factor, static_cast<int16_t>(one.replicas.size()));
     const auto configs = co_await context_.admin.describe_configs({client::ResourceType::kTopic, topic->name}, context_.patience());
     if (!configs) co_return fail(configs.error().within(fmt::format("configuration of topic \"{}\"", topic->name)));
@@ -217,6 +247,8 @@ class Backup {
     const ByteView bytes = batch.bytes.view();
     out->waiting.insert(out->waiting.end(), bytes.begin(), bytes.end());
     partition.records += count;
+    // The position of a SQL job, which can be the end, may be inside a batch.
+    partition.end = std::max(partition.end, batch.records.back().offset.next().value());
     offsets_done_ += static_cast<uint64_t>(batch.records.size());
     if (out->waiting.size() >= kWriteBytes) co_return co_await write_waiting(out);
     co_return Result<void>();
@@ -249,19 +281,24 @@ class Backup {
 
   void report_done() const {
     const Duration took = context_.env.executor.now() - began_;
+    for (const std::string& warning : warnings_) command::report_warning(warning);
+    const uint64_t objects = manifest_.sql ? manifest_.sql->objects : 0;
     if (args_.cluster.json) {
-      fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f}}}\n", json_string(args_.dir), manifest_.topics.size(),
-                 manifest_.records(), manifest_.bytes(), manifest_.groups.size(), static_cast<double>(took.count()) * 1e-9);
+      fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f},\"sql_objects\":{},\"warnings\":{}}}\n", json_string(args_.dir), manifest_.topics.size(),
+                 manifest_.records(), manifest_.bytes(), manifest_.groups.size(), static_cast<double>(took.count()) * 1e-9, objects,
+                 codec::JsonWriter().array(warnings_).take());
       return;
     }
-    fmt::print("{}: {}, {}, {}, offsets of {}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
-               bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"), duration_text(took));
+    fmt::print("{}: {}, {}, {}, offsets of {}{}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
+               bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"),
+               objects == 0 ? "" : ", " + counted(objects, "SQL object"), duration_text(took));
   }
 
   ClientContext& context_;
   BackupArgs args_;
   runtime::Disk& disk_;
   Manifest manifest_;
+  std::vector<std::string> warnings_;
   Progress progress_;
   MonoTime began_;
   bool made_directory_ = false;
@@ -280,9 +317,11 @@ Task<int> run_verify(runtime::Environment& env, std::string dir, bool json) {
   }
   for (const std::string& finding : report_of->findings) report(finding);
   if (json) {
-    fmt::print("{{\"topics\":{},\"records\":{},\"bytes\":{},\"findings\":{}}}\n", report_of->topics, report_of->records, report_of->bytes, report_of->findings.size());
+    fmt::print("{{\"topics\":{},\"records\":{},\"bytes\":{},\"findings\":{},\"sql_objects\":{}}}\n", report_of->topics, report_of->records, report_of->bytes, report_of->findings.size(),
+               report_of->sql_objects);
   } else if (report_of->findings.empty()) {
-    fmt::print("backup verified: {}, {}, {}\n", counted(report_of->topics, "topic"), counted(report_of->records, "record"), bytes_text(static_cast<double>(report_of->bytes)));
+    fmt::print("backup verified: {}, {}, {}{}\n", counted(report_of->topics, "topic"), counted(report_of->records, "record"),
+               report_of->sql_objects == 0 ? "" : counted(report_of->sql_objects, "SQL object") + ", ", bytes_text(static_cast<double>(report_of->bytes)));
   }
   co_return report_of->findings.empty() ? kDone : kFailed;
 }

@@ -12,14 +12,16 @@ using command::run_client;
 namespace {
 
 constexpr std::string_view kBackupPage =
-    R"(weir backup: back up topics, their configuration and committed offsets
+    R"(weir backup: back up topics, committed offsets, and SQL objects with their state
 
 usage: weir backup --to DIR [options]
        weir backup --verify DIR
 
   --to DIR                    a new or empty directory for the Kafka log segments and backup.json
-  --topic NAME                back up only this topic; repeatable (default: all except internal topics)
+  --topic NAME                back up only this topic, and no SQL objects; repeatable (default: all except internal topics)
   --no-groups                 omit the committed offsets of consumer groups
+  --no-sql                    omit the SQL objects and their state
+  --sql-group NAME            back up the objects of weir sql run --group NAME instead of those of the cluster
   --verify                    check every checksum, batch and record of a backup; does not need a cluster
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
@@ -34,6 +36,8 @@ in one partition and missing from another. To avoid this, stop transactional pro
 Producers and consumers can otherwise keep running. The command uses only the Kafka protocol, so it works with any
 Kafka cluster. Users, ACLs, quotas and broker configuration are not included. Ctrl-C removes the partial backup.
 
+Only a super user can back up the SQL objects of a Weir cluster. Their statements can contain passwords and keys.
+
 examples
   weir backup --to /backup/2026-11-28
   weir backup --verify /backup/2026-11-28
@@ -44,8 +48,10 @@ std::function<int()> declare_backup(OptionList& options) {
   const auto args = std::make_shared<BackupArgs>();
   options.cluster(args->cluster);
   options.text("--to,dir", args->dir).required();
-  options.texts("--topic", args->topics);
+  const command::Option topics = options.texts("--topic", args->topics);
   options.flag("--no-groups", args->no_groups);
+  const command::Option no_sql = options.flag("--no-sql", args->no_sql);
+  options.text("--sql-group", args->sql_group).excludes(no_sql).excludes(topics);
   options.flag("--verify", args->verify);
   return
       [args] { return args->verify ? verify_backup(*args) : run_client(*args, args->cluster, &run_backup, OnInterrupt::kStop); };

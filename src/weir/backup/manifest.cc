@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/json_writer.h"
 #include "weir/command/json_text.h"
 
 namespace weir::backup {
@@ -59,6 +60,7 @@ Result<BackupPartition> parse_partition(const JsonValue& from) {
 Result<BackupTopic> parse_topic(const JsonValue& from) {
   BackupTopic to;
   WEIR_TRY(to.name, text_of(from, "name"));
+  if (const JsonValue* id = from.field("id")) to.id = Uuid::parse(id->text).value_or(Uuid());
   WEIR_TRY(const int64_t replicas, whole_of(from, "replication_factor", INT16_MAX));
   to.replication_factor = static_cast<int16_t>(replicas);
   const JsonValue* configs = from.field("configs");
@@ -92,11 +94,37 @@ Result<BackupGroup> parse_group(const JsonValue& from) {
   return to;
 }
 
+Result<BackupSql> parse_sql_section(const JsonValue& from) {
+  BackupSql to;
+  WEIR_TRY(to.group, text_of(from, "group"));
+  WEIR_TRY(const int64_t objects, whole_of(from, "objects"));
+  WEIR_TRY(const int64_t crc, whole_of(from, "catalog_crc32c", UINT32_MAX));
+  to.objects = static_cast<uint64_t>(objects);
+  to.catalog_crc = static_cast<uint32_t>(crc);
+  WEIR_TRY(const JsonValue* jobs, list_of(from, "jobs"));
+  for (const JsonValue& one : jobs->items) {
+    WEIR_TRY(const int64_t job, whole_of(one, "job"));
+    WEIR_TRY(const int64_t bytes, whole_of(one, "bytes"));
+    to.log_bytes[static_cast<uint64_t>(job)] = static_cast<uint64_t>(bytes);
+  }
+  WEIR_TRY(const JsonValue* warnings, list_of(from, "warnings"));
+  for (const JsonValue& one : warnings->items) to.warnings.push_back(one.text);
+  return to;
+}
+
+std::string sql_section_text(const BackupSql& sql) {
+  codec::JsonWriter json;
+  json.begin_object().field("group", sql.group).field("objects", sql.objects).field("catalog_crc32c", sql.catalog_crc).key("jobs").begin_array();
+  for (const auto& [job, bytes] : sql.log_bytes) json.begin_object().field("job", job).field("bytes", bytes).end_object();
+  return json.end_array().key("warnings").array(sql.warnings).end_object().take();
+}
+
 }  // namespace
 
 uint64_t Manifest::bytes() const {
   uint64_t sum = 0;
   for (const BackupTopic& topic : topics) for (const BackupPartition& one : topic.partitions) sum += one.bytes;
+  if (sql) for (const auto& [job, size] : sql->log_bytes) sum += size;
   return sum;
 }
 
@@ -117,8 +145,8 @@ std::string manifest_text(const Manifest& manifest) {
   for (const BackupTopic& topic : manifest.topics) {
     std::string configs;
     for (const auto& [name, value] : topic.configs) configs += fmt::format("{}{}: {}", configs.empty() ? "" : ", ", json_string(name), json_string(value));
-    out += fmt::format("{}\n    {{\"name\": {}, \"replication_factor\": {}, \"configs\": {{{}}}, \"partitions\": [", std::exchange(comma, ","), json_string(topic.name),
-                       topic.replication_factor, configs);
+    out += fmt::format("{}\n    {{\"name\": {}, \"id\": \"{}\", \"replication_factor\": {}, \"configs\": {{{}}}, \"partitions\": [", std::exchange(comma, ","), json_string(topic.name),
+                       topic.id.text(), topic.replication_factor, configs);
     const char* between = "";
     for (const BackupPartition& one : topic.partitions) {
       out += fmt::format("{}\n      {{\"partition\": {}, \"file\": {}, \"start\": {}, \"end\": {}, \"records\": {}, \"bytes\": {}, \"crc32c\": \"{:08x}\"}}",
@@ -137,7 +165,7 @@ std::string manifest_text(const Manifest& manifest) {
     }
     out += "]}";
   }
-  return out + "\n  ]\n}\n";
+  return out + "\n  ]" + (manifest.sql ? ",\n  \"sql\": " + sql_section_text(*manifest.sql) : "") + "\n}\n";
 }
 
 Result<Manifest> parse_manifest(std::string_view text) {
@@ -159,6 +187,9 @@ Result<Manifest> parse_manifest(std::string_view text) {
   for (const JsonValue& one : groups->items) {
     WEIR_TRY(BackupGroup group, parse_group(one));
     manifest.groups.push_back(std::move(group));
+  }
+  if (const JsonValue* sql = parsed->field("sql")) {
+    WEIR_TRY(manifest.sql, parse_sql_section(*sql));
   }
   return manifest;
 }

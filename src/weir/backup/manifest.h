@@ -4,12 +4,15 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "weir/base/error.h"
 #include "weir/base/ids.h"
+#include "weir/base/uuid.h"
 
 namespace weir::backup {
 
@@ -31,6 +34,7 @@ struct BackupTopic {
   int16_t replication_factor = 1;
   std::vector<std::pair<std::string, std::string>> configs;
   std::vector<BackupPartition> partitions;
+  Uuid id = {};  // by which SQL state refers to it; zero in backups of earlier releases
 };
 
 struct BackupPosition {
@@ -45,11 +49,20 @@ struct BackupGroup {
   std::vector<BackupPosition> positions;
 };
 
+struct BackupSql {
+  std::string group = {};  // that of `weir sql run --group`; empty for the objects of the cluster
+  uint64_t objects = 0;
+  uint32_t catalog_crc = 0;
+  std::map<uint64_t, uint64_t> log_bytes = {};  // by job; a job that had no state is absent
+  std::vector<std::string> warnings = {};       // what a restore cannot reproduce exactly
+};
+
 struct Manifest {
   std::string cluster;
   std::string made;  // when, ISO 8601
   std::vector<BackupTopic> topics;
   std::vector<BackupGroup> groups;
+  std::optional<BackupSql> sql = {};
 
   uint64_t bytes() const;
   uint64_t records() const;

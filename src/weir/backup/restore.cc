@@ -15,9 +15,12 @@
 #include "weir/backup/batch_file.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
+#include "weir/backup/sql_restore.h"
 #include "weir/backup/verify.h"
+#include "weir/base/terminal_text.h"
 #include "weir/client/admin_cluster.h"
 #include "weir/client/admin_groups.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
@@ -58,13 +61,15 @@ class Restore {
   Task<Result<void>> run() {
     WEIR_CO_TRY(manifest_, co_await read_manifest(disk_, args_.dir));
     WEIR_CO_CHECK(choose_topics());
+    WEIR_CO_CHECK(co_await sql_.prepare());
     WEIR_CO_CHECK(co_await check_target());
     for (const BackupTopic& topic : manifest_.topics) {
       for (const BackupPartition& one : topic.partitions) jobs_.push_back({.topic = &topic, .partition = &one});
     }
     if (args_.dry_run) {
-      fmt::print("would restore {}, {}, {}, offsets of {}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
-                 bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"));
+      fmt::print("would restore {}, {}, {}, offsets of {}{}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
+                 bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"), sql_summary());
+      report_sql();
       if (args_.overwrite && !existing_.empty()) fmt::print("would delete first: {}\n", existing_names());
       co_return Result<void>();
     }
@@ -81,7 +86,15 @@ class Restore {
     }
     for (const BackupTopic& topic : manifest_.topics) WEIR_CO_CHECK(co_await set_options_at_the_end(topic));
     WEIR_CO_CHECK(co_await set_positions());
+    OffsetMaps offsets;
+    for (const Job& job : jobs_) offsets[{job.topic->name, job.partition->index}] = job.map;
+    done = co_await sql_.restore(std::move(offsets));
+    if (!done) {
+      report(fmt::format("the restore is incomplete: the topics were restored, but not the SQL objects\nto continue, run: weir restore {} --resume", args_.dir));
+      co_return done;
+    }
     report_restored();
+    report_sql();
     co_return Result<void>();
   }
 
@@ -320,17 +333,31 @@ class Restore {
     co_return Result<void>();
   }
 
+  std::string sql_summary() const { return sql_.objects() == 0 ? "" : ", " + counted(sql_.objects(), "SQL object"); }
+
+  void report_sql() const {
+    if (!sql_.paused().empty() && !args_.cluster.json) {
+      fmt::print("objects that send messages or use other systems are restored paused, because the original cluster may still run them;\n"
+                 "to start them, run:\n");
+      for (const std::string& statement : sql_.paused()) fmt::print("  {};\n", escape_controls(statement));
+    }
+    std::fflush(stdout);
+    for (const std::string& warning : sql_.warnings()) command::report_warning(warning);
+  }
+
   void report_restored() const {
     const Duration took = context_.env.executor.now() - began_;
     size_t moved = 0;
     for (const Job& job : jobs_) moved += job.map.is_identity() ? 0 : 1;
     if (args_.cluster.json) {
-      fmt::print("{{\"restored\":{},\"topics\":{},\"records\":{},\"groups\":{},\"partitions_with_moved_offsets\":{},\"seconds\":{:.2f}}}\n", json_string(args_.dir),
-                 manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9);
+      fmt::print("{{\"restored\":{},\"topics\":{},\"records\":{},\"groups\":{},\"partitions_with_moved_offsets\":{},\"seconds\":{:.2f},"
+                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{}}}\n", json_string(args_.dir),
+                 manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9, sql_.objects(),
+                 codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(sql_.warnings()).take());
       return;
     }
-    fmt::print("restored {}, {}, offsets of {}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
-               counted(manifest_.groups.size(), "group"), duration_text(took));
+    fmt::print("restored {}, {}, offsets of {}{}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
+               counted(manifest_.groups.size(), "group"), sql_summary(), duration_text(took));
     if (moved > 0) {
       fmt::print("records were renumbered in {} partition{} whose log did not start at 0 or had gaps (compaction, transactions);\n"
                  "committed offsets were adjusted so that each group resumes at the same record\n", moved, moved == 1 ? "" : "s");
@@ -341,6 +368,7 @@ class Restore {
   RestoreArgs args_;
   runtime::Disk& disk_;
   Manifest manifest_;
+  SqlRestore sql_{context_, args_, manifest_};
   std::map<std::string, Uuid> existing_;  // topics of the backup that were there already
   std::vector<Job> jobs_;
   size_t next_job_ = 0;

@@ -16,8 +16,10 @@ constexpr std::string_view kRestorePage = R"(weir restore: restore a backup into
 
 usage: weir restore DIR [options]
 
-  --topic NAME                restore only this topic; repeatable
+  --topic NAME                restore only this topic, and no SQL objects; repeatable
   --no-groups                 omit the committed offsets of consumer groups
+  --no-sql                    omit the SQL objects and their state
+  --no-pause                  start all SQL objects at once; use it only if the original cluster no longer runs
   --replicas N                replication factor (default: as in the backup, limited to the number of brokers)
   --dry-run                   show what would be restored
   --resume                    resume an interrupted restore
@@ -32,6 +34,10 @@ By default, if any of the topics exists, nothing is changed. Timestamps, headers
 Offsets are preserved if the log started at 0 and had no gaps. Otherwise records are renumbered from 0, and committed
 offsets are adjusted so that each group resumes at the same record.
 
+SQL objects continue from their state. The cluster must have none yet, and only a super user can restore them. Alerts
+that send messages, and sources and sinks with a connector, are restored paused, because the original cluster may still
+run them. The command prints the statements that resume them, and whatever it cannot restore exactly.
+
 examples
   weir restore /backup/2026-11-28 --bootstrap-server new-cluster:9092
   weir restore /backup/2026-11-28 --topic clicks --dry-run
@@ -43,6 +49,8 @@ std::function<int()> declare_restore(OptionList& options) {
   options.text("--from,dir", args->dir).required();
   options.texts("--topic", args->topics);
   options.flag("--no-groups", args->no_groups);
+  const Option no_sql = options.flag("--no-sql", args->no_sql);
+  options.flag("--no-pause", args->no_pause).excludes(no_sql);
   options.number("--replicas", args->replicas, 1, 32'767);
   const Option resume = options.flag("--resume", args->resume);
   options.flag("--overwrite", args->overwrite).excludes(resume);

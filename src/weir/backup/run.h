@@ -18,6 +18,8 @@ struct BackupArgs {
   std::string dir;
   std::vector<std::string> topics;  // none: all but internal ones
   bool no_groups = false;
+  bool no_sql = false;
+  std::string sql_group;  // that of `weir sql run --group`; empty for the objects of the cluster
   bool verify = false;  // only look at the directory
 };
 
@@ -26,6 +28,8 @@ struct RestoreArgs {
   std::string dir;
   std::vector<std::string> topics;  // none: all
   bool no_groups = false;
+  bool no_sql = false;
+  bool no_pause = false;  // of the SQL objects that affect other systems
   bool overwrite = false;
   bool resume = false;
   bool dry_run = false;

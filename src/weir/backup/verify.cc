@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/backup/batch_file.h"
+#include "weir/backup/sql_backup.h"
 #include "weir/base/text_file.h"
 #include "weir/record/record.h"
 
@@ -89,7 +90,13 @@ Task<VerifyReport> verify_topics(runtime::Environment& env, std::string dir, con
 
 Task<Result<VerifyReport>> verify_backup(runtime::Environment& env, std::string dir, Progress& progress) {
   WEIR_CO_TRY(const Manifest manifest, co_await read_manifest(env.disk, dir));
-  co_return co_await verify_topics(env, dir, manifest, progress);
+  VerifyReport report = co_await verify_topics(env, dir, manifest, progress);
+  if (!manifest.sql) co_return report;
+  const Result<void> sql = co_await verify_sql(&env.disk, dir, &*manifest.sql);
+  if (!sql) report.findings.push_back("SQL objects: " + sql.error().message());
+  report.sql_objects = manifest.sql->objects;
+  report.bytes = manifest.bytes();
+  co_return report;
 }
 
 }  // namespace weir::backup

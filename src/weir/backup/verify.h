@@ -11,6 +11,7 @@ using command::Progress;
 
 struct VerifyReport {
   size_t topics = 0;
+  uint64_t sql_objects = 0;
   uint64_t records = 0;
   uint64_t bytes = 0;
   std::vector<std::string> findings;

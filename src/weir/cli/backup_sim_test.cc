@@ -65,6 +65,7 @@ Task<Result<void>> back_up_and_restore(ClientContext* context, BackupStory* stor
   WEIR_CO_CHECK(co_await produce_numbers(&context->cluster, 0, kBackedUpRecords, patience));
   BackupArgs args;
   args.dir = "/backup";
+  args.no_sql = true;  // this node has no SQL process
   WEIR_CO_CHECK(co_await run_backup(*context, args));
   // What came after the backup is not in it: whoever takes the old topic for a restored one reads it.
   WEIR_CO_CHECK(co_await produce_numbers(&context->cluster, kBackedUpRecords, kBackedUpRecords + 1, patience));
@@ -188,7 +189,7 @@ Task<Result<void>> back_up_and_verify(ClientContext* context, OvertakenBackup* s
   WEIR_CO_CHECK(co_await context->admin.create_topic({.name = "t", .partitions = 1}, false, patience));
   WEIR_CO_CHECK(co_await produce_numbers(&context->cluster, 0, kBackedUpRecords, patience));
   machine->spawn(&delete_step_by_step, machine->environment(), story);
-  WEIR_CO_CHECK(co_await run_backup(*context, {.dir = "/backup"}));
+  WEIR_CO_CHECK(co_await run_backup(*context, {.dir = "/backup", .no_sql = true}));
   command::Progress progress;
   WEIR_CO_TRY(const backup::VerifyReport found, co_await backup::verify_backup(context->env, "/backup", progress));
   for (const std::string& finding : found.findings) story->wrong.push_back(finding);

@@ -15,7 +15,7 @@ extern const command::Command kDemoCommand, kDemoEventsCommand, kDemoMemberComma
 }  // namespace weir::demo
 
 namespace weir::shell {
-extern const command::Command kSqlCommand;
+extern const command::Command kSqlCommand, kSqlJobsCommand, kSqlMoveCommand;
 }  // namespace weir::shell
 
 namespace weir::cli {
@@ -64,13 +64,14 @@ SQL and alerts
   sql                         open a SQL shell; -c 'SELECT ...' runs one query
   sql load FILE               deploy the views and alerts of a SQL file to a running node
   sql run FILE                run the views and alerts of a SQL file against any Kafka cluster
+  sql jobs|move               show where SQL jobs run, or move one to another node
   sql export --to flink FILE  translate a SQL file to Flink SQL
   alert list|show             inspect alert firings and their source records
 
 operations
   doctor                      check a cluster for problems
   log dump FILE|DIR...        print log segments, indexes, checkpoints and snapshots
-  backup --to DIR             back up topics and committed offsets
+  backup --to DIR             back up topics, committed offsets and SQL objects
   restore DIR                 restore a backup
   bench COMMAND               run a benchmark: produce, consume, e2e, connections, groups
 
@@ -183,6 +184,8 @@ std::span<const Command> command_list() {
       kSqlRunCommand,
       kSqlLoadCommand,
       kSqlExportCommand,
+      shell::kSqlJobsCommand,
+      shell::kSqlMoveCommand,
   };
   return kAll;
 }

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/topic_name.h"
 #include "weir/cli/load_config.h"
 #include "weir/cli/serving.h"
 #include "weir/client/bootstrap.h"
@@ -28,6 +29,7 @@ using command::report_warning;
 namespace {
 
 constexpr size_t kSqlFileBytesMax = 1 << 20;
+constexpr size_t kGroupNameLengthMax = 200;  // leaves room for the suffixes of the topics
 
 constexpr std::string_view kRunPage = R"(weir sql run: run the views and alerts of a SQL file against any Kafka cluster
 
@@ -38,18 +40,25 @@ usage: weir sql run FILE [options]
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --state-dir DIR             directory for the state of the views (default: the file name plus .state, in the
                               current directory)
+  --group NAME                share the views with the other processes of this group, which take over from each
+                              other; the state is kept in topics NAME-*
+  --member NAME               unique name of this process in the group (default: the host name and a suffix, kept
+                              in the state directory)
   --http HOST:PORT            address of the web console and HTTP API (default localhost:8080, or the next free port)
   --config FILE               properties as for weir serve: mail server, memory limit, allowed alert destinations
   --override NAME=VALUE       set one property; repeatable
   --log-level LEVEL           debug, info, warning or error
 
 Runs until Ctrl-C. After a crash it resumes from its saved state, with exactly-once results.
+In a group, a file that was loaded before is ignored; weir sql load goes back to an earlier version.
 )";
 
 struct RunArgs {
   std::string file;
   ClusterArgs cluster;
   std::optional<std::string> state_dir;
+  std::optional<std::string> group;
+  std::optional<std::string> member;
   std::optional<std::string> http;
   ConfigArgs config;
   std::string log_level = "info";
@@ -67,8 +76,26 @@ runtime::Task<Result<void>> run_views(runtime::Environment* environment, const n
   co_return co_await process.run(stop);
 }
 
+// The names become parts of topic names and group instance IDs.
+Result<void> check_group_names(const RunArgs& args) {
+  if (args.member && !args.group) return fail(ErrorCode::kInvalidArgument, "--member requires --group");
+  for (const auto& [option, name] : {std::pair("--group", args.group), std::pair("--member", args.member)}) {
+    if (!name || (is_topic_name(*name) && name->size() <= kGroupNameLengthMax)) continue;
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("invalid value \"{}\" for {}: use 1 to {} letters, digits, periods, underscores and hyphens", *name,
+                            option, kGroupNameLengthMax));
+  }
+  if (args.group && args.group->starts_with("__"))
+    return fail(ErrorCode::kInvalidArgument, "--group: names that begin with two underscores are reserved");
+  return {};
+}
+
 int run_file(RunArgs args) {
   const int64_t started_ns = monotonic_ns();
+  if (const Result<void> valid = check_group_names(args); !valid) {
+    report(valid.error());
+    return kUsage;
+  }
   Result<std::string> sql = read_text_file(args.file, kSqlFileBytesMax);
   if (!sql) {
     report(sql.error());
@@ -101,7 +128,10 @@ int run_file(RunArgs args) {
                                      .postgres = configuration->options.postgres,
                                      .sql = std::move(*sql),
                                      .unit = unit,
-                                     .process = &around};
+                                     .process = &around,
+                                     .host_name = configuration->input.host_name};
+  options.engine.group = args.group.value_or("");
+  options.engine.member = args.member.value_or("");
   options.engine.dir = state_dir;
   const Serve serve = [&](runtime::StopToken stop) { return run_views(&process.environment(), &options, stop); };
   return process.run(serve_until_signal, &process, &serve);
@@ -112,6 +142,8 @@ std::function<int()> declare_run(OptionList& options) {
   options.text("file", args->file).required();
   options.bootstrap(args->cluster.bootstrap);
   options.text("--state-dir", args->state_dir);
+  options.text("--group", args->group);
+  options.text("--member", args->member);
   options.text("--http", args->http);
   options.text("--config", args->config.file);
   options.texts("--override", args->config.overrides);

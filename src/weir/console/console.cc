@@ -12,6 +12,7 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
       sql_(sql),
       alert_routes_(engine),
       firing_routes_(engine, cluster),
+      job_routes_(engine),
       topic_routes_(cluster),
       dashboard_routes_(engine),
       cluster_routes_(cluster, engine),
@@ -24,6 +25,7 @@ void Console::add_routes(http::Router& router) {
   sql_.add_routes(router);
   alert_routes_.add_routes(router);
   firing_routes_.add_routes(router);
+  job_routes_.add_routes(router);
   topic_routes_.add_routes(router);
   dashboard_routes_.add_routes(router);
   cluster_routes_.add_routes(router);

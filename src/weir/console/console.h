@@ -16,6 +16,7 @@
 #include "weir/console/console_user.h"
 #include "weir/console/dashboard_routes.h"
 #include "weir/console/firing_routes.h"
+#include "weir/console/job_routes.h"
 #include "weir/console/lists/node_sampler.h"
 #include "weir/console/live/live.h"
 #include "weir/console/sql_routes.h"
@@ -41,6 +42,7 @@ class Console {
   SqlRoutes& sql_;
   AlertRoutes alert_routes_;
   FiringRoutes firing_routes_;
+  JobRoutes job_routes_;
   TopicRoutes topic_routes_;
   DashboardRoutes dashboard_routes_;
   ClusterRoutes cluster_routes_;

@@ -75,6 +75,18 @@ TEST_F(ConsoleTest, views) {
   EXPECT_THAT(get("/views").body, HasSubstr("\"state\":\"stopped\",\"reason\":\"the disk is full\"}"));
 }
 
+// Property: GET /api/jobs has arrays for lists and null for unknown values. Fails if an unknown lag looks like none.
+TEST_F(ConsoleTest, jobs) {
+  engine.job_summaries = {.jobs = {{.job = "3", .objects = {"a\"b"}, .state = "unassigned", .replicas = 3}}, .is_shared = true};
+  EXPECT_EQ(get("/api/jobs").body,
+            R"({"shared":true,"connected":true,"catalog_failed":false,"warning":null,"jobs":[)"
+            "\n"
+            R"({"job":"3","objects":["a\"b"],"state":"unassigned","owner":null,"standbys":[],"preferred_owner":null,)"
+            R"("lag_records":null,"standby_lag_records":null,"state_bytes":null,"replicas":3,"in_sync_replicas":null,)"
+            R"("reason":null,"wants_standby":false}]})"
+            "\n");
+}
+
 // Property: a large result arrives complete, in chunks.
 TEST_F(ConsoleTest, many_rows) {
   for (int64_t user = 0; user < 3000; ++user) engine.set("users", user, 1);

@@ -13,6 +13,7 @@
 
 #include "weir/engine/dashboard_query.h"
 #include "weir/engine/engine.h"
+#include "weir/engine/job_summary.h"
 
 namespace weir::console {
 
@@ -26,6 +27,7 @@ class EngineReader {
   virtual bool is_ready() const = 0;
 
   virtual Task<Result<std::vector<engine::ObjectStatus>>> objects() = 0;
+  virtual Task<Result<engine::JobSummaries>> jobs() = 0;
   // Runs all queries in one step of the engine, so views of one unit are consistent. Each query has its own result.
   virtual Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) = 0;
   virtual Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) = 0;

@@ -92,6 +92,8 @@ class FakeEngine final : public EngineAccess {
     }
     co_return objects;
   }
+  Task<Result<engine::JobSummaries>> jobs() override { co_return job_summaries; }
+  engine::JobSummaries job_summaries;
   Task<std::vector<Result<engine::ViewRows>>> read(std::vector<engine::Engine::ReadQuery> queries) override {
     ++rounds;
     std::vector<Result<engine::ViewRows>> results;

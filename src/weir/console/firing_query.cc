@@ -37,7 +37,7 @@ std::vector<std::string_view> firing_names_up_to(Enum last) {
 
 Result<void> set_firing_filter(alert::FiringFilter& filter, std::string_view name, std::string_view value) {
   if (name == "state") {
-    WEIR_TRY(filter.states, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::State::kSuppressed)));
+    WEIR_TRY(filter.states, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::State::kUnknown)));
   } else if (name == "kind") {
     WEIR_TRY(filter.kinds, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::Kind::kTest)));
   } else if (name == "messages") {

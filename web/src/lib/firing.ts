@@ -103,6 +103,8 @@ export const status_of = (firing: Firing): { icon: IconName; text: string; tone:
       return { icon: 'warn', text: 'missed, not sent', tone: 'warn' };
     case 'failed':
       return { icon: 'bad', text: `${thing} rejected`, tone: 'bad' };
+    case 'unknown':
+      return { icon: 'warn', text: 'delivery unknown', tone: 'warn' };
     case 'silenced':
       return { icon: 'pause', text: 'silenced', tone: '' };
     case 'queued':

@@ -1,4 +1,4 @@
-// The SQL objects on this node. A page subscribes to a view only after it appears here.
+// The SQL objects. A page subscribes to a view only after it appears here.
 import type { Row } from './panels.js';
 import { live } from './live.svelte.js';
 

@@ -44,7 +44,7 @@
   const ids = $derived((firings ?? []).map(({ id }) => id));
   const mark = ({ state, error, kind }: Firing) => {
     if (state === 'pending') return error ? 'retrying' : 'sending';
-    if (state !== 'sent') return 'failed';
+    if (state !== 'sent') return state === 'unknown' ? state : 'failed';
     return kind === 'firing' ? '' : kind;
   };
 </script>

@@ -1,14 +1,18 @@
-<!-- The Nodes page: roles, leaders, disks, the controller quorum, unhealthy partitions and reassignments. -->
+<!-- The Nodes page: roles, leaders, disks, SQL jobs, the controller quorum, unhealthy partitions and reassignments. -->
 <script lang="ts">
   import ListTable from '../parts/ListTable.svelte';
   import ResourceError from '../parts/ResourceError.svelte';
   import type { Nodes } from '../lib/cluster.js';
   import { count, plural } from '../lib/format.js';
+  import type { Job, Jobs } from '../lib/jobs.js';
   import { poll } from '../lib/resource.svelte.js';
   import { href_of, route } from '../lib/route.svelte.js';
   import NodeTable from './nodes/NodeTable.svelte';
+  import JobTable from './pipelines/JobTable.svelte';
 
   const resource = poll<Nodes>(() => '/api/nodes');
+  const jobs = poll<Jobs>(() => '/api/jobs');
+  const is_on_chosen_node = ({ owner, standbys }: Job) => route.id == null || owner === route.id || standbys.includes(route.id);
   const cluster = $derived(resource.value);
   const up = $derived(cluster?.nodes.filter(({ state }) => state === 'up').length ?? 0);
   // Offline partitions come first, and internal topics last.
@@ -30,6 +34,8 @@
   <div class="cols">
     {#if route.id != null && !cluster.nodes.some(({ id }) => String(id) === route.id)}<p class="warn">Node {route.id} does not exist.</p>{/if}
     <section class="s"><NodeTable nodes={cluster.nodes} chosen={route.id} /></section>
+
+    <JobTable resource={jobs} title={route.id == null ? 'SQL jobs' : `SQL jobs of node ${route.id}`} is_shown={is_on_chosen_node} />
 
     <section class="s" aria-labelledby="quorum">
       <header>

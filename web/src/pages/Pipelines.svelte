@@ -2,12 +2,14 @@
 <script lang="ts">
   import ResourceError from '../parts/ResourceError.svelte';
   import { count, number_of, plural } from '../lib/format.js';
+  import type { Jobs } from '../lib/jobs.js';
   import { poll } from '../lib/resource.svelte.js';
   import { href_of, route } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
   import Actions from './pipelines/Actions.svelte';
   import Details from './pipelines/Details.svelte';
   import Graph from './pipelines/Graph.svelte';
+  import JobTable from './pipelines/JobTable.svelte';
   import List from './pipelines/List.svelte';
   import { InputRates, state_of } from './pipelines/figures.js';
   import { lineage_of, reachable, type SqlObject, type Vertex } from './pipelines/lineage.js';
@@ -17,6 +19,7 @@
   const kGraphMax = 80; // vertices; a larger graph is not readable
 
   const resource = poll<{ objects: SqlObject[] }>(() => '/views?flow=true', kInterval);
+  const jobs = poll<Jobs>(() => '/api/jobs', kInterval);
   $effect(() => live.subscribe([kTopicNames]));
   // An object may be selected far down in the table.
   $effect(() => {
@@ -51,7 +54,7 @@
     {#if resource.error}<p class="say">The state of the pipelines is unknown.</p>
     {:else if states.length}
       <p class="say">
-        {plural(states.length, 'object')} on this node.
+        {plural(states.length, 'object')}.
         {#if problems.length}
           <span class={problems.some(({ tone }) => tone === 'bad') ? 'bad' : 'warn'}>
             {count(problems.length)} {problems.length === 1 ? 'needs' : 'need'} attention.
@@ -69,7 +72,7 @@
         {:else if text}{text.startsWith('has') ? '' : 'is'} <span class={tone}>{text}</span>.
         {:else}is a {selected.kind}.{/if}
       </p>
-    {:else if objects}<p class="say">This node has no object <code>{route.id}</code>.</p>{/if}
+    {:else if objects}<p class="say">There is no object <code>{route.id}</code>.</p>{/if}
   {/if}
 </div>
 <ResourceError {resource} what="The pipelines" />
@@ -85,13 +88,14 @@
 {/if}
 
 {#if objects && route.id != null && !selected}
-  <div class="blank"><p>It may have been dropped, it may belong to another node, or you may not have the permission to describe it.</p></div>
+  <div class="blank"><p>It may have been dropped, or you may not have the permission to describe it.</p></div>
 {:else if shown.length}
   {#if shown.length <= kGraphMax}<Graph vertices={shown} {selected} {rate_of} />
   {:else}<p class="note large">The graph is shown for up to {kGraphMax} objects and topics. Select an object to see its upstream and downstream.</p>{/if}
   {#if selected?.object}
     {#key selected.id}<Details object={selected.object} rate={rate_of(selected)} />{/key}
   {/if}
+  <JobTable resource={jobs} title={selected ? 'Job' : 'Jobs'} is_shown={(job) => !selected || job.objects.includes(selected.name)} />
   <section class="s">
     <header><h2>{selected ? 'Upstream and downstream' : 'Objects and topics'}</h2></header>
     <List vertices={shown} {rate_of} />

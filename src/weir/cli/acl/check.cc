@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/weir_topics.h"
 #include "weir/cli/acl/rule.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
@@ -104,14 +105,32 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& req
   co_return verdict;
 }
 
+// For SQL's internal topics and group, changes `request` to the permission on the cluster that brokers check instead
+// (security/authorizer.h). Returns true if that is the permission of nodes.
+bool apply_internal_rules(AclBinding& request) {
+  const auto type = static_cast<security::ResourceType>(request.resource_type);
+  const auto operation = static_cast<Operation>(request.operation);
+  const bool describes = operation == Operation::kDescribe || operation == Operation::kDescribeConfigs;
+  const bool is_internal = (type == security::ResourceType::kGroup && request.resource == kSqlGroup) ||
+                           (type == security::ResourceType::kTopic && is_sql_state_topic(request.resource) && !describes);
+  if (!is_internal) return false;
+  request.resource_type = static_cast<int8_t>(security::ResourceType::kCluster);
+  request.resource = security::kClusterName;
+  if (!describes) request.operation = static_cast<int8_t>(Operation::kClusterAction);
+  return !describes;
+}
+
 Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   WEIR_CO_TRY(const std::vector<AclBinding> rules, args.rule.rules(Permission::kAllow));
   if (rules.size() != 1) co_return fail(ErrorCode::kInvalidArgument, "only one operation can be checked at a time");
-  const AclBinding& request = rules.front();
+  AclBinding request = rules.front();
   if (request.pattern_type != static_cast<int8_t>(security::PatternType::kLiteral)) {
     co_return fail(ErrorCode::kInvalidArgument, "NAME must be a resource name, not a pattern");
   }
+  const bool is_for_nodes = apply_internal_rules(request);
   WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, request));
+  if (is_for_nodes && !verdict.is_allowed)
+    verdict = {.why = "only nodes and super users may use SQL's internal topics and group", .rule = {}};
   const bool makes_topic = request.resource_type == static_cast<int8_t>(security::ResourceType::kTopic) &&
                            request.operation == static_cast<int8_t>(Operation::kCreate);
   if (!verdict.is_allowed && makes_topic) {  // Create on the cluster allows creating any topic
@@ -130,7 +149,7 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   fmt::print("{}: {}", verdict.is_allowed ? "yes" : "no", verdict.why);
   if (verdict.rule) fmt::print(" \"{}\"", text_of(*verdict.rule));
   fmt::print("\n");
-  if (!verdict.is_allowed && !verdict.rule) fmt::print("to allow it, run: weir acl {}\n", text_of(request));
+  if (!verdict.is_allowed && !verdict.rule && !is_for_nodes) fmt::print("to allow it, run: weir acl {}\n", text_of(request));
   co_return Result<void>();
 }
 

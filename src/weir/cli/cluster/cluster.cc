@@ -4,8 +4,10 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/doctor/findings.h"
+#include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
@@ -28,7 +30,8 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kClusterPage = R"(weir cluster: show a cluster's nodes, log directories and under-replicated partitions
+constexpr std::string_view kClusterPage =
+    R"(weir cluster: show a cluster's nodes, log directories, SQL jobs and under-replicated partitions
 
 usage: weir cluster [options]
        weir cluster COMMAND [options]
@@ -90,6 +93,7 @@ struct ClusterReport {
   std::map<BrokerId, BrokerFacts> facts;
   std::map<BrokerId, Counts> counts;
   size_t partitions = 0;
+  admin::SqlJobs sql;
 };
 
 std::string broker_list(const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
@@ -128,7 +132,8 @@ void print_json(const ClusterReport& report) {
   for (const auto& [topic, replica_count] : topics_below_default_replication(state)) {
     json.begin_object().field("topic", topic).field("replicas", replica_count).end_object();
   }
-  command::print_json_line(json.end_array().end_object());
+  write_sql_jobs(report.sql, json.end_array());
+  command::print_json_line(json.end_object());
 }
 
 // Returns a list like "broker, controller".
@@ -270,6 +275,11 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
     if (!broker.is_fenced) facts = co_await fetch_broker_facts(context, broker.id);
     if (report.features.empty()) report.features = facts.features;
   }
+  if (admin::has_shared_sql(report.state.topics)) {
+    std::map<BrokerId, Options> options;
+    for (const auto& [id, facts] : report.facts) options[id] = facts.options;
+    report.sql = co_await fetch_sql_jobs(&context, &options, {.url = {}, .config = args.config, .data_dir = args.data_dir});
+  }
   if (args.json) {
     print_json(report);
     co_return Result<void>();
@@ -281,6 +291,7 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
              report.features.empty() ? "none reported" : report.features);
   print_nodes(report);
   print_dirs(report);
+  print_sql_jobs(report.sql);
   print_problems(report.state);
   co_return Result<void>();
 }

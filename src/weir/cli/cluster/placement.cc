@@ -6,6 +6,8 @@
 #include <set>
 #include <tuple>
 
+#include "weir/base/weir_topics.h"
+
 namespace weir::cli {
 namespace {
 
@@ -47,6 +49,13 @@ class Layout {
     const size_t node = best_for(p, leaving);
     if (node != kNoIndex) put(p, leaving, node);
     return node != kNoIndex;
+  }
+
+  // Removes the replica on `leaving`. Returns false unless there are other replicas, all on eligible nodes.
+  bool drop(size_t p, BrokerId leaving) {
+    std::vector<BrokerId>& replicas = partitions_[p].replicas;
+    const auto is_eligible = [&](BrokerId id) { return id == leaving || index(id) != kNoIndex; };
+    return replicas.size() > 1 && std::ranges::all_of(replicas, is_eligible) && std::erase(replicas, leaving) > 0;
   }
 
   // Moves replicas that share a rack to racks that have none.
@@ -256,8 +265,8 @@ PlacementPlan plan_removal(const std::vector<PlacementNode>& nodes, const std::v
   Layout layout(nodes, partitions);
   std::vector<Placement> unplaceable;
   for (size_t p = 0; p < partitions.size(); ++p) {
-    if (std::ranges::count(partitions[p].replicas, leaving) > 0 && !layout.replace(p, leaving))
-      unplaceable.push_back(partitions[p]);
+    if (std::ranges::count(partitions[p].replicas, leaving) == 0 || layout.replace(p, leaving)) continue;
+    if (!has_managed_replicas(partitions[p].topic) || !layout.drop(p, leaving)) unplaceable.push_back(partitions[p]);
   }
   PlacementPlan plan = layout.difference(partitions);
   plan.unplaceable = std::move(unplaceable);

@@ -29,7 +29,8 @@ struct PlacementPlan {
 PlacementPlan plan_balance(const std::vector<PlacementNode>& nodes, const std::vector<client::Placement>& partitions,
                            size_t replica_count);
 
-// Moves every replica on `leaving` to one of `nodes`, which must not include `leaving`.
+// Moves every replica on `leaving` to one of `nodes`, which must not include `leaving`. An internal topic that is on all of
+// `nodes` already shrinks with the cluster, as it has grown with it.
 PlacementPlan plan_removal(const std::vector<PlacementNode>& nodes, const std::vector<client::Placement>& partitions,
                            BrokerId leaving);
 

@@ -77,6 +77,17 @@ TEST(Placement, adds_replicas_to_single_node_topics) {
   EXPECT_TRUE(plan_balance(nodes, done, 3).reassignments.empty()) << "a second plan must be empty";
 }
 
+// Property: only internal topics shrink when no node can replace a removed one. Fails if they block the removal, if a user's
+// topic loses a replica, or if the last replica is dropped.
+TEST(Placement, internal_topics_shrink_with_the_cluster) {
+  const std::vector<Placement> partitions = {placed(0, {3, 1, 2}, "_schemas"), placed(0, {1, 2, 3})};
+  const PlacementPlan plan = plan_removal(nodes_of(2), partitions, BrokerId(3));
+  ASSERT_EQ(plan.reassignments.size(), 1u);
+  EXPECT_EQ(plan.reassignments[0].replicas, placed(0, {1, 2}).replicas);
+  EXPECT_EQ(plan.unplaceable.size(), 1u);
+  EXPECT_EQ(plan_removal({}, {placed(0, {3}, "_schemas")}, BrokerId(3)).unplaceable.size(), 1u);
+}
+
 // Property: a fourth node gets its share with the minimum number of moves. Fails if replicas move between the old nodes.
 TEST(Placement, fills_a_new_node_with_few_moves) {
   const std::vector<PlacementNode> nodes = nodes_of(4);

@@ -112,7 +112,7 @@ void print_recovery_plan(const RecoveryPlan& plan, TimestampMs now) {
   if (affects_topic(plan, kOffsetsTopic)) fmt::print("  committed offsets of consumer groups\n");
   if (affects_topic(plan, kTransactionsTopic))
     fmt::print("  the state of transactions; check with weir txn diagnose afterward\n");
-  fmt::print("  views, sinks and alerts that ran on the lost nodes\n\n");
+  fmt::print("  views, sinks and alerts whose state has no replica here; check with SHOW JOBS afterward\n\n");
 }
 
 void print_recovery_json(const RecoveryPlan& plan, bool is_recovered) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/cli/cluster/moves.h"
+#include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/cluster/throttle.h"
 #include "weir/codec/json_writer.h"
@@ -31,7 +32,10 @@ usage: weir cluster remove ID [options]
 
 Moves the node's replicas to other brokers, removes it from the controller quorum and unregisters it. This also
 works for a node that has failed permanently: its partitions are replicated from the remaining replicas. The command
-changes nothing if a partition would lose a replica or the controller quorum would lose its majority.
+changes nothing if a user's topic would lose a replica or the controller quorum would lose its majority.
+
+A running node hands its SQL jobs over first. File sources, and lake sinks that write to its disk, cannot move; the
+command lists them before it asks for confirmation.
 
   --throttle RATE             limit replication to RATE bytes per second and broker during the moves, such as 50m
   --yes                       do not ask for confirmation
@@ -144,10 +148,12 @@ Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
   }
 }
 
-Task<Result<void>> execute_removal(ClientContext& context, Moves moves, BrokerId id, bool is_broker, bool is_voter) {
+Task<Result<void>> execute_removal(ClientContext& context, Moves moves, BrokerId id, bool is_broker, bool is_voter,
+                                   bool has_jobs) {
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_CHECK(co_await run_moves(context, std::move(moves)));
   WEIR_CO_CHECK(co_await await_empty(context, id));
+  if (has_jobs) WEIR_CO_CHECK(co_await drain_jobs(&context, id));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
   if (is_broker) WEIR_CO_CHECK(co_await admin.unregister(id, context.patience()));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
@@ -166,9 +172,17 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   moves.planned = plan.reassignments;
   WEIR_CO_CHECK(check_replicas(state, plan, id));
   const bool is_voter = state.quorum.voter(id) != nullptr;
+  JobRemoval jobs;
+  if (state.broker(id) != nullptr && admin::has_shared_sql(state.topics))
+    jobs = co_await plan_job_removal(&context, id, !state.broker(id)->is_fenced);
+  if (!jobs.warning.empty()) command::report_warning("SQL: " + jobs.warning);
   if (!args.cluster.json) {
     fmt::print("move {} from node {} to other brokers\n", counted(plan.new_replicas, "partition"), id);
+    if (const size_t shrunk = plan.reassignments.size() - plan.new_replicas; shrunk > 0)
+      fmt::print("reduce the replication factor of {} of internal topics until another node joins\n",
+                 counted(shrunk, "partition"));
     show_throttle_plan(moves);
+    print_job_removal(jobs, id);
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
       fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until a third joins\n");
   }
@@ -179,10 +193,17 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
   }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();
-  WEIR_CO_CHECK(co_await execute_removal(context, std::move(moves), id, state.broker(id) != nullptr, is_voter));
+  WEIR_CO_CHECK(co_await execute_removal(context, std::move(moves), id, state.broker(id) != nullptr, is_voter, jobs.is_member));
   if (args.cluster.json) {
-    command::print_json_line(
-        codec::JsonWriter().begin_object().field("removed", id).field("replicas_copied", plan.new_replicas).end_object());
+    codec::JsonWriter json;
+    json.begin_object().field("removed", id).field("replicas_copied", plan.new_replicas);
+    for (const auto* const list : {&jobs.moved, &jobs.lost}) {
+      json.key(list == &jobs.moved ? "sql_jobs_moved" : "sql_jobs_lost").begin_array();
+      for (const admin::SqlJob& job : *list)
+        json.begin_object().field("job", job.job).key("objects").array(job.objects).end_object();
+      json.end_array();
+    }
+    command::print_json_line(json.end_object());
   } else {
     fmt::print("node {} was removed from the cluster; stop it if it is still running\n", id);
   }
@@ -195,7 +216,7 @@ std::function<int()> declare_cluster_remove(OptionList& options) {
   options.number("id", args->id, 0, INT32_MAX).required();
   declare_throttle(options, args->throttle);
   options.flag("--yes", args->yes);
-  return [args] { return run_client(*args, args->cluster, &remove_node, on_interrupt_with_throttle(args->throttle)); };
+  return [args] { return run_client(*args, args->cluster, &remove_node, command::OnInterrupt::kStop); };
 }
 
 }  // namespace

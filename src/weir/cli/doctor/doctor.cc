@@ -12,6 +12,7 @@
 #include "weir/admin/record_times.h"
 #include "weir/admin/retention_probe.h"
 #include "weir/base/internal_topics.h"
+#include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/doctor/findings.h"
 #include "weir/cli/doctor/security.h"
@@ -49,7 +50,8 @@ usage: weir doctor [options]
 Checks the controller quorum, advertised addresses, versions, clocks, offline and under-replicated partitions, disk
 space, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also checks
 resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, stalled
-groups, and the groups and views whose unread records retention is about to delete.
+groups, and the groups and views whose unread records retention is about to delete. It also checks that every SQL job
+has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
@@ -120,6 +122,7 @@ class Doctor {
     const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
     ViewReport views = co_await check_cluster_views(&context_, &options_, &topics_, node);
     findings_.insert(findings_.end(), views.findings.begin(), views.findings.end());
+    if (has_quorum) co_await check_sql_failover(std::move(views.jobs), reachable);
     if (has_quorum) co_await check_readers(std::move(views.readers));
     progress_.finish();
     print();
@@ -133,6 +136,16 @@ class Doctor {
     findings_.push_back({severity, std::move(about), std::move(what), std::move(advice)});
   }
   static std::string name_of_broker(const client::Broker& broker) { return fmt::format("broker {}", broker.id); }
+
+  Task<void> check_sql_failover(std::optional<admin::SqlJobs> jobs, std::set<BrokerId> reachable) {
+    const bool has_topics = admin::has_shared_sql(topics_);
+    if (!jobs && has_topics) jobs = co_await read_jobs_from_group(&context_, &options_);
+    if (jobs) admin::check_sql_jobs(*jobs, reachable.size(), findings_);
+    if (!has_topics) co_return;
+    admin::check_sql_topics(topics_, std::max(registered_brokers_, reachable.size()), findings_);
+    const Result<placement::GroupDescription> group = co_await admin::describe_sql_group(&context_.cluster);
+    admin::check_sql_members(group, reachable, findings_);
+  }
 
   Task<void> check_readers(std::vector<TopicReader> views) {
     admin::RecordTimes times;
@@ -159,6 +172,7 @@ class Doctor {
     }
     client::ClusterAdmin admin(context_.cluster);
     const auto registered = co_await admin.brokers(context_.patience());
+    if (registered) registered_brokers_ = registered->size();
     if (registered) admin::check_fenced_brokers(*registered, findings_);
     co_return true;
   }
@@ -287,6 +301,7 @@ class Doctor {
   std::map<BrokerId, std::string> features_;
   std::map<BrokerId, Options> options_;
   std::set<BrokerId> full_;  // whose disks take no records
+  size_t registered_brokers_ = 0;
   Findings findings_;
   Progress progress_;
 };

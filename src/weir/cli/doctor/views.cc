@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/doctor/served_certificate.h"
 
 namespace weir::cli {
@@ -31,7 +32,8 @@ int64_t integer_field_of(const codec::JsonValue& object, std::string_view name) 
   return field == nullptr ? -1 : field->whole.value_or(-1);
 }
 
-// Checks the views of the node at `where`, and returns its id. A guessed address may belong to another program or cluster.
+// Checks the views of the node at `where`, and returns its id. Without `topics`, it reads only the jobs.
+// A guessed address may belong to another program or cluster.
 Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command::NodeArgs where,
                                         std::optional<BrokerId> expected, const std::vector<client::TopicPtr>* topics,
                                         ViewReport* report) {
@@ -40,7 +42,13 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
   const BrokerId id(static_cast<int32_t>(integer_field_of(about, "node")));
   if (text_field_of(about, "cluster") != context->cluster.cluster_id() || id != expected.value_or(id))
     co_return fail(ErrorCode::kNotFound, fmt::format("{} belongs to another node", where.url));
-  const std::string name = fmt::format("broker {}", id);
+  const Result<codec::JsonValue> response = co_await command::get_from_node(plain, where, "/api/jobs", kViewsTimeout);
+  std::optional<admin::SqlJobs> jobs = response ? parse_sql_jobs(*response) : std::nullopt;
+  const std::string name = jobs ? "SQL" : fmt::format("broker {}", id);
+  // Nodes that share their objects report the same ones.
+  if (jobs && report->jobs) co_return id;
+  if (jobs) report->jobs = std::move(jobs);
+  if (topics == nullptr) co_return id;
   const Result<codec::JsonValue> list = co_await command::get_from_node(plain, where, "/views", kViewsTimeout);
   if (list) {
     check_views(name, *list, report->findings);
@@ -130,7 +138,9 @@ Task<ViewReport> check_cluster_views(command::ClientContext* context, const std:
     }
   }
   const std::vector<client::Broker> brokers = context->cluster.brokers();
+  std::vector<BrokerId> unreachable;
   for (const client::Broker& broker : brokers) {
+    if (topics == nullptr && report.jobs) break;
     const auto own = options->find(broker.id);
     if (own == options->end() || !own->second.contains(kHttpListenerOption)) continue;  // not a Weir node
     for (const std::string& url : http_urls_of(broker.endpoint, own->second)) {
@@ -139,11 +149,21 @@ Task<ViewReport> check_cluster_views(command::ClientContext* context, const std:
       const Result<BrokerId> node = co_await check_node_views(context, node_args, broker.id, topics, &report);
       if (node) checked.insert(*node);
     }
-    if (checked.contains(broker.id)) continue;
-    findings.push_back({Severity::kOk, fmt::format("broker {}", broker.id),
+    if (!checked.contains(broker.id)) unreachable.push_back(broker.id);
+  }
+  if (report.jobs) co_return report;
+  for (const BrokerId id : unreachable) {
+    findings.push_back({Severity::kOk, fmt::format("broker {}", id),
                         "views were not checked because the HTTP listener is unreachable; specify its address with --url", ""});
   }
   co_return report;
+}
+
+Task<admin::SqlJobs> fetch_sql_jobs(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                                    command::NodeArgs node_args) {
+  ViewReport report = co_await check_cluster_views(context, options, nullptr, std::move(node_args));
+  if (report.jobs) co_return std::move(*report.jobs);
+  co_return co_await read_jobs_from_group(context, options);
 }
 
 }  // namespace weir::cli

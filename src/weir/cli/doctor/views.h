@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "weir/admin/retention.h"
+#include "weir/admin/sql_jobs.h"
 #include "weir/cli/doctor/findings.h"
 #include "weir/codec/json.h"
 #include "weir/command/client_command.h"
@@ -29,10 +30,15 @@ std::vector<TopicReader> view_readers(const codec::JsonValue& list, const std::v
 struct ViewReport {
   Findings findings;
   std::vector<TopicReader> readers;
+  std::optional<admin::SqlJobs> jobs;  // from the first node that shares its objects
 };
 
 // `node_args` holds --url, --command-config and --data-dir.
 runtime::Task<ViewReport> check_cluster_views(command::ClientContext* context, const std::map<BrokerId, Options>* options,
                                               const std::vector<client::TopicPtr>* topics, command::NodeArgs node_args);
+
+// Asks the nodes for the shared jobs until one responds, and otherwise reads them from their group.
+runtime::Task<admin::SqlJobs> fetch_sql_jobs(command::ClientContext* context, const std::map<BrokerId, Options>* options,
+                                             command::NodeArgs node_args);
 
 }  // namespace weir::cli

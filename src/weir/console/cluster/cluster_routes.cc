@@ -1,12 +1,14 @@
 #include "weir/console/cluster/cluster_routes.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/admin/health.h"
 #include "weir/admin/retention_probe.h"
+#include "weir/admin/sql_jobs.h"
 #include "weir/base/internal_topics.h"
 #include "weir/console/cluster/cluster_json.h"
 #include "weir/console/cluster/group_actions.h"
@@ -29,6 +31,34 @@ http::Response group_error_response(const Error& error) {
     case ErrorCode::kGroupSubscribedToTopic: return http::json_error(409, reason);
     default: return http::json_error(error);
   }
+}
+
+admin::SqlJobs jobs_to_check(const engine::JobSummaries& summaries) {
+  admin::SqlJobs found{.warning = summaries.warning, .has_catalog_failure = summaries.has_catalog_failure};
+  for (const engine::JobSummary& job : summaries.jobs) {
+    found.jobs.push_back({job.job, job.objects, job.state, job.owner, job.standbys, job.lag_records, job.standby_lag_records,
+                          job.reason, job.wants_standby});
+  }
+  return found;
+}
+
+// Returns whether this node shares its objects, and therefore knows those of the others.
+Task<bool> check_sql_failover(client::Cluster* cluster, EngineReader* engine, const admin::ClusterSnapshot* snapshot,
+                              admin::Findings* findings) {
+  size_t brokers = 0;
+  std::set<BrokerId> up;
+  for (const admin::Node& node : snapshot->nodes) {
+    brokers += node.is_broker ? 1 : 0;
+    if (node.is_broker && node.state == admin::NodeState::kUp) up.insert(node.id);
+  }
+  const Result<engine::JobSummaries> jobs = co_await engine->jobs();
+  if (jobs && jobs->is_shared) admin::check_sql_jobs(jobs_to_check(*jobs), up.size(), *findings);
+  if (admin::has_shared_sql(snapshot->topics) && !snapshot->has_lost_quorum()) {
+    admin::check_sql_topics(snapshot->topics, brokers, *findings);
+    const Result<placement::GroupDescription> group = co_await admin::describe_sql_group(cluster);
+    admin::check_sql_members(group, up, *findings);
+  }
+  co_return jobs && jobs->is_shared;
 }
 
 }  // namespace
@@ -88,7 +118,8 @@ Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
       findings.push_back(
           {admin::Severity::kWarning, object.name, warning, "see \"Incomplete results\" in docs/sql.md", "sql_object"});
   }
-  if (snapshot.nodes.size() > 1 && admin::find_topic(snapshot.topics, kSqlObjectsTopic) != nullptr) {
+  const bool is_shared = co_await check_sql_failover(&cluster_, &engine_, &snapshot, &findings);
+  if (!is_shared && snapshot.nodes.size() > 1 && admin::find_topic(snapshot.topics, kSqlObjectsTopic) != nullptr) {
     findings.push_back(admin::not_checked("SQL", "the views, connectors and alerts of other nodes are not checked here",
                                           "open the console of each node, or run weir doctor"));
   }

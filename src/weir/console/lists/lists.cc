@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/console/firing_query.h"
+#include "weir/console/job_routes.h"
 #include "weir/console/json.h"
 #include "weir/console/lists/alert_text.h"
 #include "weir/console/lists/list_rows.h"
@@ -17,7 +18,7 @@ namespace {
 constexpr ListKind kListKinds[] = {
     {"~about", 0s, false, false},    {"~throughput", 0s, false, false}, {"~topics", 2s, false, false},
     {"~groups", 2s, false, false},   {"~objects", 1s, true, false},     {"~alerts", 1s, true, false},
-    {"~firings", 250ms, true, true},
+    {"~firings", 250ms, true, true}, {"~jobs", 2s, false, false},
 };
 // The most firings that are scanned for counts and filters.
 constexpr size_t kCountedMax = 10'000;
@@ -28,6 +29,11 @@ struct FiringCounts {
   int64_t pending = 0;
   int64_t failed = 0;
 };
+
+Result<engine::ViewRows> job_list_rows(const Result<engine::JobSummaries>& jobs) {
+  if (!jobs) return fail(jobs.error());
+  return rows_of_jobs(*jobs);
+}
 
 }  // namespace
 
@@ -49,19 +55,22 @@ Task<Result<engine::ViewRows>> Lists::read(engine::Engine::ReadQuery query) {
     all = co_await alerts();
   else if (query.view == "~firings")
     all = co_await firings(query);
+  else if (query.view == "~jobs")
+    all = job_list_rows(co_await engine_.jobs());
   if (!all) co_return all;
   co_return select_rows(*all, query);
 }
 
 Task<Result<engine::ViewRows>> Lists::objects() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
-  ListRows rows({"name", "kind", "rows", "state", "reason", "warning", "connector", "dead_letters"});
+  ListRows rows({"name", "kind", "rows", "state", "reason", "warning", "connector", "dead_letters", "job", "owner"});
   for (const engine::ObjectStatus& object : objects) {
     if (object.kind == "index") continue;  // a part of its view
     rows.text(object.name).text(object.kind).integer(static_cast<int64_t>(object.rows)).text(std::string(state_of(object)));
     rows.text_or_null(reason_of(object)).text_or_null(fmt::format("{}", fmt::join(object.warnings, "\n")));
     rows.json(object.connector ? json_of_connector(*object.connector) : "null");
     rows.integer_or_null(object.dead_letters ? static_cast<int64_t>(*object.dead_letters) : -1);
+    rows.text_or_null(object.job_name).text_or_null(object.job_owner);
   }
   co_return std::move(rows).take();
 }

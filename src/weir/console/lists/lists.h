@@ -1,5 +1,5 @@
-// The built-in lists of the live stream: ~about, ~throughput, ~topics, ~groups, ~objects, ~alerts and ~firings (docs/http.md,
-// "Live updates").
+// The built-in lists of the live stream: ~about, ~throughput, ~topics, ~groups, ~objects, ~alerts, ~firings and ~jobs
+// (docs/http.md, "Live updates").
 //
 // Owner: Console. The references must outlive it.
 #pragma once

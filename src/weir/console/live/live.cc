@@ -100,11 +100,9 @@ Task<http::Response> Live::open(http::Request request) {
     Result<PanelSpec> spec = parse_panel(value);
     if (!spec) co_return http::json_error(spec.error());
     if (spec->is_list() && !lists_due_.contains(spec->query.view)) {
-      co_return http::json_error(
-          404,
-          fmt::format(
-              "list \"{}\" does not exist; available lists: ~about, ~throughput, ~topics, ~groups, ~objects, ~alerts, ~firings",
-              spec->query.view));
+      co_return http::json_error(404, fmt::format("list \"{}\" does not exist; available lists: ~about, ~throughput, ~topics, "
+                                                  "~groups, ~objects, ~alerts, ~firings, ~jobs",
+                                                  spec->query.view));
     }
     specs.push_back(std::move(*spec));
   }

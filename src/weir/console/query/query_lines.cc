@@ -50,6 +50,7 @@ void QueryLines::add(engine::ResultChunk chunk) {
   json.begin_object().key("progress").begin_object().field("read", progress.records);
   const auto remaining = progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records);
   json.field("remaining", remaining).field("left", remaining);  // "left" is the former name
+  if (!chunk.is_last && !chunk.warning.empty()) json.field("warning", chunk.warning);
   parts_.emplace_back(json.end_object().end_object().take_line());
   if (chunk.is_last) add_end(fmt::format("SELECT {}", rows_), "", chunk.warning);
 }

@@ -12,7 +12,7 @@
   // `filter` is a state, or empty for all.
   let { list, alert, selected, filter = $bindable() }: { list: FiringList; alert: string; selected: string | null; filter: string } = $props();
 
-  const kStates = ['sent', 'pending', 'failed', 'waiting', 'cancelled', 'missed', 'silenced', 'queued', 'grouped', 'suppressed'];
+  const kStates = ['sent', 'pending', 'failed', 'unknown', 'waiting', 'cancelled', 'missed', 'silenced', 'queued', 'grouped', 'suppressed'];
   const firings = $derived(list.firings);
   const open = (id: string) => route.go(`${path_of('alerts', id)}?alert=${encodeURIComponent(alert)}`, true);
   const choose = (id: string) => {

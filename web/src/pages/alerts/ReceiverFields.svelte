@@ -24,7 +24,8 @@
   const main = $derived(is_email ? ['to', 'subject', 'body'] : preset === 'PagerDuty' ? [] : ['url']);
   const others = $derived.by(() => {
     const offered = is_email ? ['html', 'resolved_subject', 'resolved_body', 'resolved_html'] : ['url', 'body', 'resolved_body'];
-    return [...offered, ...Object.keys(notification.arguments)].filter((name, i, all) => !main.includes(name) && all.indexOf(name) === i);
+    const given = Object.keys(notification.arguments).filter((name) => name !== 'on_doubt');
+    return [...offered, ...given].filter((name, i, all) => !main.includes(name) && all.indexOf(name) === i);
   });
   let header = $state('');
 
@@ -66,6 +67,12 @@
     </Field>
   {/if}
   {#each main as name (name)}{@render argument(name)}{/each}
+  <Field label="If delivery is in doubt" hint="After a crash or a lost response, the receiver may already have the message.">
+    <select value={notification.arguments.on_doubt === 'skip' ? 'skip' : ''} onchange={(event) => set('on_doubt', event.currentTarget.value)}>
+      <option value="">Send it again, with the same ID</option>
+      <option value="skip">Do not send it again</option>
+    </select>
+  </Field>
   <details>
     <summary>{is_email ? 'HTML and resolved messages' : 'Body and headers'}</summary>
     <div class="more">

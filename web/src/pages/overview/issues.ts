@@ -52,6 +52,7 @@ const sentence = (text: string): string => (text ? text[0]!.toUpperCase() + text
 
 const link_of = ({ about, check }: Finding): Issue['link'] => {
   if (check === 'sql_object') return { to: path_of('pipelines', about), text: 'Open pipeline' };
+  if (check === 'sql_job') return { to: path_of('pipelines'), text: 'Open jobs' };
   const [, kind, name] = /^(broker|group|topic) (.*)$/s.exec(about) ?? [];
   if (kind === 'broker') return { to: path_of('nodes', name), text: 'Open node' };
   if (kind === 'group') return { to: path_of('groups', name), text: 'Open group' };

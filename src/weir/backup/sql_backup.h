@@ -1,0 +1,34 @@
+// Adds the SQL objects and their state to a backup.
+//
+// Invariants: the ends of the topics are read first, then the states, with each job before the jobs that it reads from. Each end
+// is then raised to the highest offset that a state refers to. So the backup has every record that a job has read or a sink has
+// had acknowledged, and no record of a sink that is newer than the sink's state.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "weir/backup/manifest.h"
+#include "weir/command/client_command.h"
+
+namespace weir::backup {
+
+inline constexpr std::string_view kSqlCatalogFile = "sql/catalog.json";
+// The topics in which sources with a connector store their positions (connect/source_topics.h).
+inline constexpr std::string_view kCheckpointTopicPrefix = "__weir_source.";
+
+// Whether the topic belongs to the processes of `weir sql run --group`. False if `group` is empty.
+bool is_topic_of_sql_group(const std::string& topic, const std::string& group);
+
+// Call it after the ends of `manifest->topics` are set, and before their records are copied. Sets Manifest::sql unless there is
+// no object, and returns what the user must know. Errors: those of read_sql().
+runtime::Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* context, std::string group, std::string dir,
+                                                            Manifest* manifest);
+
+// Returns the text of the catalog. Errors: kMalformedFile if it does not match the manifest; those of the disk.
+runtime::Task<Result<std::string>> read_saved_catalog(runtime::Disk* disk, std::string dir, const BackupSql* sql);
+// Checks every checksum and frame. Errors: as above; kUnsupportedVersion and kUnsupportedFeature for the files of a later
+// release.
+runtime::Task<Result<void>> verify_sql(runtime::Disk* disk, std::string dir, const BackupSql* sql);
+
+}  // namespace weir::backup

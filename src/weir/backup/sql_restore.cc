@@ -1,0 +1,258 @@
+#include "weir/backup/sql_restore.h"
+
+#include <algorithm>
+#include <memory>
+
+#include <fmt/core.h>
+
+#include "weir/backup/batch_file.h"
+#include "weir/backup/job_state.h"
+#include "weir/backup/sql_backup.h"
+#include "weir/backup/sql_reader.h"
+#include "weir/base/amounts.h"
+#include "weir/base/is_among.h"
+#include "weir/base/text.h"
+#include "weir/engine/failover/topic_names.h"
+#include "weir/engine/job_layout.h"
+#include "weir/placement/describe_group.h"
+#include "weir/streams/state/frame_reader.h"
+#include "weir/streams/state/log_initializer.h"
+
+namespace weir::backup {
+namespace {
+
+constexpr Duration kRestoredCatalogTimeMax = 20s;
+constexpr Duration kRestoredCatalogPoll = 100ms;
+constexpr Duration kInitialLogTimeMin = 60s;
+constexpr uint64_t kInitialLogBytesPerSecond = 100'000;  // the least that is expected
+
+Task<Result<chain::LogTopic>> copy_saved_log(streams::LogInitializer* to, runtime::File* file, uint64_t size,
+                                             std::vector<SharedBytes> last_frames) {
+  WEIR_CO_TRY(const std::optional<chain::LogTopic> found, co_await to->find());
+  if (found) co_return fail(ErrorCode::kAlreadyExists, fmt::format("another process has written to topic {}", found->name));
+  for (streams::FrameReader frames(*file); frames.position() < size;) {
+    WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames.next());
+    if (!body) co_return fail(ErrorCode::kMalformedFile, file->path() + " changed during the restore");
+    WEIR_CO_CHECK(co_await to->add(SharedBytes::copy_of(*body)));
+  }
+  for (SharedBytes& body : last_frames) WEIR_CO_CHECK(co_await to->add(std::move(body)));
+  co_return co_await to->finish();
+}
+
+// A compare-and-set of the catalog that precedes `next`.
+Task<Result<void>> append_restored_catalog(chain::TopicLog* log, const engine::CatalogState* next, client::Patience patience) {
+  WEIR_CO_TRY(const Offset end, co_await log->end_offset(patience));
+  engine::CatalogState current;
+  for (;;) {
+    WEIR_CO_TRY(const std::optional<chain::Frame> frame, co_await log->read_until(end, patience));
+    if (!frame) break;
+    WEIR_CO_TRY(current, engine::parse_catalog(as_text(frame->body.view())));
+  }
+  if (current.revision + 1 != next->revision) co_return fail(ErrorCode::kProducerFenced);
+  const std::string text = text_of(*next);
+  std::vector<chain::NewFrame> frames(1, {.parts = {as_bytes(text)}, .begins_cycle = true, .completes_cycle = true});
+  co_return co_await log->append(std::move(frames), patience);
+}
+
+}  // namespace
+
+void SqlRestore::warn(std::string warning) {
+  if (!is_among(plan_.warnings, warning)) plan_.warnings.push_back(std::move(warning));
+}
+
+Task<Result<void>> SqlRestore::prepare() {
+  if (!manifest_.sql || args_.no_sql) co_return Result<void>();
+  if (!args_.topics.empty()) {
+    warn("SQL objects are not restored, because --topic selects only a part of the backup");
+    co_return Result<void>();
+  }
+  const Result<void> planned = co_await plan();
+  if (planned || planned.error().code() == ErrorCode::kCancelled) co_return planned;
+  const bool needs_super_user = planned.error().code() == ErrorCode::kTopicAuthorizationFailed && manifest_.sql->group.empty();
+  // No ACL grants this, so the command must not suggest one.
+  co_return fail(needs_super_user ? ErrorCode::kPermissionDenied : planned.error().code(),
+                 fmt::format("cannot restore the SQL objects: {}; nothing was changed\nuse --no-sql to restore only the topics",
+                             needs_super_user ? "only a super user may do that" : planned.error().message()));
+}
+
+Task<Result<void>> SqlRestore::plan() {
+  const BackupSql& sql = *manifest_.sql;
+  WEIR_CO_TRY(const SqlSnapshot target, co_await read_sql(&context_, sql.group, ""));
+  if (target.support != SqlSnapshot::Support::kSupported) {
+    warn("SQL objects are not restored, because not every broker runs this release of Weir or a later one");
+    co_return Result<void>();
+  }
+  if (const std::vector<engine::ObjectEntry>& existing = target.catalog.objects.objects; !existing.empty()) {
+    co_return fail(ErrorCode::kAlreadyExists,
+                   fmt::format("the {} already has {}, such as {} \"{}\"", sql.group.empty() ? "cluster" : "group",
+                               counted(existing.size(), "SQL object"), existing.front().kind, existing.front().name));
+  }
+  if (target.is_catalog_lost && !args_.resume && !args_.overwrite) {
+    co_return fail(ErrorCode::kAlreadyExists,
+                   "topics of SQL jobs exist without a catalog, which only --resume and --overwrite replace");
+  }
+  WEIR_CO_CHECK(co_await verify_sql(&context_.env.disk, args_.dir, &sql));
+  WEIR_CO_TRY(const std::string text, co_await read_saved_catalog(&context_.env.disk, args_.dir, &sql));
+  WEIR_CO_TRY(const engine::CatalogState saved, engine::parse_catalog(text));
+  CatalogTarget options{target.catalog, {}, static_cast<uint64_t>(context_.env.clock.wall_ms()), !args_.no_pause};
+  for (const client::Broker& broker : context_.cluster.brokers()) {
+    if (sql.group.empty()) options.nodes.push_back(std::to_string(broker.id.value()));
+  }
+  WEIR_CO_TRY(plan_, restore_catalog(saved, options));
+  if (target.catalog.revision == 0) plan_.catalog.id = context_.env.random.uuid();
+  for (const std::string& warning : sql.warnings) warn(warning.substr(0, warning.find('\n')));
+  for (const auto& [id, spec] : engine::jobs_of(engine::Objects::of(plan_.catalog.objects))) {
+    for (const streams::SourceDefinition& source : spec.sources) sources_[id].insert(source.name);
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
+  if (objects() == 0) co_return Result<void>();
+  offsets_ = std::move(offsets);
+  const engine::TopicNames names(manifest_.sql->group);
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context_.cluster.all_topics(context_.patience()));
+  for (const client::TopicPtr& topic : topics) topic_ids_[topic->name] = topic->id;
+  for (const BackupTopic& topic : manifest_.topics) {
+    if (topic_ids_.contains(topic.name)) continue;  // otherwise the metadata is a moment old
+    WEIR_CO_TRY(const client::TopicPtr found, co_await context_.cluster.topic(topic.name, context_.patience()));
+    topic_ids_[topic.name] = found->id;
+  }
+  // Objects that were created while the records were restored have the numbers of the restored jobs.
+  if (topic_ids_.contains(names.catalog())) {
+    WEIR_CO_TRY(const SqlSnapshot target, co_await read_sql(&context_, manifest_.sql->group, ""));
+    if (target.catalog.revision + 1 != plan_.catalog.revision)
+      co_return fail(ErrorCode::kAlreadyExists, "SQL objects were changed during the restore");
+  }
+  // Those of an interrupted restore, a lost catalog or dropped jobs. A later job would take one for its own.
+  for (const client::TopicPtr& topic : topics) {
+    const std::string& group = manifest_.sql->group;
+    if (topic->name.starts_with(names.job_prefix()) && (group.empty() || is_topic_of_sql_group(topic->name, group)))
+      WEIR_CO_CHECK(co_await delete_sql_topic(&context_, topic->name));
+  }
+  for (const auto& [id, origin] : plan_.origins) {
+    if (!manifest_.sql->log_bytes.contains(origin)) continue;
+    const Result<void> restored = co_await restore_job(id, origin);
+    if (!restored) co_return fail(restored.error().within(fmt::format("the state of SQL job {}", origin)));
+  }
+  for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
+    if (!has_renumbered_source_ || !ascii_lower(entry.sql).contains("_offset")) continue;
+    warn(fmt::format(
+        "{} \"{}\" may use _offset; stored rows keep the offsets of the original topic, whose records were renumbered",
+        entry.kind, entry.name));
+  }
+  WEIR_CO_CHECK(co_await store_catalog());
+  if (manifest_.sql->group.empty()) co_await wait_for_nodes();
+  co_return Result<void>();
+}
+
+const BackupTopic* SqlRestore::saved_topic(Uuid id) const {
+  const auto found = std::ranges::find(manifest_.topics, id, &BackupTopic::id);
+  return id.is_zero() || found == manifest_.topics.end() ? nullptr : &*found;
+}
+
+Task<Result<void>> SqlRestore::restore_job(uint64_t id, uint64_t origin) {
+  const std::string path = args_.dir + "/" + job_log_file(origin);
+  WEIR_CO_TRY(const std::unique_ptr<runtime::File> file, co_await context_.env.disk.open(path, runtime::OpenMode::kRead));
+  JobState stored;
+  WEIR_CO_TRY(const uint64_t size, co_await stored.read(file.get()));
+  JobState state = stored;
+  translate_positions(id, state);
+  WEIR_CO_CHECK(co_await translate_sinks(id, &state));
+  for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
+    if (entry.job != id || state.unsent_firings(entry.name) == 0) continue;
+    warn(fmt::format("alert \"{}\" had not finished sending {} during the backup, and sends the rest when it runs", entry.name,
+                     counted(state.unsent_firings(entry.name), "firing")));
+  }
+  chain::LogTopic topic{.name = engine::TopicNames(manifest_.sql->group).job(id)};
+  WEIR_CO_TRY(topic.id, co_await chain::create_log_topic(&context_.cluster, topic.name, context_.patience()));
+  const Duration time_max = kInitialLogTimeMin + 1s * static_cast<int64_t>(size / kInitialLogBytesPerSecond);
+  streams::LogInitializer log(context_.cluster, topic, {Deadline::at(context_.env.executor.now() + time_max), context_.stop});
+  const Result<chain::LogTopic> written = co_await copy_saved_log(&log, file.get(), size, state.frames_since(stored));
+  co_await log.close();
+  if (!written) co_return fail(written.error());
+  plan_.catalog.jobs.at(id).topic_id = written->id;
+  plan_.catalog.jobs.at(id).start = written->start;
+  co_return Result<void>();
+}
+
+// A position that keeps its topic ID stops the job, as a topic that was recreated does.
+void SqlRestore::translate_positions(uint64_t id, JobState& state) {
+  for (auto& [key, stored] : state.positions) {
+    streams::Position& at = stored.position;
+    if (at.topic.is_zero()) continue;
+    const BackupTopic* const topic = saved_topic(at.topic);
+    const auto index = static_cast<size_t>(at.partition.value());
+    const bool has_partition = topic != nullptr && index < topic->partitions.size();
+    const int64_t next = at.next.value();
+    const bool is_continuous =
+        has_partition && (next < 0 || (topic->partitions[index].start <= next && next <= topic->partitions[index].end));
+    if (!is_continuous) {
+      const streams::LogCatalog::Source& source = state.source_of(at);
+      if (!sources_[id].contains(source.name)) continue;
+      warn(
+          fmt::format("job {} will stop, because the backup lacks the next records of topic \"{}\" for source \"{}\"\n"
+                      "drop and create the objects that read the source to start from the available records",
+                      id, source.topic, source.name));
+      continue;
+    }
+    const OffsetMap& map = offsets_[{topic->name, at.partition.value()}];
+    at.topic = topic_ids_.at(topic->name);
+    at.epoch = kNoLeaderEpoch;
+    if (next >= 0) at.next = Offset(map.to_new(next));
+    has_renumbered_source_ = has_renumbered_source_ || at.next.value() != next;
+  }
+}
+
+Task<Result<void>> SqlRestore::translate_sinks(uint64_t id, JobState* state) {
+  codec::Codecs codecs;
+  for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
+    const auto sink = state->sinks.find(entry.name);
+    if (entry.job != id || sink == state->sinks.end() || sink->second.topic().is_zero()) continue;
+    StoredOutbox& outbox = sink->second;
+    const BackupTopic* const topic = saved_topic(outbox.topic());
+    if (topic == nullptr) {
+      warn(fmt::format("sink \"{}\" cannot write, because the backup lacks its topic\ndrop the sink and create it again",
+                       entry.name));
+      continue;
+    }
+    for (const BackupPartition& partition : topic->partitions) {
+      if (outbox.pending.empty() || partition.file.empty()) continue;
+      WEIR_CO_TRY(BatchFile file, co_await BatchFile::open(context_.env.disk, args_.dir + "/" + partition.file));
+      for (;;) {
+        WEIR_CO_TRY(const std::optional<record::BatchView> batch, co_await file.next());
+        if (!batch) break;
+        WEIR_CO_CHECK(outbox.remove_written(partition.index, *batch, codecs));
+      }
+    }
+    WEIR_CO_TRY(const client::ProducerIdentity producer,
+                co_await client::new_producer_identity(context_.cluster, context_.patience()));
+    outbox.retarget(topic_ids_.at(topic->name), producer, context_.env.random.uuid(),
+                    [&](int32_t partition, int64_t offset) { return offsets_[{topic->name, partition}].to_new(offset); });
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> SqlRestore::store_catalog() {
+  chain::LogTopic topic{.name = engine::TopicNames(manifest_.sql->group).catalog()};
+  WEIR_CO_TRY(topic.id, co_await chain::create_log_topic(&context_.cluster, topic.name, context_.patience()));
+  chain::TopicLog log(context_.cluster, topic);
+  const Result<void> stored = co_await append_restored_catalog(&log, &plan_.catalog, context_.patience());
+  co_await log.close();
+  if (stored || stored.error().code() != ErrorCode::kProducerFenced) co_return stored;
+  co_return fail(ErrorCode::kAlreadyExists, "SQL objects were changed during the restore");
+}
+
+// So that the next statement finds the objects. A node joins the group once it has read the catalog.
+Task<void> SqlRestore::wait_for_nodes() {
+  runtime::Executor& executor = context_.env.executor;
+  const client::Patience patience{Deadline::at(executor.now() + kRestoredCatalogTimeMax), context_.stop};
+  while (executor.now() < patience.deadline.when && !context_.stop.stop_requested()) {
+    const auto group = co_await placement::describe_group(context_.cluster, engine::TopicNames("").group(), patience);
+    if (group && group->placement.members.size() >= context_.cluster.brokers().size()) co_return;
+    (void)co_await runtime::sleep_until(executor, executor.now() + kRestoredCatalogPoll, context_.stop);
+  }
+  warn("the SQL objects are stored, but not every node has loaded them yet; see weir doctor");
+}
+
+}  // namespace weir::backup
