@@ -11,7 +11,7 @@ function(weir_add_python_tests prefix)
 endfunction()
 
 # Tests that are programs of their own; unit tests lie beside the code.
-foreach(folder sim fuzz golden crash bench cli sql alert monitoring process released streaming data)
+foreach(folder sim fuzz golden crash bench cli sql alert monitoring process released streaming data failover)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

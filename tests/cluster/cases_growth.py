@@ -119,6 +119,9 @@ def old_directory_grows(cluster, is_short):
         assert file.read().startswith(written), "the directory opened with missing data"
     cluster.start(*others)
     until("three nodes are voters", lambda: len(voters(cluster)) == 3)
+    until(
+        "the internal topics have three replicas", lambda: "__consumer_offsets" not in str(cluster.picture()["topics_with_fewer"])
+    )
     cluster.weir("cluster", "balance", "--yes")
     picture = cluster.picture()
     assert not picture["topics_with_fewer"] and not picture["not_in_sync"], picture

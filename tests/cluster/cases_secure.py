@@ -58,7 +58,8 @@ def secure_replaced(cluster, is_short):
     """The first node is lost with its disk. Another node invites its replacement, and no record is lost."""
     cluster.begin()
     writing = load.begin_writing(cluster, PARTITIONS)
-    cluster.weir("cluster", "balance", "--yes")  # the first node's internal topics have one replica
+    until("the internal topics have three replicas", lambda: not cluster.picture()["topics_with_fewer"])
+    cluster.weir("cluster", "wait")
     load.await_copies(cluster.bootstrap(), "numbers")
     lost = cluster.nodes[0]
     lost_id = lost.id

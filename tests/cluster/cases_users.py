@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import threading
 
@@ -117,6 +118,37 @@ def sql_rights_anywhere(cluster, _):
         until(f"node {node.number} refuses", lambda at=node: "ERROR" in count(at, "numbers"))
 
 
+@case(made=UserCluster, smoke=False)
+def sql_state_is_reserved(cluster, _):
+    """The nodes share a view over TLS, and a user with all permissions on * cannot use the topics and the group behind it."""
+    cluster.begin()
+    first = cluster.nodes[0]
+    alice = cluster.add_user("alice")
+    for rule in (("all", "topic", "*"), ("all", "group", "*"), ("create", "cluster")):
+        cluster.weir("acl", "allow", "alice", *rule)
+    until("the table exists", lambda: "ERROR" not in cluster.query(first, "alice", "CREATE TABLE IF NOT EXISTS t (n bigint)"))
+    cluster.query(first, "alice", "CREATE MATERIALIZED VIEW v AS SELECT sum(n) FROM t")
+    cluster.query(first, "alice", "INSERT INTO t VALUES (7)")
+    for node in cluster.nodes:
+        until(f"node {node.number} reads the view", lambda at=node: cluster.query(at, "alice", "SELECT * FROM v") == "7")
+    catalog = "__weir_sql_catalog"
+    for words in (
+        ("consume", catalog, "--max", "1"),
+        ("topic", "delete", catalog),
+        ("topic", "delete-records", catalog, "--before", "end"),
+        ("topic", "create", "__weir_sql_job_99"),
+        ("config", "set", "topic", catalog, "retention.ms=1"),
+        ("group", "describe", "__weir_sql"),
+    ):
+        said = cluster.ask(first, alice, *words)
+        assert re.search("authoriz|permission|denied", said, re.IGNORECASE), (words, said)
+    for sql in (f'SELECT count(*) FROM topics."{catalog}"', f"CREATE SINK s FROM v WITH (topic = '{catalog}')"):
+        said = cluster.query(first, "alice", sql)
+        assert "permission denied" in said, (sql, said)
+    cluster.weir("consume", catalog, "--max", 1, "--json")
+    assert "only nodes" in cluster.weir("acl", "check", "alice", "read", "topic", catalog)
+
+
 class Changes(threading.Thread):
     """Keeps creating topics through random nodes, and records the names of the acknowledged ones."""
 
@@ -154,7 +186,8 @@ def audit_of_three(cluster, is_short):
     """Nodes are killed while users make changes. The audit log verifies and has every acknowledged change."""
     cluster.begin()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
-    cluster.weir("cluster", "balance", "--yes")  # includes the audit log, which was created with one replica
+    until("the audit log has three replicas", lambda: not cluster.picture()["topics_with_fewer"])
+    cluster.weir("cluster", "wait")
     changing = Changes(cluster)
     changing.start()
     for node in cluster.nodes[:1] if is_short else cluster.nodes * 2:

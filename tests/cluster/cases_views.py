@@ -1,10 +1,9 @@
-"""SQL in a cluster: objects belong to the node that created them, and read topics led by other nodes."""
+"""SQL in a cluster: every node knows every object, and jobs read topics led by other nodes."""
 
 import json
 import subprocess
 import threading
 import time
-import urllib.error
 import urllib.request
 
 import load
@@ -85,27 +84,27 @@ def await_progress(cluster, home):
     await_answer(cluster, home, counted, lambda answer: answer.isdigit() and int(answer) > before + PARTITIONS)
 
 
-def check_others(cluster, home, others):
-    """Other nodes direct the user to the object's node, in SQL and in the web console."""
+def await_standby(cluster, node):
+    sql = "SELECT cardinality(standbys), in_sync_replicas FROM weir.jobs"
+    await_answer(cluster, node, sql, lambda answer: answer == "1\t3")
+
+
+def check_others(cluster, others):
+    """Other nodes know the objects, in SQL and in the web console."""
     for node in others:
-        for sql in ("SELECT * FROM sums", "DROP MATERIALIZED VIEW sums", "DESCRIBE sums", "SHOW CREATE tenth"):
+        for sql, expected in (("DESCRIBE sums", "total"), ("SHOW CREATE tenth", "CREATE ALERT"), ("SHOW JOBS", "sums")):
             answer = ask(cluster, node, sql)
-            assert f"; connect to that node at localhost:{home.port + 3}" in answer, f"{sql}: {answer}"
+            assert expected in answer and "does not exist" not in answer, f"{sql}: {answer}"
         answer = ask(cluster, node, "CREATE TABLE sums (n int)")
-        assert f" at localhost:{home.port + 3}; choose another name" in answer, answer
-        try:
-            with urllib.request.urlopen(f"http://localhost:{node.port + 2}/views/sums", timeout=ANSWER_LIMIT) as page:
-                raise AssertionError(f"node {node.number} shows a view of node {home.number}: {page.read()}")
-        except urllib.error.HTTPError as error:
-            text = error.read().decode()
-            assert error.code == 404 and "belongs to node" in text, text
+        assert "already exists" in answer, answer
+        with urllib.request.urlopen(f"http://localhost:{node.port + 2}/views/sums", timeout=ANSWER_LIMIT) as page:
+            assert json.load(page)["view"] == "sums"
 
 
 def check_tables(cluster, nodes):
-    """A table declared on each node is one table, because its rows are stored in the topic."""
-    for node in nodes:
-        made = ask(cluster, node, "CREATE TABLE notes (id int PRIMARY KEY, word text) WITH (partitions = 6)")
-        assert not made, made
+    """A table that was created on one node can be written and read on all."""
+    made = ask(cluster, nodes[0], "CREATE TABLE notes (id int PRIMARY KEY, word text) WITH (partitions = 6)")
+    assert not made, made
     for node in nodes:
         wrote = ask(cluster, node, f"INSERT INTO notes VALUES ({node.number}, 'new'), ({node.number + 10}, 'new')")
         assert not wrote, wrote
@@ -118,30 +117,31 @@ def check_tables(cluster, nodes):
 
 @case(made=WeirCluster)
 def views_outlive_nodes(cluster, is_short):
-    """A view, a sink and an alert on one node process each row once, whichever node fails. Other nodes report their location."""
+    """A view, a sink and an alert process each row once, whichever node fails. Every node answers for them."""
     cluster.start()
     bootstrap = cluster.bootstrap()
     load.make_topic(bootstrap, "numbers", PARTITIONS, **{"min.insync.replicas": "2"})
     home, others = cluster.nodes[1], [cluster.nodes[0], cluster.nodes[2]]
     make_objects(cluster, home)
+    await_standby(cluster, home)
     for node in others:  # they may not have seen all three brokers yet
-        await_answer(cluster, node, "SELECT * FROM sums", lambda answer: "belongs to node" in answer)
-    check_others(cluster, home, others)
+        await_answer(cluster, node, "SELECT * FROM sums", lambda answer: not answer)
+    check_others(cluster, others)
     check_tables(cluster, cluster.nodes)
 
     rows = Rows(bootstrap, "numbers")
     rows.start()
     for node in [others[0], home, others[1]][: 2 if is_short else 3] * (1 if is_short else 3):
         load.await_copies(bootstrap, "numbers")
+        await_standby(cluster, home)
         await_progress(cluster, home)
         cluster.kill(node)
-        if node is not home:  # its partitions are read from the new leaders
-            await_progress(cluster, home)
+        await_progress(cluster, others[1] if node is home else home)
         time.sleep(QUIET)
         cluster.launch(node)
         cluster.await_port(node)
         await_progress(cluster, home)
-        print(f"    node {node.number} killed: the view of node {home.number} continues", flush=True)
+        print(f"    node {node.number} killed: the view continues", flush=True)
     count = rows.stop()
 
     expected = [f"{part}\t{count}\t{count * (count - 1) // 2}" for part in range(PARTITIONS)]
@@ -155,7 +155,7 @@ def views_outlive_nodes(cluster, is_short):
     assert fired.count('"alert":"tenth"') == PARTITIONS, fired
     print(f"    {count * PARTITIONS} rows: each counted and copied once", flush=True)
 
-    check_others(cluster, home, others)
+    check_others(cluster, others)
     dropped = ask(cluster, home, "DROP MATERIALIZED VIEW sums")
     assert not dropped, dropped
     made = ask(cluster, others[0], "CREATE TABLE sums (n int)")

@@ -7,7 +7,7 @@ import subprocess
 
 import load
 from cases import case
-from confluent_kafka import Consumer, ElectionType, Producer, TopicPartition
+from confluent_kafka import Consumer, ElectionType, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 from harness import weir_program
 from nodes import COMMAND_LIMIT, WeirCluster
@@ -151,7 +151,18 @@ def commit_in_transaction(cluster, offset):
     """Writes one record to "orders" and commits `offset` for a group. Returns the group's previous offset."""
     settings = {"bootstrap.servers": cluster.bootstrap(), **load.RECONNECT}
     consumer = Consumer({**settings, "group.id": "billing"})
-    before = consumer.committed([TopicPartition("orders", 0)], CLIENT_LIMIT)[0].offset
+
+    def committed():
+        """Right after __consumer_offsets is created, its leader may not know that it is the coordinator."""
+        try:
+            return consumer.committed([TopicPartition("orders", 0)], CLIENT_LIMIT)
+        except KafkaException as error:
+            if error.args[0].code() != KafkaError.NOT_COORDINATOR:
+                raise
+            return None
+
+    until("the group has a coordinator", committed)
+    before = committed()[0].offset
     producer = Producer({**settings, "transactional.id": "billing"})
     producer.init_transactions(CLIENT_LIMIT)
     producer.begin_transaction()

@@ -414,9 +414,8 @@ class SinkTest(PostgresTest):
         self.wait_for_rows("s", ["1", "20"])
 
     def test_writer_suspended_in_a_transaction(self):
-        """Property: a second node takes over from one that is suspended inside a commit. Fails if that commit is also applied.
-
-        With WEIR_LONG=1 the server ends the suspended transaction after its timeout; otherwise the test ends it.
+        """Property: a second node takes over from one that is suspended inside a commit. Fails if that commit is also applied,
+        or if the second node waits for the server to end it.
         """
         first, second = self.start_node(), self.start_node()
         first.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", f"CREATE SINK s FROM t {self.options()}")
@@ -435,11 +434,10 @@ class SinkTest(PostgresTest):
                         sql_process = int(status.parent.name)
             os.kill(sql_process, signal.SIGSTOP)
         try:
-            if os.environ.get("WEIR_LONG") != "1":
-                self.target(f"SELECT pg_terminate_backend({backend})")
             second.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2), (3)")
             second.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
             self.wait_for_rows("s", ["1", "2", "3"])
+            self.assertIn(f"[{backend}] FATAL:  terminating connection due to administrator command", self.server.log())
         finally:
             os.kill(sql_process, signal.SIGCONT)
         self.assertIn("another writer", self.wait_for_state(first, "s", "failed")["last_error"])

@@ -3,7 +3,7 @@ add_test(NAME released_directories COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TAR
 set_tests_properties(released_directories PROPERTIES TIMEOUT 180)
 
 find_program(PYTHON3 python3 REQUIRED)
-foreach(variant clean unclean edited)
+foreach(variant clean unclean edited joined)
   add_test(NAME released_sql_${variant} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sql/run $<TARGET_FILE:weir> ${variant})
   set_tests_properties(released_sql_${variant} PROPERTIES TIMEOUT 400)
 endforeach()

@@ -8,11 +8,8 @@
 #include "cluster_scenario.h"
 
 #include "chaos.h"
-#include "weir/auth/invitation.h"
-#include "weir/node/node.h"
+#include "cluster_node.h"
 #include "weir/protocol/metadata.h"
-#include "weir/runtime/stop.h"
-#include "weir/tls/certificate_authority.h"
 #include "weir/tls/seeded_random.h"
 #include "workload_inner.h"
 
@@ -27,10 +24,7 @@ using runtime::Task;
 namespace {
 
 constexpr int kNodes = 3;
-constexpr uint16_t kBrokerPort = 9092;
-constexpr uint16_t kControllerPort = 9093;
-constexpr uint16_t kNodesPort = 9094;  // the inter-broker TLS listener
-constexpr uint64_t kSecureEvery = 5;   // seeds
+constexpr uint64_t kSecureEvery = 5;  // seeds
 constexpr int kTopics = 2;
 constexpr Duration kMeet = 10s;       // for three nodes to form a cluster
 constexpr Duration kStorm = 60s;      // the duration of fault injection
@@ -39,81 +33,6 @@ constexpr Duration kNoticed = 11s;    // until a lost node is fenced; the others
 constexpr Duration kLook = 500ms;
 constexpr Duration kDownMax = 3s;
 constexpr Duration kWait = 180s;
-
-// One machine, and its node while it is up.
-class Member {
- public:
-  Member(SimWorld& world, int id) : world_(world), id_(id), machine_(world.add_node(fmt::format("n{}", id))) {}
-
-  runtime::Endpoint endpoint() const { return {machine_.name(), kBrokerPort}; }
-  SimNode& machine() { return machine_; }
-  BrokerId id() const { return BrokerId(id_); }
-  bool is_up() const { return machine_.is_up(); }
-
-  void boot() {
-    stop_ = std::make_unique<runtime::StopSource>();
-    node::NodeOptions options = node::node_options({"/data"}, BrokerId(id_), endpoint(), {machine_.name(), kControllerPort});
-    options.has_node_id = true;
-    options.quorum.wants_vote = true;
-    if (id_ != 1) options.join = {{"n1", secret_.empty() ? kBrokerPort : kControllerPort}};
-    if (!secret_.empty()) speak_tls(options);
-    machine_.spawn(&Member::run, machine_.environment(), std::move(options), this, stop_->token());
-  }
-  // Runs from the first boot.
-  void speak_tls_by(const auth::Secret& secret) { secret_ = secret; }
-  // Like `weir cluster invite`.
-  static Task<auth::Secret> invite(Environment env) {
-    const auto authority = co_await tls::CertificateAuthority::open(env, std::string(kStateDir), "n1");
-    WEIR_ASSERT(authority.has_value());
-    constexpr TimestampMs kLongMs = 30LL * 86'400'000;
-    const tls::CertificateAuthority& own = **authority;
-    co_return auth::invite(own.secret_for(auth::kJoinMechanism), own.digest(), env.clock.wall_ms() + kLongMs).text();
-  }
-  void lose(LoseUnsynced what, Duration down) {
-    if (!machine_.is_up()) return;
-    world_.crash(machine_, what);
-    world_.at(down, [this] { come_up(); });
-  }
-  void stop() {
-    if (machine_.is_up()) stop_->request_stop();
-  }
-  void come_up() {
-    if (machine_.is_up()) return;
-    world_.restart(machine_);
-    boot();
-  }
-
- private:
-  static constexpr std::string_view kStateDir = "/state";
-
-  // The scenario's clients keep using their own plaintext listener.
-  void speak_tls(node::NodeOptions& options) const {
-    const runtime::Endpoint among{machine_.name(), kNodesPort};
-    auto& listeners = options.server.listeners;
-    listeners.back().is_encrypted = true;
-    listeners.insert(listeners.begin() + 1, {.name = "NODES", .bind = among, .is_encrypted = true});
-    options.advertised.insert(options.advertised.begin() + 1, among);
-    for (const char* const name : {"NODES", "CONTROLLER"}) options.tls[name] = {{}, "DEFAULT", {machine_.name()}};
-    options.to_controllers.tls.emplace();
-    options.to_brokers.tls.emplace();
-    options.static_config["inter.broker.listener.name"] = "NODES";
-    options.state_dir = kStateDir;
-    options.join_secret = secret_;
-  }
-  static Task<void> run(Environment env, node::NodeOptions options, Member* self, runtime::StopToken stop) {
-    node::Node node(env, std::move(options));
-    const Result<void> result = co_await node.run(stop);
-    if (result) self->world_.reached("cluster: a broker stopped cleanly and started again");
-    if (!result) env.log.error("the node ended: {}", result.error().describe());
-    self->world_.at(0ns, [self] { self->lose(LoseUnsynced::kNothing, 1s); });
-  }
-
-  SimWorld& world_;
-  int id_;
-  SimNode& machine_;
-  std::unique_ptr<runtime::StopSource> stop_;
-  auth::Secret secret_;  // empty: nodes use plaintext
-};
 
 // The brokers that have a topic's whole log, according to its leader.
 struct InSync {
@@ -147,13 +66,13 @@ class ClusterRun {
         accident_(world_.stream("cluster", "accidents")),
         never_syncs_(request.planted == "never_sync") {
     world_.trace_to(request.sink);
-    for (int id = 1; id <= kNodes; ++id) members_.push_back(std::make_unique<Member>(world_, id));
+    for (int id = 1; id <= kNodes; ++id) members_.push_back(std::make_unique<ClusterNode>(world_, id));
   }
 
   RunReport run() {
     if (openssl_) {
       SimNode& first = members_.front()->machine();
-      const auth::Secret secret = world_.run(first, Member::invite(first.environment()));
+      const auth::Secret secret = world_.run(first, ClusterNode::invite(first.environment()));
       for (const auto& member : members_) member->speak_tls_by(secret);
     }
     for (const auto& member : members_) member->boot();
@@ -208,8 +127,8 @@ class ClusterRun {
 
   // Returns whether recovery from this fault takes longer than usual.
   bool happen() {
-    Member& one = *members_[accident_.below(kNodes)];
-    Member& other = *members_[accident_.below(kNodes)];
+    ClusterNode& one = *members_[accident_.below(kNodes)];
+    ClusterNode& other = *members_[accident_.below(kNodes)];
     const Duration down(accident_.between(0, kDownMax.count()));
     const uint64_t kind = accident_.below(7);
     switch (kind) {
@@ -245,7 +164,7 @@ class ClusterRun {
     return kind == 4;
   }
 
-  void fail_the_others(const Member& gone) {
+  void fail_the_others(const ClusterNode& gone) {
     if (is_calm_ || gone.is_up()) return;
     const bool is_noticed = std::ranges::all_of(in_sync_, [&](const auto& known) {
       return !known->brokers.empty() && std::ranges::find(known->brokers, gone.id()) == known->brokers.end();
@@ -317,7 +236,7 @@ class ClusterRun {
   std::vector<std::unique_ptr<Writer>> writers_;
   std::vector<std::unique_ptr<Reader>> readers_;
   std::vector<std::unique_ptr<InSync>> in_sync_;
-  std::vector<std::unique_ptr<Member>> members_;
+  std::vector<std::unique_ptr<ClusterNode>> members_;
   bool is_calm_ = false;
   bool accidents_ = false;
   SimWorld world_;  // declared after the state that its tasks use

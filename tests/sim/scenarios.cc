@@ -4,6 +4,7 @@
 #include "group_scenario.h"
 #include "journal_scenario.h"
 #include "scenario.h"
+#include "topic_log_scenario.h"
 #include "views_scenario.h"
 
 namespace weir::sim {
@@ -22,6 +23,10 @@ constexpr Scenario kScenarios[] = {
      kChainBugs, kChainPoints, &run_chains},
     {"views", "a view counts every record once, a sink copies it once, and nothing is told of records that a power cut can still take back", kViewsBugs,
      kViewsPoints, &run_views_scenario},
+    {"topic_log", "racing writers and readers of a fenced log agree on its frames, and continue soon after a leader election",
+     kTopicLogBugs, kTopicLogPoints, &run_topic_log},
+    {"takeovers", "like views, with the state in a topic, while two processes take the job from each other", kTakeoverBugs,
+     kTakeoverPoints, &run_takeovers_scenario},
 };
 }  // namespace
 

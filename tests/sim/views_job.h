@@ -7,6 +7,7 @@
 #include <string>
 
 #include "checkers/violation.h"
+#include "weir/chain/log_topic.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 
@@ -26,6 +27,7 @@ struct ViewsUnderTest {
   bool planted_resend_blindly = false;
   std::string copies;  // the topic that the sink writes to
   std::function<void(const char* point)> reached;
+  chain::LogTopic state_topic;  // without a name, the state is in a directory; its ID is zero until the log is initialized
 
   uint64_t told = 0;  // the highest count reported externally
   uint64_t epochs_told = 0;
@@ -40,8 +42,9 @@ struct ViewsUnderTest {
   bool has_sent_all() const;
 };
 
-// Runs the job until it ends. `ended` is told whether a disk failed.
-runtime::Task<void> run_views(runtime::Environment env, ViewsUnderTest* views, runtime::StopToken stop,
+// Runs the job until it ends. `ended` is told whether a disk failed. With a state topic, the job follows the log for a while and
+// then takes it over, whether or not its owner is alive. A rival does not set ViewsUnderTest::view and ViewsUnderTest::sink.
+runtime::Task<void> run_views(runtime::Environment env, ViewsUnderTest* views, bool is_rival, runtime::StopToken stop,
                               std::function<void(bool disk_failed)>* ended);
 
 }  // namespace weir::sim

@@ -1,5 +1,7 @@
 // Scenario "views": one Weir node with producers, and on another machine a job that counts and copies their records. Both crash,
 // lose unsynced data, are stopped, partitioned and paused, and have disk failures.
+//
+// Scenario "takeovers": the same with the job's state in a topic, and a rival on a third machine that keeps taking the job over.
 #include "views_scenario.h"
 
 #include <algorithm>
@@ -24,10 +26,12 @@ constexpr Duration kViewsCalmMax = 180s;
 constexpr Duration kViewsAccidentMean = 4s;
 constexpr Duration kViewsDownMax = 2s;
 constexpr Duration kViewsRecoveryMax = 30ms;
+constexpr Duration kRivalDownMax = 5s;  // longer than the lease of an owner
 
 class ViewsRun {
  public:
-  explicit ViewsRun(const RunRequest& request) : world_(request.seed, draw_options(request.seed, request.sink != nullptr)) {
+  ViewsRun(const RunRequest& request, bool has_state_topic)
+      : world_(request.seed, draw_options(request.seed, request.sink != nullptr)) {
     world_.trace_to(request.sink);
     broker_ = std::make_unique<BrokerNode>(world_, [](node::NodeOptions&) {});
     topic_.name = views_.topic = "shop";
@@ -47,6 +51,8 @@ class ViewsRun {
     views_.reached = [this](const char* point) { world_.reached(point); };
     ended_ = [this](bool disk_failed) { job_ended(disk_failed); };
     accidents_ = world_.stream("views", "accidents");
+    if (has_state_topic) views_.state_topic.name = "state";
+    rival_ended_ = [this](bool) { world_.at(0ns, [this] { restart_rival(0ns); }); };
   }
 
   RunReport run() {
@@ -86,11 +92,37 @@ class ViewsRun {
     clients_.push_back(machine_);
     boot();
     arm();
+    if (views_.state_topic.name.empty()) return;
+    rival_ = &world_.add_node("rival");
+    clients_.push_back(rival_);
+    restart_rival(0ns);
+    arm_rival();
+  }
+
+  void restart_rival(Duration delay) {
+    if (!rival_->is_up()) return;
+    world_.crash(*rival_);
+    world_.at(delay, [this] {
+      if (is_calm_) return;
+      world_.restart(*rival_);
+      rival_->spawn(&run_views, rival_->environment(), &views_, true, runtime::StopToken(), &rival_ended_);
+    });
+  }
+  void arm_rival() {
+    world_.at(runtime::sample_delay(accidents_, 0ns, kViewsAccidentMean), [this] {
+      if (is_calm_) return;
+      const Duration time(accidents_.between(0, kRivalDownMax.count()));
+      if (accidents_.chance(30))
+        restart_rival(time);
+      else if (rival_->is_up())
+        world_.pause(*rival_, time);
+      arm_rival();
+    });
   }
 
   void boot() {
     stop_ = std::make_unique<runtime::StopSource>();
-    machine_->spawn(&run_views, machine_->environment(), &views_, stop_->token(), &ended_);
+    machine_->spawn(&run_views, machine_->environment(), &views_, false, stop_->token(), &ended_);
   }
   void arm() {
     world_.at(runtime::sample_delay(accidents_, 0ns, kViewsAccidentMean), [this] {
@@ -161,10 +193,12 @@ class ViewsRun {
     broker_->calm();
     machine_->disk().options().sync_error_ppm = 0;
     machine_->disk().options().slow_ppm = 0;
+    if (rival_ != nullptr) restart_rival(0ns);
     come_up();
     for (const auto& writer : writers_) writer->stop = true;
     const auto all_stopped = [&] { return std::ranges::all_of(writers_, [](const auto& writer) { return writer->stopped; }); };
     if (!run_until(all_stopped, kViewsCalmMax)) return stuck("a producer has no response three minutes after the last fault");
+    if (rival_ != nullptr) stop_->request_stop();  // an idle owner does not notice that the rival has taken over
     auditor_ = &world_.add_node("auditor");
     for (size_t i = 0; i < kViewsPartitions; ++i) {
       const PartitionIndex partition(static_cast<int32_t>(i));
@@ -232,9 +266,11 @@ class ViewsRun {
   std::unique_ptr<BrokerNode> broker_;
   std::unique_ptr<runtime::StopSource> stop_;
   std::function<void(bool)> ended_;
+  std::function<void(bool)> rival_ended_;
   SimWorld world_;  // declared after the state that its tasks use
   std::vector<SimNode*> clients_;
   SimNode* machine_ = nullptr;
+  SimNode* rival_ = nullptr;  // only with a state topic
   SimNode* auditor_ = nullptr;
   Prng accidents_{0};
   bool must_cut_power_ = false;
@@ -243,6 +279,7 @@ class ViewsRun {
 
 }  // namespace
 
-RunReport run_views_scenario(const RunRequest& request) { return ViewsRun(request).run(); }
+RunReport run_views_scenario(const RunRequest& request) { return ViewsRun(request, false).run(); }
+RunReport run_takeovers_scenario(const RunRequest& request) { return ViewsRun(request, true).run(); }
 
 }  // namespace weir::sim

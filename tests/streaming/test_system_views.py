@@ -43,7 +43,7 @@ class SystemViewsTest(NodeTest):
             listed = f"table_schema = 'weir' AND table_name = '{name}' ORDER BY ordinal_position"
             self.assertEqual(node.query(f"SELECT column_name FROM information_schema.columns WHERE {listed}"), documented)
             node.query(f"SELECT * FROM weir.{name}")
-        self.assertEqual(len(node.query("\\dv weir.*")), 8)
+        self.assertEqual(len(node.query("\\dv weir.*")), 9)
         self.assertIn("is_up|boolean|||", node.query("\\d weir.nodes"))
         self.shows(node, "SELECT port, is_up, is_controller, is_stale FROM weir.nodes", f"{node.port}|t|t|f")
         self.shows(node, "SELECT is_online, size_bytes > 0, usable_bytes <= total_bytes FROM weir.weir.disks", "t|t|t")
@@ -63,6 +63,9 @@ class SystemViewsTest(NodeTest):
         self.shows(node, "SELECT * FROM sizes", "orders2|0")
         node.sql("ALTER MATERIALIZED VIEW sizes PAUSE")
         self.shows(node, "SELECT state, lag_records FROM weir.views WHERE name = 'sizes'", "paused|")
+        self.shows(node, "SELECT state, standbys, replicas FROM weir.jobs WHERE 'sizes' = ANY(objects)", "paused|{}|")
+        self.assertIn("|{sizes}|paused|", node.psql("SHOW JOBS").stdout)
+        self.assertIn("requires a cluster or a group", node.psql("ALTER JOB sizes MOVE TO 2").stderr)
         for statement, error in [
             ("SELECT * FROM weir.node", "weir.nodes"),
             ("SELECT * FROM weir.nodes AS OF now()", "AS OF"),

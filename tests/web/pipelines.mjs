@@ -24,7 +24,7 @@ describe('pipelines', () => {
     const page = await fixture.page('/pipelines');
     await shows(page, /No pipelines yet/);
     await check_page(page, 'pipelines-empty');
-    await shows(await fixture.page('/pipelines/nothing'), /has no object nothing/);
+    await shows(await fixture.page('/pipelines/nothing'), /is no object nothing/);
   });
 
   // Fails if a kind of input or output is missing, or if a selection keeps unrelated objects.
@@ -41,7 +41,7 @@ describe('pipelines', () => {
       CREATE ALERT too_hot AS SELECT * FROM by_floor WHERE celsius > 90;
       CREATE DASHBOARD plant (table 'Floors' AS SELECT * FROM by_floor, number 'Nodes' AS SELECT count(*) FROM weir.nodes)`);
     const page = await fixture.page('/pipelines');
-    await shows(page, /7 objects on this node/);
+    await shows(page, /7 objects\./);
     await shows(page, /by_floor\s*materialized view, from readings, rooms\s.*\d \/s\s+0 records\s+[\d.]+\s\w*B/);
     await shows(page, /plant\s*dashboard, from by_floor, weir.nodes/);
     await shows(page, /boiler\s*topic, from File/);
@@ -96,7 +96,7 @@ describe('pipelines', () => {
     await fill(page, 'Also drop', true);
     await check_page(page, 'pipelines-drop');
     assert.match(await submit(page), /DROP MATERIALIZED VIEW by_floor CASCADE/);
-    await shows(page, /3 objects on this node/);
+    await shows(page, /3 objects\./);
   });
 
   // Fails if a cycle breaks the layout, or if hundreds of objects are drawn as a graph.

@@ -15,6 +15,7 @@ import './standalone.mjs';
 import './pipelines.mjs';
 import './editor.mjs';
 import './cluster.mjs';
+import './jobs.mjs';
 import './dashboards.mjs';
 import './alerts.mjs';
 import './topics.mjs';

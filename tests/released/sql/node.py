@@ -95,7 +95,7 @@ class Node:
     def url(self):
         return f"http://127.0.0.1:{self.port + 2}"
 
-    def start(self):
+    def start(self, *options):
         self.port = free_ports(4)
         overrides = [
             *NO_EXPIRY,
@@ -105,7 +105,7 @@ class Node:
             f"weir.smtp.url=smtp://127.0.0.1:{self.mail.server_address[1]}",
             "weir.smtp.from=weir@shop.example",
         ]
-        command = [self.weir, "serve", "--data-dir", self.work / "data", "--port", str(self.port)]
+        command = [self.weir, "serve", "--data-dir", self.work / "data", "--port", str(self.port), *options]
         command += [word for override in overrides for word in ("--override", override)]
         with open(self.work / "log", "a") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env=self.server_environment)
