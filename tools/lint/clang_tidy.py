@@ -81,30 +81,23 @@ def write_units(build: Path, linted: set[str]) -> list[Unit]:
     return [unit for _, unit in sorted(units, reverse=True)]
 
 
-def fingerprint(build: Path, unit: Unit, linted: set[str], rules: str) -> str | None:
-    """A hash of everything that the check of this unit depends on; None if preprocessing fails."""
+def check(build: Path, unit: Unit, linted: set[str], rules: str) -> str:
+    """The findings of a unit, or the errors of the preprocessor."""
     command = [unit.compiler, *unit.flags, str(unit.file), "-E", "-CC"]
     read = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
     if read.returncode != 0:
-        return None
+        return read.stderr
     text = read.stdout.replace(f"{ROOT}/", "")  # a clone elsewhere has the same files
-    named = sorted(linted.intersection(re.findall(r'^# \d+ "([^"]+)"', text, re.MULTILINE)))
-    return hashlib.sha256("\n".join([rules, *named, text]).encode()).hexdigest()
-
-
-def check(build: Path, unit: Unit, linted: set[str], rules: str) -> str:
-    known = fingerprint(build, unit, linted, rules)
-    if known and (CACHE / known).exists():
-        (CACHE / known).touch()
-        return ""
-    # Headers are checked where a source of their module is.
-    lines = json.dumps([{"name": name} for name in sorted(linted)])
-    command = ["clang-tidy-19", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
-    done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        return done.stdout + done.stderr
-    if known:
-        (CACHE / known).touch()
+    named = sorted(linted.intersection(map(os.path.normpath, re.findall(r'^# \d+ "([^"]+)"', text, re.MULTILINE))))
+    passed = CACHE / hashlib.sha256("\n".join([rules, *named, text]).encode()).hexdigest()
+    if not passed.exists():
+        # Headers are checked where a source of their module is. A list of all files would exceed the limit of an argument.
+        lines = json.dumps([{"name": name} for name in named])
+        command = ["clang-tidy-19", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
+        done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            return done.stdout + done.stderr
+    passed.touch()
     return ""
 
 
