@@ -60,6 +60,6 @@ class Tools(ClusterTest):
         node.sql("CREATE TABLE events (n bigint); CREATE SINK copied AS SELECT n FROM events")
         node.sql("INSERT INTO events VALUES (1)")
         self.expect(lambda: len(node.sink_records("copied")), 1)
-        node.command("topic", "delete", "copied", "--yes")
+        node.command("topic", "delete", "copied")
         node.sql("INSERT INTO events VALUES (2)")
         self.expect(lambda: [job["state"] for job in node.request("/api/jobs")["jobs"]], ["stopped"])

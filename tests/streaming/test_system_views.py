@@ -116,9 +116,12 @@ class SystemViewsTest(NodeTest):
         return port, process
 
     def test_node_down(self):
-        """Property: the alert names the dead node, whose partitions keep their last values, also across a restart of SQL."""
+        """Property: the alert names the dead node, whose partitions keep their last values, also across a restart of SQL.
+
+        Fails if a view is reported as stale only on the node that runs it.
+        """
         node = self.start_node(*OPTIONS)
-        self.join(node)
+        owner_port, owner_process = self.join(node)
         port, process = self.join(node)
         self.shows(node, "SELECT count(*) FROM weir.nodes WHERE is_up", "3")
         [dead] = node.query(f"SELECT node_id FROM weir.nodes WHERE port = {port}")
@@ -126,19 +129,24 @@ class SystemViewsTest(NodeTest):
         produce_old(node, "orders", 3)
         node.sql(ALERTS["node_down"].replace("'10 seconds'", "'3 seconds'"))
         node.sql("CREATE MATERIALIZED VIEW ends AS SELECT * FROM weir.partitions WHERE topic = 'orders'")
+        [owner] = node.query(f"SELECT node_id FROM weir.nodes WHERE port = {owner_port}")
+        self.eventually(lambda: node.psql(f"ALTER JOB ends MOVE TO {owner}").returncode, 0)
+        self.shows(node, "SELECT count(*) FROM weir.partitions WHERE topic = 'orders' AND NOT is_stale", "3")
         ends = "SELECT sum(end_offset), count(*) FILTER (WHERE is_stale) FROM ends"
         self.shows(node, ends, "9|0")
         self.assertEqual(subjects(node), [])
 
         process.kill()
         self.shows(node, ends, "9|1")
-        self.assertRegex(node.psql(ends).stderr, r'"ends" is stale: it reads system view "weir.partitions", .* ago')
+        stale = '"ends" is stale: it reads system view "weir.partitions", which had its last complete refresh'
+        self.eventually(lambda: stale in node.psql(ends).stderr, True)
         self.assertRegex(node.psql("SELECT * FROM weir.partitions").stderr, r"is stale: it had its last complete refresh .* ago")
         self.eventually(lambda: subjects(node), [f"Node {dead} is down"])
 
-        for children in Path(f"/proc/{node.process.pid}/task").glob("*/children"):
-            for child in children.read_text().split():
-                os.kill(int(child), signal.SIGKILL)
+        for broker in (node.process, owner_process):
+            for children in Path(f"/proc/{broker.pid}/task").glob("*/children"):
+                for child in children.read_text().split():
+                    os.kill(int(child), signal.SIGKILL)
         self.eventually(lambda: "since the SQL process started" in node.psql(ends).stderr, True)
         node.query("REFRESH MATERIALIZED VIEW ends")
         self.shows(node, ends, "9|1")

@@ -52,7 +52,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     return object != nullptr && object->state_options.ttl_us.has_value();
   });
   subject.import_problem = store_.import_problem();
-  subject.stale_inputs = jobs_.system_views().stale_inputs_of(name);
+  subject.stale_inputs = remote != nullptr ? remote->stale_inputs : jobs_.system_views().stale_inputs_of(name);
   subject.connectors = jobs_.sources().inputs_of(name);
   if (entry->pause && entry->job == 0 && jobs_.sources().status(name)) subject.is_paused = subject.failure_mentions_pause = true;
   add_placement_warnings(jobs_.reports().context(), *entry, subject);

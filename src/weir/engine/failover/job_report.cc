@@ -88,6 +88,7 @@ class ReportCoder {
     list(connectors);
     if (!connectors.empty()) object.connector = std::move(connectors.front());
     list(object.statistics);
+    list(object.stale_inputs);
   }
   void code(JobReport& report) {
     numbers(report.is_running, report.applied_revision, report.standby_lag, report.answered_request, report.is_topic_lost);

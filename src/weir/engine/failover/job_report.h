@@ -33,6 +33,7 @@ struct ObjectReport {
   uint64_t caught_up_epoch = 0;
   std::optional<connect::Status> connector = {};
   std::vector<streams::StepStatistics> statistics = {};
+  std::vector<std::string> stale_inputs = {};  // see SystemViews::stale_inputs_of(); only the owner samples them
 };
 
 struct JobReport {

@@ -10,6 +10,7 @@
 #include "weir/engine/failover/failover.h"
 #include "weir/engine/failover/job_health.h"
 #include "weir/engine/failover/status_topic.h"
+#include "weir/engine/system/system_views.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
 
 namespace weir::engine {
@@ -114,6 +115,7 @@ JobReport JobReports::State::report_of_replica(uint64_t id, const JobReplica& re
   const RunningJob& job = *jobs.jobs().at(id);
   for (const DataflowDefinition& dataflow : job.spec().dataflows) {
     ObjectReport& object = report.objects.emplace_back(report_of(job, dataflow.name));
+    object.stale_inputs = context.system_views->stale_inputs_of(dataflow.name);
     if (object.status.is_catching_up) continue;
     const ObjectReport* const before = published == nullptr ? nullptr : published->object(object.name);
     const bool had_caught_up = before != nullptr && !before->status.is_catching_up;
