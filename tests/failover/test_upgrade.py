@@ -155,6 +155,3 @@ if IS_LONG and "WEIR_PREVIOUS" in os.environ:
             cluster[0].weir = previous
             cluster[0].launch()
             retry(lambda: "unsupported file version 3" in cluster[0].log)
-
-    if __name__ == "__main__":
-        unittest.main()

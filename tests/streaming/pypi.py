@@ -1,6 +1,7 @@
 """Makes pinned packages from PyPI importable. The first use installs them into a virtual environment below ~/.cache/weir."""
 
 import fcntl
+import hashlib
 import os
 import shutil
 import site
@@ -32,5 +33,7 @@ def require(version, *names):
         subprocess.run([sys.executable, "-m", "venv", home], check=True)
         subprocess.run([home / "bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", *packages], check=True)
 
-    home = install_once(f"{names[0]}-{version}-{sys.implementation.cache_tag}", install)
+    # Two tests can begin their lists with the same package.
+    digest = hashlib.sha256(" ".join(packages).encode()).hexdigest()[:8]
+    home = install_once(f"{names[0]}-{version}-{digest}-{sys.implementation.cache_tag}", install)
     site.addsitedir(sysconfig.get_path("purelib", "venv", {"base": home}))

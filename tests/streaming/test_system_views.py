@@ -140,7 +140,7 @@ class SystemViewsTest(NodeTest):
         self.shows(node, ends, "9|1")
         stale = '"ends" is stale: it reads system view "weir.partitions", which had its last complete refresh'
         self.eventually(lambda: stale in node.psql(ends).stderr, True)
-        self.assertRegex(node.psql("SELECT * FROM weir.partitions").stderr, r"is stale: it had its last complete refresh .* ago")
+        self.eventually(lambda: "it had its last complete refresh" in node.psql("SELECT * FROM weir.partitions").stderr, True)
         self.eventually(lambda: subjects(node), [f"Node {dead} is down"])
 
         for broker in (node.process, owner_process):

@@ -137,10 +137,11 @@ TEST_P(PlacementSim, frozen_node) {
   const placement::Placement before = placed();
   world_.pause(world_.node(GetParam()), 8s);
   world_.pause(sql_machine(GetParam()), 8s);
-  const MonoTime frozen = world_.now();
-  ASSERT_TRUE(agree_within(10s, 2));
-  RecordProperty("ms", (world_.now() - frozen) / 1ms);
-  EXPECT_LE((world_.now() - frozen) / 1ms, 4300);
+  // If the node led the metadata quorum, the time until then depends on the seed of the election.
+  const metadata::MetadataService& survivor = runs_[(GetParam() + 1) % kNodes].node->metadata();
+  const BrokerId frozen(static_cast<int32_t>(GetParam()) + 1);
+  ASSERT_TRUE(world_.run_until_true([&] { return !survivor.image()->is_alive(frozen); }, 6s));
+  ASSERT_TRUE(agree_within(1s, 2));
   ASSERT_TRUE(agree_within(30s, 3));
   expect_standbys_took_over(before);
 }
