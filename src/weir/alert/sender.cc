@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include <curl/curl.h>
 #include <fmt/core.h>
 
+#include "weir/alert/libcurl.h"
 #include "weir/alert/mail.h"
 #include "weir/alert/transfer.h"
 #include "weir/alert/webhook.h"
@@ -46,9 +46,8 @@ class TransferCanceller final : public runtime::StopCallback {
 
 struct Sender::State {
   State(runtime::Environment& env, SenderOptions given) : env(env), options(std::move(given)) {
-    curl_global_init(CURL_GLOBAL_DEFAULT);
+    libcurl();  // now, because a later load could find no free file descriptor
   }
-  ~State() { curl_global_cleanup(); }
 
   struct Attempt {
     runtime::StopToken stop;

@@ -4,11 +4,11 @@
 #include <atomic>
 #include <cstring>
 
-#include <curl/curl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "weir/alert/domain_name.h"
+#include "weir/alert/libcurl.h"
 #include "weir/alert/template.h"
 #include "weir/base/assert.h"
 #include "weir/base/text.h"
@@ -34,15 +34,15 @@ constexpr int kQuitCallsMax = 4;
 
 template <auto Free>
 struct Freed {
-  void operator()(auto* handle) const { Free(handle); }
+  void operator()(auto* handle) const { (libcurl().*Free)(handle); }
 };
-using Url = std::unique_ptr<CURLU, Freed<curl_url_cleanup>>;
+using Url = std::unique_ptr<CURLU, Freed<&Libcurl::url_cleanup>>;
 
 std::string part_of(const Url& url, CURLUPart part, unsigned flags = 0) {
   char* text = nullptr;
-  if (curl_url_get(url.get(), part, &text, flags) != CURLUE_OK || text == nullptr) return {};
+  if (libcurl().url_get(url.get(), part, &text, flags) != CURLUE_OK || text == nullptr) return {};
   std::string result(text);
-  curl_free(text);
+  libcurl().free(text);
   return result;
 }
 
@@ -67,11 +67,11 @@ struct Transfer::State {
   void set_up_post();
   template <typename T>
   void set(CURLoption option, T value) {
-    const CURLcode code = curl_easy_setopt(easy.get(), option, value);
+    const CURLcode code = libcurl().easy_setopt(easy.get(), option, value);
     WEIR_ASSERT(code == CURLE_OK, static_cast<int>(option), static_cast<int>(code));
   }
-  void add(std::unique_ptr<curl_slist, Freed<curl_slist_free_all>>& list, const std::string& text) {
-    curl_slist* const longer = curl_slist_append(list.get(), text.c_str());
+  void add(std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>>& list, const std::string& text) {
+    curl_slist* const longer = libcurl().slist_append(list.get(), text.c_str());
     WEIR_ASSERT(longer != nullptr);  // out of memory
     static_cast<void>(list.release());
     list.reset(longer);
@@ -102,16 +102,16 @@ struct Transfer::State {
   std::atomic<bool> is_cancelled = false;
   std::vector<curl_socket_t> sockets;  // those that are open
   char error[CURL_ERROR_SIZE] = "";
-  std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> headers;
-  std::unique_ptr<curl_slist, Freed<curl_slist_free_all>> recipients;
+  std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> headers;
+  std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> recipients;
   // The easy handle is removed from the multi handle before either is destroyed.
-  std::unique_ptr<CURL, Freed<curl_easy_cleanup>> easy;
-  std::unique_ptr<CURLM, Freed<curl_multi_cleanup>> multi;
+  std::unique_ptr<CURL, Freed<&Libcurl::easy_cleanup>> easy;
+  std::unique_ptr<CURLM, Freed<&Libcurl::multi_cleanup>> multi;
 };
 
 void Transfer::State::set_up() {
-  easy.reset(curl_easy_init());
-  multi.reset(curl_multi_init());
+  easy.reset(libcurl().easy_init());
+  multi.reset(libcurl().multi_init());
   WEIR_ASSERT(easy != nullptr && multi != nullptr);
   set(CURLOPT_URL, request.url.c_str());
   set(CURLOPT_ERRORBUFFER, error);
@@ -144,7 +144,7 @@ void Transfer::State::set_up() {
   } else {
     set_up_post();
   }
-  curl_multi_add_handle(multi.get(), easy.get());
+  libcurl().multi_add_handle(multi.get(), easy.get());
 }
 
 void Transfer::State::set_up_mail() {
@@ -246,16 +246,16 @@ int Transfer::State::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t,
 void Transfer::State::end(CURLcode code) {
   long status = 0;
   curl_off_t retry_after = 0;
-  curl_easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
-  curl_easy_getinfo(easy.get(), CURLINFO_RETRY_AFTER, &retry_after);
+  libcurl().easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
+  libcurl().easy_getinfo(easy.get(), CURLINFO_RETRY_AFTER, &retry_after);
   result.status = static_cast<int>(status);
   result.retry_after_s = retry_after;
   result.is_rejected = lacks_utf8 || is_rejected(code);
   char* location = nullptr;
-  curl_easy_getinfo(easy.get(), CURLINFO_REDIRECT_URL, &location);
+  libcurl().easy_getinfo(easy.get(), CURLINFO_REDIRECT_URL, &location);
   if (location != nullptr) result.location = location;
   if (code == CURLE_OK) return;
-  result.failure = error[0] != '\0' ? printable(error) : curl_easy_strerror(code);
+  result.failure = error[0] != '\0' ? printable(error) : libcurl().easy_strerror(code);
   if (code == CURLE_COULDNT_CONNECT && !denial_reason.empty()) result.failure = denial_reason;
 }
 
@@ -275,17 +275,17 @@ Transfer::Transfer(TransferRequest request, const http::OutboundRules& rules)
 Transfer::~Transfer() {
   // Otherwise libcurl would end an incomplete e-mail with a dot, which submits it, and wait for the response.
   for (const curl_socket_t socket : state_->sockets) ::shutdown(socket, SHUT_RDWR);
-  if (state_->easy != nullptr) curl_multi_remove_handle(state_->multi.get(), state_->easy.get());
+  if (state_->easy != nullptr) libcurl().multi_remove_handle(state_->multi.get(), state_->easy.get());
 }
 
 Transfer::Progress Transfer::advance() {
   if (state_->easy == nullptr) state_->set_up();
   state_->has_progressed = false;
   int running = 0;
-  const CURLMcode code = curl_multi_perform(state_->multi.get(), &running);
+  const CURLMcode code = libcurl().multi_perform(state_->multi.get(), &running);
   WEIR_ASSERT(code == CURLM_OK, static_cast<int>(code));
   int left = 0;
-  while (const CURLMsg* message = curl_multi_info_read(state_->multi.get(), &left)) {
+  while (const CURLMsg* message = libcurl().multi_info_read(state_->multi.get(), &left)) {
     if (message->msg != CURLMSG_DONE) continue;
     state_->end(message->data.result);
     return Progress::kDone;
@@ -301,16 +301,16 @@ bool Transfer::may_have_arrived() const {
   if (state_->easy == nullptr) return false;
   long request_bytes = 0;
   long status = 0;
-  curl_easy_getinfo(state_->easy.get(), CURLINFO_REQUEST_SIZE, &request_bytes);
-  curl_easy_getinfo(state_->easy.get(), CURLINFO_RESPONSE_CODE, &status);
+  libcurl().easy_getinfo(state_->easy.get(), CURLINFO_REQUEST_SIZE, &request_bytes);
+  libcurl().easy_getinfo(state_->easy.get(), CURLINFO_RESPONSE_CODE, &status);
   return request_bytes > 0 && status < 400;
 }
 
 void Transfer::cancel() { state_->is_cancelled = true; }
 
 UrlParts parts_of(const std::string& url) {
-  const Url parsed(curl_url());
-  if (curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) return {};
+  const Url parsed(libcurl().url());
+  if (libcurl().url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) return {};
   UrlParts parts;
   parts.scheme = part_of(parsed, CURLUPART_SCHEME);
   parts.user = part_of(parsed, CURLUPART_USER, CURLU_URLDECODE);
@@ -319,11 +319,11 @@ UrlParts parts_of(const std::string& url) {
   // libcurl's own conversion depends on the locale.
   if (!is_ascii(parts.host)) {
     parts.host = ascii_domain(parts.host).value_or("");
-    if (parts.host.empty() || curl_url_set(parsed.get(), CURLUPART_HOST, parts.host.c_str(), 0) != CURLUE_OK) return {};
+    if (parts.host.empty() || libcurl().url_set(parsed.get(), CURLUPART_HOST, parts.host.c_str(), 0) != CURLUE_OK) return {};
   }
   parts.port = part_of(parsed, CURLUPART_PORT, CURLU_DEFAULT_PORT);
-  curl_url_set(parsed.get(), CURLUPART_USER, nullptr, 0);
-  curl_url_set(parsed.get(), CURLUPART_PASSWORD, nullptr, 0);
+  libcurl().url_set(parsed.get(), CURLUPART_USER, nullptr, 0);
+  libcurl().url_set(parsed.get(), CURLUPART_PASSWORD, nullptr, 0);
   parts.url = part_of(parsed, CURLUPART_URL);
   return parts;
 }
