@@ -57,6 +57,7 @@ Step seal_some(Session& session, Gather& gather) {
 
 Stream::Stream(StreamContext& common, std::shared_ptr<runtime::Stream> underlying, ContextRef context, const std::string& host)
     : common_(common),
+      executor_(&common.underlying.executor),
       underlying_(std::move(underlying)),
       session_(std::move(context), host, common.underlying.clock.wall_ms()) {}
 
@@ -64,6 +65,16 @@ std::unexpected<Error> Stream::failure(const std::string& reason) const {
   if (closed_ || reason.empty()) return fail(ErrorCode::kConnectionClosed);
   const ErrorCode code = session_.has_ca_mismatch() ? ErrorCode::kPermissionDenied : ErrorCode::kConnectionClosed;
   return fail(code, fmt::format("TLS connection with {} failed: {}", peer().text(), reason));
+}
+
+bool Stream::detach() {
+  auto* const movable = dynamic_cast<runtime::MovableStream*>(underlying_.get());
+  return phase_ == Phase::kOpen && !closed_ && movable != nullptr && movable->detach();
+}
+
+void Stream::attach(runtime::Executor& executor) {
+  executor_ = &executor;
+  dynamic_cast<runtime::MovableStream&>(*underlying_).attach(executor);
 }
 
 // --- handshake ---
@@ -223,7 +234,7 @@ runtime::Task<Result<void>> Stream::write_all(std::span<const ByteView> parts, b
     const Result<void> sent = co_await send_outgoing(more_follows || !gather.is_done());
     writing_ = false;
     WEIR_CO_CHECK(sent);
-    if (writes % kWritesInline == 0) co_await runtime::yield(common_.underlying.executor);
+    if (writes % kWritesInline == 0) co_await runtime::yield(*executor_);
   }
   if (session_.outgoing.empty()) session_.outgoing = Bytes();  // idle connections hold no buffer
   if (closed_) co_return failure("");

@@ -14,6 +14,7 @@
 #include "weir/base/log.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/event.h"
+#include "weir/runtime/movable_stream.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/tls/handshake_failure_log.h"
 #include "weir/tls/session.h"
@@ -32,7 +33,7 @@ struct StreamContext {
   HandshakeFailureLog failure_log;
 };
 
-class Stream final : public runtime::Stream {
+class Stream final : public runtime::Stream, public runtime::MovableStream {
  public:
   Stream(StreamContext& common, std::shared_ptr<runtime::Stream> underlying, ContextRef context, const std::string& host);
   ~Stream() override { Stream::close(); }
@@ -46,6 +47,9 @@ class Stream final : public runtime::Stream {
   bool is_encrypted() const override { return true; }
   ByteView peer_certificate() const override { return peer_certificate_; }
   ByteView channel_binding() const override { return channel_binding_; }
+  // Only the handshake uses the StreamContext, so an open stream can move to any shard.
+  bool detach() override;
+  void attach(runtime::Executor& executor) override;
 
  private:
   enum class Phase : uint8_t { kNew, kHandshake, kOpen, kFailed };
@@ -63,6 +67,7 @@ class Stream final : public runtime::Stream {
   std::unexpected<Error> failure(const std::string& reason) const;
 
   StreamContext& common_;
+  runtime::Executor* executor_;
   std::shared_ptr<runtime::Stream> underlying_;  // shared with the final write after close()
   Session session_;
   Phase phase_ = Phase::kNew;

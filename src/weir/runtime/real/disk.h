@@ -21,6 +21,8 @@ struct stat;
 
 namespace weir::runtime {
 
+class RealShardPool;
+
 // Bytes written and not yet on their way to the device, of one Disk, up to which a write is done on the shard itself. A write
 // into the page cache is a copy until the kernel thinks that too much is dirty and makes the writer wait for the device (by
 // default near 15 % of free memory, so with less than 2 GiB free before this bound). Above it every write pays two thread
@@ -47,6 +49,9 @@ class RealDisk final : public Disk {
   Task<Result<DiskSpace>> space(std::string path) override;
   Task<Result<std::unique_ptr<FileLock>>> lock(std::string path) override;
 
+  // Spreads writes over `shards`, whose control shard is this disk's.
+  void use_shards(RealShardPool& shards) { accounts_->shards = &shards; }
+
   // Which file it is, whatever its name. The number of an inode comes again after a removal, the time of its birth does not.
   struct FileIdentity {
     uint64_t device = 0;
@@ -57,6 +62,7 @@ class RealDisk final : public Disk {
   // Shared with the files and with write-back under way.
   struct Accounts {
     SyncLine syncs;
+    RealShardPool* shards = nullptr;
     uint64_t dirty_bytes = 0;
     bool writing_back = false;             // one file at a time: write-back must leave threads for syncs
     std::map<FileIdentity, int> lost;      // files of which a write was lost, with the errno; as a rule none

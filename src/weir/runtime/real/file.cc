@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "weir/runtime/real/shard_pool.h"
+
 namespace weir::runtime {
 namespace {
 
@@ -151,7 +153,9 @@ Task<Result<size_t>> RealFile::read_at(uint64_t position, MutableBytes into) {
     const auto read_rest = [fd = descriptor_->fd, position, into, had] {
       return read_all(fd, position + had, into.subspan(had), 0);
     };
-    done = co_await offload_.run(loop_, read_rest);
+    // The shard that sends a file range need not be the one that opened the file.
+    RealLoop* const caller = RealLoop::current();
+    done = co_await offload_.run(caller == nullptr ? loop_ : *caller, read_rest);
     done.count += had;
   }
   if (done.error != 0) co_return disk_failure("read", path_, done.error);
@@ -171,11 +175,14 @@ Task<Result<void>> RealFile::write_at(uint64_t position, std::span<const ByteVie
   note_event("write: descriptor, position", descriptor_->fd, static_cast<int64_t>(position));
   note_written(position, count);
   int error;
-  if (accounts_->dirty_bytes <= kDirtyBytesMax) {
-    error = write_all_parts(descriptor_->fd, position, parts);
-  } else {
-    const auto write = [fd = descriptor_->fd, position, parts] { return write_all_parts(fd, position, parts); };
+  const auto write = [fd = descriptor_->fd, position, parts] { return write_all_parts(fd, position, parts); };
+  RealShardPool* const shards = accounts_->shards;
+  if (accounts_->dirty_bytes > kDirtyBytesMax) {
     error = co_await offload_.run(loop_, write);
+  } else if (const size_t shard = shards == nullptr ? kControlShard : shards->place_write(count); shard != kControlShard) {
+    error = co_await call(shards->shard(kControlShard), shards->shard(shard), write);
+  } else {
+    error = write();
   }
   if (error != 0) {
     // Tried again it would be counted again.

@@ -23,6 +23,8 @@ constexpr uint32_t kWatchedEvents = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
 // would wake the loop while a reader pauses to collect a batch.
 constexpr int kUnawaitedInputsMax = 8;
 
+constinit thread_local RealLoop* running_loop = nullptr;
+
 MonoTime read_clock() {
   timespec time;
   clock_gettime(CLOCK_MONOTONIC, &time);
@@ -75,10 +77,10 @@ struct RealLoop::Reactor {
     {
       const std::lock_guard lock(mutex);
       mailbox.push_back(posted);
-      if (wake_up_sent) return;
-      wake_up_sent = true;
+      has_mail = true;
     }
-    ring();
+    // A loop that is awake finds the message by itself, without a system call on either side.
+    if (is_asleep.exchange(false)) ring();
   }
   void ring() {
     const uint64_t one = 1;
@@ -103,7 +105,10 @@ struct RealLoop::Reactor {
     }
     telling.clear();
     epoll_event events[kEventsPerLookMax];
-    const int count = ::epoll_wait(epoll, events, kEventsPerLookMax, may_wait ? -1 : 0);
+    // Each side sets its flag before it reads the other's, so at least one of them sees both.
+    if (may_wait) is_asleep = true;
+    const int count = ::epoll_wait(epoll, events, kEventsPerLookMax, may_wait && !has_mail ? -1 : 0);
+    is_asleep.store(false, std::memory_order_relaxed);
     for (int i = 0; i < count; ++i) note(*static_cast<FdWatch::Core*>(events[i].data.ptr), events[i].events);
     bury();
   }
@@ -134,7 +139,6 @@ struct RealLoop::Reactor {
   struct Bell final : FdWaiter {
     void on_ready(bool open) override {
       if (!open) return;
-      loop->deliver_mail();
       loop->reactor_->bell->arm(FdWatch::kRead, *this);
     }
     RealLoop* loop = nullptr;
@@ -143,7 +147,8 @@ struct RealLoop::Reactor {
   int epoll = epoll_create1(EPOLL_CLOEXEC);
   std::mutex mutex;
   std::vector<Posted> mailbox;            // under mutex
-  bool wake_up_sent = false;              // under mutex
+  std::atomic<bool> has_mail = false;     // written under mutex
+  std::atomic<bool> is_asleep = false;    // the next message must ring the bell
   std::vector<Posted> delivering;
   std::vector<FdWatch::Core*> deferred;
   std::vector<FdWatch::Core*> telling;
@@ -176,13 +181,17 @@ RealLoop::~RealLoop() {
   }
 }
 
+RealLoop* RealLoop::current() { return running_loop; }
+
 void RealLoop::run() {
+  RealLoop* const outer = std::exchange(running_loop, this);
   now_ = read_clock();
   while (!stopping_.load(std::memory_order_acquire)) {
     turn();
     wait();
   }
   stopping_.store(false, std::memory_order_relaxed);
+  running_loop = outer;
 }
 
 void RealLoop::stop() {
@@ -197,7 +206,7 @@ void RealLoop::deliver_mail() {
   {
     const std::lock_guard lock(reactor_->mutex);
     reactor_->delivering.swap(reactor_->mailbox);
-    reactor_->wake_up_sent = false;
+    reactor_->has_mail = false;
   }
   for (const Reactor::Posted& posted : reactor_->delivering) {
     if (posted.message != nullptr) posted.message->deliver();
@@ -225,6 +234,7 @@ void RealLoop::wait() {
   }
   reactor_->look(may_wait);
   now_ = read_clock();
+  if (reactor_->has_mail) deliver_mail();
 }
 
 void RealLoop::note_turn(Duration length) {

@@ -63,6 +63,8 @@ class RealLoop final : public Executor {
 
   // Runs turns on this thread until stop(). May be called again afterwards.
   void run();
+  // The loop that runs on this thread, or null.
+  static RealLoop* current();
   // From any thread; run() returns after the turn under way.
   void stop();
 

@@ -5,8 +5,8 @@
 
 #include <algorithm>
 #include <charconv>
-#include <fstream>
-#include <string_view>
+
+#include "weir/runtime/real/cgroup.h"
 
 namespace weir::runtime {
 namespace {
@@ -19,44 +19,12 @@ void lower_limit(std::optional<uint64_t>& limit, std::optional<uint64_t> other) 
 }
 
 // Empty for a missing file and for "max".
-std::optional<uint64_t> limit_in_file(const std::string& path) {
-  std::string line;
-  std::ifstream file(path);
-  std::getline(file, line);
+std::optional<uint64_t> memory_limit_of(const Cgroup& group) {
+  const std::string line = group.read(group.is_v2 ? "memory.max" : "memory.limit_in_bytes");
   uint64_t bytes = 0;
   const bool is_number = std::from_chars(line.data(), line.data() + line.size(), bytes).ec == std::errc();
   if (!is_number || bytes == 0 || bytes >= kCgroupUnlimited) return std::nullopt;
   return bytes;
-}
-
-// A limit applies to all descendants. In a container without a cgroup namespace only the mount's root exists.
-std::optional<uint64_t> limit_of_hierarchy(const std::string& mount, std::string_view group, std::string_view file) {
-  std::optional<uint64_t> limit;
-  for (;;) {
-    lower_limit(limit, limit_in_file(mount + std::string(group) + "/" + std::string(file)));
-    const size_t slash = group.rfind('/');
-    if (slash == std::string_view::npos) return limit;
-    group = group.substr(0, slash);
-  }
-}
-
-// Each line of /proc/self/cgroup is ID:CONTROLLERS:PATH. The v2 hierarchy has no controllers.
-std::optional<uint64_t> cgroup_memory_limit(const std::string& root) {
-  std::optional<uint64_t> limit;
-  std::ifstream groups(root + "/proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    const size_t first = line.find(':');
-    const size_t second = first == std::string::npos ? first : line.find(':', first + 1);
-    if (second == std::string::npos) continue;
-    const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
-    const std::string_view group = std::string_view(line).substr(second + 1);
-    if (controllers == ",,") {
-      lower_limit(limit, limit_of_hierarchy(root + "/sys/fs/cgroup", group, "memory.max"));
-    } else if (controllers.contains(",memory,")) {
-      lower_limit(limit, limit_of_hierarchy(root + "/sys/fs/cgroup/memory", group, "memory.limit_in_bytes"));
-    }
-  }
-  return limit;
 }
 
 }  // namespace
@@ -73,7 +41,7 @@ MemoryLimits read_memory_limits(const std::string& root) {
   const long pages = ::sysconf(_SC_PHYS_PAGES);
   const long page_bytes = ::sysconf(_SC_PAGESIZE);
   if (pages > 0 && page_bytes > 0) limits.machine = static_cast<uint64_t>(pages) * static_cast<uint64_t>(page_bytes);
-  limits.cgroup = cgroup_memory_limit(root);
+  for (const Cgroup& group : own_cgroups(root, "memory")) lower_limit(limits.cgroup, memory_limit_of(group));
   rlimit address_space{};
   if (::getrlimit(RLIMIT_AS, &address_space) == 0 && address_space.rlim_cur != RLIM_INFINITY)
     limits.address_space = address_space.rlim_cur;

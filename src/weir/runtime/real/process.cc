@@ -30,6 +30,13 @@ RealProcess::RealProcess(RealProcessOptions options)
 
 RealProcess::~RealProcess() = default;
 
+ShardPool& RealProcess::make_shard_pool(size_t size, double threshold) {
+  WEIR_ASSERT(shard_pool_ == nullptr && shards_.size() == 1, shards_.size());
+  shard_pool_ = std::make_unique<RealShardPool>(shard(0), size, threshold, log_);
+  shard(0).disk().use_shards(*shard_pool_);
+  return *shard_pool_;
+}
+
 void RealProcess::run_loops() {
   std::vector<std::thread> threads;
   for (size_t i = 1; i < shards_.size(); ++i) {
@@ -39,6 +46,7 @@ void RealProcess::run_loops() {
     });
   }
   loop().run();
+  if (shard_pool_ != nullptr) shard_pool_->stop();
   for (size_t i = 1; i < shards_.size(); ++i) loop(i).stop();
   for (std::thread& thread : threads) thread.join();
 }

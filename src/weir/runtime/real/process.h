@@ -28,6 +28,7 @@
 #include "weir/runtime/real/network.h"
 #include "weir/runtime/real/offload.h"
 #include "weir/runtime/real/random.h"
+#include "weir/runtime/real/shard_pool.h"
 #include "weir/runtime/real/signals.h"
 #include "weir/runtime/shard.h"
 
@@ -44,6 +45,7 @@ class RealShard final : public Shard {
   TaskGroup& calls() override { return calls_; }
 
   RealLoop& loop() { return loop_; }
+  RealDisk& disk() { return disk_; }
   Environment& environment() { return environment_; }
   const std::string& name() const { return name_; }
 
@@ -80,6 +82,8 @@ class RealProcess {
   RealLoop& loop(size_t index = 0) { return shard(index).loop(); }
   Environment& environment(size_t index = 0) { return shard(index).environment(); }
   Logger log() const { return log_; }
+  // Gives shard 0 a pool of `size` shards, itself included, and spreads its file writes over them. Once, before run().
+  ShardPool& make_shard_pool(size_t size, double threshold);
 
   // main(Environment&, args...) is a Task<int>; captureless, arguments by value. Returns what it returned.
   template <typename Fn, typename... Args>
@@ -102,6 +106,7 @@ class RealProcess {
   std::unique_ptr<RealLogSink> own_sink_;
   Logger log_;
   std::vector<std::unique_ptr<RealShard>> shards_;
+  std::unique_ptr<RealShardPool> shard_pool_;
   std::unique_ptr<RealOffload> offload_;  // ends before the loops it posts to
 };
 

@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <netinet/tcp.h>
 #include <sys/sendfile.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -24,30 +25,47 @@ constexpr size_t kLowWaterMax = 512 << 10;
 }  // namespace
 
 RealStream::RealStream(RealLoop& loop, int fd)
-    : peer_(peer_address(fd).endpoint()), local_(local_address(fd).endpoint()), watch_(loop, fd) {
-  if (!watch_.is_open()) return;
+    : peer_(peer_address(fd).endpoint()), local_(local_address(fd).endpoint()), watch_(std::in_place, loop, fd) {
+  if (!watch_->is_open()) return;
   const int on = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   // As Kafka: where nothing idles out, a machine that vanished is found by its silence.
   setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }
 
+RealStream::~RealStream() {
+  if (detached_fd_ >= 0) ::close(detached_fd_);
+}
+
+bool RealStream::detach() {
+  if (!watch_->is_open()) return false;
+  detached_fd_ = watch_->release();
+  watch_.reset();
+  return true;
+}
+
+// The new watch reports what is ready already, so no edge is lost.
+void RealStream::attach(Executor& executor) {
+  WEIR_ASSERT(!watch_ && detached_fd_ >= 0);
+  watch_.emplace(dynamic_cast<RealLoop&>(executor), std::exchange(detached_fd_, -1));
+}
+
 Task<Result<size_t>> RealStream::read_some(MutableBytes into, size_t worth_waking) {
   WEIR_ASSERT(!into.empty());
   if (!drained_ && ++inline_reads_ > kInlineOperationsMax) {
     inline_reads_ = 0;
-    co_await yield(watch_.loop());
+    co_await yield(watch_->loop());
   }
   for (;;) {
-    if (!watch_.is_open()) co_return closed(0, "read from");
+    if (!watch_->is_open()) co_return closed(0, "read from");
     if (drained_) {
       set_low_water(std::min(worth_waking, into.size()));
-      const bool open = co_await watch_.ready(FdWatch::kRead);
+      const bool open = co_await watch_->ready(FdWatch::kRead);
       if (!open) co_return closed(0, "read from");
       drained_ = false;
       inline_reads_ = 0;
     }
-    const ssize_t count = ::recv(watch_.fd(), into.data(), into.size(), 0);
+    const ssize_t count = ::recv(watch_->fd(), into.data(), into.size(), 0);
     if (count >= 0) {
       drained_ = count > 0 && static_cast<size_t>(count) < into.size();
       co_return static_cast<size_t>(count);
@@ -58,10 +76,10 @@ Task<Result<size_t>> RealStream::read_some(MutableBytes into, size_t worth_wakin
 }
 
 Task<Result<void>> RealStream::readable() {
-  if (!watch_.is_open()) co_return closed(0, "read from");
+  if (!watch_->is_open()) co_return closed(0, "read from");
   if (drained_) {
     set_low_water(1);
-    const bool open = co_await watch_.ready(FdWatch::kRead);
+    const bool open = co_await watch_->ready(FdWatch::kRead);
     if (!open) co_return closed(0, "read from");
     drained_ = false;
     inline_reads_ = 0;
@@ -75,7 +93,7 @@ void RealStream::set_low_water(size_t worth_waking) {
   const size_t wanted = worth_waking < kLowWaterMin ? 1 : std::min(worth_waking, kLowWaterMax);
   if (wanted == low_water_) return;
   const int bytes = static_cast<int>(wanted);
-  setsockopt(watch_.fd(), SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes);
+  setsockopt(watch_->fd(), SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes);
   low_water_ = wanted;
 }
 
@@ -83,16 +101,16 @@ Task<Result<void>> RealStream::write_all(std::span<const ByteView> parts, bool m
   Progress progress;
   const int flags = MSG_NOSIGNAL | (more_follows ? MSG_MORE : 0);
   for (int calls = 1;; ++calls) {
-    if (!watch_.is_open()) co_return closed(0, "write to");
+    if (!watch_->is_open()) co_return closed(0, "write to");
     const Sent sent = send_more(parts, progress, flags);
     if (sent == Sent::kAll) co_return Result<void>();
     if (sent == Sent::kFailed) co_return closed(errno, "write to");
     if (sent == Sent::kWouldBlock) {
-      const bool open = co_await watch_.ready(FdWatch::kWrite);
+      const bool open = co_await watch_->ready(FdWatch::kWrite);
       if (!open) co_return closed(0, "write to");
       calls = 0;
     } else if (calls % kInlineOperationsMax == 0) {
-      co_await yield(watch_.loop());
+      co_await yield(watch_->loop());
     }
   }
 }
@@ -111,7 +129,7 @@ RealStream::Sent RealStream::send_more(std::span<const ByteView> parts, Progress
   message.msg_iovlen = count;
   ssize_t sent;
   do {
-    sent = ::sendmsg(watch_.fd(), &message, flags);
+    sent = ::sendmsg(watch_->fd(), &message, flags);
   } while (sent < 0 && errno == EINTR);
   if (sent < 0) return errno == EAGAIN ? Sent::kWouldBlock : Sent::kFailed;
   auto rest = static_cast<size_t>(sent);
@@ -147,10 +165,10 @@ Task<Result<void>> RealStream::send_cached(int fd, const FileRange& range) {
   auto at = static_cast<off_t>(range.position);
   const off_t end = at + static_cast<off_t>(range.size);
   for (int calls = 1; at < end;) {
-    if (!watch_.is_open()) co_return closed(0, "write to");
-    const ssize_t sent = ::sendfile(watch_.fd(), fd, &at, static_cast<size_t>(end - at));
+    if (!watch_->is_open()) co_return closed(0, "write to");
+    const ssize_t sent = ::sendfile(watch_->fd(), fd, &at, static_cast<size_t>(end - at));
     if (sent > 0) {
-      if (at < end && calls++ % kInlineOperationsMax == 0) co_await yield(watch_.loop());
+      if (at < end && calls++ % kInlineOperationsMax == 0) co_await yield(watch_->loop());
       continue;
     }
     if (sent < 0 && errno == EINTR) continue;
@@ -159,7 +177,7 @@ Task<Result<void>> RealStream::send_cached(int fd, const FileRange& range) {
       const FileRange rest{range.source, static_cast<uint64_t>(at), static_cast<size_t>(end - at)};
       co_return co_await Stream::write_file(rest);
     }
-    const bool open = co_await watch_.ready(FdWatch::kWrite);
+    const bool open = co_await watch_->ready(FdWatch::kWrite);
     if (!open) co_return closed(0, "write to");
     calls = 1;
   }

@@ -2,7 +2,6 @@
 #include "weir/runtime/worker_pool.h"
 
 #include <pthread.h>
-#include <sched.h>
 #include <signal.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "weir/runtime/environment.h"
+#include "weir/runtime/real/cpu_limit.h"
 #include "weir/runtime/real/loop.h"
 #include "weir/runtime/real/offload.h"
 
@@ -128,11 +128,7 @@ class BlockingShardCall final : public ShardMessage {
   bool is_done_ = false;
 };
 
-int default_worker_threads() {
-  cpu_set_t cpus;
-  if (::sched_getaffinity(0, sizeof cpus, &cpus) != 0) return WorkerPoolOptions::kDefaultThreadsMax;
-  return std::clamp(CPU_COUNT(&cpus), 1, WorkerPoolOptions::kDefaultThreadsMax);
-}
+int default_worker_threads() { return std::min(static_cast<int>(usable_cpus()), WorkerPoolOptions::kDefaultThreadsMax); }
 
 }  // namespace
 

@@ -2,13 +2,15 @@
 
 #include <algorithm>
 
+#include "weir/runtime/movable_stream.h"
+
 namespace weir::runtime {
 
 namespace {
 
 constexpr Duration kSynRetry = 1s;
 
-class SimStream final : public Stream {
+class SimStream final : public Stream, public MovableStream {
  public:
   SimStream(std::shared_ptr<SimConnection> connection, int side) : connection_(std::move(connection)), side_(side) {}
   ~SimStream() override { SimStream::close(); }
@@ -21,6 +23,9 @@ class SimStream final : public Stream {
   void close() override { connection_->close(side_); }
   const Endpoint& peer() const override { return connection_->address(1 - side_); }
   const Endpoint& local() const override { return connection_->address(side_); }
+  // The shards of a simulated node share its executor.
+  bool detach() override { return true; }
+  void attach(Executor&) override {}
 
  private:
   std::shared_ptr<SimConnection> connection_;

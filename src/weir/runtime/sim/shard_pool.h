@@ -1,0 +1,45 @@
+// The shards of a simulated broker. They share the node's executor, and the seed decides how long each message takes and when
+// each stream moves, so the shards interleave differently in every run. Messages to one shard keep their order.
+//
+// Owner: whoever runs the node; the pool outlives it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "weir/base/prng.h"
+#include "weir/runtime/environment.h"
+#include "weir/runtime/shard_pool.h"
+
+namespace weir::runtime {
+
+class SimShardPool final : public ShardPool {
+ public:
+  SimShardPool(Executor& executor, size_t size, uint64_t seed);
+  ~SimShardPool() override;
+
+  // A pool of 2 to 4 shards for two starts in three, otherwise null.
+  static std::unique_ptr<SimShardPool> by_seed(Environment& environment);
+
+  size_t size() const override { return shards_.size(); }
+  Shard& shard(size_t index) override;
+  size_t place_stream(size_t current, StreamTraffic& traffic) override;
+  Duration cpu_time(size_t /*index*/) const override { return 0ns; }
+  void stop() override;
+
+  // The chance that a stream is placed anew at a read.
+  void set_move_percent(unsigned percent) { move_percent_ = percent; }
+  // How many messages have been posted to all shards.
+  uint64_t messages() const { return messages_; }
+
+ private:
+  class Mailbox;
+
+  Prng prng_;
+  unsigned move_percent_ = 20;
+  uint64_t messages_ = 0;
+  std::vector<std::unique_ptr<Mailbox>> shards_;
+};
+
+}  // namespace weir::runtime
