@@ -175,6 +175,8 @@ Task<void> Log::Core::abandon() {
   co_await writer_.wait_idle();
   const Result<void> joined = co_await tasks_.join();
   WEIR_ASSERT(joined.has_value());
+  // Another log may get this name. If the directory is offline, none will.
+  (void)co_await flusher_.leave_journal();
   {
     const Result<void> locked = co_await context_.maintenance.acquire(context_.executor());
     WEIR_ASSERT(locked.has_value());

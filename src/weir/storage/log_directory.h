@@ -41,6 +41,8 @@ class RecoveryPointWriter {
   ~RecoveryPointWriter() = default;
 };
 
+class Journal;
+
 class LogDirectory {
  public:
   LogDirectory(runtime::Executor& executor, std::string path, Logger log) : path_(std::move(path)), log_(log), flushes_(executor) {}
@@ -83,6 +85,8 @@ class LogDirectory {
 
   // nullptr where recovery points are not kept (the quorum's log, tests).
   RecoveryPointWriter* recovery_points = nullptr;
+  // nullptr where every log fsyncs its own files.
+  Journal* journal = nullptr;
 
  private:
   std::string path_;

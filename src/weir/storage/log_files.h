@@ -28,6 +28,8 @@ class LogFiles {
   runtime::Disk& disk() const { return disk_; }
   // The reference stays valid across set_path(); segments keep it.
   const std::string& path() const { return path_; }
+  // The last component of the path.
+  std::string_view name() const { return std::string_view(path_).substr(path_.rfind('/') + 1); }
   // Allowed only while the log is held (Log::hold).
   void set_path(std::string path) { path_ = std::move(path); }
   std::string path_of(std::string_view name) const;
@@ -35,6 +37,7 @@ class LogFiles {
 
   // Call this after creating, renaming or deleting a file, never before: an fsync in progress must not cover the change.
   void mark_changed() { ++changes_; }
+  bool has_unsynced_changes() const { return changes_ != synced_changes_; }
   // Fsyncs the directory if it has changed. Calls may overlap.
   runtime::Task<Result<void>> sync_changes();
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/internal_topics.h"
 
 namespace weir::storage {
 namespace {
@@ -28,6 +29,10 @@ class LogFlusher::SyncScope {
  private:
   LogFlusher& flusher_;
 };
+
+LogFlusher::~LogFlusher() {
+  if (journal_entries_pending_ > 0) context_.services.directory.journal->forget(*this);
+}
 
 Offset LogFlusher::recovery_point() const {
   const LogOffsets& offsets = context_.offsets;
@@ -63,12 +68,46 @@ void LogFlusher::request_flush() {
   context_.services.directory.flushes().request(*this, awaited ? FlushUrgency::kAwaited : FlushUrgency::kBackground);
 }
 
+// A new segment file or leader epoch needs a flush anyway. The metadata log is read by tools that do not replay the journal.
+void LogFlusher::offer_to_journal(const Segment& segment, std::span<const ByteView> batches, Offset end) {
+  Journal* const journal = context_.services.directory.journal;
+  if (journal == nullptr || !context_.options.flush_on_ack || context_.status.is_closing()) return;
+  const std::string_view name = context_.files.name();
+  if (context_.files.has_unsynced_changes() || epochs_.unsaved_from() || name == kMetadataLogName) return;
+  if (!journal->add(*this, {context_.offsets.written, end}, {name, segment.base_offset(), segment.written_bytes()}, batches))
+    return;
+  journaled_end_ = end;
+  ++journal_entries_pending_;
+}
+
+// If earlier writes are still being fsynced, these count as durable when that flush ends.
+void LogFlusher::on_journal_result(OffsetRange offsets, bool is_durable) {
+  --journal_entries_pending_;
+  if (context_.status.has_failed()) return;
+  if (!is_durable) {
+    journaled_end_ = Offset(0);
+    request_flush();
+    return;
+  }
+  committed_ = {offsets.from == committed_.to ? committed_.from : offsets.from, offsets.to};
+  advance_durable(context_.offsets.durable);
+}
+
+Task<Result<void>> LogFlusher::leave_journal() {
+  Journal* const journal = context_.services.directory.journal;
+  if (journal == nullptr) co_return Result<void>();
+  WEIR_CO_CHECK(co_await journal->release(std::string(context_.files.name())));
+  journaled_end_ = Offset(0);
+  committed_ = {};
+  co_return Result<void>();
+}
+
 void LogFlusher::on_written(bool segment_is_nearly_full) {
   const LogOffsets& offsets = context_.offsets;
   // A nearly full segment is flushed in the background, so that the fsync at the roll has little left to do.
-  const bool flush_now = context_.options.flush_on_ack || segment_is_nearly_full || awaited_end_ > offsets.durable ||
-                         offsets.written - offsets.durable >= context_.options.flush_messages;
-  if (flush_now) {
+  const bool is_due = context_.options.flush_on_ack || awaited_end_ > offsets.durable ||
+                      offsets.written - offsets.durable >= context_.options.flush_messages;
+  if (segment_is_nearly_full || (is_due && needs_flush())) {
     request_flush();
   } else {
     arm_timer();
@@ -84,7 +123,7 @@ Task<Result<void>> LogFlusher::wait_durable(Offset offset, Deadline deadline) {
   while (offsets.durable < offset) {
     if (const std::optional<Error>& failure = context_.status.failure()) co_return fail(*failure);
     awaited_end_ = std::max(awaited_end_, std::min(offset, offsets.end));
-    if (offsets.written > offsets.durable) request_flush();
+    if (needs_flush()) request_flush();
     const Result<void> woken = co_await durable_waiters_.wait(context_.executor(), deadline);
     if (!woken && offsets.durable < offset) co_return woken;
   }
@@ -100,10 +139,11 @@ Task<void> LogFlusher::wait_idle() {
 
 void LogFlusher::advance_durable(Offset offset) {
   LogOffsets& offsets = context_.offsets;
+  if (offset >= committed_.from) offset = std::max(offset, committed_.to);
   WEIR_ASSERT(offset <= offsets.written && offsets.written <= offsets.end, offset, offsets.written, offsets.end);
   if (offset <= offsets.durable) return;
   offsets.durable = offset;
-  disarm();
+  if (!must_retry_) disarm();
   arm_timer();  // for data written during the flush
   durable_waiters_.notify_all();
   if (context_.observer != nullptr) context_.observer->on_durable(offsets.durable);
@@ -154,7 +194,7 @@ Task<Result<void>> LogFlusher::sync_files(Offset target) {
     // After a transient error the next flush retries, and the recovery point stays behind until then.
     if (!saved && !is_passing(saved.error())) co_return saved;
   }
-  if (awaited_end_ > offsets.durable && offsets.written > offsets.durable) request_flush();
+  if (awaited_end_ > offsets.durable && needs_flush()) request_flush();
   co_return Result<void>();
 }
 

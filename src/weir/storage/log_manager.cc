@@ -124,11 +124,12 @@ Task<Result<void>> LogManager::Core::close(BrokerEpoch broker_epoch) {
   Result<void> all;
   for (size_t i = 0; i < directories.size(); ++i) {
     ManagedDirectory& directory = directories[i];
+    Result<void> done = co_await directory.close_journal(!failed[i]);
     if (directory.is_offline()) {
       all = fail(directory.health().offline_error());
       continue;
     }
-    Result<void> done = co_await directory.write_checkpoints();
+    if (done) done = co_await directory.write_checkpoints();
     if (done && failed[i])
       done = fail(ErrorCode::kKafkaStorageError, fmt::format("a log in {} was not closed cleanly", directory.path()));
     if (done && !logs.needs_recovery(i)) done = co_await directory.mark_clean(broker_epoch);

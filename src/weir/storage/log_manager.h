@@ -38,6 +38,7 @@ struct LogManagerOptions {
   size_t tail_cache_bytes = 64 << 20;               // of the newest batches of all logs
   size_t range_bytes_min = kRangeBytesMin;          // so many are sent from their file, unread
   size_t open_files_max = 20000;
+  int64_t journal_bytes = 32 << 20;                 // of each directory (journal.h); 0: none
   // After an unclean stop: a log with more bytes to look through than this is left until the others are loaded, and, unless it
   // is one of an internal topic, until after load(), smallest first. See next_recovered().
   int64_t recover_at_once_bytes = 1 << 20;

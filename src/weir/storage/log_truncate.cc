@@ -27,6 +27,7 @@ Task<Result<void>> Log::Core::truncate_to(Offset offset) {
     co_return Result<void>();
   }
   const SegmentList::Truncation truncation(segments_);
+  WEIR_CO_CHECK(co_await flusher_.leave_journal());
   const Result<void> done = co_await do_truncate_to(offset);
   if (!done) context_.status.on_io_error(done.error());
   co_return done;
@@ -64,6 +65,7 @@ Task<Result<void>> Log::Core::truncate_fully_and_start_at(Offset offset) {
   const runtime::HeldPermit lock(context_.maintenance);
   WEIR_CO_CHECK(co_await writer_.wait_idle_unless_stalled());
   const SegmentList::Truncation truncation(segments_);
+  WEIR_CO_CHECK(co_await flusher_.leave_journal());
   const Result<void> done = co_await do_truncate_fully(offset);
   if (!done) context_.status.on_io_error(done.error());
   co_return done;

@@ -155,8 +155,9 @@ Task<Result<void>> LogWriter::write_in_flight() {
     }
     WEIR_CO_CHECK(co_await file->write_at(static_cast<uint64_t>(segment->written_bytes()), parts_));
     if (stalled_) end_stall();
-    segment->on_written(bytes);
     const Offset reached = in_flight_[next - 1].next_offset;
+    flusher_.offer_to_journal(*segment, parts_, reached);
+    segment->on_written(bytes);
     at = next;
     advance_written(reached);
     if (segment->must_spill()) {

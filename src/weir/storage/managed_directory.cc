@@ -8,11 +8,13 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/disk_reserve.h"
+#include "weir/storage/journal_replay.h"
 
 namespace weir::storage {
 namespace {
 
 constexpr int64_t kResumeMarginMax = 16 << 20;
+constexpr int64_t kJournalShareOfDisk = 64;  // the journal takes at most this fraction
 
 }  // namespace
 
@@ -75,8 +77,16 @@ Task<Result<void>> ManagedDirectory::open() {
   }
   missing_ = checkpoints_[kReplicationFile];
   WEIR_CO_TRY(previous_shutdown_, co_await take_clean_shutdown(disk, path()));
+  WEIR_CO_CHECK(co_await replay_journal(environment_, *volume_, path(), was_clean()));
+  if (options_.journal_bytes > 0) journal_ = std::make_unique<Journal>(environment_, health_, *volume_);
+  health_.journal = journal_.get();
   co_await measure_space();
   co_return Result<void>();
+}
+
+Task<Result<void>> ManagedDirectory::close_journal(bool is_obsolete) {
+  if (journal_ == nullptr) co_return Result<void>();
+  co_return co_await journal_->close(is_obsolete);
 }
 
 Task<Result<void>> ManagedDirectory::mark_clean(BrokerEpoch broker_epoch) {
@@ -161,6 +171,8 @@ Task<int64_t> ManagedDirectory::measure_space() {
   const Result<runtime::DiskSpace> space = co_await environment_.disk.space(path());
   if (!space) co_return 0;
   const auto total = static_cast<int64_t>(space->total_bytes);
+  if (journal_ != nullptr)
+    journal_->set_capacity(static_cast<uint64_t>(std::min(options_.journal_bytes, total / kJournalShareOfDisk)));
   const int64_t reserve = options_.disk_reserve_bytes >= 0 ? options_.disk_reserve_bytes : disk_reserve(total);
   const int64_t room = static_cast<int64_t>(space->usable_bytes) - reserve;
   // Writes resume only above a margin, so that the state does not flip every second.

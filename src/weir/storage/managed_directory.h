@@ -1,5 +1,5 @@
-// One entry of log.dirs: its lock, identity, checkpoint files, clean shutdown marker and free space. The logs in it see only its
-// LogDirectory.
+// One entry of log.dirs: its lock, identity, checkpoint files, journal, clean shutdown marker and free space. The logs in it see
+// only its LogDirectory.
 //
 // Owner: LogDirectories.
 //
@@ -24,6 +24,7 @@
 #include "weir/runtime/semaphore.h"
 #include "weir/storage/checkpoint_file.h"
 #include "weir/storage/clean_shutdown.h"
+#include "weir/storage/journal.h"
 #include "weir/storage/log_directory.h"
 #include "weir/storage/log_manager.h"
 #include "weir/storage/meta_properties.h"
@@ -63,8 +64,11 @@ class ManagedDirectory final : private RecoveryPointWriter {
   Task<Result<void>> lock();
   void set_properties(const MetaProperties& properties) { properties_ = properties; }
   const MetaProperties& properties() const { return properties_; }
-  // Writes meta.properties if it is missing, reads the checkpoints, and reads and deletes the clean shutdown marker.
+  // Writes meta.properties if it is missing, reads the checkpoints, reads and deletes the clean shutdown marker, and replays the
+  // journal.
   Task<Result<void>> open();
+  // See Journal::close().
+  Task<Result<void>> close_journal(bool is_obsolete);
   Task<Result<void>> mark_clean(BrokerEpoch broker_epoch);
   void unlock();
 
@@ -98,6 +102,7 @@ class ManagedDirectory final : private RecoveryPointWriter {
   MetaProperties properties_;
   std::unique_ptr<runtime::FileLock> lock_;
   std::unique_ptr<runtime::Volume> volume_;  // opened before the first write
+  std::unique_ptr<Journal> journal_;
   SpareFile spare_;
   CleanShutdown previous_shutdown_;
   bool has_lost_records_ = false;

@@ -1,0 +1,95 @@
+#include "weir/storage/journal_file.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "weir/base/crc32c.h"
+#include "weir/base/reader.h"
+#include "weir/base/writer.h"
+
+namespace weir::storage {
+namespace {
+
+constexpr std::string_view kJournalMagic = "WEIRJRNL";
+constexpr int16_t kJournalVersion = 1;
+
+// The generation is part of the checksum, so the entries of earlier generations need not be erased.
+uint32_t journal_entry_crc(uint64_t generation, ByteView body) {
+  std::array<std::byte, sizeof generation> seed{};
+  store_be(seed.data(), generation);
+  return crc32c(body, crc32c(seed));
+}
+
+template <typename T>
+void append_be(Bytes& out, T value) {
+  out.resize(out.size() + sizeof value);
+  store_be(out.data() + out.size() - sizeof value, value);
+}
+
+std::optional<JournalEntry> read_journal_entry(Reader& reader, uint64_t generation) {
+  const uint32_t length = reader.u32();
+  const uint32_t crc = reader.u32();
+  const ByteView bytes = reader.bytes(length);
+  if (reader.failed() || crc != journal_entry_crc(generation, bytes)) return std::nullopt;
+  Reader body(bytes);
+  JournalEntry entry;
+  entry.at.log = as_text(body.bytes(body.u16()));
+  entry.at.base_offset = Offset(body.i64());
+  entry.at.position = body.i32();
+  entry.batches = body.rest();
+  if (body.failed() || entry.at.position < 0) return std::nullopt;
+  return entry;
+}
+
+}  // namespace
+
+Bytes journal_header(uint64_t generation) {
+  Writer writer(kJournalHeaderBytes);
+  writer.bytes(as_bytes(kJournalMagic));
+  writer.i16(kJournalVersion);
+  writer.integer(generation);
+  writer.u32(crc32c(writer.view()));
+  Bytes header = std::move(writer).take();
+  header.resize(kJournalHeaderBytes);
+  return header;
+}
+
+void append_journal_entry(Bytes& out, uint64_t generation, const SegmentPosition& at, std::span<const ByteView> batches) {
+  const size_t head = out.size();
+  const size_t body = head + 2 * sizeof(uint32_t);
+  out.resize(body);
+  append_be(out, static_cast<uint16_t>(at.log.size()));
+  out.insert(out.end(), as_bytes(at.log).begin(), as_bytes(at.log).end());
+  append_be(out, at.base_offset.value());
+  append_be(out, static_cast<int32_t>(at.position));
+  for (const ByteView batch : batches) out.insert(out.end(), batch.begin(), batch.end());
+  store_be(out.data() + head, static_cast<uint32_t>(out.size() - body));
+  store_be(out.data() + head + sizeof(uint32_t), journal_entry_crc(generation, ByteView(out).subspan(body)));
+}
+
+Result<JournalContents> parse_journal(ByteView file) {
+  JournalContents contents;
+  const ByteView head = file.first(std::min(file.size(), kJournalHeaderBytes));
+  // A crash during the creation of the file leaves nothing, or zeros.
+  if (std::ranges::all_of(head, [](std::byte byte) { return byte == std::byte{0}; })) return contents;
+  Reader header(head);
+  const std::string_view magic = as_text(header.bytes(kJournalMagic.size()));
+  const int16_t version = header.i16();
+  const auto generation = header.integer<uint64_t>();
+  const uint32_t crc = crc32c(head.first(header.position()));
+  if (header.u32() != crc || header.failed() || magic != kJournalMagic)
+    return fail(ErrorCode::kCorruptMessage, "its header is corrupt");
+  if (version != kJournalVersion) {
+    return fail(ErrorCode::kMalformedFile,
+                fmt::format("it has format version {}; start the release that wrote it, and stop that cleanly", version));
+  }
+  Reader reader(file.subspan(head.size()));
+  while (const std::optional<JournalEntry> entry = read_journal_entry(reader, generation)) contents.entries.push_back(*entry);
+  contents.has_gap = read_journal_entry(reader, generation).has_value();
+  return contents;
+}
+
+}  // namespace weir::storage

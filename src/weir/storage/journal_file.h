@@ -1,0 +1,48 @@
+// The format of a log directory's journal. No I/O.
+//
+// Format: docs/formats/journal.md.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "weir/base/bytes.h"
+#include "weir/base/error.h"
+#include "weir/base/ids.h"
+
+namespace weir::storage {
+
+inline constexpr std::string_view kJournalFile = "weir-journal";
+// The header has a block of its own, so that rewriting it cannot damage an entry.
+inline constexpr size_t kJournalHeaderBytes = 4096;
+inline constexpr uint64_t kJournalBytesMax = 256 << 20;
+
+// Where the batches of an entry belong.
+struct SegmentPosition {
+  std::string_view log;  // the name of the log's directory
+  Offset base_offset;    // of the segment
+  int64_t position = 0;  // in its .log file
+};
+
+struct JournalEntry {
+  SegmentPosition at;
+  ByteView batches;
+};
+
+struct JournalContents {
+  std::vector<JournalEntry> entries;
+  // A valid entry follows the corrupt one at which `entries` end. A power failure during the last commit can cause that too.
+  bool has_gap = false;
+};
+
+Bytes journal_header(uint64_t generation);
+void append_journal_entry(Bytes& out, uint64_t generation, const SegmentPosition& at, std::span<const ByteView> batches);
+
+// Returns the entries of the header's generation, up to the first one that is incomplete or corrupt. They point into `file`.
+//
+// Errors: kCorruptMessage (the header is damaged), kMalformedFile (a later release wrote the file).
+Result<JournalContents> parse_journal(ByteView file);
+
+}  // namespace weir::storage
