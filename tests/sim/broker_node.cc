@@ -1,5 +1,7 @@
 #include "broker_node.h"
 
+#include "weir/runtime/sim/shard_pool.h"
+
 namespace weir::sim {
 
 using runtime::Environment;
@@ -16,6 +18,8 @@ void BrokerNode::start(std::vector<runtime::SimNode*> clients) {
 
 // The program as a coroutine. Its end is told outside: a failed start, a clean stop, a disk that failed.
 Task<void> BrokerNode::run(Environment env, node::NodeOptions options, BrokerNode* self, runtime::StopToken stop) {
+  const auto shards = runtime::SimShardPool::by_seed(env);
+  options.server.shards = shards.get();
   node::Node node(env, std::move(options));
   const Result<void> result = co_await node.run(stop);
   if (!result) env.log.error("the node ended: {}", result.error().describe());

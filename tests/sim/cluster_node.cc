@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/runtime/sim/shard_pool.h"
 #include "weir/tls/certificate_authority.h"
 
 namespace weir::sim {
@@ -70,6 +71,8 @@ void ClusterNode::speak_tls(node::NodeOptions& options) const {
 
 runtime::Task<void> ClusterNode::run(runtime::Environment env, node::NodeOptions options, ClusterNode* self,
                                      runtime::StopToken stop) {
+  const auto shards = runtime::SimShardPool::by_seed(env);
+  options.server.shards = shards.get();
   node::Node node(env, std::move(options));
   const Result<void> result = co_await node.run(stop);
   if (result) self->world_.reached("cluster: a broker stopped cleanly and started again");

@@ -9,6 +9,7 @@
 #include "weir/command/data_dir.h"
 #include "weir/command/report.h"
 #include "weir/command/whole_file.h"
+#include "weir/runtime/real/cpu_limit.h"
 #include "weir/runtime/real/memory_limits.h"
 
 extern char** environ;
@@ -60,6 +61,7 @@ std::optional<node::Configuration> load_config(const ConfigArgs& args) {
   input.working_dir = getcwd(buffer, sizeof buffer) == nullptr ? "/" : buffer;
   input.host_name = gethostname(buffer, sizeof buffer) == 0 ? buffer : "localhost";
   input.memory_bytes = runtime::read_memory_limits().least();
+  input.cpus = runtime::usable_cpus();
   input.environment = our_variables();
   input.overrides = args.overrides;
   input.data_dir = args.data_dir;

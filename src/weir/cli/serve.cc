@@ -75,10 +75,11 @@ runtime::Task<Result<void>> run_node(runtime::Environment* environment, const no
 
 // Log files and connections share the descriptors, so that neither can take the other's: a log that cannot open its file cannot
 // acknowledge. What is left over is for pages, directories, the runtime, and files that answers to slow clients still hold.
-void share_descriptors(node::NodeOptions& options, uint64_t limit) {
+void share_descriptors(node::NodeOptions& options, size_t shards, uint64_t limit) {
   if (limit == 0) return;
+  constexpr uint64_t kPerShard = 3;
   const uint64_t files = limit / 8 * 5;
-  const uint64_t others = std::min<uint64_t>(256, limit / 8) + storage::FileCache::lend_max(files);
+  const uint64_t others = std::min<uint64_t>(256, limit / 8) + storage::FileCache::lend_max(files) + kPerShard * (shards - 1);
   options.logs.open_files_max = std::clamp<size_t>(files, 1, options.logs.open_files_max);
   options.server.connections_possible = limit > files + others ? limit - files - others : 1;
 }
@@ -87,15 +88,18 @@ int serve(const ServeArgs& args) {
   std::optional<node::Configuration> configuration = load_config(args.config);
   if (!configuration) return kUsage;
   ::signal(SIGPIPE, SIG_IGN);
-  share_descriptors(configuration->options, raise_descriptor_limit());
+  share_descriptors(configuration->options, configuration->shards.count, raise_descriptor_limit());
   const runtime::LogFormat log_format = args.log_json ? runtime::LogFormat::kJson : runtime::LogFormat::kText;
+  const node::ShardChoice shards = configuration->shards;
   runtime::RealProcess process({.shards = 1,
+                                .offload_threads = runtime::kOffloadThreads + shards.count - 1,
                                 .log_level = level_of(args.log_level),
                                 .log_format = log_format,
                                 .holds_signals = true,
                                 .sockets = {.backlog = configuration->sockets.backlog.value_or(runtime::kListenBacklog),
                                             .send_buffer_bytes = configuration->sockets.send_buffer_bytes.value_or(-1),
                                             .receive_buffer_bytes = configuration->sockets.receive_buffer_bytes.value_or(-1)}});
+  if (shards.count > 1) configuration->options.server.shards = &process.make_shard_pool(shards.count, shards.threshold);
   const ServedProcess around(process, args.started_ns);
   configuration->options.process = &around;
   configuration->options.server.busy_clock = [] { return Duration(command::monotonic_ns()); };

@@ -17,6 +17,8 @@
 namespace weir::node {
 namespace {
 
+constexpr int64_t kJournalBytesMin = 1 << 20;
+
 std::string absolute(std::string_view path, std::string_view working_dir) {
   std::string whole = path.starts_with('/') ? std::string(path) : fmt::format("{}/{}", working_dir, path);
   while (whole.size() > 1 && whole.ends_with('/')) whole.pop_back();
@@ -104,8 +106,17 @@ SocketChoice choose_sockets(const Settings& settings) {
   return {number("socket.listen.backlog.size"), number("socket.send.buffer.bytes"), number("socket.receive.buffer.bytes")};
 }
 
+ShardChoice choose_shards(const Settings& settings, const ConfigInput& input, const NodeOptions& options) {
+  constexpr size_t kDefaultShardsMax = 8;
+  const int64_t configured = number_of(settings, "weir.shards");
+  const size_t automatic = options.is_broker ? std::min(input.cpus, kDefaultShardsMax) : 1;
+  return {.count = configured > 0 ? static_cast<size_t>(configured) : automatic,
+          .threshold = static_cast<double>(number_of(settings, "weir.shards.threshold.percent")) / 100};
+}
+
 void fill_storage(const Settings& settings, NodeOptions& options) {
   options.logs.tail_cache_bytes = static_cast<size_t>(number_of(settings, "weir.tail.cache.bytes"));
+  options.logs.journal_bytes = number_of(settings, "weir.journal.bytes");
   if (settings.contains("weir.disk.reserve.bytes.max")) {
     options.logs.disk_reserve_bytes = number_of(settings, "weir.disk.reserve.bytes.max");
   }
@@ -199,6 +210,13 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
       (!options.mqtt || is_loopback(options.mqtt->bind.host)) &&
       (!options.http || (is_loopback(options.http->bind.host) && !options.http->proxy.url));
   options.engine = read_engine_options(settings, input, state_dir, is_loopback_only, problems);
+  if (number_of(settings, "weir.shards") == 0) {
+    problems.push_back(problem_at(where_set(settings, "weir.shards"), "weir.shards = 0 is invalid: expected 1 to 64, or -1 for one per CPU"));
+  }
+  if (const int64_t bytes = number_of(settings, "weir.journal.bytes"); bytes > 0 && bytes < kJournalBytesMin) {
+    problems.push_back(problem_at(where_set(settings, "weir.journal.bytes"),
+                                  fmt::format("weir.journal.bytes = {} is too small: expected at least {}, or 0", bytes, kJournalBytesMin)));
+  }
   if (!problems.empty()) return std::unexpected(std::move(problems));
 
   const std::string rack = text_of(settings, "broker.rack");
@@ -207,6 +225,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   fill_storage(settings, options);
   options.heartbeat_interval = choose_heartbeat_interval(settings, chosen.warnings);
   warn_of_ignored_settings(settings, options, chosen.warnings);
+  chosen.shards = choose_shards(settings, input, options);
   chosen.sockets = choose_sockets(settings);
   options.static_config = static_config_of(settings, input, options);
   name_listeners(options);

@@ -39,6 +39,7 @@ struct ConfigInput {
   std::string working_dir;  // relative paths begin here
   std::string host_name;    // advertised by a listener on every address
   uint64_t memory_bytes = 0;  // that the process can use (runtime/real/memory_limits.h); 0: unknown
+  size_t cpus = 1;            // that the process can use (runtime/real/cpu_limit.h)
 };
 
 // A value and where it comes from: "server.properties:14", "WEIR_LOG_DIRS", "--override".
@@ -55,8 +56,14 @@ struct SocketChoice {
   std::optional<int> receive_buffer_bytes;
 };
 
+struct ShardChoice {
+  size_t count = 1;
+  double threshold = 0;  // the load, in cores, from which work is spread
+};
+
 struct Configuration {
   NodeOptions options;
+  ShardChoice shards;
   SocketChoice sockets;
   std::vector<std::string> warnings;
   std::vector<std::string> notes;  // accepted, but without effect

@@ -78,7 +78,8 @@ Task<Result<void>> join_or_form(NodeContext* context, SeedWait* seeds) {
 Directories::Directories(NodeContext& context)
     : context_(context),
       storage_environment_(context.named("storage", context.to_controllers)),
-      replication_environment_(context.named("replication", context.to_brokers)) {
+      to_leaders_(context.to_brokers, context.options.server.shards),
+      replication_environment_(context.named("replication", to_leaders_)) {
   WEIR_ASSERT(!context.options.logs.dirs.empty());
 }
 

@@ -11,6 +11,7 @@
 #include "weir/node/join/join.h"
 #include "weir/node/node_context.h"
 #include "weir/replication/partition_manager.h"
+#include "weir/runtime/sharded_stream.h"
 #include "weir/storage/log_manager.h"
 
 namespace weir::node {
@@ -42,6 +43,7 @@ class Directories final : public Component {
 
   NodeContext& context_;
   runtime::Environment storage_environment_;
+  runtime::ShardedNetwork to_leaders_;
   runtime::Environment replication_environment_;
   std::vector<storage::MetaProperties> formatted_;  // one for each directory
   std::optional<DiscoveredCluster> foreign_cluster_;

@@ -39,6 +39,8 @@ Node::Node(runtime::Environment environment, NodeOptions options)
 }
 
 Node::~Node() {
+  // First, because the other shards use the connections.
+  if (runtime::ShardPool* const shards = around_.options.server.shards) shards->stop();
   while (!parts_.empty()) parts_.pop_back();
 }
 

@@ -32,11 +32,10 @@ struct NodeContext {
     copy.log = copy.log.named(module);
     return copy;
   }
-  // Like named(module), but uses `dialer` as the network.
-  runtime::Environment named(std::string_view module, tls::Dialer& dialer) const {
-    runtime::Environment copy = dialer.environment();
-    copy.log = copy.log.named(module);
-    return copy;
+  // Like named(module), but with another network.
+  runtime::Environment named(std::string_view module, runtime::Network& network) const {
+    return {environment.executor, environment.clock,   environment.random,           network,
+            environment.disk,     environment.offload, environment.log.named(module)};
   }
   // Reports a fatal error. The node stops, or aborts its startup, and Node::run returns the error.
   void fail(Error error) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "weir/node/node.h"
+#include "weir/runtime/sim/shard_pool.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir::node {
@@ -34,6 +35,8 @@ inline Task<void> watch_ready(Node* node, NodeRun* run, runtime::Executor* execu
   run->cluster_id = node->cluster_id();
 }
 inline Task<void> run_node(runtime::Environment environment, NodeOptions options, NodeRun* run) {
+  const auto shards = runtime::SimShardPool::by_seed(environment);
+  if (options.server.shards == nullptr) options.server.shards = shards.get();
   Node node(environment, std::move(options));
   run->node = &node;
   runtime::TaskGroup watching(environment.executor);

@@ -83,6 +83,7 @@ http::Response Pages::front_page() const {
 runtime::Task<std::string> Pages::metrics_text() const {
   std::string text = of_.metrics.prometheus_text();
   if (of_.options.process != nullptr) add_process_metrics(text, of_.options.process->stats());
+  if (of_.options.server.shards != nullptr) add_shard_metrics(text, *of_.options.server.shards);
   replication::add_metrics(text, of_.partitions);
   const raft::QuorumDescription quorum = of_.metadata.quorum().describe();
   metadata::add_metrics(text, *of_.metadata.image(), of_.options.server.node_id, quorum.has_leader_contact ? quorum.leader : kNoBroker);

@@ -142,10 +142,10 @@ Refusal refusal_of(Findings findings) {
 
 }  // namespace
 
-std::expected<ValidatedBatch, Refusal> validate(const SharedBytes& records, const ValidationRules& rules, TimestampMs now,
-                                                codec::Codecs& codecs, Bytes& scratch) {
+std::expected<CheckedBatch, Refusal> check(const SharedBytes& records, const ValidationRules& rules, TimestampMs now,
+                                           codec::Codecs& codecs, Bytes& scratch) {
   WEIR_TRY(const size_t size, size_of_only_batch(records));
-  ValidatedBatch validated{.bytes = records.slice(0, size)};
+  CheckedBatch validated{.bytes = records.slice(0, size)};
   WEIR_TRY(const BatchView batch, check_batch(validated.bytes, rules));
   if (batch.compression() == Compression::kNone) WEIR_CHECK(check_lengths(batch));
   const Result<void> readable = codec::check_frame(batch.compression(), batch.body());
@@ -168,14 +168,27 @@ std::expected<ValidatedBatch, Refusal> validate(const SharedBytes& records, cons
                                 codec::name_of(*rules.compression), validated.bytes.size(), rules.batch_bytes_max));
       }
     }
-    if (rules.timestamp_type == TimestampType::kCreateTime)
-      set_create_time(validated.bytes.mutable_view(), findings.max_timestamp);
+    validated.max_timestamp = findings.max_timestamp;
   }
+  return validated;
+}
+
+ValidatedBatch set_timestamps(CheckedBatch checked, const ValidationRules& rules, TimestampMs now) {
+  ValidatedBatch validated{.bytes = std::move(checked.bytes), .is_recompressed = checked.is_recompressed};
   if (rules.timestamp_type == TimestampType::kLogAppendTime) {
     set_log_append_time(validated.bytes.mutable_view(), now);
     validated.log_append_time = now;
+  } else if (checked.max_timestamp) {
+    set_create_time(validated.bytes.mutable_view(), *checked.max_timestamp);
   }
   return validated;
+}
+
+std::expected<ValidatedBatch, Refusal> validate(const SharedBytes& records, const ValidationRules& rules, TimestampMs now,
+                                                codec::Codecs& codecs, Bytes& scratch) {
+  std::expected<CheckedBatch, Refusal> checked = check(records, rules, now, codecs, scratch);
+  if (!checked) return std::unexpected(std::move(checked.error()));
+  return set_timestamps(std::move(*checked), rules, now);
 }
 
 }  // namespace weir::record

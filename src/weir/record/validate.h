@@ -40,6 +40,15 @@ struct ValidationRules {
   bool allows_zstd = true;                                                   // Produce 7 and later
   bool check_records = false;                                                // look at every record whatever the topic needs
   size_t decompressed_bytes_max = 64 * 1024 * 1024;                          // where records must be looked at
+
+  friend bool operator==(const ValidationRules&, const ValidationRules&) = default;
+};
+
+// A valid batch whose timestamps have yet to be set.
+struct CheckedBatch {
+  SharedBytes bytes;                        // the caller's, unchanged, or new ones when `is_recompressed`
+  std::optional<TimestampMs> max_timestamp; // of its records, if they were read
+  bool is_recompressed = false;
 };
 
 struct ValidatedBatch {
@@ -77,5 +86,10 @@ struct Refusal {
 //   kInvalidTimestamp            out of range, or LogAppendTime claimed by the producer
 std::expected<ValidatedBatch, Refusal> validate(const SharedBytes& records, const ValidationRules& rules, TimestampMs now,
                                                 codec::Codecs& codecs, Bytes& scratch);
+
+// The two halves of validate(). check() does the costly part and leaves `records` unchanged, so its result can be discarded.
+std::expected<CheckedBatch, Refusal> check(const SharedBytes& records, const ValidationRules& rules, TimestampMs now,
+                                           codec::Codecs& codecs, Bytes& scratch);
+ValidatedBatch set_timestamps(CheckedBatch checked, const ValidationRules& rules, TimestampMs now);
 
 }  // namespace weir::record

@@ -22,6 +22,13 @@ BrokerServer::BrokerServer(Services& services)
                           [this] { return static_cast<double>(services_.bytes.requests.used()); });
   services_.metrics.gauge("weir_response_bytes_in_memory", "Bytes of responses waiting to be sent.", {},
                           [this] { return static_cast<double>(services_.bytes.answers.used()); });
+  for (size_t shard = 0; shard < (services_.options.shards == nullptr ? 1 : services_.options.shards->size()); ++shard) {
+    services_.metrics.gauge("weir_shard_connections", "Connections whose I/O runs on this shard.", {{"shard", std::to_string(shard)}}, [this, shard] {
+      size_t count = 0;
+      open_.for_each([&](const Connection& connection) { count += connection.shard() == shard ? 1 : 0; });
+      return static_cast<double>(count);
+    });
+  }
 }
 
 BrokerServer::~BrokerServer() = default;

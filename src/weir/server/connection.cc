@@ -16,8 +16,8 @@ constexpr Duration kIdleForLargeReads = 1min;
 Connection::Connection(Services& services, const ListenerOptions& listener, std::unique_ptr<runtime::Stream> stream,
                        RefusalLog& refusals, LoginLimits& logins)
     : services_(services),
-      stream_(std::move(stream)),
-      session_{.listener = &listener, .peer = &stream_->peer()},
+      stream_(services.options.shards, std::move(stream)),
+      session_{.listener = &listener, .peer = &stream_.peer()},
       names_(listener.names),
       refusals_(refusals),
       reader_(services.options.socket_request_max_bytes),
@@ -30,14 +30,14 @@ Connection::Connection(Services& services, const ListenerOptions& listener, std:
   // Who comes to a controller is a node, or lets itself be taken in.
   const bool is_for_nodes = listener.serves_controller && listener.invitations != nullptr;
   if (!listener.mechanisms.empty() || is_for_nodes) {
-    session_.login = std::make_unique<Login>(listener, services.credentials, logins, stream_->peer().host);
+    session_.login = std::make_unique<Login>(listener, services.credentials, logins, stream_.peer().host);
   }
 }
 
 void Connection::close() {
   closing_ = true;
   stop_.request_stop();
-  stream_->close();
+  stream_.close();
   room_.notify_all();
   outbox_.wake();
 }
@@ -58,8 +58,16 @@ void Connection::look_again(const auth::Credentials& credentials) {
 
 void Connection::shrink_if_idle() {
   if (services_.environment.executor.now() - last_active_ < kKeepBuffers) return;
-  if (awaits_request_ && reader_.holds_idle_block()) reader_.release();
+  if (!closing_ && !std::exchange(is_shrunk_, true)) tasks_.spawn(&Connection::release_idle_block, this);
   outbox_.shrink();
+}
+
+Task<void> Connection::release_idle_block(Connection* self) {
+  const auto release = [self](runtime::Stream&) -> Task<void> {
+    if (self->awaits_request_ && self->reader_.holds_idle_block()) self->reader_.release();
+    co_return;
+  };
+  co_await self->stream_.run(release);
 }
 
 Task<void> Connection::serve() {
@@ -99,21 +107,39 @@ Task<void> Connection::rest() {
 
 // Errors: kConnectionClosed, by the peer or here.
 Task<Result<void>> Connection::read_more() {
+  if (!is_outside() && stream_.should_move()) co_await stream_.move();
+  BatchPrecheck* precheck = nullptr;
+  if (stream_.shard() != runtime::kControlShard) {
+    if (session_.precheck == nullptr) session_.precheck = std::make_unique<BatchPrecheck>();
+    precheck = session_.precheck.get();
+    precheck->prepare();
+  }
+  const Result<size_t> count = co_await stream_.run([this, precheck](runtime::Stream& stream) { return receive(stream, precheck); });
+  if (!count || *count == 0) co_return fail(ErrorCode::kConnectionClosed);
+  stream_.count(*count);
+  last_active_ = heard_ = services_.environment.executor.now();
+  is_shrunk_ = false;
+  WEIR_CO_CHECK(name_by_certificate());
+  unanswered_.take(*count);
+  co_return check_size(reader_.partial_frame_bytes());
+}
+
+// Runs on the stream's shard.
+Task<Result<size_t>> Connection::receive(runtime::Stream& stream, BatchPrecheck* precheck) {
   if (reader_.holds_idle_block()) {
     awaits_request_ = true;
-    const Result<void> readable = co_await stream_->readable();
+    const Result<void> readable = co_await stream.readable();
     awaits_request_ = false;
     if (!readable) co_return fail(ErrorCode::kConnectionClosed);
   }
   const MutableBytes space = reader_.space();
   const size_t worth_waking = services_.options.connections_max_idle >= kIdleForLargeReads ? reader_.missing_bytes() : 1;
-  const Result<size_t> count = co_await stream_->read_some(space, worth_waking);
-  if (!count || *count == 0) co_return fail(ErrorCode::kConnectionClosed);
-  last_active_ = heard_ = services_.environment.executor.now();
-  WEIR_CO_CHECK(name_by_certificate());
-  reader_.filled(*count);
-  unanswered_.take(*count);
-  co_return check_size(reader_.partial_frame_bytes());
+  WEIR_CO_TRY(const size_t count, co_await stream.read_some(space, worth_waking));
+  reader_.filled(count);
+  if (precheck == nullptr) co_return count;
+  const TimestampMs now = services_.environment.clock.wall_ms();
+  reader_.peek_frames([&](const SharedBytes& frame) { precheck->check(frame, now); });
+  co_return count;
 }
 
 // Errors: kMalformedFrame.
@@ -126,15 +152,15 @@ Result<void> Connection::check_size(size_t frame_bytes) const {
 // nobody.
 Result<void> Connection::name_by_certificate() {
   const tls::PrincipalMapper* const names = std::exchange(names_, nullptr);
-  if (names != nullptr && session_.listener->invitations != nullptr && tls::is_node_certificate(stream_->peer_certificate())) {
-    WEIR_TRY(std::string subject, tls::subject_of(stream_->peer_certificate()));
+  if (names != nullptr && session_.listener->invitations != nullptr && tls::is_node_certificate(stream_.peer_certificate())) {
+    WEIR_TRY(std::string subject, tls::subject_of(stream_.peer_certificate()));
     session_.login.reset();
     session_.is_this_node = true;
     log_in(session_, {.type = "User", .name = std::move(subject)});
     return {};
   }
-  if (names == nullptr || session_.login != nullptr || stream_->peer_certificate().empty()) return {};
-  WEIR_TRY(const std::string subject, tls::subject_of(stream_->peer_certificate()));
+  if (names == nullptr || session_.login != nullptr || stream_.peer_certificate().empty()) return {};
+  WEIR_TRY(const std::string subject, tls::subject_of(stream_.peer_certificate()));
   std::optional<std::string> user = names->apply(subject);
   if (!user) return fail(ErrorCode::kSaslAuthenticationFailed, fmt::format("no rule in ssl.principal.mapping.rules matches \"{}\"", subject));
   log_in(session_, {.type = "User", .name = std::move(*user)});
@@ -157,7 +183,10 @@ Task<Result<void>> Connection::take_frames() {
 Task<Result<void>> Connection::take_frame(SharedBytes frame) {
   if (session_.login != nullptr && session_.login->expects_raw_token()) co_return co_await take_login_message(frame);
   const size_t frame_bytes = protocol::kFrameSizeBytes + frame.size();
+  std::vector<PrecheckedBatch> prechecked;
+  if (session_.precheck != nullptr) prechecked = session_.precheck->take(frame);
   WEIR_CO_TRY(Request request, read_request(std::move(frame), session_, heard_));
+  request.info.prechecked = std::move(prechecked);
   request.info.stop = stop_.token();
   co_await dispatch(std::move(request), frame_bytes);
   if (!is_outside()) unauthenticated_.remove();
@@ -168,7 +197,7 @@ Task<Result<void>> Connection::take_frame(SharedBytes frame) {
 // system end the connection at once, and the answer would be lost on its way.
 Task<void> Connection::hear_out() {
   while (!closing_) {
-    const Result<size_t> count = co_await stream_->read_some(reader_.space());
+    const Result<size_t> count = co_await stream_.read_some(reader_.space());
     if (!count || *count == 0) break;
   }
   while (!closing_) (void)co_await room_.wait(services_.environment.executor);
@@ -250,6 +279,7 @@ void Connection::say_closing(const Error& why) {
 void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
   unanswered_.give_back(place.request_bytes);
   last_active_ = services_.environment.executor.now();
+  is_shrunk_ = false;
   has_last_answer_ |= !answer || answer->close_connection;
   if (answer && answer->close_connection && session_.login != nullptr && !session_.login->failure().empty())
     refusals_.say(last_active_, fmt::format("closing {}: {}", peer().text(), session_.login->failure()));
@@ -260,7 +290,7 @@ void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
 
 Task<void> Connection::write_answers(Connection* self) {
   while (!self->closing_) {
-    const Outbox::Sent sent = co_await self->outbox_.send_ready(*self->stream_, self->last_active_);
+    const Outbox::Sent sent = co_await self->outbox_.send_ready(self->stream_, self->last_active_);
     if (sent == Outbox::Sent::kClose || (self->draining_ && self->outbox_.is_empty())) self->close();
     self->room_.notify_all();
   }

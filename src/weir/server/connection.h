@@ -5,7 +5,7 @@
 // the logs in the order of their requests, also where one waits for its transaction's coordinator (Session::to_logs).
 //
 // Owner    BrokerServer (in its TaskGroup).
-// Shard    one, the broker shard.
+// Shard    the control shard. The socket, the frame reader and the precheck of batches are used on the stream's shard.
 //          Where clients are asked who they are, one that has not said it within Login::kTimeout is closed; and one whose user or
 //          password is no more ends, kFarewellMax later at the latest.
 // Bounds   kProduceOverlapMax requests, kUnsentBytesMax bytes of answers; above either, no further frame is taken.
@@ -15,7 +15,7 @@
 
 #include <memory>
 
-#include "weir/runtime/network.h"
+#include "weir/runtime/sharded_stream.h"
 #include "weir/runtime/task_group.h"
 #include "weir/server/context.h"
 #include "weir/server/frame_reader.h"
@@ -55,11 +55,14 @@ class Connection final : public ListHook, private runtime::Timer {
   // Gives back the buffers of a busy time once nothing came for kKeepBuffers; the owner calls it now and then.
   void shrink_if_idle();
 
-  const runtime::Endpoint& peer() const { return stream_->peer(); }
+  const runtime::Endpoint& peer() const { return stream_.peer(); }
+  size_t shard() const { return stream_.shard(); }
 
  private:
   Task<Result<void>> take_requests();
   Task<Result<void>> read_more();
+  Task<Result<size_t>> receive(runtime::Stream& stream, BatchPrecheck* precheck);
+  static Task<void> release_idle_block(Connection* self);
   bool must_wait_for_room() const;
   Task<Result<void>> room_to_read();
   Task<Result<void>> take_frames();
@@ -81,7 +84,7 @@ class Connection final : public ListHook, private runtime::Timer {
   bool may_take_more() const { return outbox_.places() < kProduceOverlapMax && outbox_.unsent_bytes() < kUnsentBytesMax; }
 
   Services& services_;
-  std::unique_ptr<runtime::Stream> stream_;
+  runtime::ShardedStream stream_;
   Session session_;
   const tls::PrincipalMapper* names_;  // until the certificate was looked at
   RefusalLog& refusals_;
@@ -95,7 +98,8 @@ class Connection final : public ListHook, private runtime::Timer {
   MonoTime last_active_;
   MonoTime heard_;                       // when the bytes came that are looked at: a session may end while they wait here
   MonoTime rests_until_;                 // over a quota: no request is taken before
-  bool awaits_request_ = false;          // no buffer is lent to the stream
+  bool awaits_request_ = false;          // no buffer is lent to the stream; used on the stream's shard only
+  bool is_shrunk_ = false;               // since the last activity
   bool closing_ = false;
   bool draining_ = false;
   bool has_last_answer_ = false;         // the connection ends with an answer that is on its way

@@ -77,6 +77,16 @@ Result<std::optional<SharedBytes>> FrameReader::next() {
   return frame;
 }
 
+void FrameReader::peek_frames(FunctionRef<void(const SharedBytes&)> visit) const {
+  for (size_t at = consumed_; filled_ - at >= kFrameSizeBytes;) {
+    const auto length = static_cast<size_t>(load_be<uint32_t>(block_->data() + at));
+    at += kFrameSizeBytes;
+    if (length > frame_bytes_max_ || length > filled_ - at) return;
+    visit(SharedBytes(block_, {block_->data() + at, length}));
+    at += length;
+  }
+}
+
 void FrameReader::start_block(size_t capacity) {
   SharedBlock* block = SharedBlock::make(capacity);
   const size_t pending = filled_ - consumed_;

@@ -16,6 +16,7 @@
 
 #include "weir/base/bytes.h"
 #include "weir/base/error.h"
+#include "weir/base/function_ref.h"
 
 namespace weir::server {
 
@@ -45,6 +46,9 @@ class FrameReader {
   // The next complete frame without its length, or nothing when more bytes are needed.
   // Errors: kMalformedFrame when the length is negative or above the limit: close the connection.
   Result<std::optional<SharedBytes>> next();
+
+  // Calls `visit(frame)` for each frame that next() would return now.
+  void peek_frames(FunctionRef<void(const SharedBytes&)> visit) const;
 
   // Whether bytes of an unfinished frame are waiting.
   bool has_partial_frame() const { return consumed_ < filled_; }

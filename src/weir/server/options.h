@@ -16,6 +16,9 @@
 namespace weir::auth {
 class Invitations;
 }
+namespace weir::runtime {
+class ShardPool;
+}
 namespace weir::tls {
 class PrincipalMapper;
 }
@@ -58,6 +61,7 @@ struct ServerOptions {
   size_t fetch_session_slots = 1000;                 // max.incremental.fetch.session.cache.slots
   int32_t max_request_partition_size_limit = 2000;   // DescribeTopicPartitions
   Duration (*busy_clock)() = nullptr;                // time on this thread, for quotas of it; null on the simulator
+  runtime::ShardPool* shards = nullptr;              // null: the broker has one shard. Outlives the node
 };
 
 }  // namespace weir::server

@@ -1,6 +1,15 @@
 #include "weir/server/outbox.h"
 
 namespace weir::server {
+namespace {
+
+size_t bytes_of(std::span<const protocol::FramePart> parts) {
+  size_t bytes = 0;
+  for (const protocol::FramePart& part : parts) bytes += part.size();
+  return bytes;
+}
+
+}  // namespace
 
 Outbox::Place& Outbox::take_place(size_t request_bytes) {
   Place& place = places_.emplace_back();
@@ -22,7 +31,7 @@ void Outbox::put(Place& place, Result<Answer> answer) {
   executor_.at_turn_end(*this);
 }
 
-runtime::Task<Outbox::Sent> Outbox::send_ready(runtime::Stream& stream, MonoTime& last_active) {
+runtime::Task<Outbox::Sent> Outbox::send_ready(runtime::ShardedStream& stream, MonoTime& last_active) {
   if (!is_front_ready()) {
     (void)co_await output_.wait(executor_);
     if (!is_front_ready()) co_return Sent::kSome;
@@ -39,12 +48,13 @@ runtime::Task<Outbox::Sent> Outbox::send_ready(runtime::Stream& stream, MonoTime
     places_.pop_front();
   }
   for (size_t from = 0; from < parts_.size();) {
-    const Result<size_t> sent = co_await send_some(stream, from);
+    const Result<size_t> sent = co_await stream.run([this, from](runtime::Stream& socket) { return send_step(socket, from); });
     if (!sent) {
       close_after = true;
       break;
     }
     last_active = executor_.now();
+    stream.count(bytes_of(std::span(parts_).subspan(from, *sent)));
     from += *sent;
   }
   unsent_.give_back(bytes);
@@ -52,6 +62,16 @@ runtime::Task<Outbox::Sent> Outbox::send_ready(runtime::Stream& stream, MonoTime
   views_.clear();
   sending_ = false;
   co_return close_after ? Sent::kClose : Sent::kSome;
+}
+
+runtime::Task<Result<size_t>> Outbox::send_step(runtime::Stream& stream, size_t from) {
+  size_t next = from;
+  for (size_t bytes = 0; next < parts_.size() && bytes < kBytesPerWriteMax;) {
+    WEIR_CO_TRY(const size_t sent, co_await send_some(stream, next));
+    bytes += bytes_of(std::span(parts_).subspan(next, sent));
+    next += sent;
+  }
+  co_return next - from;
 }
 
 runtime::Task<Result<size_t>> Outbox::send_some(runtime::Stream& stream, size_t from) {

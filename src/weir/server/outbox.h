@@ -10,7 +10,7 @@
 
 #include <deque>
 
-#include "weir/runtime/network.h"
+#include "weir/runtime/sharded_stream.h"
 #include "weir/runtime/wait_queue.h"
 #include "weir/server/byte_budget.h"
 #include "weir/server/request.h"
@@ -47,7 +47,7 @@ class Outbox final : private runtime::TurnHook {
 
   // Waits for ready answers and sends what is ready. kClose: nothing may follow, or the peer does not take it.
   // `last_active` moves with each part that the peer took.
-  runtime::Task<Sent> send_ready(runtime::Stream& stream, MonoTime& last_active);
+  runtime::Task<Sent> send_ready(runtime::ShardedStream& stream, MonoTime& last_active);
   // Ends the wait of send_ready().
   void wake() { output_.notify_all(); }
   // Gives back memory that a busy time left.
@@ -57,6 +57,8 @@ class Outbox final : private runtime::TurnHook {
   void on_turn_end() override {
     if (is_front_ready()) output_.notify_all();
   }
+  // Sends the parts from `from` on, until about kBytesPerWriteMax have left. Returns how many. Runs on the stream's shard.
+  runtime::Task<Result<size_t>> send_step(runtime::Stream& stream, size_t from);
   // Sends the parts from `from` on that one call takes. Returns how many.
   runtime::Task<Result<size_t>> send_some(runtime::Stream& stream, size_t from);
   bool is_front_ready() const { return !places_.empty() && places_.front().ready; }

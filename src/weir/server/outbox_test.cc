@@ -37,20 +37,22 @@ Answer text(std::string_view line) {
   return answer;
 }
 
-Task<void> send_until_closed(Outbox* outbox, Memory* stream, bool* closed) {
+Task<void> send_until_closed(Outbox* outbox, runtime::ShardedStream* stream, bool* closed) {
   MonoTime last_active;
   while (!*closed) *closed = co_await outbox->send_ready(*stream, last_active) == Outbox::Sent::kClose;
 }
 
 class OutboxTest : public testing::Test {
  protected:
-  void SetUp() override { node_.spawn(&send_until_closed, &outbox_, &stream_, &closed_); }
+  void SetUp() override { node_.spawn(&send_until_closed, &outbox_, &sharded_, &closed_); }
   void turn() { world_.run_for(1ms); }
 
   runtime::SimWorld world_{1};
   runtime::SimNode& node_ = world_.add_node("broker");
   ByteBudget budget_{1000};
-  Memory stream_;
+  std::unique_ptr<Memory> memory_ = std::make_unique<Memory>();
+  Memory& stream_ = *memory_;
+  runtime::ShardedStream sharded_{nullptr, std::move(memory_)};
   Outbox outbox_{node_.executor(), budget_};
   bool closed_ = false;
 };

@@ -12,6 +12,7 @@
 #include "weir/runtime/network.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/runtime/stop.h"
+#include "weir/server/batch_precheck.h"
 #include "weir/server/login.h"
 #include "weir/server/options.h"
 
@@ -36,6 +37,7 @@ struct Session {
   bool is_this_node = false;                // a part of this process or another node of the cluster, which may everything
   bool is_assigning = false;                // a classic group's leader, between its JoinGroup and its SyncGroup
   std::shared_ptr<QuotaAccounts> accounts;  // once something was charged to its client
+  std::unique_ptr<BatchPrecheck> precheck;  // once its connection has left the control shard
 };
 
 // Who logs in again is the same one, and what he has under way goes on.
@@ -55,6 +57,7 @@ struct RequestInfo {
   std::optional<std::string> client_id;
   Session* session = nullptr;
   runtime::StopToken stop;           // the connection is ending: nobody will read the answer
+  std::vector<PrecheckedBatch> prechecked = {};  // of a Produce request, in its order
 };
 
 // A request whose header was read.

@@ -18,4 +18,11 @@ void add_process_metrics(std::string& text, const ProcessStats& stats) {
              stats.longest_turn_seconds);
 }
 
+void add_shard_metrics(std::string& text, const runtime::ShardPool& shards) {
+  MetricRows rows(text, "weir_shard_cpu_seconds_total", "counter", "CPU time of each shard's thread, user and system.");
+  for (size_t i = 0; i < shards.size(); ++i) {
+    rows.add(fmt::format("shard=\"{}\"", i), static_cast<double>(shards.cpu_time(i).count()) * 1e-9);
+  }
+}
+
 }  // namespace weir::node

@@ -93,10 +93,35 @@ bool may_write_internal(const HandlerContext& context, std::string_view topic) {
   return !is_internal_topic(topic) || context.request().client_id == kAdminToolClientId;
 }
 
+// Validates the batches of one request, or takes the results of the connection's shard (server/batch_precheck.h).
+class BatchValidator {
+ public:
+  explicit BatchValidator(const HandlerContext& context) : context_(context), prechecked_(context.request().prechecked) {}
+
+  std::expected<record::ValidatedBatch, record::Refusal> validate(const replication::Partition& partition, const SharedBytes& records,
+                                                                  TimestampMs now) {
+    record::ValidationRules rules = partition.rules();
+    rules.allows_zstd = context_.version() >= kFirstVersionWithZstd;
+    // Both are in the order of the frame. The results for partitions that failed earlier are skipped.
+    while (!prechecked_.empty() && prechecked_.front().records.data() < records.data()) prechecked_ = prechecked_.subspan(1);
+    if (!prechecked_.empty() && prechecked_.front().records.data() == records.data() && prechecked_.front().rules == rules) {
+      return record::set_timestamps(prechecked_.front().checked, rules, now);
+    }
+    if (BatchPrecheck* const precheck = context_.request().session->precheck.get()) {
+      const bool is_by_id = context_.version() >= kFirstVersionWithTopicIds;
+      precheck->note_rules({is_by_id ? partition.topic_id() : Uuid(), is_by_id ? std::string() : partition.name().topic}, rules);
+    }
+    return record::validate(records, rules, now, context_.services().codecs, context_.services().scratch);
+  }
+
+ private:
+  const HandlerContext& context_;
+  std::span<const PrecheckedBatch> prechecked_;
+};
+
 // Validates and queues one partition's batch; plain, so that requests reach the log in the order in which they came.
-std::optional<Pending> append(HandlerContext& context, const replication::PartitionRef& partition, const protocol::Records& records,
-                              int16_t acks, const Leave& leave, PartitionResponse& response) {
-  Services& services = context.services();
+std::optional<Pending> append(HandlerContext& context, BatchValidator& validator, const replication::PartitionRef& partition,
+                              const protocol::Records& records, int16_t acks, const Leave& leave, PartitionResponse& response) {
   if (leave.error != ErrorCode::kNone) {
     refuse(response, Error(leave.error, "the partition could not be added to the transaction"));
     return std::nullopt;
@@ -109,10 +134,8 @@ std::optional<Pending> append(HandlerContext& context, const replication::Partit
     refuse(response, leads.error());
     return std::nullopt;
   }
-  record::ValidationRules rules = partition->rules();
-  rules.allows_zstd = context.version() >= kFirstVersionWithZstd;
   const TimestampMs now = context.wall_ms();
-  auto validated = record::validate(records.joined(), rules, now, services.codecs, services.scratch);
+  auto validated = validator.validate(*partition, records.joined(), now);
   if (!validated) {
     refuse(response, validated.error());
     tell_log_start(*partition, response);
@@ -242,6 +265,7 @@ Task<Result<Leaves>> take_leaves(HandlerContext& context, const ProduceRequest& 
 // Plain as `append` is: nothing of another request comes between.
 std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& request, const Leaves& leaves, ProduceResponse& response) {
   std::vector<Pending> pending;
+  BatchValidator validator(context);
   size_t place = 0;
   for (size_t t = 0; t < request.topic_data.size(); ++t) {
     const auto& topic = request.topic_data[t];
@@ -255,7 +279,8 @@ std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& r
         refuse(answer, partition.error());
         continue;
       }
-      std::optional<Pending> queued = append(context, *partition, wanted.records, request.acks, leave == leaves.end() ? Leave() : leave->second, answer);
+      std::optional<Pending> queued = append(context, validator, *partition, wanted.records, request.acks,
+                                             leave == leaves.end() ? Leave() : leave->second, answer);
       if (queued) {
         pending.push_back(std::move(*queued));
       } else if (answer.error_code == ErrorCode::kNotLeaderOrFollower) {
