@@ -28,3 +28,8 @@ foreach(program lone floor members joining)
     message(STATUS "without ISA-L (Debian package libisal-dev) the floor's checksum is slow and the floor is too high")
   endif()
 endforeach()
+
+# load.h speaks TLS and compresses batches.
+find_package(OpenSSL REQUIRED)
+find_library(ZSTD_LIBRARY zstd REQUIRED)
+target_link_libraries(bench_lone PRIVATE OpenSSL::SSL ${ZSTD_LIBRARY})

@@ -26,6 +26,17 @@ TICK = os.sysconf("SC_CLK_TCK")
 QUICK_DELETE = "log.segment.delete.delay.ms=100"
 
 
+# A TLS listener beside the plaintext one, for the option tls=1 of the load generator.
+TLS_PORT_OFFSET = 3
+TLS_LISTENER = (
+    "listeners=PLAINTEXT://127.0.0.1:{port+0},CONTROLLER://127.0.0.1:{port+1},SSL://127.0.0.1:{port+3}",
+    "advertised.listeners=PLAINTEXT://127.0.0.1:{port+0},SSL://127.0.0.1:{port+3}",
+    "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL",
+    "ssl.keystore.type=PEM",
+    "ssl.keystore.location={certificate}",
+)
+
+
 def build_programs():
     """The programs of this folder, in build/bench."""
     os.makedirs(os.path.join(BUILD, "build"), exist_ok=True)
@@ -131,7 +142,8 @@ def wipe(sides):
 
 def line_of(program, side, words, options):
     """The command line of a program of this folder against a broker."""
-    line = [os.path.join(PROGRAMS, program), words[0], "127.0.0.1", str(side.port), *words[1:]]
+    port = side.port + (TLS_PORT_OFFSET if options.get("tls") else 0)
+    line = [os.path.join(PROGRAMS, program), words[0], "127.0.0.1", str(port), *words[1:]]
     for key, value in options.items():
         line += ["--" + key, str(value)]
     return line
@@ -148,6 +160,20 @@ def figures_of(program, side, words, options, timeout=600):
     if done.returncode:
         raise RuntimeError(f"{program} {words[0]} against {side.name}: {done.stderr.strip()}")
     return figures_in(done.stdout)
+
+
+def in_parallel(lines):
+    """Runs the command lines of load generators at once, and returns the figures of each."""
+    running = [subprocess.Popen(line, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) for line in lines]
+    try:
+        outputs = [process.communicate(timeout=600) for process in running]
+    finally:
+        for process in running:
+            process.kill()
+    for process, (_, error) in zip(running, outputs):
+        if process.returncode:
+            raise RuntimeError(f"{' '.join(process.args)}: {error.strip()}")
+    return [figures_in(output) for output, _ in outputs]
 
 
 def beside(side, mode, topic, **options):

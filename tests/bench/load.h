@@ -3,10 +3,13 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include <zstd.h>
 
 #include <cstring>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -17,8 +20,25 @@ namespace bench {
 struct Options {
   std::string mode, host, topic;
   int port = 0;
-  long count = 20000, records = 1, bytes = 1024, partitions = 1, window = 1, rate = 0, spread = 1;
+  long count = 20000, records = 1, bytes = 1024, partitions = 1, window = 1, rate = 0, spread = 1, tls = 0, zstd = 0;
 };
+
+// The TLS sessions, by socket. The server's certificate is not verified.
+inline std::map<int, SSL*> sessions;
+
+inline SSL* session_of(int fd) {
+  const auto found = sessions.find(fd);
+  return found == sessions.end() ? nullptr : found->second;
+}
+
+inline void start_tls(int fd) {
+  SSL* const session = SSL_new(SSL_CTX_new(TLS_client_method()));
+  SSL_set_fd(session, fd);
+  if (SSL_connect(session) != 1) {
+    die("the TLS handshake failed");
+  }
+  sessions[fd] = session;
+}
 
 inline int connect_to(const Options& options) {
   const int fd = socket(AF_INET, SOCK_STREAM, 0);
@@ -33,12 +53,16 @@ inline int connect_to(const Options& options) {
   }
   const int on = 1;
   setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  if (options.tls != 0) {
+    start_tls(fd);
+  }
   return fd;
 }
 
 inline void send_all(int fd, const char* data, std::size_t size) {
   while (size > 0) {
-    const ssize_t sent = send(fd, data, size, MSG_NOSIGNAL);
+    SSL* const session = session_of(fd);
+    const ssize_t sent = session != nullptr ? SSL_write(session, data, static_cast<int>(size)) : send(fd, data, size, MSG_NOSIGNAL);
     if (sent <= 0) {
       die("the broker closed the connection");
     }
@@ -49,7 +73,8 @@ inline void send_all(int fd, const char* data, std::size_t size) {
 
 inline void receive_exactly(int fd, char* data, std::size_t size) {
   while (size > 0) {
-    const ssize_t got = recv(fd, data, size, 0);
+    SSL* const session = session_of(fd);
+    const ssize_t got = session != nullptr ? SSL_read(session, data, static_cast<int>(size)) : recv(fd, data, size, 0);
     if (got <= 0) {
       die("the broker closed the connection");
     }
@@ -80,7 +105,13 @@ inline std::string make_batch(const Options& options) {
     std::string record(1, '\0');
     put_varint(record, 0);
     put_varint(record, index);
-    put_varint(record, -1);
+    if (options.zstd != 0) {  // with keys, so that a compacted topic takes the batch
+      const std::string key = std::to_string(index);
+      put_varint(record, static_cast<std::int64_t>(key.size()));
+      record += key;
+    } else {
+      put_varint(record, -1);
+    }
     put_varint(record, options.bytes);
     for (long at = 0; at < options.bytes; ++at) {
       noise ^= noise << 13;
@@ -92,11 +123,16 @@ inline std::string make_batch(const Options& options) {
     put_varint(records, static_cast<std::int64_t>(record.size()));
     records += record;
   }
+  if (options.zstd != 0) {
+    std::string packed(ZSTD_compressBound(records.size()), '\0');
+    packed.resize(ZSTD_compress(packed.data(), packed.size(), records.data(), records.size(), ZSTD_CLEVEL_DEFAULT));
+    records = packed;
+  }
   timespec wall{};
   clock_gettime(CLOCK_REALTIME, &wall);
   const std::int64_t stamp = static_cast<std::int64_t>(wall.tv_sec) * 1000;
   std::string covered;
-  put<std::int16_t>(covered, 0);
+  put<std::int16_t>(covered, options.zstd != 0 ? 4 : 0);
   put<std::int32_t>(covered, static_cast<std::int32_t>(options.records - 1));
   put<std::int64_t>(covered, stamp);
   put<std::int64_t>(covered, stamp);

@@ -8,7 +8,8 @@
 // produce sends batches of R records of B bytes, at most W unanswered (1 unless set: a lone request and its wait), over P
 // partitions in turn, acks=all; with --spread S a request carries a batch for each of the next S partitions. It prints one line:
 //   requests N records N mib X seconds S p50_us A p99_us B p999_us C max_us D
-// With --rate the latency is counted from when a request was due, not from when it could be sent.
+// With --rate the latency is counted from when a request was due, not from when it could be sent. --tls 1 connects with
+// TLS, and --zstd 1 compresses the batches.
 #include <poll.h>
 
 #include <algorithm>
@@ -306,11 +307,17 @@ int tail(const Options& options) {
     errno = 0;
     die("the broker gave no session");
   }
+  const std::uint64_t paced_from = now_ns();
   for (long sent = 0; sent < options.count; ++sent) {
     ask();
     std::string frame = produce_frame(options, batch, sent % options.partitions);
     patch(frame, 8, static_cast<std::int32_t>(sent));
-    const std::uint64_t from = now_ns();
+    std::uint64_t from = now_ns();
+    if (options.rate > 0) {
+      from = paced_from + static_cast<std::uint64_t>(sent) * 1'000'000'000 / static_cast<std::uint64_t>(options.rate);
+      const timespec due{static_cast<time_t>(from / 1'000'000'000), static_cast<long>(from % 1'000'000'000)};
+      clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due, nullptr);
+    }
     send_all(producing, frame.data(), frame.size());
     do {
       hear();
@@ -341,7 +348,7 @@ int main(int argc, char** argv) {
   using bench::die;
   if (argc < 5 || argc % 2 == 0) {
     std::fprintf(stderr, "usage: lone produce|fetch|tail HOST PORT TOPIC [--count N] [--records R] [--bytes B] [--partitions P] [--window W] "
-                         "[--rate PER_SECOND] [--spread S]\n");
+                         "[--rate PER_SECOND] [--spread S] [--tls 1] [--zstd 1]\n");
     return 2;
   }
   bench::Options options;
@@ -359,6 +366,8 @@ int main(int argc, char** argv) {
                    : name == "--window"     ? &options.window
                    : name == "--rate"       ? &options.rate
                    : name == "--spread"     ? &options.spread
+                   : name == "--tls"        ? &options.tls
+                   : name == "--zstd"       ? &options.zstd
                                             : nullptr;
     if (target == nullptr || value < 1) {
       errno = 0;

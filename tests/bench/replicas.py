@@ -1,0 +1,156 @@
+#!/usr/bin/env python3
+"""Compares clusters of three Weir and three Apache Kafka nodes on this machine, with replication factor 3 and acks=all.
+
+  tests/bench/replicas.py [--runs N] [--scale X] [--sides weir,kafka]
+
+Each node leads a topic of four partitions and has a load generator of its own. CPU time is the total of the three nodes. The
+end-to-end latency lasts from the time at which a batch of 100 records is due until a consumer has received it. The clusters take
+turns, and each figure is the median of the runs after two warm-up runs.
+
+weir is build/release/weir, or $WEIR.
+"""
+
+import argparse
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+
+import lab  # noqa: E402
+
+NODES = (1, 2, 3)
+PARTITIONS = 4
+WARM_UP_RUNS = 2
+CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
+
+
+class WeirNode(lab.harness.Weir):
+    join = ()
+
+    def command(self):
+        return [*super().command(), *self.join]
+
+
+def start_weir(folder, nodes):
+    for node in NODES:
+        broker = WeirNode(lab.harness.require_weir(), f"{folder}/weir-{node}", [f"node.id={node}", lab.QUICK_DELETE])
+        if nodes:
+            broker.join = ("--join", f"localhost:{nodes[0].port}")
+        nodes.append(broker)
+        broker.start()
+
+
+def start_kafka(folder, nodes):
+    nodes += [lab.harness.Kafka(f"{folder}/kafka-{node}") for node in NODES]
+    voters = ",".join(f"{node}@127.0.0.1:{broker.port + 1}" for node, broker in zip(NODES, nodes, strict=True))
+    for node, broker in zip(NODES, nodes, strict=True):
+        properties = Path(broker.folder, "run", "server.properties")
+        properties.parent.mkdir()
+        properties.write_text(
+            f"process.roles=broker,controller\nnode.id={node}\ncontroller.quorum.voters={voters}\n"
+            f"listeners=PLAINTEXT://127.0.0.1:{broker.port},CONTROLLER://127.0.0.1:{broker.port + 1}\n"
+            f"controller.listener.names=CONTROLLER\nlog.dirs={broker.data}\n{lab.QUICK_DELETE}\n"
+        )
+        formatting = [lab.harness.PEER, "tool", "kafka.tools.StorageTool", "format", "-t", CLUSTER_ID, "-c", properties]
+        subprocess.run(formatting, check=True, stdout=subprocess.DEVNULL)
+        broker.process = broker.launch()
+        broker.pid = broker.process.pid
+
+
+def wait_for_cluster(bench, nodes):
+    deadline = time.monotonic() + 120
+    for broker in nodes:
+        while True:
+            assert time.monotonic() < deadline, f"the {broker.name} cluster did not start"
+            if lab.harness.serves(broker.port):
+                with bench.wire.connect(broker) as connection:
+                    if len(connection.call("Metadata", 12, {"Topics": []})["Brokers"]) == len(NODES):
+                        break
+            time.sleep(0.2)
+
+
+def create_topics(bench, nodes):
+    """One topic for each node, which leads all of its partitions."""
+    bench.made += 1
+    topics = [f"bench-{bench.made}-{node}" for node in NODES]
+    for index, (broker, topic) in enumerate(zip(nodes, topics, strict=True)):
+        replicas = [*NODES[index:], *NODES[:index]]
+        assignments = [{"PartitionIndex": partition, "BrokerIds": replicas} for partition in range(PARTITIONS)]
+        wanted = {"Name": topic, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
+        with bench.wire.connect(broker) as connection:
+            response = connection.call("CreateTopics", 7, {"TimeoutMs": 30000, "Topics": [wanted]})
+            assert response["Topics"][0]["ErrorCode"] == 0, response
+            bench.wire.await_served(connection, [topic], PARTITIONS)
+        # Waits until the followers fetch all partitions.
+        bench.lone(broker, "produce", topic, count=PARTITIONS, partitions=PARTITIONS)
+    return topics
+
+
+def run_load(bench, nodes, mode, **options):
+    """Returns the figures of the load generators, and the CPU time of the cluster."""
+    topics = create_topics(bench, nodes)
+    options |= {"count": int(options["count"] * bench.scale), "partitions": PARTITIONS}
+    before = sum(lab.cpu_seconds(broker.pid) for broker in nodes)
+    done = lab.in_parallel(
+        [lab.line_of("lone", broker, [mode, topic], options) for broker, topic in zip(nodes, topics, strict=True)]
+    )
+    cpu = sum(lab.cpu_seconds(broker.pid) for broker in nodes) - before
+    with bench.wire.connect(nodes[0]) as connection:
+        connection.call("DeleteTopics", 6, {"TimeoutMs": 20000, "Topics": [{"Name": topic} for topic in topics]})
+    time.sleep(1)
+    return done, cpu
+
+
+def cpu_per_gib(bench, nodes, **options):
+    done, cpu = run_load(bench, nodes, "produce", window=5, **options)
+    return cpu / (sum(one["mib"] for one in done) / 1024)
+
+
+def latency_ms(bench, nodes):
+    done, _ = run_load(bench, nodes, "tail", count=3340, records=100, bytes=100, rate=334)
+    return max(one["p99_us"] for one in done) / 1000
+
+
+WORKLOADS = {
+    "produce, 128 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=2000, records=125),
+    "produce, 16 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=8000, records=15),
+    "end-to-end p99 at 100,000 records per second, ms": latency_ms,
+}
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--runs", type=int, default=3)
+    parser.add_argument("--scale", type=float, default=1.0)
+    parser.add_argument("--sides", default="weir,kafka")
+    options = parser.parse_args()
+    lab.build_programs()
+    bench = lab.Bench(lab.harness.definitions(), options.scale, flush=False)
+    clusters = {name: [] for name in options.sides.split(",")}
+    with tempfile.TemporaryDirectory(prefix="weir-bench-") as folder:
+        try:
+            for name, nodes in clusters.items():
+                {"weir": start_weir, "kafka": start_kafka}[name](folder, nodes)
+                wait_for_cluster(bench, nodes)
+            for title, workload in WORKLOADS.items():
+                figures = {name: [] for name in clusters}
+                for turn in range(WARM_UP_RUNS + options.runs):
+                    for name in list(clusters)[:: 1 if turn % 2 == 0 else -1]:
+                        figures[name].append(workload(bench, clusters[name]))
+                medians = {name: statistics.median(runs[WARM_UP_RUNS:]) for name, runs in figures.items()}
+                ratio = f", ratio {medians['weir'] / medians['kafka']:.2f}" if len(medians) == 2 else ""
+                print(f"{title}: {', '.join(f'{name} {value:.2f}' for name, value in medians.items())}{ratio}", flush=True)
+        finally:
+            for nodes in clusters.values():
+                for broker in nodes:
+                    if process := getattr(broker, "process", None):
+                        process.kill()
+                        process.wait()
+
+
+if __name__ == "__main__":
+    main()
