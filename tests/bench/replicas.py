@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Compares clusters of three Weir and three Apache Kafka nodes on this machine, with replication factor 3 and acks=all.
 
-  tests/bench/replicas.py [--runs N] [--scale X] [--sides weir,kafka]
+  tests/bench/replicas.py [--runs N] [--scale X] [--only PATTERN] [--sides weir,kafka]
 
 Each node leads a topic of four partitions and has a load generator of its own. CPU time is the total of the three nodes. The
 end-to-end latency lasts from the time at which a batch of 100 records is due until a consumer has received it. The clusters take
@@ -11,6 +11,8 @@ weir is build/release/weir, or $WEIR.
 """
 
 import argparse
+import re
+import signal
 import statistics
 import subprocess
 import sys
@@ -126,8 +128,10 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--runs", type=int, default=3)
     parser.add_argument("--scale", type=float, default=1.0)
+    parser.add_argument("--only", metavar="PATTERN", default="")
     parser.add_argument("--sides", default="weir,kafka")
     options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     lab.build_programs()
     bench = lab.Bench(lab.harness.definitions(), options.scale, flush=False)
     clusters = {name: [] for name in options.sides.split(",")}
@@ -137,6 +141,8 @@ def main():
                 {"weir": start_weir, "kafka": start_kafka}[name](folder, nodes)
                 wait_for_cluster(bench, nodes)
             for title, workload in WORKLOADS.items():
+                if not re.search(options.only, title):
+                    continue
                 figures = {name: [] for name in clusters}
                 for turn in range(WARM_UP_RUNS + options.runs):
                     for name in list(clusters)[:: 1 if turn % 2 == 0 else -1]:

@@ -13,6 +13,7 @@ weir is build/release/weir, or $WEIR.
 
 import argparse
 import re
+import signal
 import statistics
 import sys
 import tempfile
@@ -85,6 +86,7 @@ def main():
     parser.add_argument("--previous", metavar="PROGRAM")
     parser.add_argument("--override", action="append", default=[], metavar="KEY=VALUE")
     options = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     lab.build_programs()
     bench = lab.Bench(lab.harness.definitions(), options.scale, flush=False)
     settings = ["weir.flush.on.ack=false", lab.QUICK_DELETE, *lab.TLS_LISTENER]

@@ -93,7 +93,8 @@ size_t ShardBalancer::place_stream(size_t current, const StreamTraffic& traffic,
 size_t ShardBalancer::place_write(size_t bytes) {
   const double cost = static_cast<double>(bytes) + kOperationCost;
   cost_ += cost;
-  if (!spreads(static_cast<double>(bytes))) return kControlShard;
+  // A small write costs the control shard less than its messages would, even at saturation.
+  if (threshold_ > 0 && (!spreads_large_ || bytes < kLargeBytes)) return kControlShard;
   const size_t chosen = least(&ShardLoad::writes);
   shards_[chosen].writes += cost / shards_[chosen].write_share;
   return chosen;

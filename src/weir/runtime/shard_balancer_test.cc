@@ -94,6 +94,7 @@ TEST(ShardBalancer, spreads_small_operations_only_at_saturation) {
   broker.stream_load = 0.24;
   broker.run(20);
   EXPECT_LT(broker.busiest(), 0.75);
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(broker.balancer.place_write(1000), kControlShard);
 }
 
 // Property: small requests return soon if spreading them does not let the broker use much more CPU, as on a machine whose other
