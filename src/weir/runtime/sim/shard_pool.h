@@ -1,7 +1,7 @@
 // The shards of a simulated broker. They share the node's executor, and the seed decides how long each message takes and when
 // each stream moves, so the shards interleave differently in every run. Messages to one shard keep their order.
 //
-// Owner: whoever runs the node; the pool outlives it.
+// Owner: the code that starts the node. The pool outlives the node.
 #pragma once
 
 #include <cstdint>
@@ -28,7 +28,7 @@ class SimShardPool final : public ShardPool {
   Duration cpu_time(size_t /*index*/) const override { return 0ns; }
   void stop() override;
 
-  // The chance that a stream is placed anew at a read.
+  // The probability that a read reassigns its stream to a shard.
   void set_move_percent(unsigned percent) { move_percent_ = percent; }
   // How many messages have been posted to all shards.
   uint64_t messages() const { return messages_; }

@@ -97,7 +97,7 @@ class Job {
 
   // With JobOptions::state_topic, open() reads the log to its current end and writes nothing; the dataflows can be read
   // afterwards. The job may then follow(), and must take_over() before run(). If another owner takes over, run() fails and
-  // ReplicaStatus::is_fenced is set. After any error of these functions the job must be opened anew, except that readers may
+  // ReplicaStatus::is_fenced is set. After any error of these functions the job must be reopened, except that readers may
   // still use it. Errors of open() and follow(): also those of chain::TopicLog. kInvalidArgument or kUnsupportedFeature: this
   // program cannot read the state.
   //

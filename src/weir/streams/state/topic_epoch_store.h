@@ -6,7 +6,7 @@
 // Format: docs/formats/epoch-log.md.
 //
 // Invariants:
-// - An epoch is durable once its frame counts.
+// - An epoch is durable once its frame counts under the chain's rules.
 // - One record is being appended at a time, by a task of the store, while the job may compute and prepare the next one.
 // - The first failed append ends the ownership. Transient errors are retried until the job is stopped.
 //
