@@ -71,6 +71,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects records because {{ $labels.dir }} is full"
 
+      - alert: WeirJournalCorrupt
+        expr: weir_journal_corrupt == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found a corrupt journal in {{ $labels.dir }}; acknowledged records may be missing"
+
       # Other error codes are normal while leaders move, or are caused by clients.
       - alert: WeirRequestErrors
         expr: increase(kafka_network_requestmetrics_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR"}[10m]) > 0

@@ -7,6 +7,8 @@ tests:
       - {series: 'kafka_server_metadataloader_currentcontrollerid{instance="electing"}', values: "1x19 -1"}
       - {series: 'weir_disk_full{instance="full"}', values: "1x20"}
       - {series: 'weir_disk_full{instance="fine"}', values: "0x20"}
+      - {series: 'weir_journal_corrupt{instance="corrupt"}', values: "1x20"}
+      - {series: 'weir_journal_corrupt{instance="fine"}', values: "0x20"}
       - {series: 'kafka_network_requestmetrics_errors_total{error="UNKNOWN_SERVER_ERROR"}', values: "0x15 1x5"}
       - {series: 'kafka_network_requestmetrics_errors_total{error="NOT_LEADER_OR_FOLLOWER"}', values: "0+9x20"}
       - {series: 'weir_view_bad_records_total{name="skips"}', values: "0+1x20"}
@@ -25,6 +27,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="WeirNoActiveController",instance="lost"}', value: 1}
           - {labels: '{alertname="WeirDiskFull",instance="full"}', value: 1}
+          - {labels: '{alertname="WeirJournalCorrupt",instance="corrupt"}', value: 1}
           - {labels: '{alertname="WeirRequestErrors",error="UNKNOWN_SERVER_ERROR"}', value: 1}
           - {labels: '{alertname="WeirViewSkipsRecords",name="skips"}', value: 1}
           - {labels: '{alertname="WeirViewSkipsRecords",name="late"}', value: 1}

@@ -16,6 +16,7 @@
 #include "weir/node/version.h"
 #include "weir/replication/metrics.h"
 #include "weir/storage/clean/metrics.h"
+#include "weir/storage/journal_metrics.h"
 #include "weir/storage/recovery_metrics.h"
 
 namespace weir::node {
@@ -88,6 +89,7 @@ runtime::Task<std::string> Pages::metrics_text() const {
   const raft::QuorumDescription quorum = of_.metadata.quorum().describe();
   metadata::add_metrics(text, *of_.metadata.image(), of_.options.server.node_id, quorum.has_leader_contact ? quorum.leader : kNoBroker);
   storage::add_recovery_metrics(text, of_.partitions.logs());
+  co_await storage::add_journal_metrics(text, of_.environment.disk, of_.partitions.logs());
   storage::add_cleaner_metrics(text, of_.cleaner, of_.environment.executor.now());
   of_.telemetry.add_metrics(text, of_.environment.executor.now());
   co_await add_disk_metrics(text);

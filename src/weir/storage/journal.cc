@@ -13,7 +13,8 @@ namespace {
 
 // The file grows by zeros in steps, because an fsync that changes no size or extent needs no commit of the file system.
 constexpr uint64_t kJournalGrowthBytes = 256 << 10;
-constexpr size_t kJournalEntryOverheadMax = 512;  // the fields of an entry, with the longest name of a log
+// The fields of an entry with the longest name of a log, and the zeros after it.
+constexpr size_t kJournalEntryOverheadMax = kJournalEntryBytesMax - Journal::kWriteBytesMax;
 constexpr size_t kCommitBytesKeptMax = 1 << 20;
 constexpr Duration kJournalRetry = 100ms;
 constexpr Duration kJournalPause = 5s;
@@ -112,14 +113,17 @@ runtime::Task<Result<void>> Journal::write_commit() {
   if (file_ == nullptr) {
     WEIR_CO_TRY(file_, co_await environment_.disk.open(path(), runtime::OpenMode::kCreate));
   }
-  const uint64_t size = end_ <= file_bytes_ ? file_bytes_ : std::max(end_, std::min(end_ + kJournalGrowthBytes, capacity_));
+  const uint64_t needed = end_ + kJournalEndBytes;
+  const uint64_t size = needed <= file_bytes_ ? file_bytes_ : std::max(needed, std::min(end_ + kJournalGrowthBytes, capacity_));
   const Bytes header = is_new ? journal_header(generation_) : Bytes();
-  const Bytes zeros(size > file_bytes_ ? size - end_ : 0);
+  const Bytes zeros(size > file_bytes_ ? size - end_ : kJournalEndBytes);
   const ByteView parts[] = {header, writing_.bytes, zeros};
   WEIR_CO_CHECK(co_await file_->write_at(position - header.size(), parts));
   WEIR_CO_CHECK(as_final_sync_result(co_await file_->sync_data()));
   if (is_new) WEIR_CO_CHECK(as_final_sync_result(co_await environment_.disk.sync_directory(directory_.path())));
   file_bytes_ = size;
+  ++counts_.commits;
+  counts_.writes += writing_.users.size();
   co_return Result<void>();
 }
 
@@ -139,6 +143,7 @@ runtime::Task<Result<void>> Journal::checkpoint() {
   // A write error may have been reported to the log instead. The next start then needs the entries.
   if (directory_.is_offline()) co_return fail(directory_.offline_error());
   WEIR_CO_CHECK(co_await void_entries());
+  ++counts_.checkpoints;
   segments_.clear();
   end_ = kJournalHeaderBytes;
   is_checkpointing_ = false;

@@ -23,6 +23,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task_group.h"
 #include "weir/storage/journal_file.h"
+#include "weir/storage/journal_metrics.h"
 #include "weir/storage/log_directory.h"
 
 namespace weir::storage {
@@ -64,6 +65,7 @@ class Journal final : private runtime::TurnHook, private runtime::Timer {
   runtime::Task<Result<void>> release(std::string log);
   // Ends the background work. With `is_obsolete`, which says that all logs have been fsynced, also removes the file.
   runtime::Task<Result<void>> close(bool is_obsolete);
+  const JournalCounts& counts() const { return counts_; }
 
  private:
   struct Commit {
@@ -93,6 +95,7 @@ class Journal final : private runtime::TurnHook, private runtime::Timer {
   std::map<std::string, Offset, std::less<>> segments_;  // the newest segment with entries, by log
   Commit next_;
   Commit writing_;
+  JournalCounts counts_;
   MonoTime paused_until_;  // after a write that failed for lack of space or file descriptors
   bool is_running_ = false;
   bool is_checkpointing_ = false;

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kJournalMagic = "WEIRJRNL";
 constexpr int16_t kJournalVersion = 1;
+constexpr size_t kLogNameBytesMax = 255;
 
 // The generation is part of the checksum, so the entries of earlier generations need not be erased.
 uint32_t journal_entry_crc(uint64_t generation, ByteView body) {
@@ -42,6 +43,43 @@ std::optional<JournalEntry> read_journal_entry(Reader& reader, uint64_t generati
   entry.batches = body.rest();
   if (body.failed() || entry.at.position < 0) return std::nullopt;
   return entry;
+}
+
+// A cheap test that few positions other than the start of an entry pass. Returns the length of the entry.
+std::optional<uint32_t> plausible_entry_length(ByteView bytes) {
+  Reader reader(bytes);
+  const uint32_t length = reader.u32();
+  if (length == 0 || length > kJournalEntryBytesMax) return std::nullopt;
+  reader.u32();
+  const std::string_view log = as_text(reader.bytes(reader.u16()));
+  const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+  if (reader.failed() || log.size() > kLogNameBytesMax || !log.contains('-') || !std::ranges::all_of(log, is_visible))
+    return std::nullopt;
+  return length;
+}
+
+// Tries every position, because the length of a corrupt entry cannot be trusted.
+bool contains_journal_entry(ByteView bytes, uint64_t generation) {
+  // Records can resemble entries, so the bytes to checksum are limited.
+  const size_t checked_max = 16 * bytes.size();
+  size_t checked = 0;
+  const std::string_view text = as_text(bytes);
+  // The first byte of a length is zero.
+  for (size_t at = text.find('\0'); at != std::string_view::npos && checked <= checked_max; at = text.find('\0', at + 1)) {
+    const std::optional<uint32_t> length = plausible_entry_length(bytes.subspan(at));
+    if (!length) continue;
+    checked += *length;
+    Reader reader(bytes.subspan(at));
+    if (read_journal_entry(reader, generation)) return true;
+  }
+  return false;
+}
+
+// `rest` is the file from the end of the last valid entry on.
+bool is_truncated_entry(ByteView rest) {
+  if (rest.size() < kJournalEndBytes) return true;
+  const auto length = load_be<uint32_t>(rest.data());
+  return length <= kJournalEntryBytesMax && length > rest.size() - 2 * sizeof(uint32_t);
 }
 
 }  // namespace
@@ -74,7 +112,7 @@ Result<JournalContents> parse_journal(ByteView file) {
   JournalContents contents;
   const ByteView head = file.first(std::min(file.size(), kJournalHeaderBytes));
   // A crash during the creation of the file leaves nothing, or zeros.
-  if (std::ranges::all_of(head, [](std::byte byte) { return byte == std::byte{0}; })) return contents;
+  if (std::ranges::all_of(file, [](std::byte byte) { return byte == std::byte{0}; })) return contents;
   Reader header(head);
   const std::string_view magic = as_text(header.bytes(kJournalMagic.size()));
   const int16_t version = header.i16();
@@ -87,8 +125,13 @@ Result<JournalContents> parse_journal(ByteView file) {
                 fmt::format("it has format version {}; start the release that wrote it, and stop that cleanly", version));
   }
   Reader reader(file.subspan(head.size()));
-  while (const std::optional<JournalEntry> entry = read_journal_entry(reader, generation)) contents.entries.push_back(*entry);
-  contents.has_gap = read_journal_entry(reader, generation).has_value();
+  size_t end = head.size();
+  while (const std::optional<JournalEntry> entry = read_journal_entry(reader, generation)) {
+    contents.entries.push_back(*entry);
+    end = head.size() + reader.position();
+  }
+  contents.has_gap = contains_journal_entry(file.subspan(end), generation);
+  contents.is_truncated = is_truncated_entry(file.subspan(end));
   return contents;
 }
 

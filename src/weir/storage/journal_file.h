@@ -15,9 +15,14 @@
 namespace weir::storage {
 
 inline constexpr std::string_view kJournalFile = "weir-journal";
+inline constexpr std::string_view kCorruptJournalFile = "weir-journal.corrupt";
 // The header has a block of its own, so that rewriting it cannot damage an entry.
 inline constexpr size_t kJournalHeaderBytes = 4096;
 inline constexpr uint64_t kJournalBytesMax = 256 << 20;
+// An upper bound of an entry's size, with all its fields.
+inline constexpr size_t kJournalEntryBytesMax = (64 << 10) + 512;
+// At least this many zeros follow the last entry, so that a truncated file can be recognized.
+inline constexpr size_t kJournalEndBytes = 8;
 
 // Where the batches of an entry belong.
 struct SegmentPosition {
@@ -33,8 +38,10 @@ struct JournalEntry {
 
 struct JournalContents {
   std::vector<JournalEntry> entries;
-  // A valid entry follows the corrupt one at which `entries` end. A power failure during the last commit can cause that too.
+  // There is a valid entry somewhere after the end of `entries`. A power failure during the last commit can cause that too.
   bool has_gap = false;
+  // The file ends in an entry or directly after one. A power failure while the file grows can cause that too.
+  bool is_truncated = false;
 };
 
 Bytes journal_header(uint64_t generation);

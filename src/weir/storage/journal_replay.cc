@@ -115,6 +115,7 @@ Task<Result<void>> replay_journal(runtime::Environment& environment, runtime::Vo
     if (!applied) co_return fail(applied.error().within(fmt::format("cannot replay {}", path)));
     if (journal->has_gap)
       damage = fmt::format("entry {} is corrupt, and later ones cannot be applied", journal->entries.size() + 1);
+    if (journal->is_truncated) damage = fmt::format("the file is truncated after {} entries", journal->entries.size());
   } else if (journal.error().code() == ErrorCode::kCorruptMessage) {
     damage = journal.error().message();
   } else {
@@ -123,7 +124,7 @@ Task<Result<void>> replay_journal(runtime::Environment& environment, runtime::Vo
   if (damage.empty()) {
     WEIR_CO_CHECK(co_await environment.disk.remove(path));
   } else {
-    const std::string kept = path + ".corrupt";
+    const std::string kept = fmt::format("{}/{}", directory, kCorruptJournalFile);
     environment.log.warning("{}: {}; after a power failure, acknowledged records may be missing. The file is kept as {}", path,
                             damage, kept);
     WEIR_CO_CHECK(co_await environment.disk.rename(path, kept));

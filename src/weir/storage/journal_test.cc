@@ -108,6 +108,11 @@ class JournalTest : public ::testing::Test {
     return is_intact;
   }
   bool has_journal() { return run(disk_->stat(kJournalPath)).has_value(); }
+  std::string metrics() {
+    std::string text;
+    run(add_journal_metrics(text, *disk_, *manager_));
+    return text;
+  }
   uint64_t log_syncs() { return manager_->services().directory.flushes().syncs_begun(); }
 
   // Small and large writes, several in flight, truncations and deletions, until the node crashes.
@@ -242,20 +247,64 @@ TEST_F(JournalTest, does_not_overwrite_the_records_of_another_program) {
   EXPECT_EQ(log(1).end_offset(), Offset(20));
 }
 
-// Property: a journal that is corrupt in its header or before its end is kept, and the node starts. Fails if the only copy of
-// acknowledged records is removed.
+// Property: a journal that is damaged in its header or before its last entry is kept and reported, and the node starts. Fails if
+// the only copy of acknowledged records is removed in silence.
 TEST_F(JournalTest, a_corrupt_file_is_kept) {
-  for (const size_t at : {size_t{12}, kJournalHeaderBytes + 100}) {
+  constexpr size_t kFirst = kJournalHeaderBytes;
+  const std::pair<std::string_view, void (*)(Bytes&)> damages[] = {
+      {"a bit of the header", [](Bytes& file) { file[12] ^= std::byte{1}; }},
+      {"a zeroed header", [](Bytes& file) { std::fill_n(file.begin(), kFirst, std::byte{0}); }},
+      {"a bit of a record", [](Bytes& file) { file[kFirst + 100] ^= std::byte{1}; }},
+      {"a bit of a length", [](Bytes& file) { file[kFirst + 3] ^= std::byte{1}; }},
+      {"a zeroed sector", [](Bytes& file) { std::fill_n(file.begin() + kFirst + 1024, 512, std::byte{0}); }},
+      {"truncation in the header", [](Bytes& file) { file.resize(100); }},
+      {"truncation before an entry", [](Bytes& file) { file.resize(kFirst); }},
+      {"truncation in an entry", [](Bytes& file) { file.resize(kFirst + 1000); }},
+  };
+  for (const auto& [name, damage] : damages) {
+    SCOPED_TRACE(name);
     reset(3);
     ASSERT_TRUE(start());
     append_to_all(20);
     Bytes journal = run(runtime::read_file(*disk_, kJournalPath, kJournalBytesMax)).value();
-    journal[at] ^= std::byte{1};
+    damage(journal);
     ASSERT_TRUE(run(runtime::write_file_atomically(*disk_, kJournalPath, journal)));
     restart(LoseUnsynced::kAll);
     EXPECT_FALSE(has_journal());
-    EXPECT_TRUE(equal(run(runtime::read_file(*disk_, kJournalPath + ".corrupt", kJournalBytesMax)).value(), journal));
+    EXPECT_TRUE(equal(run(runtime::read_file(*disk_, kJournalPath + ".corrupt", kJournalBytesMax)).value_or(Bytes()), journal));
+    EXPECT_TRUE(metrics().contains("weir_journal_corrupt{dir=\"/d\"} 1\n"));
+    ASSERT_TRUE(run(disk_->remove(kJournalPath + ".corrupt")));
+    EXPECT_TRUE(metrics().contains("weir_journal_corrupt{dir=\"/d\"} 0\n"));
   }
+}
+
+// Property: what earlier generations leave after the last entry is not taken for damage, wherever that entry ends.
+TEST_F(JournalTest, an_intact_file_is_not_reported) {
+  options_.journal_bytes = 16 << 10;
+  ASSERT_TRUE(start());
+  Prng prng(4);
+  for (int i = 0; i < 400; ++i) {
+    run(append_durably(prng.below(kJournaledLogs), prng.below(900)));
+    const Result<Bytes> file = run(runtime::read_file(*disk_, kJournalPath, kJournalBytesMax));
+    if (!file) continue;
+    const JournalContents contents = parse_journal(*file).value();
+    ASSERT_FALSE(contents.has_gap || contents.is_truncated) << i;
+  }
+  EXPECT_GT(manager_->directories()[0].journal.checkpoints, 5U);
+}
+
+TEST_F(JournalTest, counts_writes_and_commits) {
+  ASSERT_TRUE(start());
+  append_to_all(5);  // the first writes of a segment or leader epoch are not journaled
+  const JournalCounts before = manager_->directories()[0].journal;
+  append_to_all(10);
+  const JournalCounts after = manager_->directories()[0].journal;
+  EXPECT_EQ(after.writes - before.writes, 10 * kJournaledLogs);
+  EXPECT_GE(after.commits - before.commits, 10U);
+  EXPECT_LE(after.commits - before.commits, 20U);
+  const std::string text = metrics();
+  EXPECT_TRUE(text.contains(fmt::format("weir_journal_writes_total{{dir=\"/d\"}} {}\n", after.writes))) << text;
+  EXPECT_TRUE(text.contains(fmt::format("weir_journal_commits_total{{dir=\"/d\"}} {}\n", after.commits))) << text;
 }
 
 // Property: if the journal cannot be created, the logs fsync their own files, and it is used later. Fails if an acknowledgment
@@ -313,8 +362,8 @@ TEST_F(JournalTest, survives_crashes_at_any_time) {
   }
 }
 
-// Property: a file that is cut or has a bit flipped at any byte yields a prefix of its entries or an error, and entries of an
-// earlier generation are ignored.
+// Property: a file that is cut or has a bit flipped at any byte yields a prefix of its entries or an error, and the damage is
+// recognized unless a bit of the last entry is flipped. Entries of an earlier generation are ignored.
 TEST(JournalFile, yields_only_intact_entries) {
   Bytes file = journal_header(7);
   const ByteView parts[] = {as_bytes("first"), as_bytes("second")};
@@ -332,7 +381,10 @@ TEST(JournalFile, yields_only_intact_entries) {
     Bytes damaged = file;
     damaged[kJournalHeaderBytes + at] ^= std::byte{4};
     EXPECT_EQ(parse_journal(damaged).value().entries.size(), at / entry_bytes);
-    EXPECT_EQ(parse_journal(ByteView(file).first(kJournalHeaderBytes + at)).value().entries.size(), at / entry_bytes);
+    EXPECT_EQ(parse_journal(damaged).value().has_gap, at < 2 * entry_bytes) << at;
+    const JournalContents truncated = parse_journal(ByteView(file).first(kJournalHeaderBytes + at)).value();
+    EXPECT_EQ(truncated.entries.size(), at / entry_bytes);
+    EXPECT_TRUE(truncated.is_truncated) << at;
   }
   file[12] ^= std::byte{4};
   EXPECT_EQ(parse_journal(file).error().code(), ErrorCode::kCorruptMessage);

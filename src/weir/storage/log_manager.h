@@ -25,6 +25,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task.h"
+#include "weir/storage/journal_metrics.h"
 #include "weir/storage/log.h"
 #include "weir/storage/topic_partition.h"
 
@@ -77,6 +78,7 @@ struct DirectoryInfo {
   std::optional<Error> failure;        // offline
   bool is_full = false;                // records from clients are rejected for lack of space
   bool is_cordoned = false;            // listed in cordoned.log.dirs
+  JournalCounts journal;
 };
 
 class LogManager {

@@ -39,7 +39,8 @@ DirectoryInfo ManagedDirectory::info() const {
           has_lost_records_,
           health_.failure(),
           health_.is_full(),
-          is_cordoned_};
+          is_cordoned_,
+          journal_ == nullptr ? JournalCounts() : journal_->counts()};
 }
 
 std::string ManagedDirectory::path_of(const TopicPartition& partition) const {
@@ -77,6 +78,7 @@ Task<Result<void>> ManagedDirectory::open() {
   }
   missing_ = checkpoints_[kReplicationFile];
   WEIR_CO_TRY(previous_shutdown_, co_await take_clean_shutdown(disk, path()));
+  if (!was_clean() && !missing_.empty()) environment_.log.info("{} was not shut down cleanly; recovering its logs", path());
   WEIR_CO_CHECK(co_await replay_journal(environment_, *volume_, path(), was_clean()));
   if (options_.journal_bytes > 0) journal_ = std::make_unique<Journal>(environment_, health_, *volume_);
   health_.journal = journal_.get();
