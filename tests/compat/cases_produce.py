@@ -3,6 +3,7 @@
 Numbers are those of the list of client-visible behaviours in docs/compatibility.md.
 """
 
+import socket
 import struct
 import time
 import uuid
@@ -326,6 +327,20 @@ def behaviour_37_pipelined(t):
     errors = [connection.receive("Produce", 9, one)["Responses"][0]["PartitionResponses"][0]["ErrorCode"] for one in sent]
     t.note("errors", errors)
     assert errors == [0, 0, 0, 0, 0, 45, 45, 0], errors
+
+
+@case()
+def produce_after_half_close(t):
+    """A client that shuts down its sending side still receives the responses to its pipelined requests."""
+    name = t.topic()
+    connection = t.connect()
+    request = {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
+        {"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch([(None, b"v")])}]}]}
+    sent = [connection.send("Produce", 9, request) for _ in range(20)]
+    connection.socket.shutdown(socket.SHUT_WR)
+    responses = [connection.receive("Produce", 9, one)["Responses"][0]["PartitionResponses"][0] for one in sent]
+    assert [one["BaseOffset"] for one in responses] == list(range(20)), responses
+    assert connection.is_closed()
 
 
 @case()

@@ -105,7 +105,7 @@ Task<void> Connection::rest() {
   }
 }
 
-// Errors: kConnectionClosed, by the peer or here.
+// Errors: kConnectionClosed, if the connection was reset or closed here.
 Task<Result<void>> Connection::read_more() {
   if (!is_outside() && stream_.should_move()) co_await stream_.move();
   BatchPrecheck* precheck = nullptr;
@@ -115,7 +115,11 @@ Task<Result<void>> Connection::read_more() {
     precheck->prepare();
   }
   const Result<size_t> count = co_await stream_.run([this, precheck](runtime::Stream& stream) { return receive(stream, precheck); });
-  if (!count || *count == 0) co_return fail(ErrorCode::kConnectionClosed);
+  if (!count) co_return fail(ErrorCode::kConnectionClosed);
+  if (*count == 0) {
+    drain();  // as in Kafka, a client that has only stopped sending still receives its responses
+    co_return Result<void>();
+  }
   stream_.count(*count);
   last_active_ = heard_ = services_.environment.executor.now();
   is_shrunk_ = false;
