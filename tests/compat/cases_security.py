@@ -43,7 +43,9 @@ def certificate(t):
 
 def add_user(t, name, *options):
     """The path of the file that `weir user add` prints, with the trust settings for this broker."""
-    text = t.weir("user", "add", name, *options).out
+    done = t.weir("user", "add", name, *options)
+    text = done.out
+    assert "the configuration has no CA certificate" in done.err, done.err
     assert "security.protocol=SASL_SSL" in text, text
     path = os.path.join(t.side.folder, name + ".properties")
     with open(path, "w", encoding="utf-8") as file:

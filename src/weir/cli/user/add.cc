@@ -149,6 +149,12 @@ std::string client_configuration(const UserAddArgs& args, const auth::Secret& pa
                                  const std::string& state_dir) {
   const std::string ca_file = !state_dir.empty() && listener.protocol == "SASL_SSL" ? command::trusted_file(state_dir) : "";
   const std::string ca_pem = ca_file.empty() ? "" : command::read_text_file(ca_file, kCaFileBytesMax).value_or("");
+  if (listener.protocol == "SASL_SSL" && ca_pem.empty()) {
+    fmt::print(stderr,
+               "weir: the configuration has no CA certificate; unless clients already trust the broker's CA, set {}, or run this "
+               "command on a node with --data-dir\n",
+               args.format == kLibrdkafkaFormat ? "ssl.ca.location" : "ssl.truststore.location");
+  }
   auth::Identity identity{.mechanism = std::string(kMechanism), .user = args.name, .password = password};
   const command::ClientFile file{
       .bootstrap = listener.address, .protocol = listener.protocol, .identity = &identity, .ca_pem = ca_pem};
