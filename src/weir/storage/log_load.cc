@@ -82,7 +82,9 @@ Task<Result<LoadedLog>> load_segments(LogContext& context, LogContents contents,
 Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogRecovery recovery) {
   const LogDirectory& directory = context.services.directory;
   if (directory.is_offline()) co_return fail(directory.offline_error());
-  WEIR_CO_CHECK(co_await context.files.disk().create_directories(context.path()));
+  // One system call, where create_directories() takes one for each component of the path.
+  const Result<runtime::DirEntry> existing = co_await context.files.disk().stat(context.path());
+  if (!existing || !existing->is_directory) WEIR_CO_CHECK(co_await context.files.disk().create_directories(context.path()));
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await clear_leftovers(context));
   WEIR_CO_CHECK(co_await find_segments(context, contents, files));
   WEIR_CO_CHECK(co_await contents.epochs.load(context.files));

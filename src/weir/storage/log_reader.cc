@@ -44,8 +44,8 @@ Result<std::optional<TimestampOffset>> first_at(const record::AnyBatch& batch, T
 
 }  // namespace
 
-Result<std::optional<ReadResult>> LogReader::read_tail(Offset from, Offset below, size_t bytes_max,
-                                                       bool at_least_one_batch) const {
+Result<std::optional<ReadResult>> LogReader::read_tail(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) {
+  tail_.note_read();
   if (const std::optional<Error>& failure = context_.status.failure()) return fail(*failure);
   if (from < context_.offsets.start || from > context_.offsets.end)
     return out_of_range(from, context_.offsets.start, context_.offsets.end);

@@ -42,7 +42,10 @@ class LogReader {
 
   // Adds an appended batch to the tail cache. Returns the bytes to write, which can be a copy in the cache's arena.
   SharedBytes cache(Offset base, Offset last, SharedBytes batch) {
-    if (!context_.services.has_readers) return batch;
+    if (!context_.services.has_readers || tail_.is_unread()) {
+      tail_.clear();
+      return batch;
+    }
     SharedBytes cached = context_.services.tail_cache.settle(std::move(batch));
     tail_.push(base, last, cached);
     return cached;
@@ -50,7 +53,7 @@ class LogReader {
   void truncate_cache(Offset end) { tail_.truncate(end); }
   void clear_cache() { tail_.clear(); }
 
-  Result<std::optional<ReadResult>> read_tail(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) const;
+  Result<std::optional<ReadResult>> read_tail(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch);
   Task<Result<ReadResult>> read(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch);
   Task<std::optional<LogRange>> find_range(Offset from, Offset below, size_t bytes_max);
   Task<Result<std::optional<TimestampOffset>>> offset_for_timestamp(TimestampMs target, Offset below, codec::Codecs& codecs);

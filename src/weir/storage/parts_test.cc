@@ -228,5 +228,41 @@ TEST(TailCache, charges_blocks) {
   EXPECT_EQ(cache.settle(frame.slice(0, 5'000)).block(), frame.block());
 }
 
+// Property: a log that nobody reads leaves the cache to the others, and returns with its next read. Fails if it evicts the
+// batches of a log with a slow reader, or if a read from the cache misses batches.
+Task<void> cache_only_logs_with_readers(runtime::Environment& env) {
+  testing::LogKit kit(env, 100'000);
+  const auto unread = (co_await kit.open()).value();
+  const auto read = (co_await Log::open(kit.services(), "/data/orders-1", {}, {})).value();
+  const auto append = [](Log& log, int count) -> Task<void> {
+    for (int i = 0; i < count; ++i) EXPECT_TRUE(log.append(testing::make_batch({.value_bytes = 10'000}), testing::client()));
+    EXPECT_TRUE(co_await log.written(log.end_offset(), Deadline::never()));
+  };
+  const auto cached_end = [](const Log& log, Offset from) {
+    const std::optional<ReadResult> cached = log.read_tail(from, log.end_offset(), 1 << 20, true).value();
+    return cached ? cached->next_offset : kNoOffset;
+  };
+  co_await append(*unread, 20);
+  EXPECT_EQ(kit.tail_cache.bytes_charged(), 0U);
+  for (int i = 0; i < 10; ++i) {
+    const Offset from = read->end_offset();
+    co_await append(*read, 3);
+    co_await append(*unread, 20);
+    EXPECT_EQ(cached_end(*read, from), read->end_offset());
+  }
+  const Offset end = unread->end_offset();
+  EXPECT_EQ(cached_end(*unread, end + -1), kNoOffset);
+  co_await append(*unread, 2);
+  EXPECT_EQ(cached_end(*unread, end), end + 2);
+  EXPECT_TRUE(co_await read->close());
+  EXPECT_TRUE(co_await unread->close());
+}
+TEST(TailCache, keeps_only_logs_with_readers) {
+  SimWorld world(1);
+  runtime::SimNode& node = world.add_node("broker");
+  runtime::Environment environment = node.environment();
+  world.run(node, cache_only_logs_with_readers(environment));
+}
+
 }  // namespace
 }  // namespace weir::storage

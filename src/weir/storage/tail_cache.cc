@@ -35,6 +35,7 @@ void TailCache::admit(Entry& entry) {
     Entry& oldest = entries_.front();
     LogTail& owner = oldest.owner;
     WEIR_ASSERT(&owner.entries_.front() == &oldest);
+    owner.is_unread_ = owner.pushed_since_read_ >= owner.entries_.size();
     release(oldest);
     owner.entries_.pop_front();
   }
@@ -54,6 +55,7 @@ void TailCache::release(Entry& entry) {
 
 void LogTail::push(Offset base_offset, Offset last_offset, SharedBytes batch) {
   WEIR_ASSERT(entries_.empty() || entries_.back().last_offset < base_offset, base_offset);
+  ++pushed_since_read_;
   cache_.admit(entries_.emplace_back(*this, base_offset, last_offset, std::move(batch)));
 }
 

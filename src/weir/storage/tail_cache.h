@@ -5,6 +5,8 @@
 //          - the budget is charged with whole pinned blocks, each once; batches much smaller than their block are copied into
 //            an arena first, so that a small batch does not pin a big buffer
 //          - the oldest batch of all logs goes first
+//          - a log that loses a batch without having been read since its append is not cached until its next read. That leaves the
+//            budget to logs with readers, and lets connections reuse their receive buffers while these are in the CPU cache
 #pragma once
 
 #include <cstddef>
@@ -62,6 +64,13 @@ class LogTail {
   // Drops batches that reach `offset` or beyond.
   void truncate(Offset offset);
 
+  void note_read() {
+    pushed_since_read_ = 0;
+    is_unread_ = false;
+  }
+  // If true, the owner should clear() instead of push().
+  bool is_unread() const { return is_unread_; }
+
   bool empty() const { return entries_.empty(); }
   // The first offset that is here; meaningless when empty().
   Offset begin_offset() const { return entries_.front().base_offset; }
@@ -84,6 +93,8 @@ class LogTail {
   friend class TailCache;
   TailCache& cache_;
   std::deque<TailCache::Entry> entries_;
+  size_t pushed_since_read_ = 0;
+  bool is_unread_ = false;
 };
 
 }  // namespace weir::storage
