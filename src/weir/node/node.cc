@@ -117,6 +117,8 @@ void Node::announce() const {
   }
   if (const auto sql = sql_door_->endpoint()) where += "SQL " + sql->text() + ", ";
   if (const auto pages = http()) where += fmt::format("{}://{}, ", options.http->is_encrypted ? "https" : "http", pages->text());
+  if (const runtime::ShardPool* const shards = options.server.shards)
+    environment.log.info("using up to {} shards (weir.shards)", shards->size());
   environment.log.info("weir {} is ready in {} ms: {}data {} (cluster {})", kVersion, took.count() / 1'000'000, where,
                        fmt::join(options.logs.dirs, ", "), options.server.cluster_id);
 }

@@ -12,6 +12,8 @@ constexpr double kOperationCost = 16 << 10;
 constexpr double kEncryptedByteCost = 3;
 // A stream moves if the difference of the loads exceeds its own by this factor. With 1, it would only swap them.
 constexpr double kMoveMargin = 1.25;
+// Work returns to the control shard when the total load falls below this share of the threshold.
+constexpr double kReturnShare = 0.75;
 constexpr double kWriteShareMin = 0.02;
 constexpr double kWriteShareStepMax = 1.5;
 constexpr double kLoadMin = 1e-3;
@@ -35,7 +37,8 @@ void ShardBalancer::update(std::span<const Duration> cpu_times, Duration elapsed
     total_load_ += shards_[i].load;
   }
   cost_rate_ = std::exchange(cost_, 0) / in_seconds(elapsed);
-  spreads_large_ = total_load_ >= (spreads_large_ ? threshold_ / 2 : threshold_);
+  throughput_ = history * throughput_ + (1 - history) * cost_rate_;
+  spreads_large_ = total_load_ >= (spreads_large_ ? kReturnShare * threshold_ : threshold_);
   if (threshold_ > 0) decide_small_operations(elapsed);
 
   // Writes are small units of work, so they level out what the streams leave uneven.
@@ -52,9 +55,17 @@ void ShardBalancer::update(std::span<const Duration> cpu_times, Duration elapsed
 
 void ShardBalancer::decide_small_operations(Duration elapsed) {
   small_kept_for_ -= std::min(small_kept_for_, elapsed);
+  const double control_load = shards_[kControlShard].load;
+  saturated_for_ = control_load >= kSaturatedLoad ? saturated_for_ + elapsed : 0ns;
   if (small_kept_for_ > 0ns) return;
-  const bool is_wanted = spreads_small_ ? total_load_ >= kProfitableLoad : shards_[kControlShard].load >= kSaturatedLoad;
-  if (std::exchange(spreads_small_, is_wanted) != is_wanted) small_kept_for_ = is_wanted ? kTrial : kTrialPause;
+  if (!spreads_small_ && saturated_for_ >= kTrial) {
+    spreads_small_ = true;
+    small_kept_for_ = kTrial;
+    unspread_throughput_max_ = throughput_ / control_load;
+  } else if (spreads_small_ && (total_load_ < kProfitableLoad || throughput_ < unspread_throughput_max_)) {
+    spreads_small_ = false;
+    small_kept_for_ = kTrialPause;
+  }
 }
 
 bool ShardBalancer::spreads(double bytes_per_operation) const {
@@ -93,8 +104,7 @@ size_t ShardBalancer::place_stream(size_t current, const StreamTraffic& traffic,
 size_t ShardBalancer::place_write(size_t bytes) {
   const double cost = static_cast<double>(bytes) + kOperationCost;
   cost_ += cost;
-  // A small write costs the control shard less than its messages would, even at saturation.
-  if (threshold_ > 0 && (!spreads_large_ || bytes < kLargeBytes)) return kControlShard;
+  if (!spreads(static_cast<double>(bytes))) return kControlShard;
   const size_t chosen = least(&ShardLoad::writes);
   shards_[chosen].writes += cost / shards_[chosen].write_share;
   return chosen;

@@ -23,8 +23,8 @@ class ShardBalancer {
   static constexpr size_t kLargeBytes = 32 << 10;
   // The load of the control shard from which small operations are spread too.
   static constexpr double kSaturatedLoad = 0.8;
-  // Messages make a small operation up to twice as costly. If the total load is below this after kTrial, demand or idle CPUs are
-  // lacking and one shard does better, so small operations return for kTrialPause.
+  // Messages can make a small operation more than twice as costly, so spreading them is tried, after kTrial of saturation and for
+  // kTrial. They return for kTrialPause once the total load is below this, or the throughput below what was possible before.
   static constexpr double kProfitableLoad = 1.6;
   static constexpr Duration kTrial = 200ms;
   static constexpr Duration kTrialPause = 10s;
@@ -55,10 +55,13 @@ class ShardBalancer {
   std::vector<ShardLoad> shards_;
   double threshold_;
   double total_load_ = 0;
-  double cost_ = 0;       // reported since the last update, in bytes
-  double cost_rate_ = 0;  // per second, between the last two updates
+  double cost_ = 0;        // reported since the last update, in bytes
+  double cost_rate_ = 0;   // per second, between the last two updates
+  double throughput_ = 0;  // cost_rate_, smoothed like the loads
   bool spreads_large_;
   bool spreads_small_;
+  double unspread_throughput_max_ = 0;  // before spreads_small_ was set, extrapolated to a fully loaded control shard
+  Duration saturated_for_{0};
   Duration small_kept_for_{0};  // the time left until spreads_small_ may change
   size_t dealt_ = 0;            // streams that a threshold of 0 has sent to the other shards in turn
 };

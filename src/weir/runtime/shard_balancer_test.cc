@@ -1,6 +1,7 @@
 #include "weir/runtime/shard_balancer.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -19,6 +20,9 @@ struct ModelBroker {
   double control_load = 0;  // what only the control shard can do
   double stream_load = 0;   // of each
   double write_load = 0;    // in total
+  double message_load = 0;  // on the control shard, for each stream on another one
+  bool is_limited = false;  // no shard uses more than one core, so the throughput falls instead
+  double throughput = 1;    // as a share of the demand
   int moves = 0;
 
   ModelBroker(size_t shards, double threshold, size_t stream_count)
@@ -30,14 +34,18 @@ struct ModelBroker {
       std::ranges::fill(loads, 0);
       loads[kControlShard] = control_load;
       for (size_t& shard : streams) {
-        const StreamTraffic traffic{.bytes = kOperations * operation_bytes, .operations = kOperations};
+        const auto operations = static_cast<size_t>(throughput * kOperations);
+        const StreamTraffic traffic{.bytes = operations * operation_bytes, .operations = operations};
         const size_t chosen = balancer.place_stream(shard, traffic, ShardBalancer::kInterval);
         moves += std::exchange(shard, chosen) != chosen ? 1 : 0;
         loads[shard] += stream_load;
+        if (shard != kControlShard) loads[kControlShard] += message_load;
       }
       const size_t writes = write_load > 0 ? kOperations * streams.size() : 0;
       for (size_t i = 0; i < writes; ++i)
         loads[balancer.place_write(operation_bytes)] += write_load / static_cast<double>(writes);
+      throughput = is_limited ? 1 / std::max(1.0, busiest()) : 1;
+      for (double& load : loads) load *= throughput;
       std::vector<Duration> cpu_times;
       cpu_times.reserve(loads.size());
       for (const double load : loads) cpu_times.push_back(std::chrono::duration_cast<Duration>(load * ShardBalancer::kInterval));
@@ -94,7 +102,23 @@ TEST(ShardBalancer, spreads_small_operations_only_at_saturation) {
   broker.stream_load = 0.24;
   broker.run(20);
   EXPECT_LT(broker.busiest(), 0.75);
-  for (int i = 0; i < 8; ++i) EXPECT_EQ(broker.balancer.place_write(1000), kControlShard);
+  std::set<size_t> writers;
+  for (int i = 0; i < 40; ++i) writers.insert(broker.balancer.place_write(1000));
+  EXPECT_GT(writers.size(), 1U);
+}
+
+// Property: small requests stay spread only if that raises the throughput. Fails if busy shards are taken for a gain.
+TEST(ShardBalancer, keeps_small_operations_spread_only_for_more_throughput) {
+  for (const bool is_gain : {true, false}) {
+    ModelBroker broker(2, 0.25, 100);
+    broker.operation_bytes = 1000;
+    broker.is_limited = true;
+    broker.stream_load = 0.02;
+    broker.message_load = is_gain ? 0.005 : 0.022;
+    broker.run(60);
+    EXPECT_EQ(std::ranges::count(broker.streams, 1) > 0, is_gain) << broker.throughput;
+    EXPECT_GT(broker.throughput, is_gain ? 0.6 : 0.49);
+  }
 }
 
 // Property: small requests return soon if spreading them does not let the broker use much more CPU, as on a machine whose other
@@ -103,7 +127,7 @@ TEST(ShardBalancer, takes_back_small_operations_that_gain_nothing) {
   ModelBroker broker(4, 0.25, 10);
   broker.operation_bytes = 1000;
   broker.stream_load = 0.1;
-  broker.run(12);
+  broker.run(16);
   EXPECT_GT(std::exchange(broker.moves, 0), 0);
   EXPECT_THAT(broker.streams, Each(kControlShard));
   broker.run(100);

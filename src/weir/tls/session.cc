@@ -59,6 +59,14 @@ void expect_name(SSL* ssl, const std::string& host, bool verifies) {
   X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
 }
 
+// Idle connections should hold no buffer, but releasing it after each record of a burst is wasteful.
+void keep_buffers(SSL* ssl, bool keeps) {
+  if (keeps)
+    SSL_clear_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
+  else
+    SSL_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
+}
+
 }  // namespace
 
 Session::Session(ContextRef context, const std::string& host, TimestampMs now)
@@ -103,6 +111,7 @@ Session::Step Session::read(MutableBytes into, size_t& count) {
   ERR_clear_error();
   while (count < into.size()) {
     size_t some = 0;
+    keep_buffers(ssl_, end_ - begin_ > 2 * kRecordBytes);
     const Step step = classify(SSL_read_ex(ssl_, into.data() + count, into.size() - count, &some));
     if (step != Step::kDone) return count > 0 ? Step::kDone : step;
     count += some;
@@ -117,8 +126,9 @@ Session::Step Session::peek() {
   return classify(SSL_peek_ex(ssl_, &first, 1, &count));
 }
 
-Session::Step Session::seal(ByteView plain) {
+Session::Step Session::seal(ByteView plain, bool more_follows) {
   size_t count = 0;
+  keep_buffers(ssl_, more_follows);
   ERR_clear_error();
   const Step step = classify(SSL_write_ex(ssl_, plain.data(), plain.size(), &count));
   WEIR_ASSERT(step != Step::kDone || count == plain.size(), count, plain.size());

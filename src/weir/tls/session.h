@@ -43,8 +43,8 @@ class Session {
   Step read(MutableBytes into, size_t& count);
   // Returns kDone if read() would return data.
   Step peek();
-  // Encrypts one record of at most kRecordBytes.
-  Step seal(ByteView plain);
+  // Encrypts one record of at most kRecordBytes. With `more_follows`, OpenSSL keeps its buffer for the next one.
+  Step seal(ByteView plain, bool more_follows = false);
   void send_close_notify();
   // Returns true if a read can legitimately produce output, namely a TLS 1.3 key update. In TLS 1.2, such output rejects a
   // renegotiation.

@@ -48,7 +48,8 @@ Step seal_some(Session& session, Gather& gather) {
   const size_t bytes = gather.left();
   session.outgoing.reserve(std::min(bytes + (bytes / kRecordBytes + 1) * kRecordOverhead, kWriteBytes) + session.outgoing.size());
   while (!gather.is_done() && session.outgoing.size() + kReadBytesMin <= kWriteBytes) {
-    if (const Step step = session.seal(gather.next(space)); step != Step::kDone) return step;
+    const ByteView plain = gather.next(space);
+    if (const Step step = session.seal(plain, !gather.is_done()); step != Step::kDone) return step;
   }
   return Step::kDone;
 }
@@ -236,7 +237,7 @@ runtime::Task<Result<void>> Stream::write_all(std::span<const ByteView> parts, b
     WEIR_CO_CHECK(sent);
     if (writes % kWritesInline == 0) co_await runtime::yield(*executor_);
   }
-  if (session_.outgoing.empty()) session_.outgoing = Bytes();  // idle connections hold no buffer
+  if (!more_follows && session_.outgoing.empty()) session_.outgoing = Bytes();  // idle connections hold no buffer
   if (closed_) co_return failure("");
   co_return Result<void>();
 }

@@ -145,7 +145,7 @@ RealStream::Sent RealStream::send_more(std::span<const ByteView> parts, Progress
 // From the page cache to the socket, without a copy in this process. What is not in the page cache is read on the offload
 // pool: sendfile would make the shard wait for the disk.
 Task<Result<void>> RealStream::write_file(const FileRange& range) {
-  constexpr size_t kChunk = 512 << 10;
+  constexpr size_t kChunk = 1 << 20;  // the default of max.partition.fetch.bytes
   const auto file = std::dynamic_pointer_cast<RealFile>(range.source);
   for (size_t done = 0; done < range.size;) {
     const size_t size = std::min(kChunk, range.size - done);
