@@ -32,4 +32,5 @@ endforeach()
 # load.h speaks TLS and compresses batches.
 find_package(OpenSSL REQUIRED)
 find_library(ZSTD_LIBRARY zstd REQUIRED)
-target_link_libraries(bench_lone PRIVATE OpenSSL::SSL ${ZSTD_LIBRARY})
+find_package(Threads REQUIRED)
+target_link_libraries(bench_lone PRIVATE Threads::Threads OpenSSL::SSL ${ZSTD_LIBRARY})

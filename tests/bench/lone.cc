@@ -4,6 +4,8 @@
 //   lone fetch   HOST PORT TOPIC --partitions P --bytes LIMIT      reads every partition from 0 to its end
 //   lone tail    HOST PORT TOPIC --partitions P --count N          one fetch session at the ends of all P partitions; each of N
 //                                                                  batches is produced to the next partition and read
+//   lone follow  HOST PORT TOPIC --partitions P --count N --rate R the same, but batches are produced on schedule, whether or not
+//                                                                  earlier ones have been read
 //
 // produce sends batches of R records of B bytes, at most W unanswered (1 unless set: a lone request and its wait), over P
 // partitions in turn, acks=all; with --spread S a request carries a batch for each of the next S partitions. It prints one line:
@@ -14,6 +16,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <thread>
 
 #include "load.h"
 
@@ -29,6 +32,14 @@ bool readable_before(int fd, std::uint64_t due) {
   return ppoll(&wanted, 1, &pause, nullptr) > 0;
 }
 
+void check_produce_response(const Options& options, const std::string& response) {
+  const std::size_t error_at = 4 + 4 + 2 + options.topic.size() + 4 + 4;
+  if (const auto error = get<std::int16_t>(response.data() + error_at); error != 0) {
+    errno = 0;
+    die("the broker answered error " + std::to_string(error));
+  }
+}
+
 int produce(const Options& options) {
   const int fd = connect_to(options);
   const std::string batch = make_batch(options);
@@ -40,7 +51,6 @@ int produce(const Options& options) {
   latencies.reserve(static_cast<std::size_t>(options.count));
   std::deque<std::uint64_t> sent_at;
   std::string answer;
-  const std::size_t error_at = 4 + 4 + 2 + options.topic.size() + 4 + 4;
   const std::uint64_t begin = now_ns();
   long sent = 0;
   while (static_cast<long>(latencies.size()) < options.count) {
@@ -66,10 +76,7 @@ int produce(const Options& options) {
     if (get<std::int32_t>(answer.data()) != static_cast<std::int32_t>(latencies.size())) {
       die("the answers are out of order");
     }
-    if (const auto error = get<std::int16_t>(answer.data() + error_at); error != 0) {
-      errno = 0;
-      die("the broker answered error " + std::to_string(error));
-    }
+    check_produce_response(options, answer);
     latencies.push_back(now_ns() - sent_at.front());
     sent_at.pop_front();
   }
@@ -277,57 +284,47 @@ std::vector<std::int64_t> ends_of(const Options& options, int fd) {
   return ends;
 }
 
-// A lone record at a time through a session over all partitions: what watching many costs when one of them moves.
-int tail(const Options& options) {
-  const int producing = connect_to(options), fetching = connect_to(options);
-  const std::string batch = make_batch(options);
-  std::vector<std::int64_t> offsets = ends_of(options, fetching);
-  std::vector<long> changed;
-  for (long partition = 0; partition < options.partitions; ++partition) {
-    changed.push_back(partition);
-  }
-  SessionAnswer answered;
-  std::int32_t epoch = 0;
-  std::string answer;
-  std::vector<std::uint64_t> latencies;
-  const std::uint64_t begin = now_ns();
-  const auto ask = [&] {
-    const std::string frame = session_frame(options, answered.session, epoch, changed, offsets);
-    send_all(fetching, frame.data(), frame.size());
-  };
-  const auto hear = [&] {
-    receive_frame(fetching, answer);
-    answered = read_session_answer(options, answer, offsets);
-    ++epoch;
-    changed = answered.moved;
-  };
-  ask();
-  hear();
-  if (answered.session == 0) {
-    errno = 0;
-    die("the broker gave no session");
-  }
-  const std::uint64_t paced_from = now_ns();
-  for (long sent = 0; sent < options.count; ++sent) {
-    ask();
-    std::string frame = produce_frame(options, batch, sent % options.partitions);
-    patch(frame, 8, static_cast<std::int32_t>(sent));
-    std::uint64_t from = now_ns();
-    if (options.rate > 0) {
-      from = paced_from + static_cast<std::uint64_t>(sent) * 1'000'000'000 / static_cast<std::uint64_t>(options.rate);
-      const timespec due{static_cast<time_t>(from / 1'000'000'000), static_cast<long>(from % 1'000'000'000)};
-      clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &due, nullptr);
+// A fetch session at the ends of all partitions.
+class FetchSession {
+ public:
+  explicit FetchSession(const Options& options) : options_(options), fd_(connect_to(options)), offsets_(ends_of(options, fd_)) {
+    for (long partition = 0; partition < options.partitions; ++partition) {
+      last_.moved.push_back(partition);
     }
-    send_all(producing, frame.data(), frame.size());
-    do {
-      hear();
-      if (changed.empty()) {
-        ask();  // its wait was over
-      }
-    } while (changed.empty());
-    latencies.push_back(now_ns() - from);
-    receive_frame(producing, answer);
+    send_request();
+    receive_response();
+    if (last_.session == 0) {
+      errno = 0;
+      die("the broker gave no session");
+    }
   }
+  ~FetchSession() { close(fd_); }
+
+  void send_request() {
+    const std::string frame = session_frame(options_, last_.session, epoch_, last_.moved, offsets_);
+    send_all(fd_, frame.data(), frame.size());
+  }
+  // Returns the partition of each batch in the response.
+  const std::vector<long>& receive_response() {
+    receive_frame(fd_, response_);
+    last_ = read_session_answer(options_, response_, offsets_);
+    ++epoch_;
+    batches_ = last_.moved;
+    last_.moved.erase(std::unique(last_.moved.begin(), last_.moved.end()), last_.moved.end());
+    return batches_;
+  }
+
+ private:
+  const Options& options_;
+  int fd_;
+  std::vector<std::int64_t> offsets_;
+  SessionAnswer last_;
+  std::vector<long> batches_;
+  std::int32_t epoch_ = 0;
+  std::string response_;
+};
+
+void print_tail_figures(const Options& options, std::uint64_t begin, std::vector<std::uint64_t> latencies) {
   const double seconds = static_cast<double>(now_ns() - begin) / 1e9;
   std::sort(latencies.begin(), latencies.end());
   const auto at = [&](double share) {
@@ -336,8 +333,76 @@ int tail(const Options& options) {
   };
   std::printf("requests %ld records %ld seconds %.3f p50_us %.1f p99_us %.1f max_us %.1f\n", options.count, options.count * options.records,
               seconds, at(0.5), at(0.99), static_cast<double>(latencies.back()) / 1e3);
-  close(fetching);
+}
+
+void send_batch(const Options& options, int fd, const std::string& batch, long index) {
+  std::string frame = produce_frame(options, batch, index % options.partitions);
+  patch(frame, 8, static_cast<std::int32_t>(index));
+  send_all(fd, frame.data(), frame.size());
+}
+
+// A lone record at a time through a session over all partitions: what watching many costs when one of them moves.
+int tail(const Options& options) {
+  const int producing = connect_to(options);
+  const std::string batch = make_batch(options);
+  std::string answer;
+  std::vector<std::uint64_t> latencies;
+  const std::uint64_t begin = now_ns();
+  FetchSession session(options);
+  for (long sent = 0; sent < options.count; ++sent) {
+    session.send_request();
+    const std::uint64_t from = now_ns();
+    send_batch(options, producing, batch, sent);
+    while (session.receive_response().empty()) {
+      session.send_request();  // its wait was over
+    }
+    latencies.push_back(now_ns() - from);
+    receive_frame(producing, answer);
+  }
+  print_tail_figures(options, begin, std::move(latencies));
   close(producing);
+  return 0;
+}
+
+// End-to-end latency under an open-loop load. Each partition has a producer connection, because Kafka handles the requests of one
+// connection one at a time.
+int follow(const Options& options) {
+  if (options.rate == 0) {
+    errno = 0;
+    die("follow needs --rate");
+  }
+  const std::string batch = make_batch(options);
+  std::vector<int> sockets;
+  for (long partition = 0; partition < options.partitions; ++partition) {
+    sockets.push_back(connect_to(options));
+  }
+  FetchSession session(options);
+  const std::uint64_t begin = now_ns();
+  const auto due = [&](long index) {
+    return begin + static_cast<std::uint64_t>(index) * 1'000'000'000 / static_cast<std::uint64_t>(options.rate);
+  };
+  const std::jthread producer([&] {
+    std::string response;
+    for (long sent = 0; sent < options.count; ++sent) {
+      const int fd = sockets[static_cast<std::size_t>(sent % options.partitions)];
+      while (readable_before(fd, 0)) {
+        receive_frame(fd, response);
+        check_produce_response(options, response);
+      }
+      const timespec time{static_cast<time_t>(due(sent) / 1'000'000'000), static_cast<long>(due(sent) % 1'000'000'000)};
+      clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, nullptr);
+      send_batch(options, fd, batch, sent);
+    }
+  });
+  std::vector<long> received(sockets.size());
+  std::vector<std::uint64_t> latencies;
+  while (static_cast<long>(latencies.size()) < options.count) {
+    session.send_request();
+    for (const long partition : session.receive_response()) {
+      latencies.push_back(now_ns() - due(received[static_cast<std::size_t>(partition)]++ * options.partitions + partition));
+    }
+  }
+  print_tail_figures(options, begin, std::move(latencies));
   return 0;
 }
 
@@ -347,7 +412,7 @@ int tail(const Options& options) {
 int main(int argc, char** argv) {
   using bench::die;
   if (argc < 5 || argc % 2 == 0) {
-    std::fprintf(stderr, "usage: lone produce|fetch|tail HOST PORT TOPIC [--count N] [--records R] [--bytes B] [--partitions P] [--window W] "
+    std::fprintf(stderr, "usage: lone produce|fetch|tail|follow HOST PORT TOPIC [--count N] [--records R] [--bytes B] [--partitions P] [--window W] "
                          "[--rate PER_SECOND] [--spread S] [--tls 1] [--zstd 1]\n");
     return 2;
   }
@@ -374,6 +439,9 @@ int main(int argc, char** argv) {
       die("not an option and a positive number: " + name + " " + argv[index + 1]);
     }
     *target = value;
+  }
+  if (options.mode == "follow") {
+    return bench::follow(options);
   }
   return options.mode == "produce" ? bench::produce(options) : options.mode == "tail" ? bench::tail(options) : bench::fetch(options);
 }

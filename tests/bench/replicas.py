@@ -5,7 +5,8 @@
 
 Each node leads a topic of four partitions and has a load generator of its own. CPU time is the total of the three nodes. The
 end-to-end latency lasts from the time at which a batch of 100 records is due until a consumer has received it. The clusters take
-turns, and each figure is the median of the runs after two warm-up runs.
+turns, and each figure is the median of the runs. Before them, each cluster repeats the workload until its CPU time stops falling,
+which takes the JVMs minutes.
 
 weir is build/release/weir, or $WEIR.
 """
@@ -26,7 +27,8 @@ import lab  # noqa: E402
 
 NODES = (1, 2, 3)
 PARTITIONS = 4
-WARM_UP_RUNS = 2
+WARM_UP_RUNS_MAX = 25
+STEADY_RUNS = 3
 CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
 
 
@@ -109,14 +111,24 @@ def run_load(bench, nodes, mode, **options):
 
 def cpu_per_gib(bench, nodes, **options):
     done, cpu = run_load(bench, nodes, "produce", window=5, **options)
-    return cpu / (sum(one["mib"] for one in done) / 1024)
+    return cpu / (sum(one["mib"] for one in done) / 1024), cpu
 
 
 def latency_ms(bench, nodes):
-    done, _ = run_load(bench, nodes, "tail", count=3340, records=100, bytes=100, rate=334)
-    return max(one["p99_us"] for one in done) / 1000
+    done, cpu = run_load(bench, nodes, "follow", count=3340, records=100, bytes=100, rate=334)
+    return max(one["p99_us"] for one in done) / 1000, cpu
 
 
+def warm_up(bench, nodes, workload):
+    """Runs the workload until STEADY_RUNS runs have not lowered the CPU time by 5%. Returns the number of runs."""
+    times = []
+    while len(times) <= STEADY_RUNS or min(times[-STEADY_RUNS:]) < 0.95 * min(times[:-STEADY_RUNS]):
+        assert len(times) < WARM_UP_RUNS_MAX, f"the CPU time is still falling: {times}"
+        times.append(workload(bench, nodes)[1])
+    return len(times)
+
+
+# Each returns its figure and the CPU time of the cluster.
 WORKLOADS = {
     "produce, 128 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=2000, records=125),
     "produce, 16 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=8000, records=15),
@@ -144,10 +156,12 @@ def main():
                 if not re.search(options.only, title):
                     continue
                 figures = {name: [] for name in clusters}
-                for turn in range(WARM_UP_RUNS + options.runs):
+                for name, nodes in clusters.items():
+                    print(f"  {name}: {warm_up(bench, nodes, workload)} warm-up runs", file=sys.stderr, flush=True)
+                for turn in range(options.runs):
                     for name in list(clusters)[:: 1 if turn % 2 == 0 else -1]:
-                        figures[name].append(workload(bench, clusters[name]))
-                medians = {name: statistics.median(runs[WARM_UP_RUNS:]) for name, runs in figures.items()}
+                        figures[name].append(workload(bench, clusters[name])[0])
+                medians = {name: statistics.median(runs) for name, runs in figures.items()}
                 ratio = f", ratio {medians['weir'] / medians['kafka']:.2f}" if len(medians) == 2 else ""
                 print(f"{title}: {', '.join(f'{name} {value:.2f}' for name, value in medians.items())}{ratio}", flush=True)
         finally:

@@ -3,10 +3,10 @@
 
   tests/bench/shards.py [--shards 1,2,4] [--runs N] [--scale X] [--only PATTERN] [--previous PROGRAM] [--override KEY=VALUE]
 
-Eight connections use 12 partitions, without fsync. The brokers take turns, and each figure is the median of the runs after a
-warm-up. The load generators share the machine, so with few cores the wall time shows little. "speedup" is the CPU time of the
-first broker divided by that of the busiest thread: the gain in throughput that enough cores would allow. --previous adds another
-build of weir, with its defaults, as the first broker.
+Eight connections (64 for "many") use 12 partitions, without fsync. The brokers take turns, and each figure is the median of the
+runs after a warm-up. The load generators share the machine, so with few cores the wall time shows little. "speedup" is the CPU
+time of the first broker divided by that of the busiest thread: the gain in throughput that enough cores would allow. --previous
+adds another build of weir, with its defaults, as the first broker.
 
 weir is build/release/weir, or $WEIR.
 """
@@ -34,8 +34,10 @@ WORKLOADS = {
     "tls": ("produce", LARGE | {"count": 1000, "tls": 1}, None),
     "zstd": ("produce", LARGE | {"zstd": 1}, None),
     "zstd-compacted": ("produce", LARGE | {"zstd": 1}, COMPACTED),
+    "recompress": ("produce", LARGE | {"count": 600, "zstd": 1}, {"compression.type": "gzip"}),
     "16k": ("produce", LARGE | {"count": 8000, "records": 15}, None),
     "single": ("produce", {"count": 10000, "partitions": 12}, None),
+    "many": ("produce", {"count": 1500, "partitions": 12, "connections": 64}, None),
     "consume": ("fetch", {"partitions": 12, "bytes": 1 << 20}, None),
     "tls-consume": ("fetch", {"partitions": 12, "bytes": 1 << 20, "tls": 1}, None),
 }
@@ -48,6 +50,8 @@ def thread_times(pid):
 
 def measure(bench, broker, workload):
     mode, options, configuration = WORKLOADS[workload]
+    options = dict(options)
+    connections = options.pop("connections", CONNECTIONS)
     topic = bench.topic(broker, 12, configuration)
     if mode == "fetch":
         bench.lone(broker, "produce", topic, **LARGE | {"count": int((2000 if "tls" in options else 8000) * bench.scale)})
@@ -55,7 +59,7 @@ def measure(bench, broker, workload):
         options = options | {"count": int(options["count"] * bench.scale)}
     before = thread_times(broker.pid)
     with lab.Measured(broker) as measured:
-        done = lab.in_parallel([lab.line_of("lone", broker, [mode, topic], options)] * CONNECTIONS)
+        done = lab.in_parallel([lab.line_of("lone", broker, [mode, topic], options)] * connections)
     used = [seconds - before.get(thread, 0) for thread, seconds in thread_times(broker.pid).items()]
     bench.drop(broker, topic)
     gib = sum(one["mib"] for one in done) / 1024
