@@ -49,7 +49,7 @@ std::optional<JournalEntry> read_journal_entry(Reader& reader, uint64_t generati
 std::optional<uint32_t> plausible_entry_length(ByteView bytes) {
   Reader reader(bytes);
   const uint32_t length = reader.u32();
-  if (length == 0 || length > kJournalEntryBytesMax) return std::nullopt;
+  if (length == 0 || length > std::min(kJournalEntryBytesMax, bytes.size())) return std::nullopt;
   reader.u32();
   const std::string_view log = as_text(reader.bytes(reader.u16()));
   const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
