@@ -5,13 +5,14 @@
 
 Each node leads a topic of four partitions and has a load generator of its own. CPU time is the total of the three nodes. The
 end-to-end latency lasts from the time at which a batch of 100 records is due until a consumer has received it. The clusters take
-turns, and each figure is the median of the runs. Before them, each cluster repeats the workload until its CPU time stops falling,
-which takes the JVMs minutes.
+turns, and each figure is the median of the runs. Before them, each cluster repeats the workload until JIT compilation takes less
+than a tenth of its CPU time, which takes the JVMs minutes.
 
 weir is build/release/weir, or $WEIR.
 """
 
 import argparse
+import contextlib
 import re
 import signal
 import statistics
@@ -27,8 +28,8 @@ import lab  # noqa: E402
 
 NODES = (1, 2, 3)
 PARTITIONS = 4
-WARM_UP_RUNS_MAX = 25
-STEADY_RUNS = 3
+WARM_UP_RUNS_MAX = 40
+COMPILER_SHARE_MAX = 0.1
 CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
 
 
@@ -119,13 +120,24 @@ def latency_ms(bench, nodes):
     return max(one["p99_us"] for one in done) / 1000, cpu
 
 
+def compiler_seconds(nodes):
+    """The CPU time of the JVMs' compiler threads."""
+    seconds = 0
+    for task in (task for broker in nodes for task in Path(f"/proc/{broker.pid}/task").iterdir()):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            if "Compiler" in (task / "comm").read_text():
+                seconds += int((task / "schedstat").read_text().split()[0]) / 1e9
+    return seconds
+
+
 def warm_up(bench, nodes, workload):
-    """Runs the workload until STEADY_RUNS runs have not lowered the CPU time by 5%. Returns the number of runs."""
-    times = []
-    while len(times) <= STEADY_RUNS or min(times[-STEADY_RUNS:]) < 0.95 * min(times[:-STEADY_RUNS]):
-        assert len(times) < WARM_UP_RUNS_MAX, f"the CPU time is still falling: {times}"
-        times.append(workload(bench, nodes)[1])
-    return len(times)
+    """Returns the number of runs. A steady CPU time proves nothing: the compilers can be saturated for minutes."""
+    for runs in range(1, WARM_UP_RUNS_MAX + 1):
+        before = compiler_seconds(nodes)
+        cpu = workload(bench, nodes)[1]
+        if compiler_seconds(nodes) - before < COMPILER_SHARE_MAX * cpu:
+            return runs
+    sys.exit(f"the JVMs are still compiling after {WARM_UP_RUNS_MAX} runs")
 
 
 # Each returns its figure and the CPU time of the cluster.
