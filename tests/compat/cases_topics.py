@@ -332,11 +332,11 @@ def behaviour_26_incremental_alter_configs(t):
     def now():
         return {key: entry["Value"] for key, entry in describe(t, 2, name)[1].items() if entry["ConfigSource"] == 1}
 
-    t.until(lambda: now()["retention.ms"] == "2000" and now()["max.message.bytes"] == "5000")
+    t.until(lambda: now()["retention.ms"] == "2000" and now().get("max.message.bytes") == "5000")
     assert alter(t, 2, name, (DELETE, "retention.ms", None))["ErrorCode"] == 0
     t.until(lambda: "retention.ms" not in now() and now()["max.message.bytes"] == "5000")
     assert alter(t, 2, name, (APPEND, "cleanup.policy", "compact"))["ErrorCode"] == 0
-    t.until(lambda: now()["cleanup.policy"] == "delete,compact")
+    t.until(lambda: now().get("cleanup.policy") == "delete,compact")
     assert alter(t, 2, name, (SUBTRACT, "cleanup.policy", "delete"))["ErrorCode"] == 0
     t.until(lambda: now()["cleanup.policy"] == "compact")
     before = now()
