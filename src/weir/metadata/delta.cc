@@ -10,6 +10,17 @@ namespace weir::metadata {
 
 using namespace protocol;
 
+namespace {
+
+MetadataImage without_contents(const MetadataImage& image) {
+  MetadataImage empty;
+  empty.cluster_id = image.cluster_id;
+  empty.controller_id = image.controller_id;
+  return empty;
+}
+
+}  // namespace
+
 // One overload per record type.
 struct MetadataDelta::Applier {
   MetadataImage& image;
@@ -336,18 +347,33 @@ void MetadataDelta::advance(Offset offset, LeaderEpoch epoch, TimestampMs timest
 }
 
 void MetadataDelta::reset() {
-  MetadataImage empty;
-  empty.cluster_id = after_.cluster_id;
-  empty.controller_id = after_.controller_id;
-  after_ = std::move(empty);
+  after_ = without_contents(after_);
   saved_.reset();
-  for (const auto& entry : before_->topics_by_id) {
-    changes_.topics.insert(entry.key);
-    for (const auto& partition : entry.value->partitions) changes_.partitions.emplace(entry.key, partition.key);
-  }
-  for (const auto& entry : before_->brokers) changes_.brokers.insert(entry.key);
-  for (const auto& entry : before_->configs) changes_.configs.insert(entry.key);
+  mark_contents_changed(*before_);
   changes_.features = changes_.acls = changes_.scram = changes_.quotas = changes_.tokens = true;
+}
+
+MetadataDelta MetadataDelta::from_empty(const MetadataImage& image) {
+  MetadataDelta delta(std::make_shared<const MetadataImage>(without_contents(image)));
+  delta.after_ = image;
+  delta.mark_contents_changed(image);
+  return delta;
+}
+
+void MetadataDelta::mark_contents_changed(const MetadataImage& image) {
+  for (const auto& entry : image.topics_by_id) {
+    changes_.topics.insert(entry.key);
+    for (const auto& partition : entry.value->partitions) {
+      changes_.partitions.emplace_hint(changes_.partitions.end(), entry.key, partition.key);
+    }
+  }
+  for (const auto& entry : image.brokers) changes_.brokers.insert(entry.key);
+  for (const auto& entry : image.configs) changes_.configs.insert(entry.key);
+  changes_.features |= !image.features.empty();
+  changes_.acls |= !image.acls.empty();
+  changes_.scram |= !image.scram.empty();
+  changes_.quotas |= !image.quotas.empty();
+  changes_.tokens |= !image.delegation_tokens.empty();
 }
 
 std::set<Uuid> MetadataDelta::created_topics() const {

@@ -18,6 +18,8 @@ struct MetadataRecord;  // records.h
 class MetadataDelta {
  public:
   explicit MetadataDelta(ImageRef before) : before_(std::move(before)), after_(*before_) {}
+  // The delta from an empty image to `image`, for a new subscriber.
+  static MetadataDelta from_empty(const MetadataImage& image);
 
   // Errors: kInternal with a sentence, when the record cannot follow on the image (a partition of an unknown topic).
   // The image is then as it was before the record. All 26 record types of Kafka 4.3 are applied.
@@ -66,6 +68,8 @@ class MetadataDelta {
     MetadataImage after;
     Changes changes;
   };
+
+  void mark_contents_changed(const MetadataImage& image);
 
   ImageRef before_;
   MetadataImage after_;

@@ -2,6 +2,7 @@
 
 #include <fstream>
 #include <iterator>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -216,6 +217,24 @@ TEST(KafkasLog, image_survives_its_own_snapshot) {
     ASSERT_TRUE(delta.apply(*record, Offset(0)).has_value());
   }
   EXPECT_TRUE(delta.after().same_content(*image));
+}
+
+// Property: from_empty() reports the same changes as applying all records of the image to an empty one.
+TEST(KafkasLog, delta_from_empty_equals_a_replay_of_the_image) {
+  for (const ImageRef& image : {empty_image(), replay_log(golden("log"), Offset(INT64_MAX))}) {
+    MetadataDelta replayed(empty_image());
+    for (const MetadataRecord& record : records_of(*image)) ASSERT_TRUE(replayed.apply(record, Offset(0)).has_value());
+    const MetadataDelta delta = MetadataDelta::from_empty(*image);
+    const auto changes = [](const MetadataDelta& of) {
+      return std::tuple(of.created_topics(), of.touched_topics(), of.changed_partitions(), of.changed_brokers(),
+                        of.changed_configs(), of.features_changed(), of.acls_changed(), of.scram_changed(), of.quotas_changed(),
+                        of.tokens_changed());
+    };
+    EXPECT_TRUE(changes(delta) == changes(replayed));
+    EXPECT_TRUE(delta.before().same_content(MetadataImage()));
+    EXPECT_TRUE(delta.after().same_content(*image));
+    EXPECT_EQ(delta.after().offset, image->offset);
+  }
 }
 
 }  // namespace

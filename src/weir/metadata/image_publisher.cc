@@ -12,10 +12,9 @@ using runtime::Task;
 
 namespace {
 
-ImageRef empty_image(std::string cluster_id, BrokerId controller) {
+ImageRef empty_image(std::string cluster_id) {
   MetadataImage empty;
   empty.cluster_id = std::move(cluster_id);
-  empty.controller_id = controller;
   return std::make_shared<const MetadataImage>(std::move(empty));
 }
 
@@ -23,7 +22,7 @@ ImageRef empty_image(std::string cluster_id, BrokerId controller) {
 
 ImagePublisher::ImagePublisher(runtime::Executor& executor, std::string cluster_id)
     : executor_(executor),
-      published_(empty_image(std::move(cluster_id), kNoBroker)),
+      published_(empty_image(std::move(cluster_id))),
       delta_(std::make_unique<MetadataDelta>(published_)) {}
 
 Task<void> ImagePublisher::publish_through(Offset offset) {
@@ -57,12 +56,7 @@ Task<void> ImagePublisher::subscribe(MetadataSubscriber& subscriber) {
   const Result<void> mine = co_await publishing_.acquire(executor_);
   WEIR_ASSERT(mine.has_value());
   const ImageRef image = published_;
-  MetadataDelta whole(empty_image(image->cluster_id, image->controller_id));
-  for (const MetadataRecord& record : records_of(*image)) {
-    const Result<void> applied = whole.apply(record, image->offset);
-    WEIR_ASSERT(applied.has_value());
-  }
-  if (image->offset > kNoOffset) whole.advance(image->offset, image->epoch, image->timestamp);
+  const MetadataDelta whole = MetadataDelta::from_empty(*image);
   subscribers_.push_back(&subscriber);
   co_await subscriber.on_metadata(whole, image);
   publishing_.release();

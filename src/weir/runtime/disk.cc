@@ -2,6 +2,12 @@
 
 namespace weir::runtime {
 
+Task<std::vector<Result<std::vector<DirEntry>>>> Disk::list_each(std::vector<std::string> dirs) {
+  std::vector<Result<std::vector<DirEntry>>> listings;
+  for (std::string& dir : dirs) listings.push_back(co_await list(std::move(dir)));
+  co_return listings;
+}
+
 std::string parent_directory(std::string_view path) {
   const size_t slash = path.rfind('/');
   if (slash == std::string_view::npos) return ".";

@@ -83,6 +83,8 @@ class Disk {
   virtual Task<Result<std::unique_ptr<File>>> open(std::string path, OpenMode mode) = 0;
   // Sorted by name. kNotFound when `dir` is not there.
   virtual Task<Result<std::vector<DirEntry>>> list(std::string dir) = 0;
+  // Returns list() of each of `dirs`, in order. A real disk reads them on an offload thread, so calls can run in parallel.
+  virtual Task<std::vector<Result<std::vector<DirEntry>>>> list_each(std::vector<std::string> dirs);
   // Makes `dir` and its parents; success when it is there already. Syncs each parent it changed.
   virtual Task<Result<void>> create_directories(std::string dir) = 0;
   // Makes one directory, whose parent is there. kAlreadyExists when it is. Durable only after sync_directory of the parent.

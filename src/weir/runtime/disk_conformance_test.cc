@@ -160,6 +160,11 @@ TEST_P(DiskConformance, directories) {
     EXPECT_EQ(nothing.error().code(), ErrorCode::kNotFound);
     const Result<std::vector<DirEntry>> no_list = co_await env.disk.list(dir + "/none");
     EXPECT_EQ(no_list.error().code(), ErrorCode::kNotFound);
+    const auto each = co_await env.disk.list_each({dir + "/b", dir + "/none", dir});
+    EXPECT_EQ(each.size(), 3u);
+    EXPECT_EQ(each.at(0)->at(0).name, "deep");
+    EXPECT_EQ(each.at(1).error().code(), ErrorCode::kNotFound);
+    EXPECT_EQ(*each.at(2), *entries);
     const Result<void> over_file = co_await env.disk.create_directories(dir + "/a/below");
     EXPECT_FALSE(over_file);
     const Result<void> synced = co_await env.disk.sync_directory(dir);

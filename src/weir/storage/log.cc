@@ -10,9 +10,10 @@ namespace weir::storage {
 Log::Log(std::shared_ptr<Core> core) : core_(std::move(core)) {}
 Log::~Log() = default;
 
-Task<Result<std::unique_ptr<Log>>> Log::open(LogServices services, std::string path, LogOptions options, LogRecovery recovery) {
+Task<Result<std::unique_ptr<Log>>> Log::open(LogServices services, std::string path, LogOptions options, LogRecovery recovery,
+                                             std::optional<std::vector<runtime::DirEntry>> files) {
   auto core = std::make_shared<Core>(services, std::move(path), options);
-  WEIR_CO_CHECK(co_await core->load(recovery));
+  WEIR_CO_CHECK(co_await core->load(recovery, std::move(files)));
   co_return std::unique_ptr<Log>(new Log(std::move(core)));
 }
 

@@ -131,7 +131,9 @@ class Log {
   // Opens or creates the log in the directory `path` ("/data/orders-0"). Recovers what `recovery` does not vouch for.
   // `services` must outlive the log. Errors: kKafkaStorageError (the directory is offline), kDiskError, kNoSpace,
   // kCorruptMessage (a segment below the recovery point cannot be read).
-  static Task<Result<std::unique_ptr<Log>>> open(LogServices services, std::string path, LogOptions options, LogRecovery recovery);
+  // `files` is the current listing of `path`, if the caller has it.
+  static Task<Result<std::unique_ptr<Log>>> open(LogServices services, std::string path, LogOptions options, LogRecovery recovery,
+                                                 std::optional<std::vector<runtime::DirEntry>> files = std::nullopt);
   // A log that begins at offset 0 in a directory that was made for it just now and is durable. Nothing is read or written:
   // its first file comes with its first batch.
   static std::unique_ptr<Log> make(LogServices services, std::string path, LogOptions options);

@@ -30,9 +30,9 @@ void Log::Core::start_empty() {
   producers_.set_map_end(context_.offsets.end);
 }
 
-Task<Result<void>> Log::Core::load(LogRecovery recovery) {
+Task<Result<void>> Log::Core::load(LogRecovery recovery, std::optional<std::vector<runtime::DirEntry>> files) {
   const LogContents contents{segments_, epochs_, producers_, snapshots_};
-  WEIR_CO_TRY(const LoadedLog loaded, co_await load_log(context_, contents, recovery));
+  WEIR_CO_TRY(const LoadedLog loaded, co_await load_log(context_, contents, recovery, std::move(files)));
   LogOffsets& offsets = context_.offsets;
   if (offsets.end < offsets.start) WEIR_CO_CHECK(co_await resolve_end_below_start(recovery.clean));
   offsets.written = offsets.durable = offsets.end;

@@ -40,7 +40,7 @@ class Log::Core final {
   Core& operator=(const Core&) = delete;
 
   // Call exactly one of these two first. start_empty() is for a new directory and does no I/O.
-  Task<Result<void>> load(LogRecovery recovery);
+  Task<Result<void>> load(LogRecovery recovery, std::optional<std::vector<runtime::DirEntry>> files);
   void start_empty();
 
   Result<AppendResult> append(SharedBytes batch, const AppendInfo& info);

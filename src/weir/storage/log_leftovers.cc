@@ -105,8 +105,7 @@ Task<Result<void>> finish_swap(const LogContext& context, std::vector<runtime::D
 
 }  // namespace
 
-Task<Result<std::vector<runtime::DirEntry>>> clear_leftovers(const LogContext& context) {
-  WEIR_CO_TRY(std::vector<runtime::DirEntry> files, co_await context.files.disk().list(context.path()));
+Task<Result<std::vector<runtime::DirEntry>>> clear_leftovers(const LogContext& context, std::vector<runtime::DirEntry> files) {
   std::optional<Offset> least_cleaned;
   for (const runtime::DirEntry& file : files) {
     const auto name = parse_segment_file_name(file.name);

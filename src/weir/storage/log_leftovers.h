@@ -11,7 +11,8 @@
 
 namespace weir::storage {
 
-// Deletes .deleted and .cleaned files, and completes or rolls back a segment swap. Returns the remaining files.
-Task<Result<std::vector<runtime::DirEntry>>> clear_leftovers(const LogContext& context);
+// Deletes .deleted and .cleaned files, and completes or rolls back a segment swap. Returns what remains of `files`, the
+// listing of the log's directory.
+Task<Result<std::vector<runtime::DirEntry>>> clear_leftovers(const LogContext& context, std::vector<runtime::DirEntry> files);
 
 }  // namespace weir::storage

@@ -77,15 +77,24 @@ Task<Result<LoadedLog>> load_segments(LogContext& context, LogContents contents,
   co_return LoadedLog{};
 }
 
+Task<Result<std::vector<runtime::DirEntry>>> list_or_create(const LogContext& context) {
+  runtime::Disk& disk = context.files.disk();
+  Result<std::vector<runtime::DirEntry>> files = co_await disk.list(context.path());
+  if (files || files.error().code() != ErrorCode::kNotFound) co_return files;
+  WEIR_CO_CHECK(co_await disk.create_directories(context.path()));
+  co_return std::vector<runtime::DirEntry>();
+}
+
 }  // namespace
 
-Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogRecovery recovery) {
+Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogRecovery recovery,
+                                 std::optional<std::vector<runtime::DirEntry>> listing) {
   const LogDirectory& directory = context.services.directory;
   if (directory.is_offline()) co_return fail(directory.offline_error());
-  // One system call, where create_directories() takes one for each component of the path.
-  const Result<runtime::DirEntry> existing = co_await context.files.disk().stat(context.path());
-  if (!existing || !existing->is_directory) WEIR_CO_CHECK(co_await context.files.disk().create_directories(context.path()));
-  WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await clear_leftovers(context));
+  if (!listing) {
+    WEIR_CO_TRY(listing, co_await list_or_create(context));
+  }
+  WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await clear_leftovers(context, std::move(*listing)));
   WEIR_CO_CHECK(co_await find_segments(context, contents, files));
   WEIR_CO_CHECK(co_await contents.epochs.load(context.files));
   context.offsets.start = recovery.log_start;

@@ -5,7 +5,11 @@
 // Format: docs/formats/segment.md, docs/formats/indexes.md.
 #pragma once
 
+#include <optional>
+#include <vector>
+
 #include "weir/base/error.h"
+#include "weir/runtime/disk.h"
 #include "weir/storage/log_context.h"
 #include "weir/storage/log_epochs.h"
 #include "weir/storage/log_options.h"
@@ -29,7 +33,8 @@ struct LoadedLog {
 };
 
 // Fills `contents`, which must be empty, and sets the start and end offsets of `context`. The end can be below the start, which
-// comes from a checkpoint. Recovered data is not fsynced. Returns the same errors as Log::open().
-Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogRecovery recovery);
+// comes from a checkpoint. Recovered data is not fsynced. For `listing` and the errors, see Log::open().
+Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogRecovery recovery,
+                                 std::optional<std::vector<runtime::DirEntry>> listing);
 
 }  // namespace weir::storage

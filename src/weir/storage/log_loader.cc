@@ -18,12 +18,32 @@ namespace weir::storage {
 namespace {
 
 constexpr Duration kReportInterval = 1s;
+constexpr size_t kBatchLogsMax = 64;  // directories that one offload job lists
 constexpr std::string_view kKnownOtherDirectory = "remote-log-index-cache";
 
 // Returns 0 if the entry is missing or negative.
 Offset checkpointed(const Checkpoint& checkpoint, const TopicPartition& partition) {
   const auto found = checkpoint.find(partition);
   return found == checkpoint.end() ? Offset(0) : std::max(Offset(0), found->second);
+}
+
+// Counts what recovery would read: the segments among `files` from the one with the recovery point on.
+RecoveryLeft estimate_recovery(const std::vector<runtime::DirEntry>& files, Offset recovery_point) {
+  Offset first(0);
+  for (const runtime::DirEntry& file : files) {
+    const auto name = parse_segment_file_name(file.name);
+    if (name && name->suffix == kLogSuffix && name->mark.empty() && name->base <= recovery_point)
+      first = std::max(first, name->base);
+  }
+  RecoveryLeft left;
+  left.logs = 1;
+  for (const runtime::DirEntry& file : files) {
+    const auto name = parse_segment_file_name(file.name);
+    if (!name || name->suffix != kLogSuffix || !name->mark.empty() || name->base < first) continue;
+    ++left.segments;
+    left.bytes += static_cast<int64_t>(file.size);
+  }
+  return left;
 }
 
 }  // namespace
@@ -111,7 +131,7 @@ Task<Result<void>> LogLoader::scan_dir(size_t index, std::vector<LoadJob>& jobs)
     } else if (name->kind != DirectoryKind::kLog) {
       environment_.log.info("ignoring {}", path);
     } else if (name->partition.topic != kMetadataTopic) {
-      jobs.push_back({name->partition, index, kZeroUuid, {}});
+      jobs.push_back({name->partition, index, kZeroUuid, {}, std::nullopt});
     }
   }
   co_return Result<void>();
@@ -152,43 +172,43 @@ Task<void> LogLoader::resolve_interrupted_moves(std::vector<LoadJob>& jobs) {
 // If `deferred` is given, logs with much to recover are added to it instead of being loaded.
 Task<void> LogLoader::load_worker(LogLoader* self, std::vector<LoadJob>* jobs, std::vector<LoadJob>* deferred) {
   while (!jobs->empty()) {
-    LoadJob job = jobs->back();
-    jobs->pop_back();
-    if (deferred != nullptr && !self->directories_[job.dir].was_clean() && !self->directories_[job.dir].is_offline()) {
-      // An error here occurs again in load_job(), which handles it.
-      const Result<void> estimated = co_await self->estimate_recovery(job);
-      if (estimated && job.left.bytes > self->options_.recover_at_once_bytes) {
-        RecoveryLeft& left = self->recovery_left_[job.dir];
-        left = {left.logs + 1, left.segments + job.left.segments, left.bytes + job.left.bytes};
-        deferred->push_back(std::move(job));
-        continue;
-      }
-      job.left = {};
+    std::vector<LoadJob> batch = co_await self->take_batch(*jobs);
+    for (LoadJob& job : batch) {
+      if (deferred == nullptr || !self->defer_if_large(job, *deferred)) co_await self->load_job(std::move(job));
     }
-    co_await self->load_job(std::move(job));
   }
 }
 
-// Counts what recovery would read: the segments from the one with the recovery point on.
-Task<Result<void>> LogLoader::estimate_recovery(LoadJob& job) {
+// Removes jobs from the back of `jobs` and lists their directories, while other workers open their logs. Batches shrink toward
+// the end, so that the workers finish together.
+Task<std::vector<LogLoader::LoadJob>> LogLoader::take_batch(std::vector<LoadJob>& jobs) {
+  const size_t count = std::clamp<size_t>(jobs.size() / (4 * static_cast<size_t>(workers_for(jobs.size()))), 1, kBatchLogsMax);
+  std::vector<LoadJob> batch;
+  std::vector<std::string> paths;
+  for (; batch.size() < count; jobs.pop_back()) {
+    paths.push_back(directories_[jobs.back().dir].path_of(jobs.back().partition));
+    batch.push_back(std::move(jobs.back()));
+  }
+  std::vector<Result<std::vector<runtime::DirEntry>>> listings = co_await environment_.disk.list_each(std::move(paths));
+  for (size_t i = 0; i < count; ++i) {
+    // Without a listing, Log::open() tries again, and load_job() handles the error.
+    if (listings[i]) batch[i].files = std::move(*listings[i]);
+  }
+  co_return batch;
+}
+
+// Moves `job` to `deferred` and returns true if its recovery would read more than recover_at_once_bytes.
+bool LogLoader::defer_if_large(LoadJob& job, std::vector<LoadJob>& deferred) {
   ManagedDirectory& dir = directories_[job.dir];
-  const Offset recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition);
-  const std::string path = dir.path_of(job.partition);
-  WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await environment_.disk.list(path));
-  Offset first(0);
-  for (const runtime::DirEntry& file : files) {
-    const auto name = parse_segment_file_name(file.name);
-    if (name && name->suffix == kLogSuffix && name->mark.empty() && name->base <= recovery_point)
-      first = std::max(first, name->base);
-  }
-  job.left.logs = 1;
-  for (const runtime::DirEntry& file : files) {
-    const auto name = parse_segment_file_name(file.name);
-    if (!name || name->suffix != kLogSuffix || !name->mark.empty() || name->base < first) continue;
-    ++job.left.segments;
-    job.left.bytes += static_cast<int64_t>(file.size);
-  }
-  co_return Result<void>();
+  if (!job.files || dir.was_clean() || dir.is_offline()) return false;
+  const RecoveryLeft work = estimate_recovery(*job.files, checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition));
+  if (work.bytes <= options_.recover_at_once_bytes) return false;
+  RecoveryLeft& left = recovery_left_[job.dir];
+  left = {left.logs + work.logs, left.segments + work.segments, left.bytes + work.bytes};
+  job.left = work;
+  job.files.reset();
+  deferred.push_back(std::move(job));
+  return true;
 }
 
 Task<void> LogLoader::load_job(LoadJob job) {
@@ -272,7 +292,8 @@ Task<Result<void>> LogLoader::load_one(LoadJob& job) {
   recovery.recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition);
   recovery.log_start = checkpointed(dir.checkpoint(kLogStartFile), job.partition);
   recovery.high_watermark = checkpointed(dir.checkpoint(kReplicationFile), job.partition);
-  WEIR_CO_TRY(std::unique_ptr<Log> log, co_await Log::open(logs_.services(job.dir), path, options_.defaults, recovery));
+  WEIR_CO_TRY(std::unique_ptr<Log> log,
+              co_await Log::open(logs_.services(job.dir), path, options_.defaults, recovery, std::move(job.files)));
   WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened concurrently
   const Checkpoint& cleaned = dir.checkpoint(kCleanerFile);
   if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).set_cleaned_end(row->second);

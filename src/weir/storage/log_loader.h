@@ -43,7 +43,9 @@ class LogLoader {
     TopicPartition partition;
     size_t dir;
     Uuid topic_id;      // set by load_one()
-    RecoveryLeft left;  // set by estimate_recovery()
+    RecoveryLeft left;  // set if the job is deferred
+    // The listing of the log's directory, from take_batch() until the log is opened or the job is deferred.
+    std::optional<std::vector<runtime::DirEntry>> files;
   };
 
   Task<Result<void>> scan_dir(size_t index, std::vector<LoadJob>& jobs);
@@ -51,7 +53,8 @@ class LogLoader {
   int workers_for(size_t jobs) const;
   Task<void> load_all(std::vector<LoadJob>& jobs, std::vector<LoadJob>* deferred);
   static Task<void> load_worker(LogLoader* self, std::vector<LoadJob>* jobs, std::vector<LoadJob>* deferred);
-  Task<Result<void>> estimate_recovery(LoadJob& job);
+  Task<std::vector<LoadJob>> take_batch(std::vector<LoadJob>& jobs);
+  bool defer_if_large(LoadJob& job, std::vector<LoadJob>& deferred);
   Task<void> load_job(LoadJob job);
   Result<void> check_not_loaded(const TopicPartition& partition) const;
   Task<Result<void>> load_one(LoadJob& job);

@@ -109,5 +109,49 @@ TEST(LogManagerRecovery, a_stop_in_between_is_not_clean) {
   world.run(node, recover(&environment));
 }
 
+constexpr int kLogsInBatches = 700;
+int batches_in_log(int partition) { return 1 + partition % 7; }
+
+Task<void> fill_many(runtime::Environment* env) {
+  EXPECT_TRUE(co_await env->disk.create_directories("/d"));
+  EXPECT_TRUE(co_await write_meta_properties(env->disk, "/d", {1, "c1", BrokerId(1), Uuid{1, 2}}));
+  auto manager = co_await LogManager::open(*env, patient());
+  EXPECT_TRUE(co_await (*manager)->load());
+  for (int partition = 0; partition < kLogsInBatches; ++partition) {
+    auto log = co_await (*manager)->create_log("many", PartitionIndex(partition), Uuid{5, 6}, {});
+    for (int i = 0; i < batches_in_log(partition); ++i) EXPECT_TRUE((*log)->append(make_batch({.value_bytes = 1000}), client()));
+    EXPECT_TRUE(co_await (*log)->flush());
+  }
+  runtime::Event never;
+  (void)co_await never.wait(env->executor);
+}
+
+Task<void> load_many(runtime::Environment* env) {
+  LogManagerOptions options = patient();
+  options.serve_while_recovering = false;
+  options.recoveries_in_parallel_max = 2;
+  auto manager = co_await LogManager::open(*env, options);
+  EXPECT_TRUE(co_await (*manager)->load());
+  for (int partition = 0; partition < kLogsInBatches; ++partition) {
+    const Log* log = (*manager)->find("many", PartitionIndex(partition));
+    EXPECT_TRUE(log != nullptr && log->end_offset() == Offset(batches_in_log(partition))) << partition;
+  }
+  EXPECT_EQ((*manager)->recovery_left()[0].logs, 0u);
+  EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(2)));
+}
+
+// Property: every log is loaded from its own listing when directories are listed in batches, after a crash and after a clean
+// shutdown. Fails if a batch loses a log, deferred or not, or mixes up the listings.
+TEST(LogManagerRecovery, loads_logs_in_batches) {
+  SimWorld world(1);
+  runtime::SimNode& node = world.add_node("broker");
+  runtime::Environment environment = node.environment();
+  node.spawn(&fill_many, &environment);
+  world.run_for(Duration(600s));
+  world.power_cycle(node, runtime::LoseUnsynced::kAll);
+  world.run(node, load_many(&environment));
+  world.run(node, load_many(&environment));
+}
+
 }  // namespace
 }  // namespace weir::storage

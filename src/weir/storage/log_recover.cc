@@ -127,6 +127,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
   WEIR_CO_CHECK(co_await contents.snapshots.restore(contents.producers, end));
   for (size_t i = first; i < segments.size(); ++i) {
     const std::shared_ptr<Segment> segment = segments[i];
+    const bool had_txn_index = segment->may_have_txn_index_file();
     WEIR_CO_TRY(const bool intact, co_await recover_segment(context, contents, *segment, i == first));
     if (!intact || i + 1 < segments.size()) loaded.files_changed = true;
     if (!intact && i + 1 < segments.size()) {
@@ -136,7 +137,7 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
     }
     if (i + 1 == segments.size()) {
       // The transaction index is written when the segment is complete.
-      WEIR_CO_CHECK(co_await context.files.disk().remove(segment->path(kTxnIndexSuffix)));
+      if (had_txn_index) WEIR_CO_CHECK(co_await context.files.disk().remove(segment->path(kTxnIndexSuffix)));
     } else {
       segment->seal();
       WEIR_CO_CHECK(co_await segment->rewrite_aborted());

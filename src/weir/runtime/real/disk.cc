@@ -118,6 +118,15 @@ Task<Result<std::vector<DirEntry>>> RealDisk::list(std::string dir) {
   co_return read_directory(dir);
 }
 
+Task<std::vector<Result<std::vector<DirEntry>>>> RealDisk::list_each(std::vector<std::string> dirs) {
+  co_return co_await offload_.run(loop_, [&dirs] {
+    std::vector<Result<std::vector<DirEntry>>> listings;
+    listings.reserve(dirs.size());
+    for (const std::string& dir : dirs) listings.push_back(read_directory(dir));
+    return listings;
+  });
+}
+
 Task<Result<void>> RealDisk::create_directories(std::string dir) {
   for (size_t end = dir.find('/', 1);; end = dir.find('/', end + 1)) {
     const std::string path = dir.substr(0, end);

@@ -38,6 +38,7 @@ class RealDisk final : public Disk {
 
   Task<Result<std::unique_ptr<File>>> open(std::string path, OpenMode mode) override;
   Task<Result<std::vector<DirEntry>>> list(std::string dir) override;
+  Task<std::vector<Result<std::vector<DirEntry>>>> list_each(std::vector<std::string> dirs) override;
   Task<Result<void>> create_directories(std::string dir) override;
   Task<Result<void>> create_directory(std::string dir) override;
   Task<Result<void>> rename(std::string from, std::string to) override;
