@@ -66,3 +66,16 @@ function(weir_link_optimized_first program)
     target_sources(${program} PRIVATE ${fast} ${small})
   endif()
 endfunction()
+
+# Places the functions that every broker runs side by side, so that fewer pages of the program become resident
+# (docs/decisions/0061-function-order.md).
+if(WEIR_LEVELS_BY_MODULE AND LLD)
+  add_compile_options(-ffunction-sections)
+endif()
+function(weir_order_functions program)
+  if(WEIR_LEVELS_BY_MODULE AND LLD)
+    set(order ${CMAKE_SOURCE_DIR}/cmake/function_order.txt)
+    target_link_options(${program} PRIVATE LINKER:--symbol-ordering-file=${order},--no-warn-symbol-ordering)
+    set_property(TARGET ${program} APPEND PROPERTY LINK_DEPENDS ${order})
+  endif()
+endfunction()

@@ -66,6 +66,7 @@ if(WEIR_MAIN)
   weir_link_optimized_first(weir)
   # Dropping unused code and grouping the static initializers reduces the pages that a start touches.
   target_link_options(weir PRIVATE LINKER:--gc-sections $<$<BOOL:${LLD}>:LINKER:-z,keep-text-section-prefix>)
+  weir_order_functions(weir)
   if(WEIR_JEMALLOC)
     pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
     target_link_libraries(weir PRIVATE PkgConfig::JEMALLOC)
