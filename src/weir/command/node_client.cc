@@ -148,6 +148,13 @@ Task<int> run_in_process(runtime::Environment& plain, const NodeConnection* conn
   co_return kFailed;
 }
 
+Result<codec::JsonValue> parse_response(std::string_view target, const std::string& body) {
+  Result<codec::JsonValue> parsed = codec::parse_json(body);
+  if (parsed) return parsed;
+  return fail(ErrorCode::kMalformedFrame,
+              fmt::format("unexpected response for {}; the server may not be a Weir node: {}", target, parsed.error().message()));
+}
+
 }  // namespace
 
 Result<NodeUrl> parse_node_url(const std::string& url) {
@@ -188,21 +195,22 @@ Task<Result<std::string>> NodeClient::call(std::string method, std::string targe
 
 Task<Result<codec::JsonValue>> NodeClient::get(std::string target) const {
   WEIR_CO_TRY(const std::string body, co_await call("GET", target, "", ""));
-  Result<codec::JsonValue> parsed = codec::parse_json(body);
-  if (!parsed)
-    co_return fail(ErrorCode::kMalformedFrame, fmt::format("unexpected response for {}; the server may not be a Weir node: {}",
-                                                           target, parsed.error().message()));
-  co_return parsed;
+  co_return parse_response(target, body);
 }
 
 Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout) {
+  WEIR_CO_TRY(const std::string body, co_await get_text_from_node(plain, std::move(args), target, timeout));
+  co_return parse_response(target, body);
+}
+
+Task<Result<std::string>> get_text_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout) {
   WEIR_CO_TRY(const NodeConnection connection, resolve_node(args));
   WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, connection.identity));
   NodeNetwork network(*plain);
   WEIR_CO_CHECK(co_await network.open(&connection));
   runtime::Environment env = network.environment();
   const NodeClient context{env, connection.at, authorization, timeout};
-  co_return co_await context.get(std::move(target));
+  co_return co_await context.call("GET", std::move(target), "", "");
 }
 
 int run_node_command(const NodeArgs& args, const NodeCommand& command) {

@@ -46,6 +46,8 @@ void add_node_options(OptionList& options, NodeArgs& into);
 // Sends one GET request, for a command that already runs an event loop. The network of `plain` must not use TLS. Errors: any
 // error from NodeClient::get(); kInvalidArgument if `args` identify no node or the credentials cannot be used.
 Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout);
+// The same for a response that is not JSON.
+Task<Result<std::string>> get_text_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout);
 
 using NodeCommand = std::function<Task<Result<void>>(NodeClient&)>;
 int run_node_command(const NodeArgs& args, const NodeCommand& command);

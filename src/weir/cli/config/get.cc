@@ -32,6 +32,8 @@ usage: weir config get topic|broker|group|client-metrics NAME [OPTION...] [optio
   --data-dir DIR              connect as the owner of the local node that uses this data directory
   --json                      print one JSON object per line
 
+The source "properties file" is the broker's static configuration, which includes environment variables and --override.
+
 examples
   weir config get topic clicks
   weir config get broker 1 log.retention.hours num.partitions

@@ -48,8 +48,8 @@ constexpr std::string_view kDoctorPage = R"(weir doctor: check a cluster for pro
 usage: weir doctor [options]
 
 Checks the controller quorum, advertised addresses, versions, clocks, offline and under-replicated partitions, disk
-space, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also checks
-resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, stalled
+space, journals, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also
+checks resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, stalled
 groups, and the groups and views whose unread records retention is about to delete. It also checks that every SQL job
 has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated.
 
