@@ -21,7 +21,9 @@ inline constexpr std::string_view kRecoveryPointFile = "recovery-point-offset-ch
 inline constexpr std::string_view kReplicationFile = "replication-offset-checkpoint";
 inline constexpr std::string_view kLogStartFile = "log-start-offset-checkpoint";
 inline constexpr std::string_view kCleanerFile = "cleaner-offset-checkpoint";
-inline constexpr std::string_view kCheckpointFiles[] = {kRecoveryPointFile, kLogStartFile, kReplicationFile, kCleanerFile};
+inline constexpr std::string_view kTxnIndexCheckpointFile = "weir-txnindex-checkpoint";  // Kafka has no such file
+inline constexpr std::string_view kCheckpointFiles[] = {kRecoveryPointFile, kLogStartFile, kReplicationFile, kCleanerFile,
+                                                        kTxnIndexCheckpointFile};
 
 using Checkpoint = std::map<TopicPartition, Offset>;
 

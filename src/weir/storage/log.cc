@@ -49,6 +49,7 @@ Offset Log::durable_end() const { return core_->context().offsets.durable; }
 Offset Log::recovery_point() const { return core_->flusher().recovery_point(); }
 int64_t Log::size_bytes() const { return core_->segments().size_bytes(); }
 Offset Log::oldest_segment() const { return core_->segments().first_base_offset(); }
+Offset Log::oldest_txn_index() const { return core_->segments().first_with_txn_index(); }
 const std::string& Log::path() const { return core_->context().path(); }
 LeaderEpoch Log::latest_epoch() const { return core_->epochs().cache().latest(); }
 const std::optional<Error>& Log::failure() const { return core_->context().status.failure(); }

@@ -168,6 +168,7 @@ class Log {
   Offset recovery_point() const;    // everything below needs no recovery; what the checkpoint records
   int64_t size_bytes() const;       // of all segments
   Offset oldest_segment() const;    // base offset of the first segment; may lie below start_offset()
+  Offset oldest_txn_index() const;  // base offset of the first segment with a .txnindex file, or kNoOffset
   const std::string& path() const;
   LeaderEpoch latest_epoch() const; // of the newest batch, kNoLeaderEpoch in an empty log
   const std::optional<Error>& failure() const;

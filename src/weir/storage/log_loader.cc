@@ -27,14 +27,20 @@ Offset checkpointed(const Checkpoint& checkpoint, const TopicPartition& partitio
   return found == checkpoint.end() ? Offset(0) : std::max(Offset(0), found->second);
 }
 
-// Counts what recovery would read: the segments among `files` from the one with the recovery point on.
-RecoveryLeft estimate_recovery(const std::vector<runtime::DirEntry>& files, Offset recovery_point) {
+// Returns the base offset of the segment among `files` that contains the recovery point.
+Offset first_to_recover(const std::vector<runtime::DirEntry>& files, Offset recovery_point) {
   Offset first(0);
   for (const runtime::DirEntry& file : files) {
     const auto name = parse_segment_file_name(file.name);
     if (name && name->suffix == kLogSuffix && name->mark.empty() && name->base <= recovery_point)
       first = std::max(first, name->base);
   }
+  return first;
+}
+
+// Counts what recovery would read.
+RecoveryLeft estimate_recovery(const std::vector<runtime::DirEntry>& files, Offset recovery_point) {
+  const Offset first = first_to_recover(files, recovery_point);
   RecoveryLeft left;
   left.logs = 1;
   for (const runtime::DirEntry& file : files) {
@@ -44,6 +50,21 @@ RecoveryLeft estimate_recovery(const std::vector<runtime::DirEntry>& files, Offs
     left.bytes += static_cast<int64_t>(file.size);
   }
   return left;
+}
+
+// A segment without aborted transactions has no transaction index, so only the checkpoint shows that one was deleted.
+bool has_lost_txn_index(ManagedDirectory& dir, const TopicPartition& partition, const std::vector<runtime::DirEntry>& files) {
+  const Checkpoint& checkpoint = dir.checkpoint(kTxnIndexCheckpointFile);
+  const auto entry = checkpoint.find(partition);
+  if (entry == checkpoint.end() || entry->second < Offset(0)) return false;
+  const Offset base = entry->second;
+  const auto has_file = [&](std::string_view suffix) {
+    return std::ranges::find(files, segment_file_name(base, suffix), &runtime::DirEntry::name) != files.end();
+  };
+  // After a crash, the files of the segments that recovery reads may not have been durable.
+  const Offset recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), partition);
+  if (!dir.was_clean() && base >= first_to_recover(files, recovery_point)) return false;
+  return has_file(kLogSuffix) && !has_file(kTxnIndexSuffix);
 }
 
 }  // namespace
@@ -192,7 +213,9 @@ Task<std::vector<LogLoader::LoadJob>> LogLoader::take_batch(std::vector<LoadJob>
   std::vector<Result<std::vector<runtime::DirEntry>>> listings = co_await environment_.disk.list_each(std::move(paths));
   for (size_t i = 0; i < count; ++i) {
     // Without a listing, Log::open() tries again, and load_job() handles the error.
-    if (listings[i]) batch[i].files = std::move(*listings[i]);
+    if (!listings[i]) continue;
+    batch[i].has_lost_txn_index = has_lost_txn_index(directories_[batch[i].dir], batch[i].partition, *listings[i]);
+    batch[i].files = std::move(*listings[i]);
   }
   co_return batch;
 }
@@ -292,6 +315,11 @@ Task<Result<void>> LogLoader::load_one(LoadJob& job) {
   recovery.recovery_point = checkpointed(dir.checkpoint(kRecoveryPointFile), job.partition);
   recovery.log_start = checkpointed(dir.checkpoint(kLogStartFile), job.partition);
   recovery.high_watermark = checkpointed(dir.checkpoint(kReplicationFile), job.partition);
+  if (job.has_lost_txn_index) {
+    environment_.log.warning("log {}: a transaction index is missing; recovering all segments to rebuild it", path);
+    recovery.clean = false;
+    recovery.recovery_point = Offset(0);
+  }
   WEIR_CO_TRY(std::unique_ptr<Log> log,
               co_await Log::open(logs_.services(job.dir), path, options_.defaults, recovery, std::move(job.files)));
   WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened concurrently

@@ -46,6 +46,7 @@ class LogLoader {
     RecoveryLeft left;  // set if the job is deferred
     // The listing of the log's directory, from take_batch() until the log is opened or the job is deferred.
     std::optional<std::vector<runtime::DirEntry>> files;
+    bool has_lost_txn_index = false;  // set by take_batch()
   };
 
   Task<Result<void>> scan_dir(size_t index, std::vector<LoadJob>& jobs);

@@ -62,6 +62,7 @@ class LogManager::Core {
 Task<Result<void>> LogManager::Core::load() {
   WEIR_CO_CHECK(co_await loader.load());
   tasks.spawn(&Core::checkpoint_loop, this, options.recovery_point_checkpoint_ms, kRecoveryPointFile);
+  tasks.spawn(&Core::checkpoint_loop, this, options.recovery_point_checkpoint_ms, kTxnIndexCheckpointFile);
   tasks.spawn(&Core::checkpoint_loop, this, options.log_start_checkpoint_ms, kLogStartFile);
   tasks.spawn(&Core::checkpoint_loop, this, options.high_watermark_checkpoint_ms, kReplicationFile);
   tasks.spawn(&Core::space_loop, this);

@@ -74,7 +74,7 @@ struct DirectoryInfo {
   Uuid id;                             // directory.id
   bool was_clean = false;              // the last stop was clean
   int64_t previous_broker_epoch = -1;  // of .kafka_cleanshutdown; -1 when unknown or not clean
-  bool has_lost_records = false;       // load() found a log that ends below its high watermark
+  bool has_lost_records = false;       // a log was missing at startup, or ended below its high watermark
   std::optional<Error> failure;        // offline
   bool is_full = false;                // records from clients are rejected for lack of space
   bool is_cordoned = false;            // listed in cordoned.log.dirs

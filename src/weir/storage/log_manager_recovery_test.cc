@@ -153,5 +153,51 @@ TEST(LogManagerRecovery, loads_logs_in_batches) {
   world.run(node, load_many(&environment));
 }
 
+constexpr size_t kAborted = 30;
+
+Task<void> abort_transactions(runtime::Environment* env) {
+  EXPECT_TRUE(co_await env->disk.create_directories("/d"));
+  EXPECT_TRUE(co_await write_meta_properties(env->disk, "/d", {1, "c1", BrokerId(1), Uuid{1, 2}}));
+  auto manager = co_await LogManager::open(*env, patient());
+  EXPECT_TRUE(co_await (*manager)->load());
+  auto log = co_await (*manager)->create_log("orders", kRecovered, Uuid{5, 6}, {.segment_bytes = 1000});
+  for (size_t i = 0; i < kAborted; ++i) {
+    const ProducerId id(static_cast<int64_t>(i));
+    const ProducerEpoch epoch(0);
+    const BatchSpec spec{.producer_id = id, .producer_epoch = epoch, .base_sequence = 0, .is_transactional = true};
+    EXPECT_TRUE((*log)->append(make_batch(spec), coordinator()));
+    EXPECT_TRUE((*log)->append(make_marker(record::ControlType::kAbort, id, epoch), coordinator()));
+  }
+  EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(2)));
+}
+
+Task<void> load_without_txn_indexes(runtime::Environment* env, bool is_clean) {
+  const auto files = co_await env->disk.list("/d/orders-0");
+  int deleted = 0;
+  for (const runtime::DirEntry& file : *files) {
+    if (file.name.ends_with(".txnindex") && co_await env->disk.remove("/d/orders-0/" + file.name)) ++deleted;
+  }
+  EXPECT_GT(deleted, 2);
+  if (!is_clean) EXPECT_TRUE(co_await env->disk.remove("/d/.kafka_cleanshutdown"));
+  LogManagerOptions options = patient();
+  options.serve_while_recovering = false;
+  auto manager = co_await LogManager::open(*env, options);
+  EXPECT_TRUE(co_await (*manager)->load());
+  Log* log = (*manager)->find("orders", kRecovered);
+  const auto aborted = co_await log->aborted_transactions(Offset(0), log->end_offset());
+  EXPECT_EQ(aborted->size(), kAborted);
+  EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(3)));
+}
+
+// Without the indexes, read_committed consumers would receive aborted records.
+TEST(LogManagerRecovery, rebuilds_deleted_transaction_indexes) {
+  SimWorld world(1);
+  runtime::SimNode& node = world.add_node("broker");
+  runtime::Environment environment = node.environment();
+  world.run(node, abort_transactions(&environment));
+  world.run(node, load_without_txn_indexes(&environment, true));
+  world.run(node, load_without_txn_indexes(&environment, false));
+}
+
 }  // namespace
 }  // namespace weir::storage

@@ -121,7 +121,10 @@ Task<Result<LoadedLog>> recover_log(LogContext& context, LogContents contents, O
   for (size_t i = 0; i < first; ++i) {
     // Also recover from an earlier segment whose indexes are missing or corrupt.
     WEIR_CO_TRY(const bool survived, co_await segments[i]->check_indexes_after_crash());
-    if (!survived) first = i;
+    if (survived) continue;
+    context.logger().warning("log {}: an index of segment {} is missing or corrupt; recovering from there", context.path(),
+                             segments[i]->base_offset());
+    first = i;
   }
   end = segments[first]->base_offset();
   WEIR_CO_CHECK(co_await contents.snapshots.restore(contents.producers, end));

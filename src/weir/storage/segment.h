@@ -89,6 +89,7 @@ class Segment {
   // Updates the size, indexes and largest timestamp for an appended batch.
   void on_append(Offset last_offset, TimestampMs max_timestamp, size_t bytes, int64_t index_interval_bytes);
   bool may_have_txn_index_file() const { return txn_index_.may_have_file(); }
+  bool has_txn_index_file() const { return txn_index_.has_file(); }
   void add_aborted(const AbortedTransaction& transaction) { txn_index_.append(transaction); }
   void on_written(size_t bytes);  // `bytes` more were written
   void on_synced(int64_t bytes);  // `bytes` is written_bytes() at the start of the fsync

@@ -20,6 +20,11 @@ size_t SegmentList::index_of(Offset offset) const {
   return after == segments_.begin() ? 0 : static_cast<size_t>(after - segments_.begin()) - 1;
 }
 
+Offset SegmentList::first_with_txn_index() const {
+  const auto found = std::ranges::find_if(segments_, &Segment::has_txn_index_file);
+  return found == segments_.end() ? kNoOffset : (*found)->base_offset();
+}
+
 int64_t SegmentList::size_bytes() const {
   int64_t size = 0;
   for (const auto& segment : segments_) size += segment->size_bytes();

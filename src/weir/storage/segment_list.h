@@ -56,6 +56,8 @@ class SegmentList {
   bool is_behind_writer(const Segment& segment) const { return segment.base_offset() < writing_->base_offset(); }
   size_t count_behind_writer() const { return index_of(writing_->base_offset()); }
   int64_t size_bytes() const;
+  // Returns the base offset of the first segment that has a transaction index file, or kNoOffset.
+  Offset first_with_txn_index() const;
 
   // Creates a segment without adding it to the list or creating its files.
   std::shared_ptr<Segment> make_segment(Offset base) const;

@@ -22,6 +22,9 @@ void add_checkpoint_entry(Checkpoint& checkpoint, std::string_view file, const T
   } else if (file == kCleanerFile) {
     const Offset end = CleanableLog::cleaned_end(log);
     if (end != kNoOffset) checkpoint[partition] = end;
+  } else if (file == kTxnIndexCheckpointFile) {
+    const Offset base = log.oldest_txn_index();
+    if (base != kNoOffset) checkpoint[partition] = base;
   } else if (log.start_offset() > log.oldest_segment()) {
     checkpoint[partition] = log.start_offset();
   }

@@ -94,6 +94,7 @@ bool ShardLogs::report_if_lost(const TopicPartition& partition) const {
     if (high_watermark == Offset(0)) continue;
     environment_.log.error("log {}/{} is missing although its high watermark was {}; creating an empty log", dir->path(),
                            directory_name(partition.topic, partition.partition), high_watermark);
+    dir->mark_records_lost();
     is_reported = true;
   }
   return is_reported;
@@ -130,6 +131,14 @@ Task<Result<void>> ShardLogs::make_directory(Creation& creation, bool in_batch) 
   const Result<void> made = co_await disk.create_directory(creation.path);
   if (!made && made.error().code() != ErrorCode::kAlreadyExists) co_return made;
   creation.found_directory = !made;
+  if (creation.found_directory) {
+    const Result<runtime::DirEntry> found = co_await disk.stat(creation.path);
+    if (!found || !found->is_directory) {
+      // Only this partition fails, because the disk works.
+      creation.result = fail(ErrorCode::kKafkaStorageError, fmt::format("{} is not a directory or a link to one", creation.path));
+      co_return Result<void>();
+    }
+  }
   if (!in_batch) WEIR_CO_CHECK(co_await disk.sync_directory(directories_[creation.dir].path()));
   if (creation.topic_id.is_zero()) co_return Result<void>();
   if (!in_batch) co_return co_await write_partition_metadata(disk, creation.path, creation.topic_id);
@@ -151,7 +160,7 @@ Task<Result<void>> ShardLogs::make_directories(ManagedDirectory& dir, const std:
   if (!sync_together) co_return Result<void>();
   WEIR_CO_CHECK(co_await dir.sync_volume());
   for (size_t i = 0; i < batch.size(); ++i) {
-    if (batch[i]->topic_id.is_zero()) continue;
+    if (!batch[i]->result || batch[i]->topic_id.is_zero()) continue;
     const std::string name = batch[i]->path + "/" + std::string(kPartitionMetadataFile);
     WEIR_CO_CHECK(co_await environment_.disk.rename(name + ".tmp", name));
     if (i % kPerTurn == kPerTurn - 1) co_await runtime::yield(environment_.executor);
@@ -169,6 +178,7 @@ Task<void> ShardLogs::create_batch(size_t index, std::vector<Creation*> batch) {
       creation.result = fail(ErrorCode::kKafkaStorageError, made.error().describe());
       continue;
     }
+    if (!creation.result) continue;
     Result<std::unique_ptr<Log>> log = fail(ErrorCode::kInternal);
     if (creation.found_directory)
       log = co_await Log::open(services(index), creation.path, creation.options, LogRecovery{});

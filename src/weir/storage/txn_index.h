@@ -28,6 +28,7 @@ class TxnIndex {
   // What the directory says about the file when the log is opened.
   void found(bool there) { in_file_ = there; }
   bool may_have_file() const { return in_file_.value_or(true); }
+  bool has_file() const { return in_file_.value_or(false); }
   void append(const AbortedTransaction& entry) { unwritten_.push_back(entry); }
   // All entries anew; there is no file of the old ones.
   void replace(std::vector<AbortedTransaction> entries) {

@@ -48,10 +48,10 @@ constexpr std::string_view kDoctorPage = R"(weir doctor: check a cluster for pro
 usage: weir doctor [options]
 
 Checks the controller quorum, advertised addresses, versions, clocks, offline and under-replicated partitions, disk
-space, journals, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it also
-checks resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows, stalled
-groups, and the groups and views whose unread records retention is about to delete. It also checks that every SQL job
-has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated.
+space, lost records, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it
+also checks resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows,
+stalled groups, and the groups and views whose unread records retention is about to delete. It also checks that every
+SQL job has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)

@@ -6,7 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/cli/cluster/sql_jobs.h"
-#include "weir/cli/doctor/journal.h"
+#include "weir/cli/doctor/log_directories.h"
 #include "weir/cli/doctor/served_certificate.h"
 
 namespace weir::cli {
@@ -33,7 +33,7 @@ int64_t integer_field_of(const codec::JsonValue& object, std::string_view name) 
   return field == nullptr ? -1 : field->whole.value_or(-1);
 }
 
-// Checks the journals and views of the node at `where`, and returns its id. Without `topics`, it reads only the jobs.
+// Checks the log directories and views of the node at `where`, and returns its id. Without `topics`, it reads only the jobs.
 // A guessed address may belong to another program or cluster.
 Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command::NodeArgs where,
                                         std::optional<BrokerId> expected, const std::vector<client::TopicPtr>* topics,
@@ -45,7 +45,7 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
     co_return fail(ErrorCode::kNotFound, fmt::format("{} belongs to another node", where.url));
   if (topics != nullptr) {
     const Result<std::string> metrics = co_await command::get_text_from_node(plain, where, "/metrics", kViewsTimeout);
-    check_journals(fmt::format("broker {}", id), metrics, report->findings);
+    check_log_directories(fmt::format("broker {}", id), metrics, report->findings);
   }
   const Result<codec::JsonValue> response = co_await command::get_from_node(plain, where, "/api/jobs", kViewsTimeout);
   std::optional<admin::SqlJobs> jobs = response ? parse_sql_jobs(*response) : std::nullopt;

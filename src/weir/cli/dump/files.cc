@@ -36,7 +36,7 @@ bool is_quorum_snapshot(std::string_view name) {
 
 bool is_checkpoint(std::string_view name) {
   return name == storage::kRecoveryPointFile || name == storage::kReplicationFile || name == storage::kLogStartFile ||
-         name == storage::kCleanerFile;
+         name == storage::kCleanerFile || name == storage::kTxnIndexCheckpointFile;
 }
 
 bool is_small_text(std::string_view name) {
