@@ -189,7 +189,8 @@ Task<void> load_without_txn_indexes(runtime::Environment* env, bool is_clean) {
   EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(3)));
 }
 
-// Without the indexes, read_committed consumers would receive aborted records.
+// Property: deleted transaction indexes are rebuilt, after a clean shutdown and after a crash. Fails if an aborted transaction is
+// missing, whose records read_committed consumers would receive.
 TEST(LogManagerRecovery, rebuilds_deleted_transaction_indexes) {
   SimWorld world(1);
   runtime::SimNode& node = world.add_node("broker");
