@@ -81,6 +81,19 @@ export const fill = (page, label, value) =>
     value,
   );
 
+// Waits for an element of the SQL editor, in the open dialog if there is one, and returns it. The editor is in a shadow root, whose
+// changes do not wake waitForSelector().
+export const in_editor = (page, selector = '.cm-content') =>
+  until(
+    page,
+    (selector) => {
+      const root = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document.querySelector('main');
+      return root.querySelector('.ed').shadowRoot.querySelector(selector);
+    },
+    `the editor has ${selector}`,
+    selector,
+  );
+
 // Waits until the text of the page's content matches.
 export const shows = (page, pattern) =>
   until(

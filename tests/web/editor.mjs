@@ -1,12 +1,12 @@
 // The dashboard editor, "Chart this", and the chart of a query result.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { check_page, click, fill, shows, submit } from './check_page.mjs';
+import { check_page, click, fill, in_editor, shows, submit } from './check_page.mjs';
 import { eventually, text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 
 const type_query = async (page, sql) => {
-  await (await page.waitForSelector('dialog .ed >>> .cm-content')).focus();
+  await (await in_editor(page)).focus();
   await with_control(page, 'a');
   await page.keyboard.press('Backspace');
   await page.keyboard.sendCharacter(sql);
@@ -81,7 +81,7 @@ describe('editor', () => {
     await fill(page, 'Title', 'A');
     await fill(page, 'Kind', 'number');
     await type_query(page, '  SELECT celsis FROM rooms');
-    await page.waitForSelector('.ed >>> .cm-wrong');
+    await in_editor(page, '.cm-wrong');
     assert.equal(await page.$eval('.ed >>> .cm-wrong', (mark) => mark.textContent), 'celsis');
     await type_query(page, 'SELECT 1); DROP VIEW rooms; SELECT (1');
     await shows(page, /Enter a single query/);

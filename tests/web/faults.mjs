@@ -1,7 +1,7 @@
 // What all pages do when the node is empty or gone, and with hostile text.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { check_page, shows } from './check_page.mjs';
+import { check_page, click, in_editor, shows } from './check_page.mjs';
 import { eventually, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 
@@ -55,6 +55,27 @@ describe('faults', () => {
     await node.produce('after.restart', [{ n: 1 }]);
     await shows(page, /after\.restart/);
     await until(page, () => !document.querySelector('main [role=alert]'), 'the notice is gone');
+  });
+
+  // Fails if a page shows an empty box without an explanation when the editor's download fails, or has no editor when it is slow.
+  test('the SQL editor arrives late or not at all', async () => {
+    const open_sql = (page) => open(page, 'sql');
+    const open_panel = (page) => click(page, 'Add panel');
+    for (const [path, show_editor] of [
+      ['/overview', open_sql],
+      ['/dashboards?edit', open_panel],
+    ]) {
+      for (const arrives of [true, false]) {
+        const page = await fixture.page(path);
+        await page.setRequestInterception(true);
+        const download = new Promise((requested) =>
+          page.on('request', (request) => (/\/editor-[^/]*\.js$/.test(request.url()) ? requested(request) : request.continue())),
+        );
+        await show_editor(page);
+        await (await download)[arrives ? 'continue' : 'abort']();
+        await (arrives ? in_editor(page) : shows(page, /could not be loaded/));
+      }
+    }
   });
 
   // Fails if any user data is interpreted as markup.

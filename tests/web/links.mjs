@@ -1,6 +1,7 @@
 // Console links and exported rows, on a real node. Neither may trigger an action that the user did not request.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { in_editor } from './check_page.mjs';
 import { text, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 
@@ -64,7 +65,7 @@ describe('links and CSV', () => {
   test('a plan changes nothing', async () => {
     const page = await fixture.page(link('SELECT id FROM items'));
     await has_rows(page);
-    await (await page.waitForSelector('.ed >>> .cm-content')).focus(); // the editor is loaded on demand
+    await (await in_editor(page)).focus(); // the editor is loaded on demand
     await page.keyboard.down('Control');
     await page.keyboard.press('End');
     await page.keyboard.up('Control');

@@ -4,16 +4,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { click } from './check_page.mjs';
+import { click, in_editor } from './check_page.mjs';
 import { eventually, Fixture, number, text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 
-const kEditor = '.ed >>> .cm-content';
 const kSource = 'topics.shop.events';
 
 const type = async (page, sql) => {
-  await page.waitForSelector(kEditor);
-  await page.click(kEditor);
+  await (await in_editor(page)).click();
   await page.keyboard.down('Control');
   await page.keyboard.press('a');
   await page.keyboard.up('Control');
@@ -116,7 +114,7 @@ describe('sql', () => {
     await page.reload();
     await until(page, () => document.querySelectorAll('.past .l').length === 2, 'both are listed');
     assert.deepEqual(await texts(page, '.past .l'), ['SELECT count(*) FROM carts', 'SELECT count(*) FROM conversion']);
-    await page.waitForSelector(kEditor);
+    await in_editor(page);
     await page.$$eval('.past .l', (all) => all[1].click());
     assert.equal(await editor_text(page), 'SELECT count(*) FROM conversion');
   });

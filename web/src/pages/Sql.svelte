@@ -1,6 +1,7 @@
 <!-- The SQL page: editor and results. The URL fragment is loaded into the editor, so a link can carry a query. -->
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
+  import LoadFailed from '../parts/LoadFailed.svelte';
   import SqlError from '../parts/SqlError.svelte';
   import { route } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
@@ -14,6 +15,7 @@
 
   let host: HTMLElement;
   let editor = $state.raw<Editor>();
+  let has_failed = $state(false);
 
   const run = () => {
     const { text, from } = editor!.chosen();
@@ -29,7 +31,7 @@
     void import('./sql/editor.js').then(({ edit }) => {
       if (gone) return;
       editor = edit(host, session.text, { relations: suggested_relations, columns: columns_of }, { changed: (text) => session.write(text), run });
-    });
+    }).catch(() => (has_failed = true));
     return () => {
       gone = true;
       editor?.destroy();
@@ -68,6 +70,7 @@
   <div class="desk">
     <h1 class="sr">SQL</h1>
     <div class="ed" bind:this={host} data-filter></div>
+    {#if has_failed}<LoadFailed />{/if}
     <div class="row acts">
       {#if session.running}<button class="b main" onclick={() => session.stop()}>Stop</button>
       {:else}<button class="b main" disabled={!editor} onclick={run}>Run</button>{/if}
