@@ -135,7 +135,9 @@ Task<Result<void>> ShardLogs::make_directory(Creation& creation, bool in_batch) 
     const Result<runtime::DirEntry> found = co_await disk.stat(creation.path);
     if (!found || !found->is_directory) {
       // Only this partition fails, because the disk works.
-      creation.result = fail(ErrorCode::kKafkaStorageError, fmt::format("{} is not a directory or a link to one", creation.path));
+      const std::string cause = found ? "" : ": " + found.error().describe();
+      creation.result =
+          fail(ErrorCode::kKafkaStorageError, fmt::format("{} is not a directory or a link to one{}", creation.path, cause));
       co_return Result<void>();
     }
   }
