@@ -66,6 +66,22 @@ describe('editor', () => {
   afterEach(() => fixture.close_pages());
   after(() => node.stop());
 
+  // Fails if the late close event of a dialog closes the next one.
+  test('a dialog opens right after another has closed', async () => {
+    const page = await fixture.page('/dashboards?edit');
+    await click(page, 'Settings and variables');
+    await page.waitForSelector('dialog[open]');
+    const title = await page.evaluate(async () => {
+      document.querySelector('dialog[open]').close();
+      await Promise.resolve();
+      const add = [...document.querySelectorAll('main button')].find((one) => one.textContent === 'Add panel');
+      add.click();
+      await new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)));
+      return document.querySelector('dialog[open] h2')?.textContent;
+    });
+    assert.equal(title, 'Add panel');
+  });
+
   // Fails if an action of the editor, or its undoing, is missing from the stored statement, or a caret points at the wrong word.
   test('builds a dashboard', async () => {
     const page = await fixture.page('/dashboards?edit');

@@ -1,5 +1,6 @@
 <!-- The menu of a panel: shows its SQL and its rows, and saves it as CSV or PNG. -->
 <script lang="ts">
+  import { on_close } from '../lib/dialog.js';
   import { plural } from '../lib/format.js';
   import { to_csv } from '../lib/query.js';
   import { href_of } from '../lib/route.svelte.js';
@@ -61,7 +62,7 @@
 </details>
 
 {#if shown}
-  <dialog use:modal aria-label="{shown} of {panel.title}" onclose={() => (shown = null)}>
+  <dialog use:modal aria-label="{shown} of {panel.title}" use:on_close={() => (shown = null)}>
     <form method="dialog" class="row">
       <h2>{panel.title}</h2>
       {#if shown === 'Rows'}

@@ -3,6 +3,7 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { announcer } from '../lib/announcer.svelte.js';
+  import { on_close } from '../lib/dialog.js';
   import { copy } from '../lib/save.js';
   import Field from './Field.svelte';
   import SqlError from './SqlError.svelte';
@@ -45,7 +46,7 @@
   };
 </script>
 
-<dialog bind:this={dialog} class:wide aria-labelledby="{id}-title" onclose={close} oncancel={(event) => is_running && event.preventDefault()}>
+<dialog bind:this={dialog} class:wide aria-labelledby="{id}-title" use:on_close={close} oncancel={(event) => is_running && event.preventDefault()}>
   <form onsubmit={submit}>
     <h2 id="{id}-title">{title}</h2>
     {@render children?.()}

@@ -1,6 +1,7 @@
 <!-- Confirms that a panel was added, and offers the next steps. -->
 <script lang="ts">
   import { base_path } from '../../lib/base_path.js';
+  import { on_close } from '../../lib/dialog.js';
   import { href_of } from '../../lib/route.svelte.js';
   import Warning from '../../parts/Warning.svelte';
   import type { Outcome } from './destination.svelte.js';
@@ -15,7 +16,7 @@
   });
 </script>
 
-<dialog bind:this={dialog} aria-labelledby="added-title" onclose={close}>
+<dialog bind:this={dialog} aria-labelledby="added-title" use:on_close={close}>
   <h2 id="added-title">The chart is on the dashboard {outcome.dashboard}</h2>
   <p>It updates as new records arrive.</p>
   <ul class="note">

@@ -1,6 +1,7 @@
 <!-- "Chart this": from a topic to a live panel without SQL. It is open while it is mounted. -->
 <script lang="ts">
   import { onDestroy, untrack } from 'svelte';
+  import { on_close } from '../../lib/dialog.js';
   import SqlError from '../../parts/SqlError.svelte';
   import Added from './Added.svelte';
   import ChartDialog from './ChartDialog.svelte';
@@ -31,7 +32,7 @@
 {:else if input && typeof input !== 'string' && !input.is_empty}
   <ChartDialog {input} {destination} added={(added) => (outcome = added)} close={() => outcome || close()} />
 {:else}
-  <dialog bind:this={dialog} aria-labelledby="chart-title" onclose={close}>
+  <dialog bind:this={dialog} aria-labelledby="chart-title" use:on_close={close}>
     <h2 id="chart-title">Chart {topic}</h2>
     {#if typeof input === 'string'}<SqlError error={input} />
     {:else}<p role="status">{input ? 'This topic has no records with fields yet. Produce a record or upload a file first.' : 'Reading the fields…'}</p>{/if}

@@ -1,5 +1,6 @@
 <!-- Shows the statement of the draft, to be copied or downloaded. -->
 <script lang="ts">
+  import { on_close } from '../../lib/dialog.js';
   import { copy, save } from '../../lib/save.js';
   import Code from '../../parts/Code.svelte';
 
@@ -10,7 +11,7 @@
   $effect(() => dialog.showModal());
 </script>
 
-<dialog bind:this={dialog} aria-labelledby="export-title" onclose={close}>
+<dialog bind:this={dialog} aria-labelledby="export-title" use:on_close={close}>
   <h2 id="export-title">Export</h2>
   <p class="note">Put this statement after its views in a file, and deploy the file with <code>weir sql load</code>.</p>
   <Code text={statement} label="Statement" />

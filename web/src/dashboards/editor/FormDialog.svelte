@@ -1,6 +1,7 @@
 <!-- A dialog that changes the draft. It is open while it is mounted, and asks before it discards changes. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
+  import { on_close } from '../../lib/dialog.js';
   import SqlError from '../../parts/SqlError.svelte';
 
   interface Props {
@@ -35,7 +36,7 @@
   };
 </script>
 
-<dialog bind:this={dialog} aria-labelledby="{id}-title" onclose={close} oncancel={cancel}>
+<dialog bind:this={dialog} aria-labelledby="{id}-title" use:on_close={close} oncancel={cancel}>
   <form bind:this={form} onsubmit={run} oninput={() => (error = null)}>
     <h2 id="{id}-title">{title}</h2>
     {@render children()}

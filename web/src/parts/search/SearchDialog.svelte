@@ -1,5 +1,6 @@
 <!-- Finds pages, topics, groups, nodes, SQL objects, subjects and users by name. -->
 <script lang="ts">
+  import { on_close } from '../../lib/dialog.js';
   import { count } from '../../lib/format.js';
   import { poll } from '../../lib/resource.svelte.js';
   import { pages, path_of, route, type PageName } from '../../lib/route.svelte.js';
@@ -63,7 +64,7 @@
   };
 </script>
 
-<dialog bind:this={dialog} class="search" aria-label="Search" onclose={close} onclick={({ target }) => target === dialog && dialog.close()}>
+<dialog bind:this={dialog} class="search" aria-label="Search" use:on_close={close} onclick={({ target }) => target === dialog && dialog.close()}>
   <input
     type="text"
     role="combobox"
