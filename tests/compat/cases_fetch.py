@@ -363,7 +363,7 @@ def behaviour_48_preferred_replica(t):
 @case()
 def behaviour_49_list_offsets(t):
     """Latest, earliest, largest timestamp, earliest local, latest tiered, earliest pending upload, and by time."""
-    name = t.topic()
+    name = t.topic(retention_ms=-1)
     start = 1700000000000
     empty = {special: t.list_offset(name, special, 11) for special in (-1, -2, -3, -4, -5, -6)}
     t.note("empty", {special: (part["ErrorCode"], part["Offset"], part["Timestamp"], part["LeaderEpoch"]) for special, part in empty.items()})
@@ -378,7 +378,7 @@ def behaviour_49_list_offsets(t):
         part = t.list_offset(name, when, 7)
         assert (part["ErrorCode"], part["Offset"], part["Timestamp"]) == (0, offset, stamp), (when - start, part)
         t.note(f"epoch at {when - start}", part["LeaderEpoch"])
-    compressed = t.topic("gzip")
+    compressed = t.topic("gzip", retention_ms=-1)
     t.produce(compressed, wire.batch([(None, b"a", (), 0), (None, b"b", (), 5000), (None, b"c", (), 1000)], "gzip", first_timestamp=start))
     part = t.list_offset(compressed, start + 1, 7)
     assert (part["Offset"], part["Timestamp"]) == (1, start + 5000), part

@@ -218,7 +218,7 @@ def java_log_dirs(t):
     """LogDirsCommand: the partition's size, no error, not a future log."""
     import json
     import wire
-    name = t.topic()
+    name = t.topic(retention_ms=-1)
     t.produce(name, wire.batch([(b"k", b"v")], first_timestamp=1700000000000))
     out = t.java("LogDirsCommand", "--describe", "--topic-list", name).out
     data = json.loads([line for line in out.splitlines() if line.startswith("{")][0])

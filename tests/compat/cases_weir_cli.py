@@ -36,7 +36,7 @@ def weir_cli_bench_groups_and_connections(t):
 @case()
 def weir_cli_json_there_and_back(t):
     """consume --json into produce --input json gives the same records, bytes that are no text included."""
-    first, second = t.topic("a", partitions=2), t.topic("b", partitions=2)
+    first, second = t.topic("a", partitions=2, retention_ms=-1), t.topic("b", partitions=2, retention_ms=-1)
     lines = "".join(json.dumps(one) + "\n" for one in (
         {"key": "k", "value": "v", "headers": [{"key": "h", "value": "1"}], "timestamp": 1700000000000},
         {"key_base64": "/wA=", "value": None, "timestamp": 1700000000001},

@@ -21,6 +21,8 @@ PEER = os.path.join(ROOT, "tests", "peers", "kafka")
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "weir")
 
 CASES = []
+# A time limit only ends a case that hangs. The Java tools are several times slower on a busy machine.
+BUSY_FACTOR = 3
 
 
 class Skip(Exception):
@@ -34,10 +36,10 @@ class Case:
 
 
 def case(limit=30, smoke=True, settings=(), needs=None):
-    """Marks a function as a case. `limit` is its time in seconds; `smoke` whether the short suite has it; `settings` are options
+    """Marks a function as a case. `limit` is its time in seconds on an idle machine; `smoke` whether the short suite has it; `settings` are options
     that both brokers must run with (they get brokers of their own); `needs` names the client program, made before the first case."""
     def mark(function):
-        CASES.append(Case(function, limit, smoke, settings, needs))
+        CASES.append(Case(function, limit * BUSY_FACTOR, smoke, settings, needs))
         return function
     return mark
 
