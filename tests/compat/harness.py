@@ -36,8 +36,9 @@ class Case:
 
 
 def case(limit=30, smoke=True, settings=(), needs=None):
-    """Marks a function as a case. `limit` is its time in seconds on an idle machine; `smoke` whether the short suite has it; `settings` are options
-    that both brokers must run with (they get brokers of their own); `needs` names the client program, made before the first case."""
+    """Marks a function as a case. `limit` is its time in seconds on an idle machine; `smoke` whether the short suite has it;
+    `settings` are options that both brokers must run with (they get brokers of their own); `needs` names the client program, made
+    before the first case."""
     def mark(function):
         CASES.append(Case(function, limit * BUSY_FACTOR, smoke, settings, needs))
         return function
