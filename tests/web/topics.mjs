@@ -50,6 +50,18 @@ describe('topics', () => {
     await shows(page, /The upload is incomplete\. record 2[^]*Stored 1 record in broken/);
   });
 
+  // Fails if a search needs the histogram, which such a topic does not have.
+  test('searches a topic without timestamps', async () => {
+    await node.weir(['topic', 'create', 'untimed']);
+    const lines = [1, 2, 3].map((n) => JSON.stringify({ value: JSON.stringify({ n }), timestamp: -1 }) + '\n');
+    await node.weir(['produce', 'untimed', '--input', 'json'], lines.join(''));
+    assert.equal((await fixture.ask('/api/topics/untimed?buckets=4')).histogram, null);
+    const page = await fixture.page('/topics/untimed');
+    await page.type('.where input', 'n > 1\n');
+    await shows(page, /2 found in all 3/);
+    await node.weir(['topic', 'delete', 'untimed', '--yes']);
+  });
+
   // Fails if an action or its equivalent command does something else than the dialog says, or data is deleted without the name.
   test('manages a topic, and the equivalent commands do the same', async () => {
     const page = await fixture.page('/topics');

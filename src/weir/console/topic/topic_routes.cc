@@ -25,6 +25,8 @@ Result<int64_t> parse_number(std::string_view name, std::string_view text) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be a nonnegative integer, not \"{}\"", name, text));
 }
 
+int64_t saturated_sum(int64_t value, int64_t positive) { return std::min(value, INT64_MAX - positive) + positive; }
+
 // "0:120,1:77": partitions and offsets.
 std::string format_offsets(const PartitionOffsets& offsets) {
   std::string text;
@@ -122,6 +124,34 @@ Task<Result<PartitionOffsets>> TopicRoutes::offsets_at(std::string topic, Timest
   co_return offsets;
 }
 
+Task<Result<TimestampMs>> TopicRoutes::time_after_all(std::string topic, const OffsetRanges* spans) {
+  client::Admin admin(cluster_);
+  WEIR_CO_TRY(const std::vector<client::PartitionOffset> newest,
+              co_await admin.list_offsets(topic, {}, client::kMaxTimestamp, patience()));
+  TimestampMs until = 0;
+  bool is_complete = true;
+  for (const client::PartitionOffset& one : newest) {
+    until = std::max(until, saturated_sum(one.timestamp, 1));
+    const auto span = spans->find(one.partition);
+    if (one.timestamp < 0 && span != spans->end() && span->second.begin < span->second.end) is_complete = false;
+  }
+  if (is_complete) co_return until;
+  // A broker returns no largest timestamp while its record is above the high watermark, which is common in a busy partition.
+  // So search for later records, in growing steps from the current time.
+  until = std::max(until, cluster_.environment().clock.wall_ms() + 1);
+  for (int64_t step_ms = 1; until < INT64_MAX; step_ms = saturated_sum(step_ms, step_ms)) {
+    WEIR_CO_TRY(const std::vector<client::PartitionOffset> later, co_await admin.list_offsets(topic, {}, until, patience()));
+    TimestampMs latest = kNoTimestamp;
+    for (const client::PartitionOffset& one : later) {
+      const auto span = spans->find(one.partition);
+      if (span != spans->end() && one.offset < span->second.end) latest = std::max(latest, one.timestamp);
+    }
+    if (latest < until) break;
+    until = saturated_sum(latest, step_ms);
+  }
+  co_return until;
+}
+
 // A histogram of record counts over equal time intervals.
 Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, const OffsetRanges* spans,
                                                          const http::Request* request) {
@@ -131,12 +161,9 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
   WEIR_CO_TRY(const size_t buckets, parse_limit(*requested, kBucketsMax));
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
-  WEIR_CO_TRY(const std::vector<client::PartitionOffset> newest,
-              co_await admin.list_offsets(topic, {}, client::kMaxTimestamp, patience()));
+  WEIR_CO_TRY(TimestampMs until, co_await time_after_all(topic, spans));
   TimestampMs since = INT64_MAX;
-  TimestampMs until = 0;
   for (const client::PartitionOffset& one : oldest) since = one.timestamp >= 0 ? std::min(since, one.timestamp) : since;
-  for (const client::PartitionOffset& one : newest) until = std::max(until, one.timestamp + 1);
   if (const std::string* const text = request->parameter("since")) {
     WEIR_CO_TRY(const int64_t time, parse_number("since", *text));
     since = std::max(since, time);

@@ -28,6 +28,8 @@ class TopicRoutes {
   Task<Result<OffsetRanges>> spans(std::string topic);
   // The first offset at or after `time` in each partition, or else its end offset.
   Task<Result<PartitionOffsets>> offsets_at(std::string topic, TimestampMs time, const OffsetRanges* spans);
+  // A time after the timestamps of all records in `spans`.
+  Task<Result<TimestampMs>> time_after_all(std::string topic, const OffsetRanges* spans);
   Task<Result<std::string>> records_over_time(std::string topic, const OffsetRanges* spans, const http::Request* request);
 
   client::Cluster& cluster_;

@@ -83,6 +83,24 @@ TEST_F(TopicRoutesTest, one_record) {
   EXPECT_EQ(get("/api/topics/shop.events/records/5/0").status, 404);
 }
 
+// Property: the histogram counts every record, also if the broker returns no largest timestamp. Fails if it is null or ends
+// early, so that the console's search misses records.
+TEST_F(TopicRoutesTest, histogram_without_the_largest_timestamp) {
+  const auto counted = [&] {
+    const codec::JsonValue response = read("?buckets=4");
+    int64_t count = 0;
+    if (const codec::JsonValue* const buckets = response.field("histogram")->field("records")) {
+      for (const codec::JsonValue& bucket : buckets->items) count += bucket.whole.value_or(0);
+    }
+    return count;
+  };
+  for (size_t i = 0; i < 10; ++i) write(i % 2, "a");
+  EXPECT_EQ(counted(), 10);
+  constexpr int64_t kYear2100 = 4'102'444'800'000;
+  for (int64_t i = 0; i < 100; ++i) broker.append_keyed("shop.events", 0, kYear2100 + i * 1000, "k", "b");
+  EXPECT_EQ(counted(), 110);
+}
+
 // Property: a topic reports its offset ranges, and invalid requests get a helpful error.
 TEST_F(TopicRoutesTest, reports_offset_ranges_and_invalid_parameters) {
   write(0, "a");

@@ -188,6 +188,9 @@ class SourceServer {
           partition.error_code = ErrorCode::kUnknownTopicOrPartition;
         else
           partition.offset = offset_at(*log, requested.timestamp);
+        // The largest timestamp is never returned, as if its record were above the high watermark.
+        if (log != nullptr && requested.timestamp >= 0 && partition.offset != kNoOffset)
+          partition.timestamp = log->batches.at(partition.offset.value()).timestamp_ms;
       }
     }
     return response;

@@ -74,7 +74,7 @@
   const older = () => {
     if (!finds && search.more && !search.running) void search.load_more();
   };
-  const is_empty = $derived(!search.running && search.histogram == null && search.error == null && !search.found.length);
+  const is_empty = $derived(!search.running && search.histogram == null && !search.total && search.error == null && !search.found.length);
   const looked_at = $derived.by(() => {
     const is_all = !search.running && !search.more && search.done >= search.total;
     return `${is_all ? 'all' : `${short(search.done)} of`} ${short(search.total)}`;

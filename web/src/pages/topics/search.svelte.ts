@@ -50,7 +50,8 @@ export class Search {
   error = $state<string | null>(null);
   done = $state(0); // records scanned
   took = $state(0); // ms
-  histogram = $state.raw<Histogram | null>(null);
+  total = $state(0); // records in the topic or the selected partition
+  histogram = $state.raw<Histogram | null>(null); // null if no record has a timestamp
   reached = $state<number | null>(null); // newest first: all records from this time on have been scanned
 
   #stop = new AbortController();
@@ -63,10 +64,6 @@ export class Search {
 
   constructor(topic: string) {
     this.topic = topic;
-  }
-
-  get total(): number {
-    return (this.histogram?.records ?? []).reduce((sum, count) => sum + count, 0);
   }
 
   async begin(params: SearchParams): Promise<void> {
@@ -92,7 +89,10 @@ export class Search {
       [this.running, this.error] = [false, topic.error];
       return;
     }
-    this.histogram = topic.value.histogram;
+    const { histogram, partitions } = topic.value;
+    const selected = partitions.filter(({ partition }) => !params.partition || String(partition) === params.partition);
+    this.histogram = histogram;
+    this.total = (histogram?.records ?? selected.map(({ first, next }) => next - first)).reduce((sum, count) => sum + count, 0);
     [this.#part, this.#returned] = [this.histogram?.records.length ?? 0, 0];
     await this.load_more();
   }
@@ -111,7 +111,7 @@ export class Search {
     const began = performance.now();
     const { where, start } = this.params;
     if (!where.trim()) await this.#read(stop);
-    else if (start === 'newest') await this.#search_backward(stop);
+    else if (start === 'newest' && (this.histogram || !this.total)) await this.#search_backward(stop);
     else await this.#search_forward(stop);
     if (stop.aborted) return;
     this.took += performance.now() - began;
