@@ -50,16 +50,18 @@ describe('topics', () => {
     await shows(page, /The upload is incomplete\. record 2[^]*Stored 1 record in broken/);
   });
 
-  // Fails if a search needs the histogram, which such a topic does not have.
-  test('searches a topic without timestamps', async () => {
-    await node.weir(['topic', 'create', 'untimed']);
-    const lines = [1, 2, 3].map((n) => JSON.stringify({ value: JSON.stringify({ n }), timestamp: -1 }) + '\n');
-    await node.weir(['produce', 'untimed', '--input', 'json'], lines.join(''));
-    assert.equal((await fixture.ask('/api/topics/untimed?buckets=4')).histogram, null);
-    const page = await fixture.page('/topics/untimed');
+  // Fails if a search needs the histogram, which is null if no record has a timestamp. Weir's producers always set one.
+  test('searches a topic without a histogram', async () => {
+    await node.produce('untimed', [{ n: 1 }, { n: 2 }, { n: 3 }]);
+    const body = JSON.stringify(await fixture.ask('/api/topics/untimed'));
+    const page = await fixture.page('/topics');
+    await page.setRequestInterception(true);
+    page.on('request', (request) => (/\?buckets=/.test(request.url()) ? request.respond({ body }) : request.continue()));
+    await page.goto(fixture.url + '/topics/untimed');
+    await shows(page, /3 of 3 records/);
     await page.type('.where input', 'n > 1\n');
     await shows(page, /2 found in all 3/);
-    await node.weir(['topic', 'delete', 'untimed', '--yes']);
+    await node.weir(['topic', 'delete', 'untimed']);
   });
 
   // Fails if an action or its equivalent command does something else than the dialog says, or data is deleted without the name.
