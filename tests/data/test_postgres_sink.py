@@ -433,6 +433,9 @@ class SinkTest(PostgresTest):
                     if parent in status.read_text():
                         sql_process = int(status.parent.name)
             os.kill(sql_process, signal.SIGSTOP)
+            # The signal takes effect later. A thread that still ran when the lock is released would complete the commit.
+            threads = Path(f"/proc/{sql_process}/task")
+            self.eventually(lambda: all("\nState:\tT" in one.read_text() for one in threads.glob("*/status")), True)
         try:
             second.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2), (3)")
             second.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
