@@ -1,0 +1,1 @@
+"""The harness of every test that starts a process. See README.md."""
