@@ -1,0 +1,52 @@
+"""Installs pinned packages from PyPI and conda-forge below ~/.cache/weir, on their first use."""
+
+import fcntl
+import hashlib
+import os
+import shutil
+import site
+import subprocess
+import sys
+import sysconfig
+import unittest
+from pathlib import Path
+
+
+def install_once(name, install):
+    """Returns the directory `name` in the cache. Unless it is complete, one process at a time calls install(directory)."""
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "weir"
+    cache.mkdir(parents=True, exist_ok=True)
+    home = cache / name
+    with (cache / f"{name}.lock").open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (home / "complete").exists():
+            shutil.rmtree(home, ignore_errors=True)
+            install(home)
+            (home / "complete").touch()
+    return home
+
+
+def require(version, *names):
+    """Makes packages from PyPI importable. All have this version, except those that are written as NAME==VERSION."""
+    packages = [name if "==" in name else f"{name}=={version}" for name in names]
+
+    def install(home):
+        subprocess.run([sys.executable, "-m", "venv", home], check=True)
+        subprocess.run([home / "bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", *packages], check=True)
+
+    # Two tests can begin their lists with the same package.
+    digest = hashlib.sha256(" ".join(packages).encode()).hexdigest()[:8]
+    home = install_once(f"{names[0]}-{version}-{digest}-{sys.implementation.cache_tag}", install)
+    site.addsitedir(sysconfig.get_path("purelib", "venv", {"base": home}))
+
+
+def require_program(package, version, program):
+    """Returns the path of `program`. Skips the test if it is not installed and there is no micromamba."""
+
+    def install(home):
+        if shutil.which("micromamba") is None:
+            raise unittest.SkipTest(f"micromamba is needed to install {package}")
+        create = ["micromamba", "create", "--quiet", "-y", "-p", home, "--override-channels", "-c", "conda-forge"]
+        subprocess.run([*create, f"{package}={version}"], check=True)
+
+    return install_once(f"{package}-{version}", install) / "bin" / program

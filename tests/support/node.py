@@ -1,0 +1,224 @@
+"""A real node, its state as clients see it, and the base class of tests that start one."""
+
+import contextlib
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+from pathlib import Path
+
+from .mail import MailServer
+from .ports import free_ports
+from .server import PORTS_PER_NODE, Server, serve_command, weir_program
+from .waiting import WAIT_SECONDS, Failure, eventually
+
+# WEIR_LONG=1 selects more rounds and further scenarios. Define those under `if IS_LONG:`, because a skip fails in CI.
+IS_LONG = os.environ.get("WEIR_LONG") == "1"
+# Nothing may expire, however old the timestamps of a test's records are.
+NO_RETENTION = ("log.retention.ms=-1", "offsets.retention.minutes=2147483647")
+NO_COMPACTION = f"log.cleaner.min.compaction.lag.ms={2**62}"
+
+
+def private_environment(home):
+    """The environment without the user's profiles and options. A node reads every WEIR_* variable as an option."""
+    kept = {name: value for name, value in os.environ.items() if not name.startswith("WEIR_") or name.startswith("WEIR_SHARDS")}
+    return kept | dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME"), str(home))
+
+
+class Node(Server):
+    """`weir serve` with its data and log in the directory `work`. Its ports stay the same across restarts.
+
+    Each start reads `weir`, `arguments`, `overrides` and `server_environment` again. Leaving a `with` block kills the node.
+    """
+
+    default_overrides = (*NO_RETENTION, NO_COMPACTION)
+
+    def __init__(self, weir, work, overrides=(), environment=None, mail=None):
+        """Does not start the node. weir=None means $WEIR. Each override is "option=value". `mail` is a shared MailServer."""
+        self.weir, self.work = os.path.abspath(weir or weir_program()), Path(work)
+        self.arguments, self.overrides = [], list(overrides)
+        self.environment = private_environment(work)
+        self.server_environment = self.environment | (environment or {})
+        self.mail, self.owns_mail = mail or MailServer(), mail is None
+        self.has_relay = True
+        self.port = free_ports(PORTS_PER_NODE)
+        super().__init__(self.work / "log")
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, _type, error, _traceback):
+        if isinstance(error, Exception):
+            print(self.log_tail(), file=sys.stderr)
+        self.stop(signal.SIGKILL)
+        if self.owns_mail:
+            self.mail.server_close()
+
+    @property
+    def bootstrap(self):
+        return f"127.0.0.1:{self.port}"
+
+    @property
+    def url(self):
+        return f"http://127.0.0.1:{self.port + 2}"
+
+    def relay_overrides(self):
+        relay = [f"weir.smtp.url=smtp://127.0.0.1:{self.mail.server_address[1]}", "weir.smtp.from=weir@shop.example"]
+        return relay if self.has_relay else []
+
+    def command_line(self):
+        overrides = [*self.default_overrides, *self.relay_overrides(), *self.overrides]
+        return serve_command(self.port, *self.arguments, data=self.work / "data", overrides=overrides, weir=self.weir)
+
+    def launch(self, *arguments):
+        self.popen_options["env"] = self.server_environment
+        return super().launch(*arguments)
+
+    def is_ready(self):
+        return self.request("/views")
+
+    def restart(self, how=signal.SIGKILL):
+        self.stop(how)
+        self.start()
+
+    def request(self, path, body=None):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        try:
+            with opener.open(self.url + path, body and body.encode(), timeout=WAIT_SECONDS) as response:
+                # Numbers stay as they were written: 1.50 is not 1.5.
+                return json.load(response, parse_float=str)
+        except urllib.error.HTTPError as error:
+            raise Failure(f"{path}: {error.code} {error.read().decode().strip()}") from error
+
+    def command(self, *words):
+        """Runs a weir command that must succeed, and returns its standard output."""
+        return self.run(*words).stdout
+
+    def run(self, *words):
+        address = ["--url", self.url] if words[0] == "sql" else ["--bootstrap-server", self.bootstrap]
+        done = subprocess.run(
+            [self.weir, *words, *address], stdin=subprocess.DEVNULL, capture_output=True, text=True, env=self.environment
+        )
+        if done.returncode != 0:
+            raise Failure(f"weir {' '.join(map(str, words))}: {done.stderr.strip()}")
+        return done
+
+    def sql(self, text):
+        return self.request("/sql", text)["results"][-1]
+
+    def produce(self, topic, records):
+        self.request(f"/topics/{topic}?envelope=true", "\n".join(map(json.dumps, records)))
+
+    def objects(self):
+        return {entry["name"]: entry for entry in self.request("/views")["objects"]}
+
+    def rows(self, view):
+        return sorted(json.dumps(row, ensure_ascii=False) for row in self.sql(f"SELECT * FROM {view}")["rows"])
+
+    def firings(self, alert):
+        fields = ("id", "state", "row", "appeared", "due")
+        firings = self.request(f"/api/firings?alert={alert}")["firings"]
+        return sorted(json.dumps([firing[field] for field in fields]) for firing in firings)
+
+    def sink_records(self, topic):
+        """(key, value) of the committed records; the value of a tombstone is None."""
+        lines = self.command("consume", topic, "--read-committed", "--json").splitlines()
+        return [(record["key"], record["value"]) for record in map(json.loads, lines)]
+
+    def sink_rows(self, topic):
+        """Every record without a key, so that duplicates are visible, and the latest value of each key."""
+        records = self.sink_records(topic)
+        newest = {json.dumps(key): value for key, value in records if key is not None}
+        rows = [json.dumps(value, ensure_ascii=False) for key, value in records if key is None]
+        return sorted(rows + [f"{key} {json.dumps(value, ensure_ascii=False)}" for key, value in newest.items() if value])
+
+    def mails(self):
+        return sorted(f"{mail['Message-ID']} {mail['To']} {mail['Subject']}" for mail in self.mail.messages)
+
+    def psql_command(self, *options):
+        address = ["-h", "127.0.0.1", "-p", str(self.port + 3)]
+        return ["psql", "-XAt", "-v", "ON_ERROR_STOP=1", *address, "-U", "me", "weir", *options]
+
+    def psql(self, *statements):
+        """Runs the statements in one session. Returns the completed process, whose stderr has the warnings and errors."""
+        options = [word for statement in statements for word in ("-c", statement)]
+        return subprocess.run(self.psql_command("-q", *options), capture_output=True, text=True, timeout=WAIT_SECONDS)
+
+    def query(self, *statements):
+        """The lines that psql prints. Raises Failure on an error."""
+        done = self.psql(*statements)
+        if done.returncode != 0:
+            raise Failure(done.stderr)
+        return done.stdout.splitlines()
+
+    def create_topic(self, topic, partitions=1):
+        self.command("topic", "create", topic, "--partitions", str(partitions))
+
+    def produce_lines(self, topic, lines):
+        command = [self.weir, "produce", topic, "--bootstrap-server", self.bootstrap]
+        text = "".join(line + "\n" for line in lines)
+        subprocess.run(command, input=text, text=True, check=True, capture_output=True, env=self.environment)
+
+    def wait_for_views(self):
+        """Waits until every view is up to date."""
+        eventually(
+            lambda: [entry for entry in self.objects().values() if entry["state"] != "up to date"],
+            [],
+            what="the views to catch up",
+        )
+
+
+class SqlRunner(Node):
+    """`weir sql run`. Its `arguments` name the file and the brokers."""
+
+    def command_line(self):
+        overrides = [f"weir.postgres.listener=127.0.0.1:{self.port + 3}", *self.relay_overrides(), *self.overrides]
+        words = ["sql", "run", *self.arguments, "--state-dir", self.work / "data", "--http", f"127.0.0.1:{self.port + 2}"]
+        return [self.weir, *words, *(word for override in overrides for word in ("--override", override))]
+
+
+def temporary_directory():
+    return tempfile.TemporaryDirectory(prefix="weir-test-", ignore_cleanup_errors=True)
+
+
+@contextlib.contextmanager
+def running_node(weir=None, overrides=()):
+    with temporary_directory() as work, Node(weir, work, overrides) as node:
+        node.start()
+        yield node
+
+
+class NodeTest(unittest.TestCase):
+    def run(self, result=None):
+        self._result = result or self.defaultTestResult()
+        return super().run(self._result)
+
+    def show_log_on_failure(self, server):
+        """Returns `server`. Call this after registering the cleanup that deletes its log."""
+
+        def failure_count():
+            return len(self._result.failures) + len(self._result.errors)
+
+        def show(count_before):
+            if failure_count() > count_before:
+                print(f"\n{self.id()} failed\n{server.log_tail()}", file=sys.stderr)
+
+        self.addCleanup(show, failure_count())
+        return server
+
+    def new_node(self, *overrides, node_class=Node):
+        """A node that has not been started, and is removed after the test. Each override is "option=value"."""
+        work = self.enterContext(temporary_directory())
+        return self.show_log_on_failure(self.enterContext(node_class(None, work, overrides)))
+
+    def start_node(self, *overrides):
+        node = self.new_node(*overrides)
+        node.start()
+        return node
+
+    eventually = staticmethod(eventually)
