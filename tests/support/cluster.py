@@ -11,6 +11,7 @@ from pathlib import Path
 
 from .mail import MailServer
 from .node import NO_RETENTION, Node, NodeTest, SqlRunner, temporary_directory
+from .server import weir_program
 from .waiting import Failure, eventually
 
 # eventually() during a failover, where the error of a node counts as a wrong value.
@@ -67,7 +68,7 @@ class Members:
     """A context manager for processes with one mail server. members[0] is named "1"."""
 
     def __init__(self, overrides=(), weir=None):
-        self.weir = weir
+        self.weir = os.path.abspath(weir or weir_program())
         self.overrides = overrides
         self.directory = temporary_directory()
         self.work = Path(self.directory.name)
@@ -175,6 +176,8 @@ class Group(Members):
 
 
 class ClusterTest(NodeTest):
+    expect = staticmethod(retry)
+
     def manage(self, members):
         """Removes a Cluster or Group after the test. With $WEIR_LOGS, the logs are copied to that directory."""
         return self.show_log_on_failure(self.enterContext(members))

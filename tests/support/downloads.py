@@ -26,13 +26,20 @@ def install_once(name, install):
     return home
 
 
+def create_environment(home, *options):
+    subprocess.run([sys.executable, "-m", "venv", *options, home], check=True)
+
+
 def require(version, *names):
     """Makes packages from PyPI importable. All have this version, except those that are written as NAME==VERSION."""
     packages = [name if "==" in name else f"{name}=={version}" for name in names]
 
     def install(home):
-        subprocess.run([sys.executable, "-m", "venv", home], check=True)
-        subprocess.run([home / "bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", *packages], check=True)
+        # The environments share one pip, which takes seconds to install.
+        pip = install_once(f"pip-{sys.implementation.cache_tag}", create_environment) / "bin/python"
+        create_environment(home, "--without-pip")
+        options = ["--quiet", "--disable-pip-version-check", "--only-binary", ":all:"]
+        subprocess.run([pip, "-m", "pip", "--python", home / "bin/python", "install", *options, *packages], check=True)
 
     # Two tests can begin their lists with the same package.
     digest = hashlib.sha256(" ".join(packages).encode()).hexdigest()[:8]

@@ -13,7 +13,7 @@ import urllib.request
 from pathlib import Path
 
 from .mail import MailServer
-from .ports import free_ports
+from .ports import free_ports, is_listening
 from .server import PORTS_PER_NODE, Server, serve_command, weir_program
 from .waiting import WAIT_SECONDS, Failure, eventually
 
@@ -182,6 +182,20 @@ class SqlRunner(Node):
         return [self.weir, *words, *(word for override in overrides for word in ("--override", override))]
 
 
+class Program(Server):
+    """Another server, which is ready when it listens on `port`."""
+
+    def __init__(self, command, port, log_path, **popen_options):
+        super().__init__(log_path, **popen_options)
+        self.command, self.port = command, port
+
+    def command_line(self):
+        return self.command
+
+    def is_ready(self):
+        return is_listening(self.port)
+
+
 def temporary_directory():
     return tempfile.TemporaryDirectory(prefix="weir-test-", ignore_cleanup_errors=True)
 
@@ -194,6 +208,8 @@ def running_node(weir=None, overrides=()):
 
 
 class NodeTest(unittest.TestCase):
+    eventually = staticmethod(eventually)
+
     def run(self, result=None):
         self._result = result or self.defaultTestResult()
         return super().run(self._result)
@@ -216,9 +232,17 @@ class NodeTest(unittest.TestCase):
         work = self.enterContext(temporary_directory())
         return self.show_log_on_failure(self.enterContext(node_class(None, work, overrides)))
 
-    def start_node(self, *overrides):
-        node = self.new_node(*overrides)
+    def start_node(self, *overrides, node_class=Node, arguments=()):
+        node = self.new_node(*overrides, node_class=node_class)
+        node.arguments += arguments
         node.start()
         return node
 
-    eventually = staticmethod(eventually)
+    def start_sql_runner(self, file, bootstrap):
+        return self.start_node(node_class=SqlRunner, arguments=[file, "--bootstrap-server", bootstrap])
+
+    def start_program(self, command, port, **popen_options):
+        program = Program(command, port, Path(self.enterContext(temporary_directory()), "log"), **popen_options)
+        self.addCleanup(program.stop, signal.SIGKILL)
+        self.show_log_on_failure(program).start()
+        return program

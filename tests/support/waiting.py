@@ -11,14 +11,14 @@ class Failure(AssertionError):
     """A node returned an error, or a condition did not occur."""
 
 
-def eventually(read, expected=_ANY_TRUE_VALUE, *, what=None, ignoring=()):
+def eventually(read, expected=_ANY_TRUE_VALUE, *, what=None, ignoring=(), poll_seconds=POLL_SECONDS):
     """Calls read() until it returns `expected`, or any true value if that is omitted, and returns the value.
 
     An exception of the types in `ignoring` counts as a wrong value. `what` names the condition in the failure: a string, or a
     function that returns one.
     """
     deadline = time.monotonic() + WAIT_SECONDS
-    interval, longest = POLL_SECONDS
+    interval, longest = poll_seconds
     while True:
         try:
             actual = read()
