@@ -2,15 +2,16 @@
 
 # ruff: noqa: E402
 
-from support import WAIT_SECONDS, require
+from support.pins import require_pinned
+from support.waiting import WAIT_SECONDS
 
-require("2.16.1", "confluent-kafka[avro,json,protobuf]")
+require_pinned("confluent-kafka")
 
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 
 def connection(node):
-    return {"bootstrap.servers": f"127.0.0.1:{node.port}", "enable.metrics.push": False}
+    return {"bootstrap.servers": node.bootstrap, "enable.metrics.push": False}
 
 
 def produce(node, topic, records):

@@ -6,18 +6,17 @@ import re
 import tempfile
 from pathlib import Path
 
-from support import Failure, NodeTest, require
+from support.node import NodeTest
+from support.pins import require_pinned
+from support.waiting import Failure
 
 # Neither the node nor a reader may use the credentials or the endpoint of whoever runs the tests.
 for variable in [name for name in os.environ if name.startswith("AWS_")]:
     del os.environ[variable]
 os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 
-require("27.0.0", "pyarrow")
-require("0.12.0", "pyiceberg")
-require("1.5.5", "duckdb")
+require_pinned("pyarrow", "pyiceberg", "duckdb")
 
-IS_LONG = os.environ.get("WEIR_LONG") == "1"
 MANUAL = Path(__file__).resolve().parents[2] / "docs/lake.md"
 
 

@@ -3,7 +3,7 @@
 import socket
 import struct
 
-from support import WAIT_SECONDS
+from support.waiting import WAIT_SECONDS
 
 PING = b"\xc0\x00"
 PINGRESP = (0xD0, b"")

@@ -7,7 +7,9 @@ import subprocess
 import urllib.request
 
 from mqtt_client import Client
-from support import WAIT_SECONDS, Failure, NodeTest, free_ports
+from support.node import NodeTest
+from support.ports import free_ports
+from support.waiting import WAIT_SECONDS, Failure
 
 
 def mosquitto_pub(port, *options, lines=None):
@@ -21,11 +23,6 @@ class MqttTest(NodeTest):
 
     def start(self, *overrides):
         self.node = self.start_node(f"weir.mqtt.listener=localhost:{self.port}", *overrides)
-
-    def spawn(self, *command, log=subprocess.DEVNULL):
-        process = self.enterContext(subprocess.Popen(command, stdout=log, stderr=log))
-        self.addCleanup(process.kill)
-        return process
 
     def open(self, **options):
         return self.enterContext(contextlib.closing(Client(self.port, **options)))

@@ -3,8 +3,8 @@
 import contextlib
 import subprocess
 
-from postgres_support import PostgresTest, running_postgres
-from support import Failure
+from support.postgres import PostgresTest, running_postgres
+from support.waiting import Failure
 
 
 class PostgresSourceTest(PostgresTest):
@@ -13,6 +13,7 @@ class PostgresSourceTest(PostgresTest):
         cls.server = cls.enterClassContext(running_postgres("max_replication_slots=40"))
 
     def setUp(self):
+        self.show_log_on_failure(self.server)
         self.database = self.id().rpartition(".")[2]
         self.server.query(f"CREATE DATABASE {self.database}")
         self.node = self.start_node()

@@ -2,15 +2,13 @@
 
 import base64
 import json
-import os
-import signal
-import subprocess
-import tempfile
 import urllib.error
 import urllib.request
-from pathlib import Path
 
-from support import WAIT_SECONDS, NodeTest, free_ports
+from support.node import NodeTest
+from support.ports import free_ports
+from support.secure_node import OwnedNode
+from support.waiting import WAIT_SECONDS
 
 CONTENT_TYPE = "application/vnd.schemaregistry.v1+json"
 
@@ -51,53 +49,10 @@ class Client:
         return answer if isinstance(answer, str) else answer["id"]
 
 
-class Server:
-    """A node with any arguments. It keeps its ports across restarts; the last is weir.registry.listener."""
-
-    def __init__(self, work, arguments, scheme):
-        self.work, self.port = work, free_ports(5)
-        self.url = f"{scheme}://127.0.0.1:{self.port + 4}"
-        self.environment = {**os.environ, "HOME": str(work), "XDG_CONFIG_HOME": str(work), "XDG_STATE_HOME": str(work)}
-        self.arguments = ["--port", str(self.port), "--override", f"weir.registry.listener={self.url}", *arguments]
-        self.process = None
-
-    def start(self):
-        with open(self.work / "log", "w") as log:
-            command = [os.environ["WEIR"], "serve", "--data-dir", self.work / "data", *self.arguments]
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=self.environment)
-
-    def is_ready(self):
-        log = (self.work / "log").read_text()
-        assert self.process.poll() is None, log
-        return " is ready in " in log
-
-    def stop(self, how=signal.SIGKILL):
-        self.process.send_signal(how)
-        return self.process.wait()
-
-    def command(self, *words, text=""):
-        """Runs a weir command as the node's owner."""
-        line = [os.environ["WEIR"], *words, "--data-dir", self.work / "data"]
-        done = subprocess.run(line, input=text, capture_output=True, text=True, env=self.environment, timeout=WAIT_SECONDS)
-        assert done.returncode == 0, done.stderr
-        return done.stdout
-
-
 class RegistryTest(NodeTest):
-    def create_server(self, *arguments, scheme="http"):
-        work = self.enterContext(tempfile.TemporaryDirectory(prefix="weir-registry-", ignore_cleanup_errors=True))
-        return Server(Path(work), ["--override", "transaction.state.log.num.partitions=1", *arguments], scheme)
-
     def start_server(self, *arguments, scheme="http"):
-        return self.run_server(self.create_server(*arguments, scheme=scheme))
-
-    def run_server(self, server):
-        server.start()
-        self.addCleanup(server.stop)
-        self.eventually(server.is_ready, True)
+        url = f"{scheme}://127.0.0.1:{free_ports(1)}"
+        overrides = ("transaction.state.log.num.partitions=1", f"weir.registry.listener={url}")
+        server = self.start_node(*overrides, node_class=OwnedNode, arguments=arguments)
+        server.registry_url = url
         return server
-
-    def restart(self, server):
-        server.stop()
-        server.start()
-        self.eventually(server.is_ready, True)

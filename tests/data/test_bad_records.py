@@ -3,14 +3,14 @@
 import base64
 import json
 import re
-import tempfile
 import urllib.error
 import urllib.request
 from pathlib import Path
 
 from kafka_support import consume, produce
-from registry_support import Server
-from support import WAIT_SECONDS, Failure, NodeTest
+from support.node import NodeTest
+from support.secure_node import OwnedNode
+from support.waiting import WAIT_SECONDS, Failure
 
 ERRORS = "__connect.errors."
 PAGE = Path(__file__).resolve().parents[2] / "docs/data-formats.md"
@@ -98,15 +98,9 @@ class Permissions(NodeTest):
 
         Fails if CREATE succeeds without write permission, or if the source writes or loses a record after it is revoked.
         """
-        server = Server(Path(self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))), [], "http")
-        overrides = (
-            f"listeners=SASL_PLAINTEXT://localhost:{server.port}",
-            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-        )
-        server.arguments += [word for override in overrides for word in ("--override", override)]
+        server = self.new_node(node_class=OwnedNode)
+        server.require_login()
         server.start()
-        self.addCleanup(server.stop)
-        self.eventually(server.is_ready, True)
         password = server.work / "password"
         password.write_text("a long test password")
         for user, *grants in (["admin"], ["alice", "--read", "orders"]):

@@ -4,8 +4,10 @@ import contextlib
 import importlib
 import subprocess
 
-from postgres_support import running_postgres
-from support import WAIT_SECONDS, NodeTest, require
+from support.node import NodeTest
+from support.pins import require_pinned
+from support.postgres import running_postgres
+from support.waiting import WAIT_SECONDS
 
 TYPED = """(id bigint, small smallint, price numeric(10,2), ratio real, weight float8, word text, flag boolean, day date,
     clock time, at timestamptz, span interval, uid uuid, raw bytea, doc jsonb, tags text[])"""
@@ -69,7 +71,7 @@ SPREADSHEETS = {
 
 class CopyTest(NodeTest):
     def setUp(self):
-        require("3.3.10", "psycopg", "psycopg-binary")
+        require_pinned("psycopg")
         self.psycopg = importlib.import_module("psycopg")
 
     def connect(self, url):

@@ -7,7 +7,8 @@ import re
 from pathlib import Path
 from unittest import mock
 
-from support import NodeTest, require
+from support.node import NodeTest
+from support.pins import require_pinned
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-tools.md"
 PROJECT = {
@@ -57,7 +58,7 @@ class DbtTest(NodeTest):
 
         Fails if a statement of dbt is rejected, if a table or a seed keeps old rows, or if a relation is left behind.
         """
-        require("1.10.0", "dbt-postgres", "dbt-core==1.10.23")
+        require_pinned("dbt-postgres")
         self.enterContext(mock.patch.dict(os.environ, DO_NOT_TRACK="1", DBT_SEND_ANONYMOUS_USAGE_STATS="false"))
         node = self.start_node()
         self.project = node.work / "project"

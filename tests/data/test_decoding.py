@@ -15,10 +15,10 @@ import unittest
 import uuid
 
 from registry_support import Client, RegistryTest
-from support import WAIT_SECONDS, NodeTest, require
-
-FASTAVRO_VERSION = "1.12.1"
-PROTOBUF_VERSION = "6.33.1"
+from support.node import NodeTest
+from support.pins import require_pinned
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS
 
 
 def logical(base, name, **attributes):
@@ -116,7 +116,7 @@ class DecodingTest(NodeTest):
         return Client(f"{self.node.url}/registry").register(subject, text, schemaType=schema_type)
 
     def weir(self, *words, stdout=subprocess.PIPE, **options):
-        command = [self.node.weir, *words, "--bootstrap-server", f"127.0.0.1:{self.node.port}"]
+        command = [self.node.weir, *words, "--bootstrap-server", self.node.bootstrap]
         environment = self.node.environment
         return subprocess.run(command, stdout=stdout, stderr=subprocess.PIPE, env=environment, timeout=WAIT_SECONDS, **options)
 
@@ -139,7 +139,7 @@ class DecodingTest(NodeTest):
 
     # Property: Avro records decode to the values that fastavro reads. Fails if a type or logical type is misread.
     def test_avro(self):
-        require(FASTAVRO_VERSION, "fastavro")
+        require_pinned("fastavro")
         import fastavro
 
         schema_id = self.register("orders-value", "AVRO", json.dumps(AVRO))
@@ -155,7 +155,7 @@ class DecodingTest(NodeTest):
     # Property: a schema is the same as text and as a descriptor, and its messages decode as in Protobuf's JSON mapping.
     # Fails if a field is misread, or a nested message changes its index.
     def test_protobuf(self):
-        require(PROTOBUF_VERSION, "protobuf")
+        require_pinned("protobuf")
         from google.protobuf import descriptor_pool, json_format, message_factory
 
         for name in ("duration", "struct", "timestamp", "wrappers"):
@@ -221,12 +221,12 @@ class PermissionTest(RegistryTest):
         server.command("user", "add", "admin", "--password-file", password)
         properties.write_text(server.command("user", "add", "alice", "--read", "orders"))
         context = ssl.create_default_context(cafile=next(server.work.glob("data/**/ca.pem")))
-        schema_id = Client(server.url, f"admin:{password.read_text()}", context).register("orders-value", '"int"')
+        schema_id = Client(server.registry_url, f"admin:{password.read_text()}", context).register("orders-value", '"int"')
         server.command("topic", "create", "orders")
         server.command("produce", "orders", text=prefixed(schema_id, b"\x0e\n").decode())
 
         def consume():
-            line = [os.environ["WEIR"], "consume", "orders", "--decode", "-n", "1", "-G", "alice", "--command-config", properties]
+            line = [weir_program(), "consume", "orders", "--decode", "-n", "1", "-G", "alice", "--command-config", properties]
             return subprocess.run(line, capture_output=True, text=True, env=server.environment, timeout=WAIT_SECONDS)
 
         denied = consume()

@@ -1,11 +1,13 @@
 """weir demo run --postgres, with a real PostgreSQL."""
 
-import os
 import subprocess
 import unittest
 
-from postgres_support import PostgresTest
-from support import WAIT_SECONDS, free_ports
+from support.node import private_environment, temporary_directory
+from support.ports import free_ports
+from support.postgres import PostgresTest
+from support.server import PORTS_PER_NODE, weir_program
+from support.waiting import WAIT_SECONDS
 
 LEFTOVERS = (
     "SELECT slot_name FROM pg_replication_slots UNION ALL SELECT pubname FROM pg_publication "
@@ -14,20 +16,10 @@ LEFTOVERS = (
 
 
 def run_demo(url):
-    command = [
-        os.environ["WEIR"],
-        "demo",
-        "run",
-        "--seconds",
-        "4",
-        "--rate",
-        "50",
-        "--port",
-        str(free_ports(2)),
-        "--postgres",
-        url,
-    ]
-    return subprocess.run(command, capture_output=True, text=True, timeout=2 * WAIT_SECONDS)
+    options = ["--seconds", "4", "--rate", "50", "--port", str(free_ports(PORTS_PER_NODE)), "--postgres", url]
+    with temporary_directory() as home:
+        command = [weir_program(), "demo", "run", *options]
+        return subprocess.run(command, capture_output=True, text=True, env=private_environment(home), timeout=2 * WAIT_SECONDS)
 
 
 class DemoTest(PostgresTest):

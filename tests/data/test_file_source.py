@@ -6,14 +6,14 @@ import re
 import shutil
 import signal
 import socket
-import subprocess
 import tempfile
 import threading
 import time
 import urllib.request
 from pathlib import Path
 
-from support import Failure, NodeTest, free_ports
+from support.node import IS_LONG, NodeTest
+from support.waiting import Failure
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/connectors.md"
 
@@ -110,9 +110,9 @@ class Lines(FileSourceTest):
         writer = threading.Thread(target=write)
         writer.start()
         try:
-            for _ in range(20 if os.environ.get("WEIR_LONG") else 3):
+            for _ in range(20 if IS_LONG else 3):
                 self.eventually(lambda: self.connector()["records"] > 0, True)
-                time.sleep(0.5)
+                self.eventually(lambda goal=written + 250: written >= goal)
                 self.node.restart()
         finally:
             done.set()
@@ -169,11 +169,7 @@ class Statements(FileSourceTest):
         self.eventually(self.lines, ["a"])
         file = self.node.work / "second.sql"
         file.write_text(f"CREATE SOURCE app WITH (connector = 'file', path = '{self.log}');")
-        port = free_ports(1)
-        command = [self.node.weir, "sql", "run", file, "--bootstrap-server", f"127.0.0.1:{self.node.port}"]
-        command += ["--http", f"127.0.0.1:{port}", "--override", "weir.postgres.listener="]
-        second = self.enterContext(subprocess.Popen(command, cwd=self.node.work, env=self.node.environment))
-        self.addCleanup(second.kill)
+        self.start_sql_runner(file, self.node.bootstrap)
         expected = ["a"]
 
         def state_after_another_line():
@@ -243,6 +239,6 @@ class Statements(FileSourceTest):
                 self.assertIn(expected, message)
                 self.assertNotIn("hunter2", message)
         self.assertEqual(self.node.objects(), {})
-        self.assertNotIn("hunter2", (self.node.work / "log").read_text())
+        self.assertNotIn("hunter2", self.node.log)
         server.setblocking(False)
         self.assertRaises(BlockingIOError, server.accept)

@@ -5,7 +5,8 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from support import WAIT_SECONDS, NodeTest
+from support.node import NodeTest
+from support.waiting import WAIT_SECONDS
 
 CLEAN = 'id,name,zip,price\n1,"Hat, red",01234,1234.50\n2,Café,99999,\n'
 GERMAN = "Preise;;;\r\n;;;\r\nid;name;zip;price\r\n1;Hat, red;01234;1.234,50\r\n\r\n2;Café;99999;\r\n"
@@ -25,7 +26,7 @@ class Files(NodeTest):
 
     def produce(self, *words, stdin=b""):
         """Returns whether the command succeeded, and its standard error."""
-        command = [self.node.weir, "produce", "t", *words, "-b", f"127.0.0.1:{self.node.port}"]
+        command = [self.node.weir, "produce", "t", *words, "-b", self.node.bootstrap]
         done = subprocess.run(command, input=stdin, capture_output=True, env=self.node.environment, timeout=WAIT_SECONDS)
         return done.returncode == 0, done.stderr.decode()
 

@@ -2,7 +2,7 @@
 
 import json
 
-from support import NodeTest
+from support.node import NodeTest
 
 PREFIX = "\0\0\0\0\x07"
 

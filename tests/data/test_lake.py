@@ -5,11 +5,10 @@ import json
 import os
 import random
 import shutil
-import signal
-import time
 
-from lake_support import IS_LONG, LakeTest, data_files, manual_blocks, open_duckdb
-from support import Failure
+from lake_support import LakeTest, data_files, manual_blocks, open_duckdb
+from support.node import IS_LONG
+from support.waiting import Failure
 
 
 class Lake(LakeTest):
@@ -36,10 +35,7 @@ class Lake(LakeTest):
             watched = self.directory / "t" / ("data" if kill % 2 else "metadata")
             before = set(os.listdir(watched))
             self.produce(1)
-            for _ in range(2000):
-                if set(os.listdir(watched)) != before:
-                    break
-                time.sleep(0.0005)
+            self.eventually(lambda at=watched, before=before: set(os.listdir(at)) != before, poll_seconds=(0.0005, 0.0005))
             self.node.restart()
         self.produce(1)
         self.expect_each_event_once()
@@ -187,13 +183,13 @@ class Lake(LakeTest):
         self.create_sink()
         self.expect_each_event_once()
         first, self.node = self.node, self.start_node()
-        first.process.send_signal(signal.SIGSTOP)
+        first.pause([first.process.pid])
         self.node.create_topic("events")
         self.node.sql("CREATE SOURCE events (n bigint) WITH (topic = 'events')")
         self.produce(2)
         self.create_sink()
         self.expect_each_event_once()
-        first.process.send_signal(signal.SIGCONT)
+        first.resume()
         first.produce_lines("events", ['{"n": -1}'])
         self.wait_for_status("failed.*another writer has taken over", first)
         self.produce(1)

@@ -2,12 +2,12 @@
 
 import os
 import signal
-import socket
 import subprocess
 
-from conda_forge import require_program
 from lake_support import LakeTest, manual_blocks
-from support import free_ports
+from support.downloads import require_program
+from support.pins import MINIO
+from support.ports import free_ports
 
 KEY_ID, SECRET = "weir", "wJalr/K7MDENG+bPxRfi"
 
@@ -15,7 +15,7 @@ KEY_ID, SECRET = "weir", "wJalr/K7MDENG+bPxRfi"
 class Minio(LakeTest):
     @classmethod
     def setUpClass(cls):
-        cls.program = require_program("minio-server", "2025.01.20.14.49.07", "minio")
+        cls.program = require_program(*MINIO)
 
     def setUp(self):
         super().setUp()
@@ -32,17 +32,7 @@ class Minio(LakeTest):
         environment |= {f"MINIO_{name}": value for name, value in settings.items()}
         options = ["--quiet", "--address", f"127.0.0.1:{self.port}", "--certs-dir", self.directory / "certs"]
         command = [self.program, "server", *options, self.directory / "objects"]
-        process = self.enterContext(
-            subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        )
-        self.addCleanup(process.kill)
-
-        def accepts_connections():
-            with socket.socket() as probe:
-                return probe.connect_ex(("127.0.0.1", self.port)) == 0
-
-        self.eventually(accepts_connections, True)
-        return process
+        return self.start_program(command, self.port, env=environment)
 
     def test_outage(self):
         """Property: the manual's example for S3 runs as written, and no row is lost or repeated when MinIO and the node are
@@ -70,8 +60,7 @@ class Minio(LakeTest):
         self.create_sink()
         self.expect_each_event_once()
         self.produce(1000)
-        minio.kill()
-        minio.wait()
+        minio.stop(signal.SIGKILL)
         self.produce(1000)
         self.wait_for_status(r"out\|.*retrying")
         self.node.stop(signal.SIGKILL)

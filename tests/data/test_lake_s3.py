@@ -6,10 +6,11 @@ import re
 import threading
 import urllib.parse
 
-from lake_support import IS_LONG, LakeTest
-from support import require
+from lake_support import LakeTest
+from support.node import IS_LONG
+from support.pins import require_pinned
 
-require("1.45.8", "botocore")
+require_pinned("botocore")
 
 KEY_ID, SECRET, TOKEN, REGION = "AKIDWEIR", "wJalr/K7MDENG+bPxRfi=", "FQoG/ZXIv+YXdz==", "eu-central-1"
 PREFIX = "a b/é+=&~(1)"

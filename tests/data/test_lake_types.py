@@ -7,7 +7,8 @@ from datetime import UTC, date, datetime, time
 from decimal import Decimal
 from uuid import UUID
 
-from lake_support import IS_LONG, LakeTest, data_files, open_duckdb
+from lake_support import LakeTest, data_files, open_duckdb
+from support.node import IS_LONG
 
 LONG = "é" * 40
 # SQL type, Iceberg type, and four ascending values.

@@ -11,7 +11,8 @@ from pathlib import Path
 
 from mqtt_client import u16
 from mqtt_support import MqttTest, mosquitto_pub
-from support import WAIT_SECONDS, free_ports
+from support.ports import free_ports
+from support.waiting import WAIT_SECONDS
 
 MANUAL = (Path(__file__).resolve().parents[2] / "docs/mqtt.md").read_text()
 MOSQUITTO = shutil.which("mosquitto") or "/usr/sbin/mosquitto"
@@ -59,7 +60,7 @@ class Publishing(MqttTest):
             + example("conf").replace("1883", str(self.port))
             + f"bridge_protocol_version {version}\nrestart_timeout 1\n"
         )
-        self.spawn(MOSQUITTO, "-c", config)
+        self.start_program([MOSQUITTO, "-c", config], local)
         self.eventually(lambda: self.metric('messages_dropped_total{reason="system_topic"}') > 0, True)
         lines = [f"m{i}" for i in range(1800)]
         mosquitto_pub(local, "-q", 1, "-t", "sensors/a", "-l", lines="\n".join(lines[:300]) + "\n")
@@ -136,6 +137,6 @@ class Publishing(MqttTest):
         self.assertEqual(self.values("ok"), ["first", "second"])
         self.assertEqual(self.metric('messages_dropped_total{reason="invalid_topic"}'), 104)
         self.assertEqual(self.metric('messages_dropped_total{reason="invalid_message"}'), 1)
-        log = (self.node.work / "log").read_text()
+        log = self.node.log
         self.assertIn('topic "missing" does not exist', log)
         self.assertLessEqual(log.count("dropped a message"), 40)

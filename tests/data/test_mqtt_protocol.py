@@ -40,6 +40,7 @@ class Protocol(MqttTest):
         self.connect("late", level=5, clean=False, will=("wills", "late"), will_delay=1).close()
         self.assertEqual(self.connect(level=5, keep_alive=1, will=("wills", "silent")).disconnect_reason(), 0x8D)
         self.eventually(lambda: self.metric("connections"), 1)
+        self.eventually(lambda: {"late", "silent", "vanished"} <= set(self.values("wills")))
         self.connect(will=("wills", "connected at shutdown"))
         self.node.restart(signal.SIGTERM)
         self.assertEqual(sorted(self.values("wills")), ["goodbye", "late", "silent", "vanished"])

@@ -1,59 +1,35 @@
 """TLS, users and ACLs on the MQTT listener."""
 
-import os
 import subprocess
-import tempfile
-from pathlib import Path
 
 from mqtt_support import MqttTest, mosquitto_pub
-from support import WAIT_SECONDS, free_ports
+from support.secure_node import OwnedNode
 
 
 class Security(MqttTest):
     def start_secure(self, scheme):
         """Starts a node that requires authentication. The user "sensor" may write to the topic "allowed"."""
-        self.work = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="weir-mqtt-")))
-        port = free_ports(2)
-        overrides = [
-            f"listeners=SASL_PLAINTEXT://localhost:{port}",
-            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "weir.http.listener=",
-            "weir.postgres.listener=",
-            f"weir.mqtt.listener={scheme}://localhost:{self.port}",
-        ]
-        options = [word for override in overrides for word in ("--override", override)]
-        self.command = [os.environ["WEIR"], "serve", "--data-dir", self.work / "data", "--port", str(port), *options]
-        self.serve()
+        listeners = ("weir.http.listener=", "weir.postgres.listener=", f"weir.mqtt.listener={scheme}://localhost:{self.port}")
+        self.node = self.new_node(*listeners, node_class=OwnedNode)
+        self.node.require_login()
+        self.node.start()
         for topic in ("allowed", "forbidden"):
-            self.weir("topic", "create", topic)
+            self.node.command("topic", "create", topic)
         self.add_user("sensor", "secret-1", "--write", "allowed")
 
-    def serve(self):
-        log = self.work / "log"
-        self.process = self.spawn(*self.command, log=self.enterContext(log.open("w")))
-        self.eventually(lambda: "is ready" in log.read_text() or self.process.poll() is not None, True)
-        self.assertIsNone(self.process.poll(), log.read_text())
-
-    def weir(self, *words):
-        command = [os.environ["WEIR"], *words, "--data-dir", self.work / "data"]
-        environment = {**os.environ, "HOME": str(self.work), "XDG_CONFIG_HOME": str(self.work), "XDG_STATE_HOME": str(self.work)}
-        done = subprocess.run(command, capture_output=True, text=True, env=environment, timeout=WAIT_SECONDS)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        return done.stdout
-
     def add_user(self, user, password, *options):
-        (self.work / "password").write_text(password)
-        self.weir("user", "add", user, "--password-file", self.work / "password", *options)
+        (self.node.work / "password").write_text(password)
+        self.node.command("user", "add", user, "--password-file", self.node.work / "password", *options)
 
     def test_tls(self):
         """Property: mqtts:// accepts only TLS clients with the right password. Fails if another client's message is stored."""
         self.start_secure("mqtts")
-        tls = ["--cafile", self.work / "data/state/access/ca.pem"]
+        tls = ["--cafile", self.node.work / "data/state/access/ca.pem"]
         message = ["-u", "sensor", "-q", 1, "-t", "allowed/a", "-m"]
         self.assertNotEqual(mosquitto_pub(self.port, "-P", "secret-1", *message, "plaintext").returncode, 0)
         self.assertIn("bad user name or password", mosquitto_pub(self.port, *tls, "-P", "guess", *message, "wrong").stderr)
         self.assertEqual(mosquitto_pub(self.port, *tls, "-P", "secret-1", *message, "x" * 50_000).returncode, 0)
-        self.assertEqual(self.weir("consume", "allowed"), "x" * 50_000 + "\n")
+        self.assertEqual(self.node.command("consume", "allowed"), "x" * 50_000 + "\n")
 
     def test_users_and_acls(self):
         """Property: a client has exactly its user's current permissions. Fails if it keeps, lacks or borrows one."""
@@ -66,18 +42,17 @@ class Security(MqttTest):
         self.add_user("reader", "secret-2", "--read", "allowed")
         reader = self.connect("same", level=5, login=("reader", "secret-2"))
         self.assertEqual(reader.publish("allowed", "denied"), 0x87)
-        self.weir("acl", "allow", "reader", "write", "topic", "allowed")
+        self.node.command("acl", "allow", "reader", "write", "topic", "allowed")
         self.assertEqual(reader.publish("allowed", "granted"), 0)
 
         self.add_user("sensor", "secret-3")
         self.assertEqual(sensor.disconnect_reason(), 0x87)
-        self.assertEqual(self.weir("consume", "allowed").split(), ["sensor", "granted"])
+        self.assertEqual(self.node.command("consume", "allowed").split(), ["sensor", "granted"])
 
-        self.process.terminate()  # writes the audit entries that are still being aggregated
-        self.assertEqual(self.process.wait(), 0)
-        self.serve()
+        self.assertEqual(self.node.stop(), 0)  # writes the audit entries that are still being aggregated
+        self.node.start()
         for entry in ("sensor.*login.*MQTT", "login.*MQTT.*(refused|denied)", "reader.*Write.*(refused|denied)"):
-            self.assertRegex(self.weir("audit"), entry)
+            self.assertRegex(self.node.command("audit"), entry)
 
     def test_remote_password_needs_tls(self):
         """Property: a password from a non-loopback address is rejected without TLS. Fails if that client logs in."""

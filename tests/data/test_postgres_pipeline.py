@@ -1,16 +1,14 @@
 """From one PostgreSQL server through Weir to another. WEIR_LONG=1 runs more and longer rounds."""
 
-import os
 import random
 import signal
 import subprocess
-import time
 import unittest
 
-from postgres_support import PostgresTest
-from support import Failure
+from support.node import IS_LONG
+from support.postgres import PostgresTest
+from support.waiting import Failure
 
-IS_LONG = os.environ.get("WEIR_LONG") == "1"
 # The rows of each table of the second database, as a query of the first.
 RESULTS = {
     "accounts": "SELECT aid, bid, abalance FROM {}pgbench_accounts",
@@ -79,13 +77,17 @@ class PipelineTest(PostgresTest):
         def last_commit():
             return sorted_rows(second, "SELECT max(id) FROM history")
 
+        def transactions():
+            return int(first.query("SELECT count(*) FROM pgbench_history")[0])
+
         for victim in [node, second, first] * (8 if IS_LONG else 1):
             load = first.command("pgbench", "-n", "-c", "2", "-R", "300", "-T", "600", "postgres")
             with subprocess.Popen(load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as pgbench:
                 try:
                     before = last_commit()
                     self.eventually(lambda before=before: last_commit() not in (before, None, [""]), True)
-                    time.sleep(random.uniform(0.2, 3 if IS_LONG else 1))
+                    goal = transactions() + random.randint(60, 900 if IS_LONG else 300)
+                    self.eventually(lambda goal=goal: transactions() >= goal)
                     first.query("DELETE FROM pgbench_history WHERE id % 7 = 0")
                     if victim is node:
                         node.stop(signal.SIGKILL)

@@ -1,9 +1,7 @@
 """Sinks with connector = 'postgres', against a real server."""
 
-import contextlib
 import itertools
 import json
-import os
 import re
 import shutil
 import signal
@@ -11,8 +9,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from postgres_support import PostgresTest, running_postgres
-from support import Failure
+from support.postgres import PostgresTest, running_postgres
+from support.waiting import Failure
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-sink.md"
 DATABASES = (f"db{number}" for number in itertools.count())
@@ -28,6 +26,7 @@ class SinkTest(PostgresTest):
         cls.server.query("CREATE USER etl PASSWORD 'right'", "CREATE USER reader")
 
     def setUp(self):
+        self.show_log_on_failure(self.server)
         self.database = next(DATABASES)
         self.server.query(f"CREATE DATABASE {self.database}")
 
@@ -427,22 +426,14 @@ class SinkTest(PostgresTest):
             first.query("INSERT INTO t VALUES (2)")
             self.eventually(lambda: len(self.target(waiting)), 1)
             [backend] = self.target(waiting)
-            parent = f"\nPPid:\t{first.process.pid}\n"
-            for status in Path("/proc").glob("[0-9]*/status"):
-                with contextlib.suppress(OSError):
-                    if parent in status.read_text():
-                        sql_process = int(status.parent.name)
-            os.kill(sql_process, signal.SIGSTOP)
-            # The signal takes effect later. A thread that still ran when the lock is released would complete the commit.
-            threads = Path(f"/proc/{sql_process}/task")
-            self.eventually(lambda: all("\nState:\tT" in one.read_text() for one in threads.glob("*/status")), True)
+            first.pause(first.children())
         try:
             second.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2), (3)")
             second.query("CREATE SINK s FROM t " + self.options("existing_rows = 'delete'"))
             self.wait_for_rows("s", ["1", "2", "3"])
-            self.assertIn(f"[{backend}] FATAL:  terminating connection due to administrator command", self.server.log())
+            self.assertIn(f"[{backend}] FATAL:  terminating connection due to administrator command", self.server.log)
         finally:
-            os.kill(sql_process, signal.SIGCONT)
+            first.resume()
         self.assertIn("another writer", self.wait_for_state(first, "s", "failed")["last_error"])
         self.assertEqual(self.target("SELECT id FROM s ORDER BY id"), ["1", "2", "3"])
 

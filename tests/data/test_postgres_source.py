@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from postgres_source_support import PostgresSourceTest
-from support import Failure
+from support.waiting import Failure
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/postgres-source.md"
 LARGE_TEXT = "(SELECT string_agg(md5(i::text), '') FROM generate_series(1, 400) i)"

@@ -1,15 +1,13 @@
 """The PostgreSQL source under kills, invisible commits, lost slots and restores. WEIR_LONG=1 runs longer forms."""
 
-import os
 import signal
 import socket
 import subprocess
-import time
 
 from postgres_source_support import PostgresSourceTest
-from support import WAIT_SECONDS
+from support.node import IS_LONG
+from support.waiting import WAIT_SECONDS
 
-IS_LONG = os.environ.get("WEIR_LONG") == "1"
 EVENTS = "SELECT count(*), count(DISTINCT _key) FROM events WHERE op = 'c'"
 
 
@@ -56,14 +54,13 @@ class Faults(PostgresSourceTest):
         self.wait_for_state("running")
         self.declare_events("t")
         self.pg(f"INSERT INTO t SELECT i, i FROM generate_series(1, {rows}) i")
-        for _ in range(2):
-            deadline = time.monotonic() + 3
-            while self.status()["records"] == 0 and time.monotonic() < deadline:
-                time.sleep(0.01)
-            self.node.restart()
-        self.pg("INSERT INTO t VALUES (0, 0)")
+        for marker in (0, -1):
+            self.eventually(lambda: self.status()["records"] > 0, poll_seconds=(0.01, 0.01))
+            self.node.stop(signal.SIGKILL)
+            self.pg(f"INSERT INTO t VALUES ({marker}, 0)")  # so that the next start has a record to read in any case
+            self.node.start()
         self.eventually(lambda: self.status()["lag_ms"], 0)
-        self.eventually(lambda: self.node.query(EVENTS), [f"{rows + 1}|{rows + 1}"])
+        self.eventually(lambda: self.node.query(EVENTS), [f"{rows + 2}|{rows + 2}"])
 
     def test_kills_under_pgbench(self):
         # Property: with kills of Weir and PostgreSQL during the snapshot and the stream, the relations equal the tables and no
@@ -91,7 +88,7 @@ class Faults(PostgresSourceTest):
         )
         count, distinct = self.node.query(EVENTS)[0].split("|")
         self.assertEqual(count, distinct)
-        self.assertNotIn("new slot", (self.node.work / "log").read_text())
+        self.assertNotIn("new slot", self.node.log)
 
     def test_retained_wal(self):
         # Property: WAL of other tables is released. The slot of a paused source is dropped above the limit, and the new snapshot
@@ -149,10 +146,10 @@ class Faults(PostgresSourceTest):
         self.create_source("t", ", timeout = '2 seconds'")
         self.wait_for_state("running")
         sender = int(self.slots("active_pid")[0])
-        os.kill(sender, signal.SIGSTOP)
+        self.server.pause([sender])
         try:
             self.wait_for_state("retrying")
         finally:
-            os.kill(sender, signal.SIGCONT)
+            self.server.resume()
         self.pg("UPDATE t SET n = 1")
         self.assert_same("SELECT * FROM {}t")

@@ -5,7 +5,8 @@ import importlib
 from decimal import Decimal
 from pathlib import Path
 
-from support import NodeTest, require
+from support.node import NodeTest
+from support.pins import require_pinned
 
 AT = datetime.datetime(2026, 3, 29, 12, 30, 0, 250000, tzinfo=datetime.UTC)
 SETUP = """
@@ -20,8 +21,8 @@ PER_SHOP = "SELECT * FROM per_shop ORDER BY shop NULLS LAST"
 EXPECTED = [("Köln", 2, Decimal("14.75")), (None, 1, None)]
 
 
-def load(version, package, module=None):
-    require(version, package)
+def load(package, module=None):
+    require_pinned(package)
     return importlib.import_module(module or package)
 
 
@@ -30,11 +31,11 @@ class PostgresToolsTest(NodeTest):
         self.node = self.start_node()
         self.node.query(SETUP, ROWS, "REFRESH MATERIALIZED VIEW per_shop")
         self.url = f"postgresql://me@127.0.0.1:{self.node.port + 3}/weir"
-        self.pyarrow = load("27.0.0", "pyarrow")
+        self.pyarrow = load("pyarrow")
 
     def test_duckdb_attaches_the_database(self):
         """Property: DuckDB's extension lists and reads views. Fails if its catalog queries or its binary COPY are rejected."""
-        extension = load("1.5.5", "duckdb-extension-postgres-scanner", "duckdb_extension_postgres_scanner")
+        extension = load("duckdb", "duckdb_extension_postgres_scanner")
         duckdb = importlib.import_module("duckdb")
         offline = {"autoinstall_known_extensions": False, "autoload_known_extensions": False}
         database = self.enterContext(duckdb.connect(config=offline))
@@ -50,9 +51,9 @@ class PostgresToolsTest(NodeTest):
 
     def test_polars_reads_views(self):
         """Property: both engines of read_database_uri return a view's rows. Fails if a binary value or a type OID is wrong."""
-        require("0.4.6", "connectorx")
-        require("1.13.0", "adbc-driver-postgresql")
-        polars = load("2.2.0", "polars")
+        require_pinned("connectorx")
+        require_pinned("adbc-driver-postgresql")
+        polars = load("polars")
         for engine in ("connectorx", "adbc"):
             with self.subTest(engine):
                 rows = polars.read_database_uri(PER_SHOP, self.url, engine=engine).rows()
@@ -66,7 +67,7 @@ class PostgresToolsTest(NodeTest):
 
     def test_adbc_writes_a_table(self):
         """Property: adbc_ingest creates, appends and replaces. Fails if a value changes, or a replaced table keeps rows."""
-        adbc = load("1.13.0", "adbc-driver-postgresql", "adbc_driver_postgresql.dbapi")
+        adbc = load("adbc-driver-postgresql", "adbc_driver_postgresql.dbapi")
         arrow = self.pyarrow
         columns = {
             "id": arrow.array([1, 2], arrow.int64()),

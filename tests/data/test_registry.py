@@ -77,7 +77,7 @@ class Api(RegistryTest):
 
         Fails if a level checks the wrong direction or versions, or if a mode or a reference does not prevent a change.
         """
-        api = Client(self.start_server().url)
+        api = Client(self.start_server().registry_url)
         self.assertEqual(api("GET /config"), {"compatibilityLevel": "BACKWARD"})
         self.assertEqual(api("GET /config/s"), "error 40408")
         self.assertEqual(api("PUT /config/s", {"compatibility": "NONE"}), {"compatibility": "NONE"})
@@ -215,7 +215,7 @@ class Storage(RegistryTest):
         """
         first = self.start_server()
         servers = [first, *(self.start_server("--join", f"localhost:{first.port}") for _ in range(2))]
-        clients = [Client(server.url) for server in servers]
+        clients = [Client(server.registry_url) for server in servers]
 
         def register(worker):
             ids = {}
@@ -228,7 +228,7 @@ class Storage(RegistryTest):
         with ThreadPoolExecutor(6) as pool:
             pairs = {pair for ids in pool.map(register, range(6)) for pair in ids}
         self.assertEqual(sorted(number for _, number in pairs), list(range(1, 36)))
-        self.restart(first)
+        first.restart()
         for api in clients:
             self.assertEqual(api("GET /subjects/all/versions"), list(range(1, 36)))
             self.assertEqual({(one["schema"], one["id"]) for one in api("GET /schemas")}, pairs)
@@ -248,10 +248,10 @@ class Access(RegistryTest):
             server.command("user", "add", user, "--password-file", password, *grants)
         context = ssl.create_default_context(cafile=next(server.work.glob("data/**/ca.pem")))
         admin, writer, reader = (
-            Client(server.url, f"{user}:{password.read_text()}", context) for user in ("admin", "writer", "reader")
+            Client(server.registry_url, f"{user}:{password.read_text()}", context) for user in ("admin", "writer", "reader")
         )
-        self.assertEqual(Client(server.url, context=context)("GET /subjects"), "error 401")
-        self.assertEqual(Client(server.url, "admin:wrong", context)("GET /subjects"), "error 401")
+        self.assertEqual(Client(server.registry_url, context=context)("GET /subjects"), "error 401")
+        self.assertEqual(Client(server.registry_url, "admin:wrong", context)("GET /subjects"), "error 401")
         self.assertEqual(admin.register("salaries-value", record("pay", name="Pay")), 1)
         self.assertEqual(writer.register("orders-value", record("a")), 2)
         self.assertEqual(reader("GET /subjects"), ["orders-value"])
@@ -279,6 +279,6 @@ class Access(RegistryTest):
         )
         with reader.opener.open(request) as response:
             headers = {"Authorization": "Bearer " + json.load(response)["token"], "Host": "registry.example"}
-        bearer = Client(server.url, context=context, headers=headers)
+        bearer = Client(server.registry_url, context=context, headers=headers)
         self.assertEqual(bearer("POST /subjects/orders-value", {"schema": record("a")})["id"], 2)
         self.eventually(lambda: "RegisterSchema" in server.command("audit", "--user", "writer"), True)

@@ -5,9 +5,9 @@
 import json
 
 from registry_support import RegistryTest, record
-from support import require
+from support.pins import require_pinned
 
-require("2.16.1", "confluent-kafka[avro,json,protobuf]")
+require_pinned("confluent-kafka")
 
 from confluent_kafka.schema_registry import SchemaRegistryClient, SchemaRegistryError
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
@@ -43,7 +43,7 @@ class Serializers(RegistryTest):
 
         def client():
             """A new client has an empty cache."""
-            return self.enterContext(SchemaRegistryClient({"url": server.url}))
+            return self.enterContext(SchemaRegistryClient({"url": server.registry_url}))
 
         order = order_class()
         json_schema = json.dumps({"title": "Order", "type": "object", "properties": {"a": {"type": "integer"}}})
@@ -62,7 +62,7 @@ class Serializers(RegistryTest):
         }
         contexts = {topic: SerializationContext(topic, MessageField.VALUE) for topic in formats}
         written = {topic: serializer({})(value, contexts[topic]) for topic, (serializer, _, value) in formats.items()}
-        self.restart(server)
+        server.restart()
         for topic, (serializer, deserializer, value) in formats.items():
             with self.subTest(topic):
                 self.assertEqual(deserializer()(written[topic], contexts[topic]), value)

@@ -6,8 +6,10 @@ import re
 import urllib.error
 import urllib.request
 
-from registry_support import RegistryTest
-from support import WAIT_SECONDS, free_ports
+from support.node import NodeTest
+from support.ports import free_ports
+from support.secure_node import OwnedNode
+from support.waiting import WAIT_SECONDS
 
 
 def fetch(url, body=None, login=None):
@@ -27,7 +29,7 @@ def unreachable_sink(port):
     return f"CREATE SINK down FROM t WITH (connector = 'postgres', url = 'postgres://etl@127.0.0.1:{port}/reports')"
 
 
-class SinkStatus(RegistryTest):
+class SinkStatus(NodeTest):
     def test_status(self):
         """Property: SHOW CONNECTORS, GET /views and the metrics agree on the state, the lag, the counts and the error of each
         sink. Fails if one omits a value, or calls a sink that retries stopped."""
@@ -69,10 +71,9 @@ class SinkStatus(RegistryTest):
     def test_redaction(self):
         """Property: a user who may not see a sink's definition learns neither its URL nor its errors, not even by causing a
         rebuild. Fails if any statement or route shows them."""
-        authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-        server, port = self.create_server("--override", authorizer, "--override", "super.users=User:admin"), free_ports(1)
-        server.arguments += ["--override", f"listeners=SASL_PLAINTEXT://localhost:{server.port}"]
-        self.run_server(server)
+        server, port = self.new_node("super.users=User:admin", node_class=OwnedNode), free_ports(1)
+        server.require_login()
+        server.start()
         password = server.work / "password"
         password.write_text("a long test password")
         for user, *grants in (["admin"], ["alice", "--read", "t"]):

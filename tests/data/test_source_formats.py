@@ -5,7 +5,7 @@ import json
 import re
 from pathlib import Path
 
-from support import NodeTest
+from support.node import NodeTest
 
 UNAVAILABLE = "__debezium_unavailable_value"
 

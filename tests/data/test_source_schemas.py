@@ -16,9 +16,10 @@ import threading
 import uuid
 
 from registry_support import Client, RegistryTest
-from support import WAIT_SECONDS, free_ports, require
+from support.pins import require_pinned
+from support.waiting import WAIT_SECONDS
 
-require("2.16.1", "confluent-kafka[avro,json,protobuf]")
+require_pinned("confluent-kafka")
 
 import fastavro
 from confluent_kafka import Producer
@@ -136,7 +137,7 @@ class SourceSchemas(RegistryTest):
 
     def send(self, topic, *records):
         """A record is a value, or a tuple of a key and a value."""
-        producer = Producer({"bootstrap.servers": f"127.0.0.1:{self.node.port}", "log_level": 3})
+        producer = Producer({"bootstrap.servers": self.node.bootstrap, "log_level": 3})
         for one in records:
             key, value = one if isinstance(one, tuple) else (None, one)
             producer.produce(topic, key=key, value=value)
@@ -374,15 +375,8 @@ class SourceSchemas(RegistryTest):
         self.send("t", self.serialize("t", avro(a="int"), {"a": 7}))
         file = self.node.work / "t.sql"
         file.write_text("CREATE SOURCE t WITH (topic = 't', format = 'registry'); CREATE MATERIALIZED VIEW v AS SELECT a FROM t;")
-        port = free_ports(2)
-        address = f"127.0.0.1:{port}"
-        command = [self.node.weir, "sql", "run", file, "-b", f"127.0.0.1:{self.node.port}", "--http", address]
-        command += ["--override", f"weir.postgres.listener=127.0.0.1:{port + 1}"]
-        quiet = {"stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL}
-        process = self.enterContext(subprocess.Popen(command, cwd=self.node.work, env=self.node.environment, **quiet))
-        self.addCleanup(process.kill)
-        query = ["psql", "-XAt", "-h", "127.0.0.1", "-p", str(port + 1), "-U", "me", "weir", "-c", "SELECT a FROM v"]
-        self.eventually(lambda: subprocess.run(query, capture_output=True, text=True).stdout, "7\n")
+        runner = self.start_sql_runner(file, self.node.bootstrap)
+        self.eventually(lambda: runner.psql("SELECT a FROM v").stdout, "7\n")
 
     def test_permissions(self):
         """Property: READ on a topic suffices to read its schemas. Fails if a denied statement reaches a registry or a topic."""

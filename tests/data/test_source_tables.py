@@ -1,17 +1,11 @@
 """The tables of a source with a connector as SQL objects: their names, topics, dependencies and permissions."""
 
-import os
-import signal
 import subprocess
-import tempfile
-from pathlib import Path
 
-from postgres_support import PostgresTest
-from support import Failure
-
-# isort: split
-from node import Node
-from test_view_statements import AuthenticatingNode
+from support.node import Node
+from support.postgres import PostgresTest
+from support.secure_node import AuthenticatingNode
+from support.waiting import Failure
 
 
 class SourceTables(PostgresTest):
@@ -79,11 +73,7 @@ class SourceTables(PostgresTest):
 
     def test_permissions(self):
         """Property: a source runs only while its owner may write its topics. Fails if it is created or runs without that."""
-        work = self.enterContext(tempfile.TemporaryDirectory(prefix="weir-connectors-", ignore_cleanup_errors=True))
-        node = AuthenticatingNode(os.path.abspath(os.environ["WEIR"]), Path(work))
-        self.addCleanup(node.mail.server_close)
-        self.addCleanup(node.stop, signal.SIGKILL)
-        node.start()
+        node = self.start_node(node_class=AuthenticatingNode)
         (node.work / "password").write_text("a long password")
         for user in ("bob", "eve"):
             node.command("user", "add", user, "--password-file", node.work / "password")

@@ -6,11 +6,12 @@ import datetime
 import decimal
 import io
 import json
+import signal
 import uuid
 
 from kafka_support import consume, produce
 from registry_support import Client, RegistryTest, record
-from support import Failure
+from support.waiting import Failure
 
 # isort: split
 import fastavro
@@ -211,7 +212,7 @@ class Writing(RegistryTest):
         Fails if records are sent without a schema ID, or are lost in a crash during the wait.
         """
         node, server = self.node, self.start_server()
-        server.stop()
+        server.stop(signal.SIGKILL)
         url = f"http://127.0.0.1:{server.port + 2}/registry"
         node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1), (2)")
         done = node.psql(
@@ -223,7 +224,6 @@ class Writing(RegistryTest):
         self.eventually(lambda: "waiting for the schema registry" in node.psql("SHOW SINKS").stderr, True)
         self.assertEqual(consume(node, "s"), [])
         server.start()
-        self.eventually(server.is_ready, True)
         node.restart()
         avro = AvroDeserializer(self.schemas(url))
         self.assertCountEqual([avro(one.value(), context("s")) for one in self.records("s", 2)], [{"id": 1}, {"id": 2}])

@@ -3,14 +3,11 @@
 import contextlib
 import itertools
 import signal
-import sys
 import threading
 import time
-from pathlib import Path
 
-from cluster import Cluster, ClusterTest, Failure, retry
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "data"))
+from support.cluster import Cluster, ClusterTest, retry
+from support.waiting import Failure
 
 LONG_FREEZE_SECONDS = 15
 
@@ -45,7 +42,10 @@ class ConnectorTest(ClusterTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster()).grow(3)
+        cls.cluster = cls.enterClassContext(Cluster()).start(3)
+
+    def setUp(self):
+        self.show_log_on_failure(self.cluster)
 
     def execute(self, node, *statements):
         """Returns the notices and warnings."""
@@ -73,13 +73,13 @@ class ConnectorTest(ClusterTest):
         self.wait_for_replicas()
         owner = self.cluster.owner(name)
         returns_at = time.monotonic() + seconds
-        {"kill": owner.kill, "freeze": owner.freeze, "stop": lambda: owner.stop(signal.SIGTERM)}[fault]()
+        {"kill": owner.kill, "freeze": owner.pause, "stop": lambda: owner.stop(signal.SIGTERM)}[fault]()
         try:
             retry(lambda: self.cluster.owner(name) is not owner)
             yield
             time.sleep(max(0, returns_at - time.monotonic()))
         finally:
-            owner.thaw() if fault == "freeze" else owner.start()
+            owner.resume() if fault == "freeze" else owner.start()
         self.wait_for_member(owner)
 
     def wait_for_member(self, node):

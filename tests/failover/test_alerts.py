@@ -7,10 +7,10 @@ import socketserver
 import threading
 import time
 
-from cluster import IS_LONG, Cluster, ClusterTest, Failure, retry
-
-# isort: split
-from alert_receiver import Receiver
+from streaming.alert_receiver import Receiver
+from support.cluster import Cluster, ClusterTest, retry
+from support.node import IS_LONG
+from support.waiting import Failure
 
 IN_DOUBT_MAX = 8
 BURST = 12
@@ -47,7 +47,7 @@ class GatedSession(socketserver.StreamRequestHandler):
 
 class AlertFailoverTest(ClusterTest):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster())
+        self.cluster = self.manage(Cluster())
         self.mail = self.cluster.mail
         self.mail.RequestHandlerClass = GatedSession
         self.mail.sessions = set()
@@ -149,11 +149,11 @@ class AlertFailoverTest(ClusterTest):
         self.cluster.wait_for_replicas()
         released = self.fire_and_hold("recipient", IN_DOUBT_MAX)
         stale = self.cluster.owner("ordered")
-        stale.freeze()
+        stale.pause()
         self.assertTrue(self.settle())
         count, calls = len(self.mail.messages), len(self.receiver.requests)
         released.set()
-        stale.thaw()
+        stale.resume()
         retry(lambda: "another member has taken it over" in stale.log and not self.mail.sessions)
         self.assertEqual((len(self.mail.messages), len(self.receiver.requests)), (count, calls))
 

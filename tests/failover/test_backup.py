@@ -1,15 +1,17 @@
 """weir backup and weir restore with SQL objects, between single nodes, clusters and groups."""
 
 import json
-import os
 import signal
 import subprocess
 import tempfile
 from pathlib import Path
 
-from cluster import IS_LONG, ClusterTest, Failure, retry
 from connector_support import load
-from postgres_support import running_postgres
+from support.cluster import ClusterTest, retry
+from support.node import IS_LONG
+from support.postgres import running_postgres
+from support.server import weir_program
+from support.waiting import Failure
 
 PARTITIONS = 2
 OLD = range(100)  # deleted from the topic before the backup
@@ -118,7 +120,7 @@ class Backup(ClusterTest):
         with self.assertRaisesRegex(Failure, 'already has 1 SQL object, such as source "one"; nothing was changed'):
             target.command("restore", whole)
         target.sql("DROP SOURCE one")
-        verify = [os.environ["WEIR"], "backup", "--verify", whole]
+        verify = [weir_program(), "backup", "--verify", whole]
         self.assertIn("2 SQL objects", subprocess.run(verify, capture_output=True, text=True, check=True).stdout)
         (whole / "sql/catalog.json").write_text("{}")
         self.assertIn("checksum", subprocess.run(verify, capture_output=True, text=True).stderr)

@@ -2,7 +2,7 @@
 
 import time
 
-from cluster import ClusterTest, retry
+from support.cluster import ClusterTest, retry
 
 SETUP = """
 CREATE SOURCE rides (at timestamptz, WATERMARK FOR at AS at - INTERVAL '1 second') WITH (topic = 'rides', format = 'json');
@@ -23,7 +23,7 @@ class EventTimeTest(ClusterTest):
         cluster[0].sql(SETUP)
         owner = cluster.owner("counts")
         frozen = cluster.standby("counts")
-        frozen.freeze()
+        frozen.pause()
         retry(lambda: f"broker {frozen.name} does not respond" in owner.log)
         owner.produce("rides", [ride(0, "00:00:01"), ride(1, "00:00:01"), ride(0, "00:05:00")])
         time.sleep(2.5)  # longer than a partition normally takes to become idle

@@ -2,7 +2,8 @@
 
 import json
 
-from cluster import IS_LONG, ClusterTest, retry
+from support.cluster import ClusterTest, retry
+from support.node import IS_LONG
 
 
 def lacking(node):

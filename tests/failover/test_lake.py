@@ -6,14 +6,18 @@ import io
 import json
 import re
 import subprocess
+import sys
 import tempfile
 import threading
 from pathlib import Path
 
-from cluster import IS_LONG, retry
 from connector_support import ConnectorTest, load
+from support.cluster import retry
+from support.node import IS_LONG
 
-import test_lake_s3 as s3  # isort: skip
+sys.path.append(str(Path(__file__).resolve().parents[1] / "data"))
+
+import test_lake_s3 as s3
 
 
 class Session(s3.Session):
@@ -32,6 +36,7 @@ class Session(s3.Session):
 
 class Lake(ConnectorTest):
     def setUp(self):
+        super().setUp()
         self.name = self.id().rpartition(".")[2].removeprefix("test_")
         self.directory = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="weir-lake-"))).resolve()
         self.produced = 0
@@ -97,7 +102,7 @@ class Lake(ConnectorTest):
 
         def hold(path):
             if path.endswith(suffix) and not is_held.is_set():
-                owner.freeze("sql")
+                owner.pause(owner.pids("sql"))
                 is_held.set()
                 may_arrive.wait()
 
@@ -109,7 +114,7 @@ class Lake(ConnectorTest):
                 self.expect_each_row_once()
         finally:
             may_arrive.set()
-            owner.thaw()
+            owner.resume()
         self.wait_for_member(owner)
         self.expect_each_row_once()
         self.insert(owner)
@@ -132,7 +137,7 @@ class Lake(ConnectorTest):
             def insert(number):
                 # The outcome of an INSERT is unknown if its node is lost, so the table is compared with the topic.
                 node = self.cluster.members[number % 3]
-                if node.process is not None and not node.frozen:
+                if node.process is not None and not node.paused:
                     command = node.psql_command("-c", f"INSERT INTO {self.name}_rows VALUES ({number + 1})")
                     with contextlib.suppress(subprocess.TimeoutExpired):
                         subprocess.run(command, capture_output=True, timeout=2)

@@ -1,11 +1,13 @@
 """Change capture and PostgreSQL sinks on three nodes, against a real server."""
 
 import contextlib
+import signal
 import subprocess
 
-from cluster import IS_LONG, Group, retry
 from connector_support import ConnectorTest, load
-from postgres_support import running_postgres
+from support.cluster import Group, retry
+from support.node import IS_LONG
+from support.postgres import running_postgres
 
 
 class Postgres(ConnectorTest):
@@ -15,6 +17,8 @@ class Postgres(ConnectorTest):
         super().setUpClass()
 
     def setUp(self):
+        super().setUp()
+        self.show_log_on_failure(self.server)
         self.name = self.id().rpartition(".")[2].removeprefix("test_")
         self.server.query(f"CREATE DATABASE {self.name}")
         self.pg("CREATE TABLE t (id serial PRIMARY KEY, note text)", "CREATE TABLE u (id int PRIMARY KEY)")
@@ -129,12 +133,12 @@ class Postgres(ConnectorTest):
         sink = self.create_pipeline()
         self.wait_for_replicas()
         owner = self.cluster.owner(self.name)
-        owner.freeze("sql")
+        owner.pause(owner.pids("sql"))
         try:
             self.insert(12, 1 << 20)  # more than the socket can hold
             self.expect_each_row_once()
         finally:
-            owner.thaw()
+            owner.resume()
         self.wait_for_member(owner)
         self.expect_recovery(sink)
 
@@ -148,13 +152,13 @@ class Postgres(ConnectorTest):
                 self.insert(1)
                 [backend] = retry(lambda: self.pg("SELECT pid FROM pg_locks WHERE NOT granted AND relation = 'log'::regclass"))
                 owner = self.cluster.owner(sink)
-                owner.freeze("sql")
+                owner.pause(owner.pids("sql"))
             try:
                 self.expect_each_row_once()
-                ends = [line for line in self.server.log().splitlines() if f"[{backend}] FATAL:" in line]
+                ends = [line for line in self.server.log.splitlines() if f"[{backend}] FATAL:" in line]
                 self.assertIn("due to administrator command", "".join(ends))
             finally:
-                owner.thaw()
+                owner.resume()
             self.wait_for_member(owner)
             self.expect_recovery(sink)
 
@@ -164,16 +168,12 @@ class Postgres(ConnectorTest):
             Fails if the owner stays stopped, if they keep fencing each other, or if a row is repeated.
             """
             sink = self.create_pipeline()
-            file, log = self.cluster.work / "other.sql", self.cluster.work / "other.log"
+            file = self.cluster.work / "other.sql"
             file.write_text(self.source("t", ", timeout = '60 minutes'"))
-            options = ["--bootstrap-server", self.cluster.bootstrap, "--state-dir", self.cluster.work / "other"]
-            with log.open("w") as output, load(lambda _: self.insert(1)):
-                other = subprocess.Popen([self.cluster.weir, "sql", "run", file, *options], stdout=output, stderr=output)
-                try:
-                    retry(lambda: "another process has taken over" in log.read_text())
-                finally:
-                    other.kill()
-                    other.wait()
+            with load(lambda _: self.insert(1)):
+                other = self.start_sql_runner(file, self.cluster.bootstrap)
+                retry(lambda: "another process has taken over" in other.log)
+                other.stop(signal.SIGKILL)
             self.expect_recovery(sink)
 
         def test_drop_without_owner(self):
@@ -186,14 +186,14 @@ class Postgres(ConnectorTest):
             self.wait_for_state(self.name, "running")
             self.wait_for_replicas()
             owner = self.cluster.owner(self.name)
-            owner.freeze("sql")
+            owner.pause(owner.pids("sql"))
             node = self.cluster.live()
             try:
                 self.assertEqual(self.execute(node, f"DROP SOURCE {self.name}"), "")
                 self.assertEqual(self.pg("SELECT 1 FROM pg_replication_slots WHERE database = current_database()"), [])
                 node.query(self.source("t"))
             finally:
-                owner.thaw()
+                owner.resume()
             self.addCleanup(node.query, f"DROP SOURCE {self.name}")
             self.wait_for_member(owner)
             self.insert(1)
@@ -222,11 +222,11 @@ class Postgres(ConnectorTest):
                 for name in (self.name, sink):
                     self.cluster.standby(sink)
                     owner = self.cluster.owner(name)
-                    owner.freeze("sql")
+                    owner.pause(owner.pids("sql"))
                     try:
                         retry(lambda name=name, owner=owner: self.cluster.owner(name) is not owner)
                     finally:
-                        owner.thaw()
+                        owner.resume()
                     self.wait_for_member(owner)
             self.expect_recovery(sink)
 
@@ -237,7 +237,7 @@ class Postgres(ConnectorTest):
             """
             sql = f"""{self.source("t")};
                 CREATE SINK log AS SELECT id FROM {self.name}.t WITH ({self.connector}, commit_interval = '50 ms');"""
-            group = self.enterContext(Group(self.cluster.bootstrap, sql)).grow(3)
+            group = self.manage(Group(self.cluster.bootstrap, sql)).grow(3)
             with load(lambda _: self.insert(5)):
                 for name in (self.name, "log"):
                     owner = group.owner(name)

@@ -3,9 +3,10 @@
 import re
 import urllib.request
 
-from cluster import WAIT_SECONDS, ClusterTest
-from test_dashboards import Viewer
-from test_subscribe import copy_client
+from streaming.test_dashboards import Viewer
+from streaming.test_subscribe import copy_client
+from support.cluster import ClusterTest
+from support.waiting import WAIT_SECONDS
 
 SETUP = """
 CREATE TABLE sales (shop text, amount int) WITH (partitions = 1);

@@ -3,7 +3,9 @@
 import signal
 import threading
 
-from cluster import IS_LONG, ClusterTest, Failure, retry
+from support.cluster import ClusterTest, retry
+from support.node import IS_LONG
+from support.waiting import Failure
 
 
 class SinkFailoverTest(ClusterTest):
@@ -44,13 +46,13 @@ class SinkFailoverTest(ClusterTest):
             first = self.written
             writer.start()
             retry(lambda first=first: (self.rows("SELECT max(n) FROM topics.atomic")[0][0] or 0) > first + 5)
-            {"terminate": lambda one=owner: one.stop(signal.SIGTERM), "freeze": owner.freeze, "kill": owner.kill}[fault]()
+            {"terminate": lambda one=owner: one.stop(signal.SIGTERM), "freeze": owner.pause, "kill": owner.kill}[fault]()
             stop.set()
             writer.join()
             retry(lambda: self.cluster.live().sql("INSERT INTO numbers VALUES (0)"))
             self.expect_copies()
             if fault == "freeze":
-                owner.thaw()
+                owner.resume()
                 retry(lambda owner=owner: "another member has taken it over" in owner.log)
             elif IS_LONG:
                 owner.start()
@@ -68,12 +70,12 @@ class SinkFailoverTest(ClusterTest):
                 self.cluster.wait_for_replicas()
                 owner = self.cluster.owner("versions")
                 owner.sql(f"INSERT INTO numbers SELECT generate_series({version}000, {version}999)")
-                owner.freeze()
+                owner.pause()
                 for statement in filter(None, (drop, create.format(version))):
                     retry(lambda statement=statement: self.cluster.live().sql(statement))
                 versions = "SELECT version, count(*) FROM latest GROUP BY version"
                 self.expect(lambda query=versions: self.rows(query), [[version, 1000 * version]])
-                owner.thaw()
+                owner.resume()
                 self.expect(lambda query=versions, owner=owner: owner.sql(query)["rows"], [[version, 1000 * version]])
                 self.cluster.wait_for_replicas()
                 self.assertEqual(self.rows(versions), [[version, 1000 * version]])

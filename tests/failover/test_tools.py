@@ -3,12 +3,12 @@
 import json
 import subprocess
 
-from cluster import ClusterTest, retry
+from support.cluster import ClusterTest, retry
 
 
 def run(node, *words):
     """Unlike Node.run(), it accepts any exit status."""
-    address = ["--server", f"127.0.0.1:{node.port + 3}"] if words[0] == "sql" else ["-b", f"127.0.0.1:{node.port}"]
+    address = ["--server", f"127.0.0.1:{node.port + 3}"] if words[0] == "sql" else ["-b", node.bootstrap]
     return subprocess.run(
         [node.weir, *words, *address], stdin=subprocess.DEVNULL, capture_output=True, text=True, env=node.environment
     )

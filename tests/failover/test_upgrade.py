@@ -9,7 +9,10 @@ import signal
 import subprocess
 import threading
 
-from cluster import IS_LONG, WAIT_SECONDS, Cluster, ClusterTest, Group, retry
+from support.cluster import Cluster, ClusterTest, Group, retry
+from support.node import IS_LONG
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS
 
 SOURCE = "CREATE SOURCE events (n bigint) WITH (topic = 'events', format = 'json');"
 
@@ -32,17 +35,15 @@ class GroupOptionsTest(ClusterTest):
         broker = self.start_node()
         broker.create_topic("events")
         broker.produce_lines("events", numbers(1, 3))
-        group = self.enterContext(Group(f"127.0.0.1:{broker.port}", SOURCE + total_view("total")))
+        group = self.manage(Group(broker.bootstrap, SOURCE + total_view("total")))
         first = group.add()
-        words = first.arguments()
-        alone = words[: words.index("--group")] + words[-2:]
-        first.arguments = lambda: alone
+        first.arguments = alone = [group.file, "--bootstrap-server", group.bootstrap]
         first.start()
         self.expect(lambda: first.query("SELECT * FROM total"), totals(3))
         self.assertEqual(first.stop(signal.SIGTERM), 0)
         broker.command("topic", "delete-records", "events", "--before", "end")
 
-        first.arguments = lambda: [*alone, "--group", group.name]
+        first.arguments = [*alone, "--group", group.name]
         first.start()
         self.expect(lambda: first.query("SELECT * FROM total"), totals(3))
         old_text = group.file.read_text()
@@ -66,7 +67,10 @@ class GroupOptionsTest(ClusterTest):
             (["--group", "__weir_sql"], 2, "reserved"),
             (["--member", "a"], 2, "--member requires --group"),
         ]:
-            done = subprocess.run([first.weir, *alone, *options], capture_output=True, text=True, timeout=WAIT_SECONDS)
+            first.arguments = [*alone, *options]
+            done = subprocess.run(
+                first.command_line(), capture_output=True, text=True, env=first.environment, timeout=WAIT_SECONDS
+            )
             self.assertEqual(done.returncode, status, done.stderr)
             self.assertIn(message, done.stderr)
 
@@ -87,8 +91,7 @@ class ShutdownTest(ClusterTest):
             self.assertEqual(node.process.wait(WAIT_SECONDS), 0, node.log)
             self.assertNotIn("did not respond", node.log)
             node.process = None
-        for node in cluster.members:
-            node.launch()
+        cluster.start()
         self.expect(lambda: cluster[2].query("SELECT * FROM a"), totals(3))
 
 
@@ -117,7 +120,7 @@ if IS_LONG and "WEIR_PREVIOUS" in os.environ:
         def test_three_nodes_under_load(self):
             """Fails if a view is rebuilt, output is repeated, or the previous program opens an imported directory."""
             previous = os.path.abspath(os.environ["WEIR_PREVIOUS"])
-            cluster = self.enterContext(Cluster(weir=previous)).grow(3)
+            cluster = self.manage(Cluster(weir=previous)).grow(3)
             cluster[0].command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
             for node in cluster.members:
                 node.sql(SOURCE + total_view(f"total{node.name}"))
@@ -136,7 +139,7 @@ if IS_LONG and "WEIR_PREVIOUS" in os.environ:
             for node in cluster.members:
                 self.assertNotIn("__weir_sql_catalog", node.command("topic", "list", "--all"))
                 self.assertEqual(node.stop(signal.SIGTERM), 0)
-                node.weir = os.path.abspath(os.environ["WEIR"])
+                node.weir = weir_program()
                 node.start()
                 node.command("cluster", "wait")
             self.expect(lambda: list(cluster.work.glob("*/data/**/sql/job-*")), [])

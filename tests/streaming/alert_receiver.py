@@ -4,7 +4,7 @@ import http.server
 import json
 import threading
 
-from node import NodeTest
+from support.node import NodeTest
 
 HOT = "SELECT room, sensor, celsius FROM latest WHERE celsius > 30 KEY (sensor)"
 

@@ -5,7 +5,7 @@ import email.header
 import json
 
 from alert_receiver import HOT, AlertTest
-from node import Failure
+from support.waiting import Failure
 
 
 class AlertNotificationsTest(AlertTest):

@@ -2,7 +2,7 @@
 
 import json
 
-from node import NodeTest
+from support.node import NodeTest
 
 READINGS = "(SELECT * FROM readings WHERE sensor = 1)"
 ACKNOWLEDGEMENTS = "(SELECT * FROM readings WHERE sensor = 2)"

@@ -1,6 +1,6 @@
 """SELECT ... AS OF replays tables, sources and views, or fails if records are gone."""
 
-from node import NodeTest
+from support.node import NodeTest
 
 NEW_YEAR_MS = 1_767_225_600_000  # 2026-01-01
 SETUP = """

@@ -5,7 +5,8 @@ import random
 import time
 from datetime import UTC, datetime
 
-from node import Failure, NodeTest
+from support.node import NodeTest
+from support.waiting import Failure
 
 SOURCE = "CREATE SOURCE readings (sensor text, celsius int, at timestamptz, WATERMARK FOR at AS at) WITH (topic = 'readings')"
 LATEST = "CREATE MATERIALIZED VIEW latest AS SELECT DISTINCT ON (sensor) sensor, celsius FROM readings ORDER BY sensor, at DESC"

@@ -2,15 +2,12 @@
 
 import base64
 import json
-import os
-import signal
-import tempfile
 import urllib.parse
 import urllib.request
-from pathlib import Path
 
-from node import WAIT_SECONDS, Failure, NodeTest
-from test_view_statements import AuthenticatingNode
+from support.node import NodeTest
+from support.secure_node import AuthenticatingNode
+from support.waiting import WAIT_SECONDS, Failure, eventually
 
 VIEWS = """
 CREATE TABLE readings (at timestamptz, sensor int, room text, celsius float8);
@@ -55,14 +52,18 @@ class Viewer:
             self.results[key] = {**result, "rows": rows}
 
     def until(self, holds):
-        heartbeats = 0
-        while not holds():
-            line = self.stream.readline().decode()
-            heartbeats += line == ":\n"
-            if not line or heartbeats > 4:
-                raise Failure(f"no further change after {self.status} {str(self.results)[:2000]}")
-            if line.startswith("data: ") and (change := json.loads(line[6:])["panels"].get("d")):
-                self.apply(change)
+        def holds_before_heartbeat():
+            while not holds():
+                line = self.stream.readline().decode()
+                if not line:
+                    raise Failure(f"the stream ended after {self.status} {str(self.results)[:2000]}")
+                if line == ":\n":
+                    return False
+                if line.startswith("data: ") and (change := json.loads(line[6:])["panels"].get("d")):
+                    self.apply(change)
+            return True
+
+        eventually(holds_before_heartbeat, what=lambda: f"a change after {self.status} {str(self.results)[:2000]}")
 
     def shows(self, key, rows):
         self.until(lambda: self.results.get(key, {}).get("rows") == rows and not self.results[key]["error"])
@@ -164,11 +165,7 @@ class DashboardsTest(NodeTest):
 
     def test_permissions(self):
         """Property: each panel reads as its viewer. Fails if it shows rows or names without permission, or after a revocation."""
-        work = self.enterContext(tempfile.TemporaryDirectory(prefix="weir-streaming-", ignore_cleanup_errors=True))
-        node = AuthenticatingNode(os.path.abspath(os.environ["WEIR"]), Path(work))
-        self.addCleanup(node.mail.server_close)
-        self.addCleanup(node.stop, signal.SIGKILL)
-        node.start()
+        node = self.start_node(node_class=AuthenticatingNode)
         (node.work / "password").write_text("a long password")
         node.command("user", "add", "bob", "--password-file", node.work / "password")
         node.query("""CREATE TABLE secret (n int); CREATE MATERIALIZED VIEW v AS SELECT count(*) AS n FROM secret;

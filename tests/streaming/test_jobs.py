@@ -4,7 +4,7 @@ import json
 import signal
 import unittest
 
-from node import NodeTest
+from support.node import NodeTest
 
 SOURCE = "CREATE SOURCE e (i bigint, k int, note text) WITH (topic = 'e', format = 'json')"
 

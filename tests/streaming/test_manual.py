@@ -9,11 +9,11 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import manual_data as data
-from node import NodeTest
+from support.node import NodeTest
 from test_subscribe import Client
 
 MANUAL = Path(__file__).resolve().parents[2] / "docs/sql.md"
-# The only change to the examples: this address is replaced by a receiver of the test. E-mails go to the mail server of node.py.
+# The only change to the examples: this address is replaced by a receiver of the test. E-mails go to the node's mail server.
 WEBHOOK = "https://crm.example/hesitant"
 
 

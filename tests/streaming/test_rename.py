@@ -4,7 +4,7 @@ import json
 import signal
 import subprocess
 
-from node import NodeTest
+from support.node import NodeTest
 from test_subscribe import copy_client
 
 SETUP = """

@@ -9,7 +9,10 @@ import tempfile
 import unittest
 import urllib.request
 
-from node import WAIT_SECONDS, NodeTest, free_ports
+from support.node import NodeTest, private_environment, temporary_directory
+from support.ports import free_ports
+from support.server import PORTS_PER_NODE, weir_program
+from support.waiting import WAIT_SECONDS
 
 COMMAND = ["demo", "run", "--story", "sensors"]
 
@@ -24,8 +27,9 @@ class SensorsDemoTest(NodeTest):
     # Fails if demo/sensors.sql is invalid, if a packet is rejected, or if the demo leaves its directory behind.
     def test_a_silent_sensor_fires_and_resolves(self):
         work = self.enterContext(tempfile.TemporaryDirectory())
-        command = [os.environ["WEIR"], *COMMAND, "--seconds", "5m", "--port", str(free_ports(2))]
-        demo = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env={**os.environ, "TMPDIR": work}))
+        command = [weir_program(), *COMMAND, "--seconds", "1h", "--port", str(free_ports(PORTS_PER_NODE))]
+        environment = private_environment(self.enterContext(temporary_directory())) | {"TMPDIR": work}
+        demo = self.enterContext(subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=environment))
         self.addCleanup(demo.kill)
         url = next(match[1] for line in demo.stdout if (match := re.search(r"Dashboard +(\S+)/dashboards/plant", line)))
 
@@ -51,9 +55,7 @@ class SensorsDemoTest(NodeTest):
 
     # Property: an option of the shop is rejected. Fails if it is ignored.
     def test_options_of_the_shop_are_rejected(self):
-        done = subprocess.run(
-            [os.environ["WEIR"], *COMMAND, "--rate", "100"], capture_output=True, text=True, timeout=WAIT_SECONDS
-        )
+        done = subprocess.run([weir_program(), *COMMAND, "--rate", "100"], capture_output=True, text=True, timeout=WAIT_SECONDS)
         self.assertEqual(done.returncode, 2)
         self.assertIn("--rate applies only to --story shop", done.stderr)
 

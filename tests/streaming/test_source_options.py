@@ -2,7 +2,7 @@
 
 import json
 
-from node import NodeTest
+from support.node import NodeTest
 
 WITH = "WITH (topic = 'e', format = 'json'"
 

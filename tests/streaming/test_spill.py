@@ -11,7 +11,7 @@ import unittest
 import urllib.request
 from pathlib import Path
 
-from node import NodeTest
+from support.node import NodeTest
 
 MEMORY_MAX = 4 << 20
 MEMORY = f"weir.sql.memory.max={MEMORY_MAX}"
@@ -40,9 +40,8 @@ def reason(node):
 
 def temporary_files(node):
     """The deleted files of the data directory that the node's processes have open."""
-    pid = node.process.pid
-    children = [child for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()]
-    targets = [os.path.realpath(link) for process in [pid, *children] for link in Path(f"/proc/{process}/fd").iterdir()]
+    pids = [node.process.pid, *node.children()]
+    targets = [os.path.realpath(link) for process in pids for link in Path(f"/proc/{process}/fd").iterdir()]
     return [target for target in targets if re.fullmatch(rf"{re.escape(str(node.work))}/.*/sql/.*/#\d+ \(deleted\)", target)]
 
 
@@ -98,7 +97,7 @@ class Spill(NodeTest):
         self.assertEqual(metric(node, "rows"), KEYS)
         self.assertLess(metric(node, "state_bytes"), MEMORY_MAX)
         self.assertEqual(node.query("SELECT k FROM totals ORDER BY n DESC, k DESC LIMIT 1"), [str(SAMPLE[-1])])
-        self.assertNotIn("has stopped", (node.work / "log").read_text())
+        self.assertNotIn("has stopped", node.log)
         self.assertNotEqual(temporary_files(node), [])
         node.query("DROP MATERIALIZED VIEW totals")
         self.eventually(lambda: temporary_files(node), [])

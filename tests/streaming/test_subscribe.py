@@ -7,10 +7,10 @@ import subprocess
 import threading
 import urllib.request
 
-import pypi
-from node import WAIT_SECONDS, NodeTest
+from support.node import NodeTest
+from support.pins import require_pinned
+from support.waiting import WAIT_SECONDS
 
-PSYCOPG_VERSION = "3.3.10"
 SETUP = """
 CREATE TABLE t (k int PRIMARY KEY, v text);
 CREATE MATERIALIZED VIEW v AS SELECT k, v FROM t;
@@ -121,7 +121,7 @@ class SubscribeTest(NodeTest):
 
     def test_driver(self):
         """Property: a driver that uses the extended protocol gets typed rows as they come."""
-        pypi.require(PSYCOPG_VERSION, "psycopg", "psycopg-binary")
+        require_pinned("psycopg")
         import psycopg
 
         node = self.start()

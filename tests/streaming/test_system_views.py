@@ -5,13 +5,12 @@ import os
 import re
 import signal
 import subprocess
-import tempfile
 import time
-import urllib.request
 from pathlib import Path
 
-import test_view_statements
-from node import WAIT_SECONDS, Node, NodeTest, free_ports
+from support.node import Node, NodeTest
+from support.secure_node import AuthenticatingNode, OwnedNode
+from support.waiting import Failure
 
 MANUAL = (Path(__file__).resolve().parents[2] / "docs/system-views.md").read_text()
 ALERTS = {name: text for text, name in re.findall(r"```sql\n(CREATE ALERT (\w+) .*?)```", MANUAL, re.DOTALL)}
@@ -78,6 +77,7 @@ class SystemViewsTest(NodeTest):
         """Property: the alert fires for a group without members. Fails if a restart removes the row or fires again."""
         node = self.start_node(*OPTIONS)
         node.create_topic("orders")
+        produced_at = time.time()
         produce_old(node, "orders")
         node.sql(ALERTS["billing_lags"])
         # Without a cooldown, this one would fire again if the row disappeared for a moment.
@@ -86,7 +86,9 @@ class SystemViewsTest(NodeTest):
         lag = "committed_offset, end_offset, lag_records, lag_time >= INTERVAL '10 minutes'"
         self.shows(node, f"SELECT group_id, topic, partition, {lag} FROM weir.consumer_lag", "billing|orders|0|1|3|2|t")
         self.shows(node, "SELECT group_id, state, lag_records FROM weir.consumer_groups", "billing|Empty|2")
-        self.eventually(lambda: [subject[:17] for subject in subjects(node)], ["Billing is 00:10:"])
+        [subject] = self.eventually(lambda: subjects(node))
+        minutes = int(re.match(r"Billing is 00:(\d\d):", subject)[1])
+        self.assertIn(minutes, range(10, 11 + int(time.time() - produced_at) // 60))
         self.eventually(lambda: len(node.firings("any_lag")), 1)
         node.restart(signal.SIGTERM)
         node.command("consume", "orders", "--group", "shipping", "--max", "1")
@@ -96,24 +98,9 @@ class SystemViewsTest(NodeTest):
         self.shows(node, "SELECT lag_records, lag_time FROM weir.consumer_lag WHERE group_id = 'billing'", "0|00:00:00")
 
     def join(self, node):
-        """Adds a node to the cluster, and returns its port and its process."""
-        port = free_ports(2)
-        command = [
-            node.weir,
-            "serve",
-            "--data-dir",
-            node.work / str(port),
-            "--port",
-            str(port),
-            "--join",
-            f"127.0.0.1:{node.port}",
-        ]
-        for option in (*OPTIONS, "log.retention.ms=-1", "weir.http.listener=", "weir.postgres.listener="):
-            command += ["--override", option]
-        process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=node.environment)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return port, process
+        """Adds a node that has only Kafka listeners to the cluster."""
+        overrides = (*OPTIONS, "weir.http.listener=", "weir.postgres.listener=")
+        return self.start_node(*overrides, node_class=OwnedNode, arguments=["--join", node.bootstrap])
 
     def test_node_down(self):
         """Property: the alert names the dead node, whose partitions keep their last values, also across a restart of SQL.
@@ -121,32 +108,29 @@ class SystemViewsTest(NodeTest):
         Fails if a view is reported as stale only on the node that runs it.
         """
         node = self.start_node(*OPTIONS)
-        owner_port, owner_process = self.join(node)
-        port, process = self.join(node)
+        second, third = self.join(node), self.join(node)
         self.shows(node, "SELECT count(*) FROM weir.nodes WHERE is_up", "3")
-        [dead] = node.query(f"SELECT node_id FROM weir.nodes WHERE port = {port}")
+        [dead] = node.query(f"SELECT node_id FROM weir.nodes WHERE port = {third.port}")
         node.command("topic", "create", "orders", "--partitions", "3", "--replicas", "1")
         produce_old(node, "orders", 3)
         node.sql(ALERTS["node_down"].replace("'10 seconds'", "'3 seconds'"))
         node.sql("CREATE MATERIALIZED VIEW ends AS SELECT * FROM weir.partitions WHERE topic = 'orders'")
-        [owner] = node.query(f"SELECT node_id FROM weir.nodes WHERE port = {owner_port}")
+        [owner] = node.query(f"SELECT node_id FROM weir.nodes WHERE port = {second.port}")
         self.eventually(lambda: node.psql(f"ALTER JOB ends MOVE TO {owner}").returncode, 0)
         self.shows(node, "SELECT count(*) FROM weir.partitions WHERE topic = 'orders' AND NOT is_stale", "3")
         ends = "SELECT sum(end_offset), count(*) FILTER (WHERE is_stale) FROM ends"
         self.shows(node, ends, "9|0")
         self.assertEqual(subjects(node), [])
 
-        process.kill()
+        third.stop(signal.SIGKILL)
         self.shows(node, ends, "9|1")
         stale = '"ends" is stale: it reads system view "weir.partitions", which had its last complete refresh'
         self.eventually(lambda: stale in node.psql(ends).stderr, True)
         self.eventually(lambda: "it had its last complete refresh" in node.psql("SELECT * FROM weir.partitions").stderr, True)
         self.eventually(lambda: subjects(node), [f"Node {dead} is down"])
 
-        for broker in (node.process, owner_process):
-            for children in Path(f"/proc/{broker.pid}/task").glob("*/children"):
-                for child in children.read_text().split():
-                    os.kill(int(child), signal.SIGKILL)
+        for child in (*node.children(), *second.children()):
+            os.kill(child, signal.SIGKILL)
         self.eventually(lambda: "since the SQL process started" in node.psql(ends).stderr, True)
         node.query("REFRESH MATERIALIZED VIEW ends")
         self.shows(node, ends, "9|1")
@@ -156,20 +140,13 @@ class SystemViewsTest(NodeTest):
         """Property: under `weir sql run`, rows outlast the cluster, with a warning. Fails if an outage empties a view."""
         node = self.start_node()
         node.create_topic("orders")
-        port = free_ports(1)
         (node.work / "names.sql").write_text("CREATE MATERIALIZED VIEW names AS SELECT topic, is_stale FROM weir.topics")
-        command = [node.weir, "sql", "run", node.work / "names.sql", "--bootstrap-server", f"127.0.0.1:{node.port}"]
-        command += ["--state-dir", node.work / "state", "--http", f"127.0.0.1:{port}"]
-        process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=node.environment)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        runner = self.start_sql_runner(node.work / "names.sql", node.bootstrap)
 
         def read():
-            opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
             try:
-                with opener.open(f"http://127.0.0.1:{port}/views/names?topic=orders", timeout=WAIT_SECONDS) as response:
-                    return json.load(response)
-            except OSError:
+                return runner.request("/views/names?topic=orders")
+            except (OSError, Failure):
                 return {}
 
         self.eventually(lambda: read().get("rows"), [{"topic": "orders", "is_stale": False}])
@@ -193,11 +170,7 @@ class SystemViewsTest(NodeTest):
 
     def test_permissions(self):
         """Property: reading needs DESCRIBE on the cluster, also through a plain view. Fails if a topic ACL suffices."""
-        work = self.enterContext(tempfile.TemporaryDirectory(prefix="weir-streaming-", ignore_cleanup_errors=True))
-        node = test_view_statements.AuthenticatingNode(os.path.abspath(os.environ["WEIR"]), Path(work))
-        self.addCleanup(node.mail.server_close)
-        self.addCleanup(node.stop, signal.SIGKILL)
-        node.start()
+        node = self.start_node(node_class=AuthenticatingNode)
         (node.work / "password").write_text("a long password")
         node.command("user", "add", "bob", "--password-file", node.work / "password")
         node.query("CREATE VIEW up AS SELECT is_up FROM weir.nodes")

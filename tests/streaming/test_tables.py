@@ -1,6 +1,6 @@
 """CREATE TABLE AS, TRUNCATE, the topic of a recreated table, and tables with append_only = false."""
 
-from node import NodeTest
+from support.node import NodeTest
 
 
 def generated_topics(node):

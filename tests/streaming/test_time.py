@@ -3,7 +3,7 @@
 import json
 import re
 
-from node import NodeTest
+from support.node import NodeTest
 
 SOURCE = """CREATE SOURCE {0} (k int, at timestamptz, WATERMARK FOR at AS at - INTERVAL '1 second')
             WITH (topic = '{0}', format = 'json')"""

@@ -1,13 +1,8 @@
 """The session's time zone, through psql. Results are compared with those of a real PostgreSQL."""
 
 import subprocess
-import sys
-from pathlib import Path
 
-from node import NodeTest
-
-sys.path.append(str(Path(__file__).resolve().parents[1] / "sql"))
-from servers import postgres_server
+from support.postgres import PostgresTest
 
 ZONES = ["'Europe/Berlin'", "'america/st_johns'", "'Australia/Lord_Howe'", "-7", "INTERVAL '+05:30'", "'GMT-02:00'"]
 MOMENTS = """unnest(ARRAY['2026-03-28 01:30+00', '2026-03-29 01:00+00', '2026-10-24 00:30+00', '2026-10-25 00:30:00.25+00',
@@ -31,18 +26,15 @@ QUERIES = [
 ]
 
 
-class TimeZones(NodeTest):
+class TimeZones(PostgresTest):
     def test_queries_follow_the_session(self):
         """Property: input, output and calendar functions use the session's zone, as in PostgreSQL."""
         node = self.start_node()
-        with postgres_server() as session:
-            self.addCleanup(session.close)
-            for zone in ZONES:
-                statements = [f"SET TIME ZONE {zone}", *QUERIES]
-                command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "postgres", *(f"--command={one}" for one in statements)]
-                expected = subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()
-                with self.subTest(zone):
-                    self.assertEqual(node.query(*statements), expected)
+        postgres = self.start_postgres()
+        for zone in ZONES:
+            statements = [f"SET TIME ZONE {zone}", *QUERIES]
+            with self.subTest(zone):
+                self.assertEqual(node.query(*statements), postgres.query(*statements))
 
     def test_stored_objects_use_utc(self):
         """Property: a view has the same rows whoever creates or reads it, and a creator in another zone is told so."""

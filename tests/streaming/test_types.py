@@ -4,9 +4,8 @@ import datetime
 import json
 import uuid
 
-import pypi
-from node import NodeTest
-from test_subscribe import PSYCOPG_VERSION
+from support.node import NodeTest
+from support.pins import require_pinned
 
 ID = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
 COLUMNS = "id uuid, data bytea, at time, score real, parts bytea[]"
@@ -17,7 +16,7 @@ ROW = f'{ID}|\\x00ff|14:05:06.5|1.1|{{"\\\\x61",NULL}}'
 class Types(NodeTest):
     def test_driver(self):
         """Property: values and arrays survive both wire formats in both directions. Fails if an OID or an encoding is wrong."""
-        pypi.require(PSYCOPG_VERSION, "psycopg", "psycopg-binary")
+        require_pinned("psycopg")
         import psycopg
 
         node = self.start_node()

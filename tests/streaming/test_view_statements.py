@@ -1,13 +1,10 @@
 """Indexes, step statistics, messages about unbounded state, and the permissions of these statements."""
 
 import json
-import os
-import signal
 import subprocess
-import tempfile
-from pathlib import Path
 
-from node import Node, NodeTest, free_ports
+from support.node import Node, NodeTest
+from support.secure_node import AuthenticatingNode
 from test_subscribe import copy_client
 
 SETUP = """
@@ -123,44 +120,10 @@ class ViewStatementsTest(NodeTest):
         self.assertEqual(node.query("SELECT * FROM owners LIMIT 10"), ["0"] * 9 + ["1"])
 
 
-class AuthenticatingNode(Node):
-    """SQL clients need a password, except the owner. Kafka clients without one are superusers."""
-
-    def __init__(self, weir, work):
-        super().__init__(weir, work)
-        self.sasl_port = free_ports(1)
-
-    @property
-    def overrides(self):
-        client = f"PLAINTEXT://127.0.0.1:{self.port},SASL_PLAINTEXT://127.0.0.1:{self.sasl_port}"
-        return [
-            f"listeners={client},CONTROLLER://127.0.0.1:{self.port + 1}",
-            f"advertised.listeners={client}",
-            "sasl.enabled.mechanisms=SCRAM-SHA-256",
-            "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
-            "super.users=User:ANONYMOUS",
-        ]
-
-    @overrides.setter
-    def overrides(self, unused):
-        pass
-
-    def psql_command(self, *options):
-        return super().psql_command(*options, "-h", str(self.work / "data/state/access"))
-
-    def request(self, path, body=None):
-        """start() calls this until the node is ready."""
-        return self.query("SELECT 1")
-
-
 class PermissionsTest(NodeTest):
     def test_permissions(self):
         """Property: READ on a view allows SUBSCRIBE until it is revoked, but reveals neither the view's steps nor its history."""
-        work = self.enterContext(tempfile.TemporaryDirectory(prefix="weir-streaming-", ignore_cleanup_errors=True))
-        node = AuthenticatingNode(os.path.abspath(os.environ["WEIR"]), Path(work))
-        self.addCleanup(node.mail.server_close)
-        self.addCleanup(node.stop, signal.SIGKILL)
-        node.start()
+        node = self.start_node(node_class=AuthenticatingNode)
         (node.work / "password").write_text("a long password")
         node.command("user", "add", "bob", "--password-file", node.work / "password")
         node.query("CREATE TABLE secret (n int); CREATE MATERIALIZED VIEW v AS SELECT count(*) AS n FROM secret")
