@@ -6,8 +6,10 @@ import uuid
 import cases_consumer_protocol
 import cases_shares
 import wire
+from cases_groups import coordinator_ready
 from cases_security import PLAIN_USERS, SECURE
-from harness import case
+from cases_txn import transaction_coordinator_ready
+from harness import LONG_MS, case
 from messages import covers
 
 # The value for each request field, by field name, or by API and name where they differ.
@@ -15,7 +17,7 @@ TOPIC_FIELDS = {"Name", "Topic", "TopicName", "TopicNames", "SubscribedTopicName
 GROUP_FIELDS = {"GroupId", "Groups", "GroupsNames", "GroupIds", "Key", "CoordinatorKeys"}
 NUMBERS = {
     "Acks": -1,
-    "TimeoutMs": 1000,
+    "TimeoutMs": LONG_MS,
     "MaxWaitMs": 0,
     "MaxBytes": 1 << 20,
     "PartitionMaxBytes": 1 << 20,
@@ -164,19 +166,14 @@ DROPPED = {
 def make_hidden(t, names):
     """Creates a topic with a record, a group with a committed offset, and a transactional ID."""
     made = t.call(
-        "CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [{"Name": names.topic, "NumPartitions": 1, "ReplicationFactor": 1}]}
+        "CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [{"Name": names.topic, "NumPartitions": 1, "ReplicationFactor": 1}]}
     )
     assert made["Topics"][0]["ErrorCode"] == 0, made
     t.await_topic(names.topic)
     names.topic_id = made["Topics"][0]["TopicId"]
     assert t.produce(names.topic, wire.batch([(b"k", b"v")]))["ErrorCode"] == 0
-    for kind, key in ((0, names.group), (1, names.transaction)):  # the first request creates the internal topic
-        t.until(
-            lambda kind=kind, key=key: t.call("FindCoordinator", 4, {"KeyType": kind, "CoordinatorKeys": [key]})["Coordinators"][
-                0
-            ]["ErrorCode"]
-            == 0
-        )
+    coordinator_ready(t, names.group)
+    transaction_coordinator_ready(t)
     commit = {
         "GroupId": names.group,
         "GenerationIdOrMemberEpoch": -1,
@@ -206,7 +203,7 @@ def state_of(t, names):
         )["Resources"],
         "quotas": t.call("DescribeClientQuotas", 1, {"Components": []})["Entries"],
         "users": t.call("DescribeUserScramCredentials", 0, {"Users": None})["Results"],
-        "moves": t.call("ListPartitionReassignments", 0, {"TimeoutMs": 5000, "Topics": None})["Topics"],
+        "moves": t.call("ListPartitionReassignments", 0, {"TimeoutMs": LONG_MS, "Topics": None})["Topics"],
     }
     return {key: repr(value) for key, value in questions.items()}
 
@@ -218,17 +215,17 @@ class Stranger:
         self.t, self.name, self.connection = t, name, None
 
     def ask(self, api, version, body):
-        """The response bytes after the correlation ID, or a description of the failure."""
+        """The response bytes after the correlation ID, or "closed" without a response."""
         if self.connection is None:
-            self.connection = wire.Connection(self.t.definitions, self.t.host, self.t.port + 4, timeout=5)
+            self.connection = wire.Connection(self.t.definitions, self.t.host, self.t.port + 4)
             self.t.connections.append(self.connection)
             self.connection.log_in(self.name, PLAIN_USERS[self.name])
         try:
             self.connection.send(api, version, body)
             return self.connection.receive_raw()
-        except (wire.Closed, TimeoutError) as error:
+        except wire.Closed:
             self.connection = None
-            return "closed" if isinstance(error, wire.Closed) else "silence"
+            return "closed"
 
     def told(self, api, version, body):
         """The decoded response, without broker-specific values."""
@@ -259,7 +256,7 @@ def served(t):
     return {name: versions for name, versions in names.items() if name not in APART}
 
 
-@case(limit=120, settings=SECURE)
+@case(settings=SECURE)
 def access_without_rights(t):
     """Every version of every API as a user without permissions: Kafka's responses, no name revealed, nothing changed."""
     hidden, absent = Names("hidden", None), Names("absent", uuid.UUID(int=7 << 64 | 7))
@@ -289,14 +286,14 @@ def access_without_rights(t):
     assert after == before, {key: (before[key], after[key]) for key in before if before[key] != after[key]}
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def access_groups_of_hidden_topics(t):
     """With access to groups but not their topics, offsets, members and start offsets do not reveal the topic names."""
     hidden, seen = t.topic("hidden"), t.topic("seen")
     groups = {kind: t.topic_name(kind) for kind in ("classic", "consumer", "share")}
     t.weir("acl", "allow", "gina", "all", "group", t.topic_name("*"))
     t.weir("acl", "allow", "gina", "describe", "topic", seen)
-    t.until(lambda: t.call("FindCoordinator", 4, {"CoordinatorKeys": [groups["classic"]]})["Coordinators"][0]["ErrorCode"] == 0)
+    coordinator_ready(t, groups["classic"])
     partitions = [{"CommittedOffset": 0}]
     body = {
         "GroupId": groups["classic"],

@@ -17,21 +17,18 @@ class AsUser:
 
     def __init__(self, t, name):
         self.t = t
-        self.connection = wire.Connection(t.definitions, t.host, t.port + 4, timeout=20)
+        self.connection = wire.Connection(t.definitions, t.host, t.port + 4)
         t.connections.append(self.connection)
         self.connection.log_in(name, PLAIN_USERS[name])
 
-    def call(self, api, version, body, timeout=None):
-        return self.connection.call(api, version, body, timeout)
-
-    def left(self):
-        return self.t.left()
+    def call(self, api, version, body):
+        return self.connection.call(api, version, body)
 
     def topic_id(self, name):
         return self.t.topic_id(name)
 
 
-@case(limit=90, smoke=False, settings=REFRESHED)
+@case(smoke=False, settings=REFRESHED)
 def access_patterns_match_what_is_seen(t):
     """A pattern matches the topics that its member may DESCRIBE, and follows ACL changes when it is resolved again."""
     names = {t.topic_id(name): name for name in (t.topic("seen"), t.topic("hidden"))}
@@ -54,7 +51,7 @@ def access_patterns_match_what_is_seen(t):
     t.until(lambda: matched() == [hidden])
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def access_share_session_outlives_right(t):
     """A share session can neither fetch nor acknowledge records of a topic after its user's access is revoked."""
     name, group = t.topic(), t.topic_name("g")
@@ -82,7 +79,7 @@ def access_share_session_outlives_right(t):
     t.note("acknowledged", member.acknowledge(1, 1, [1]))
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def access_streams_internal_topics(t):
     """A streams group needs CREATE only for missing internal topics, whenever they are created."""
     source, group = t.topic("source"), t.topic_name("app")
@@ -111,7 +108,8 @@ def access_streams_internal_topics(t):
         return answer["ErrorCode"], status
 
     def exists():
-        return t.call("Metadata", 12, {"Topics": [{"TopicId": uuid.UUID(int=0), "Name": made}]})["Topics"][0]["ErrorCode"] == 0
+        body = {"Topics": [{"Name": made}], "AllowAutoTopicCreation": False}
+        return t.call("Metadata", 12, body)["Topics"][0]["ErrorCode"] == 0
 
     t.note("hidden", heartbeat(**joining))
     t.weir("acl", "allow", "gina", "describe", "topic", source)

@@ -68,10 +68,11 @@ def make(name, smoke=False):
             t.note("rows", rows)
             t.note("extra", result)
             stored = wire.batches(t.fetch_one(topic)["Records"])
-            assert {one.codec for one in stored} == {CODECS.index(codec)}, [one.codec for one in stored]
+            # a client may split off a few records, and does not compress a batch that would not shrink
+            assert {one.codec for one in stored if one.codec or one.count > 3} == {CODECS.index(codec)}, [one.codec for one in stored]
         body.__name__ = f"{name}_roundtrip_{codec}"
         body.__doc__ = f"{title}: produce and consume an assigned partition with {codec}; keys, headers, nulls."
-        case(limit=60, smoke=smoke and codec in ("none", "snappy", "zstd"), needs=needs)(body)
+        case(smoke=smoke and codec in ("none", "snappy", "zstd"), needs=needs)(body)
 
     for codec in CODECS:
         roundtrip(codec)
@@ -87,7 +88,7 @@ def make(name, smoke=False):
         assert [one.base_sequence for one in stored] == [one.base_offset for one in stored]
     idempotent.__name__ = f"{name}_idempotent"
     idempotent.__doc__ = f"{title}: an idempotent producer; every record once and in order."
-    case(limit=60, smoke=smoke, needs=needs)(idempotent)
+    case(smoke=smoke, needs=needs)(idempotent)
 
     def admin(t):
         result = run_client(t, name, t.topic_name(), "admin")
@@ -95,7 +96,7 @@ def make(name, smoke=False):
             t.note(key, value)
     admin.__name__ = f"{name}_admin"
     admin.__doc__ = f"{title}: creates, lists, grows, describes, configures and deletes a topic."
-    case(limit=60, smoke=smoke, needs=needs)(admin)
+    case(smoke=smoke, needs=needs)(admin)
 
 
     if name in GROUP_ADMINS:
@@ -105,7 +106,7 @@ def make(name, smoke=False):
                 t.note(key, value)
         group_admin.__name__ = f"{name}_group_admin"
         group_admin.__doc__ = f"{title}: commits, then lists and describes the group, reads, changes and deletes its positions, deletes it."
-        case(limit=60, smoke=False, needs=needs)(group_admin)
+        case(smoke=False, needs=needs)(group_admin)
 
 
 for _name in CLIENTS:

@@ -1,5 +1,6 @@
 """Compacted topics: what a consumer reads after compaction, and directories exchanged between Weir and Kafka."""
 
+import contextlib
 import glob
 import hashlib
 import os
@@ -8,6 +9,7 @@ import wire
 from cases_directories import carried, create, set_broker
 from cases_ecosystem import Program
 from cases_groups import commit, committed, coordinator_ready
+from cases_topics import DELETE, alter
 from cases_transactions import Link, Open, visible_batches
 from harness import PEER, case, need_transactions
 
@@ -57,7 +59,17 @@ def write(t, name, first):
 def bytes_of(t, folders):
     """The size of the logs in the data directory, excluding files pending deletion."""
     files = glob.glob(os.path.join(glob.escape(t.side.data), "**", folders, "*.log"), recursive=True)
-    return sum(os.path.getsize(path) for path in files if os.path.exists(path))
+    total = 0
+    for path in files:
+        with contextlib.suppress(FileNotFoundError):  # the cleaner has just replaced it
+            total += os.path.getsize(path)
+    return total
+
+
+def clean_often(t):
+    """Shortens the cleaner's pauses until the case ends."""
+    set_broker(t, "", "log.cleaner.backoff.ms", "100")
+    t.cleanups.callback(alter, t, 4, "", (DELETE, "log.cleaner.backoff.ms", None))
 
 
 def compacted(t, name):
@@ -70,10 +82,10 @@ def compacted(t, name):
     return before
 
 
-@case(limit=60)
+@case()
 def storage_compaction(t):
     """A compacted topic shrinks to the last record of each key, and committed offsets do not accumulate."""
-    set_broker(t, "", "log.cleaner.backoff.ms", "100")
+    clean_often(t)
     name = t.topic(**{key.replace(".", "_"): value for key, value in {**COMPACTED, "cleanup.policy": "compact,delete"}.items()})
     write(t, name, 0)
     t.note("table", compacted(t, name))
@@ -109,7 +121,7 @@ def dump(t, folders):
 TESTER = ("log.segment.bytes=1048576", "log.cleaner.backoff.ms=500", "log.cleaner.min.cleanable.ratio=0.1")
 
 
-@case(limit=240, smoke=False, settings=TESTER)
+@case(smoke=False, settings=TESTER)
 def compaction_tester(t):
     """Kafka's LogCompactionTester: keys are repeatedly written and deleted, and the last value of each survives."""
     for codec, messages in (("none", 300_000), ("zstd", 1_000_000)):
@@ -121,7 +133,7 @@ def compaction_tester(t):
         t.note(codec, said[-1])
 
 
-@case(limit=300, smoke=False)
+@case(smoke=False, starts_kafka=True)
 @carried
 def directories_compacted(t, home, first, second):
     """Each broker reads, writes and compacts a log that the other has compacted; DumpLogSegments finds no error."""
@@ -141,11 +153,11 @@ def directories_compacted(t, home, first, second):
         dump(t, os.path.join(glob.escape(home.dirs[0]), "table-0"))
 
 
-@case(limit=240, smoke=False)
+@case(smoke=False)
 def compaction_of_transactions(t):
     """TransactionalMessageCopier writes into a compacted topic, with aborts: read_committed finds the last values."""
     need_transactions(t)
-    set_broker(t, "", "log.cleaner.backoff.ms", "100")
+    clean_often(t)
     source = t.topic("from")
     target = t.topic("to", **{key.replace(".", "_"): value for key, value in COMPACTED.items()})
     count, keys = 3000, 40
@@ -179,16 +191,14 @@ COMMITS = 4000
 
 
 def retried(t, name, body):
-    while True:
-        answer = t.call(name, 3, body)
-        error = answer["ErrorCode"] if "ErrorCode" in answer else answer["Topics"][0]["Partitions"][0]["ErrorCode"]
-        if error not in (14, 15, 16, 51):
-            assert error == 0, (name, answer)
-            return
-        assert t.left() > 1, (name, answer)
+    def code(answer):
+        return answer["ErrorCode"] if "ErrorCode" in answer else answer["Topics"][0]["Partitions"][0]["ErrorCode"]
+
+    answer = t.call_until_settled(name, 3, body, code)
+    assert code(answer) == 0, (name, answer)
 
 
-@case(limit=400, smoke=False, settings=INTERNAL)
+@case(smoke=False, settings=INTERNAL)
 def compaction_of_internal_topics(t):
     """After thousands of transactional offset commits the retained data stays small, and the last offset is returned."""
     need_transactions(t)

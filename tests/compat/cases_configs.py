@@ -5,9 +5,11 @@ import os
 import time
 
 import wire
+from cases_coordinator import Later
 from cases_directories import Home, create, put
 from cases_topics import APPEND, DELETE, SET, SUBTRACT, alter, describe
-from harness import case
+from harness import LONG_MS, case
+from support.waiting import WAIT_SECONDS
 
 ALREADY_TOLD = {
     "listeners": "Kafka opens and closes sockets; here they are refused while the broker runs",
@@ -35,7 +37,7 @@ ALREADY_TOLD |= dict.fromkeys(
 )
 
 
-@case(limit=90)
+@case()
 def config_which_change_while_running(t):
     """Every broker option, tried for one broker and for all with validate_only: which may change, and with which error not."""
     _, configs = describe(t, 4, "1")
@@ -82,7 +84,7 @@ def config_lists_and_groups(t):
         t.note(option, (entry["Value"], entry["ConfigSource"], [(one["Name"], one["Value"], one["Source"]) for one in entry["Synonyms"]]))
 
 
-@case(limit=60)
+@case()
 def config_precedence(t):
     """message.max.bytes: topic over broker over all brokers over default, each in effect at once and shown with its source."""
     name = t.topic()
@@ -93,9 +95,7 @@ def config_precedence(t):
         return [key for key in sizes if t.produce(name, batches[key])["ErrorCode"] == 0]
 
     def becomes(expected, label):
-        while taken() != expected:
-            assert t.left() > 1, (label, taken())
-            time.sleep(0.05)
+        t.until(taken, expected, what=label)
         entry = describe(t, 2, name, ["max.message.bytes"], IncludeSynonyms=True)[1]["max.message.bytes"]
         t.note(label, (entry["Value"], entry["ConfigSource"], [(one["Name"], one["Value"], one["Source"]) for one in entry["Synonyms"]]))
 
@@ -117,7 +117,7 @@ def config_precedence(t):
     becomes(["small", "middle", "large"], "none left")
 
 
-@case(limit=120)
+@case()
 def restart_keeps_dynamic_configs(t):
     """Settings of one broker and of all are there after a restart, in effect and with their sources."""
     name = t.topic()
@@ -136,7 +136,7 @@ def restart_keeps_dynamic_configs(t):
             alter(t, 4, broker, (DELETE, "message.max.bytes", None), (DELETE, "log.retention.ms", None))
 
 
-@case(limit=60)
+@case()
 def java_configs_tool_dynamic(t):
     """kafka-configs on brokers: add, describe, delete; a read-only option is refused."""
     try:
@@ -158,35 +158,33 @@ MIB = 1 << 20
 UNTOUCHED = {"min.compaction.lag.ms": "3600000000"}     # what Kafka compacts is not the question here
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False)
 def config_retention_and_segments(t):
     """retention.ms, retention.bytes, cleanup.policy, segment.bytes, segment.ms, segment.index.bytes: what is left, and in how
     many segments, is the same as with Kafka. On brokers of their own that look every half second."""
     home = Home(t)
     for side in (home.kafka, home.weir):
-        side.settings = [*side.settings, *QUICK]
-    with open(home.kafka.environment["KAFKA_PROPS"], "a", encoding="utf-8") as file:
-        file.write("\n".join(QUICK) + "\n")
+        side.add_settings(*QUICK)
     try:
         owner = home.open("kafka" if t.is_kafka else "weir")
         now = wire.now_ms()
-        old = now - 5 * 60_000
+        old = now - 5 * 3_600_000
         small = {"segment.bytes": str(MIB), "file.delete.delay.ms": "100"}
         topics = {
             "kept": small,
-            "by-time": {**small, "retention.ms": "60000"},
+            "by-time": {**small, "retention.ms": "3600000"},
             "by-size": {**small, "retention.bytes": str(2 * MIB)},
-            "compacted": {**small, "retention.ms": "60000", "cleanup.policy": "compact", **UNTOUCHED},
-            "both": {**small, "retention.ms": "60000", "cleanup.policy": "compact,delete", **UNTOUCHED},
-            "neither": {**small, "retention.ms": "60000", "cleanup.policy": ""},
-            "by-append-time": {**small, "retention.ms": "60000", "message.timestamp.type": "LogAppendTime"},
+            "compacted": {**small, "retention.ms": "3600000", "cleanup.policy": "compact", **UNTOUCHED},
+            "both": {**small, "retention.ms": "3600000", "cleanup.policy": "compact,delete", **UNTOUCHED},
+            "neither": {**small, "retention.ms": "3600000", "cleanup.policy": ""},
+            "by-append-time": {**small, "retention.ms": "3600000", "message.timestamp.type": "LogAppendTime"},
             "rolls-by-age": {"segment.ms": "1000"},
             "rolls-by-index": {"segment.index.bytes": "96", "index.interval.bytes": "1"},
         }
         for name, settings in topics.items():
             # retention comes when everything is there: what it finds must not depend on when it looks
             settings = {**{key: value for key, value in settings.items() if not key.startswith("retention.")}, "retention.ms": "-1"}
-            answer = owner.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [
+            answer = owner.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [
                 {"Name": name, "NumPartitions": 1, "ReplicationFactor": 1, "Configs": [{"Name": key, "Value": value} for key, value in settings.items()]}]})
             assert answer["Topics"][0]["ErrorCode"] == 0, answer
             owner.await_topic(name)
@@ -207,19 +205,26 @@ def config_retention_and_segments(t):
             logs = [path for path in glob.glob(os.path.join(glob.escape(folder), "*.log"))]
             return owner.list_offset(name, -2)["Offset"], owner.list_offset(name, -1)["Offset"], len(logs)
 
+        def await_retention_pass(label):
+            """A whole pass lies between the expiry of the first and of the third marker."""
+            create(owner, label, 1, {"retention.ms": "3600000"})
+            for count in (1, 2, 3):
+                put(owner, label, wire.batch([(None, b"x")], first_timestamp=old))
+                owner.until(lambda: state(label)[0], count)
+
         owner.until(lambda: state("by-time")[0] > 0 and state("by-size")[0] > 0 and state("both")[0] > 0)
-        time.sleep(1.5)          # whatever else would go has gone
+        await_retention_pass("marker-1")
         for name in topics:
             t.note(name, state(name))
         assert state("kept")[0] == state("compacted")[0] == state("neither")[0] == state("by-append-time")[0] == 0
         assert state("rolls-by-age")[2] > 5 and state("rolls-by-index")[2] > 1
         # the setting changes: what it protected goes
-        assert alter(owner, 2, "kept", (SET, "retention.ms", "60000"))["ErrorCode"] == 0
+        assert alter(owner, 2, "kept", (SET, "retention.ms", "3600000"))["ErrorCode"] == 0
         owner.until(lambda: state("kept")[0] > 0)
-        time.sleep(1)
+        await_retention_pass("marker-2")
         t.note("kept no more", state("kept"))
         # everything is old: the newest segment goes too
-        create(owner, "all-old", 1, {**small, "retention.ms": "60000"})
+        create(owner, "all-old", 1, {**small, "retention.ms": "3600000"})
         for index in range(10):
             put(owner, "all-old", wire.batch([(None, b"x" * 1000)], first_timestamp=old))
         owner.until(lambda: state("all-old")[0] == 10)
@@ -229,46 +234,37 @@ def config_retention_and_segments(t):
         home.wipe()
 
 
-@case(limit=60, smoke=False, settings=("max.connection.creation.rate=5",))
+BURST = 2 * WAIT_SECONDS     # at one connection per second, this many would fail as a hang
+
+
+@case(smoke=False, settings=("max.connection.creation.rate=1", f"quota.window.num={BURST + 1}"))
 def config_rate_of_new_connections(t):
-    """max.connection.creation.rate: ten seconds' worth at once, the rest waits, all are served; a change acts at once."""
+    """max.connection.creation.rate: a window's worth at once, the rest waits, all are served; a change acts at once."""
     def crowd(size):
-        """How long after the first each of so many connections was answered, the last one first."""
-        began = time.monotonic()
-        connections = [t.connect() for _ in range(size)]
-        for connection in connections:
-            connection.send("ApiVersions", 0, {})
-        times = []
-        for connection in connections:
-            connection.receive("ApiVersions", 0, timeout=30)
-            times.append(time.monotonic() - began)
-            connection.close()
-        return times
+        for _ in range(size):
+            with t.connect() as connection:
+                assert connection.call("ApiVersions", 0, {})["ErrorCode"] == 0
 
     assert alter(t, 2, t.topic(), (SET, "retention.ms", "1000000"))["ErrorCode"] == 0      # has its connection from here on
-    time.sleep(12)                                                                         # what the start used is forgotten
-    times = crowd(56)
-    quick = sum(one - times[0] < 0.19 for one in times)        # (real Kafka takes up to a second for the first)
-    assert 45 <= quick <= 53, (quick, times)
-    assert times[-1] - times[0] > 0.7, times
+    Later(crowd, BURST - 10).get()
+    began = time.monotonic()
+    crowd(16)
+    assert time.monotonic() - began > 2, "connections over the rate did not wait"
     assert alter(t, 4, "", (SET, "max.connection.creation.rate", "100000"))["ErrorCode"] == 0
-    time.sleep(1)
-    times = crowd(30)
-    t.note("after the change", times[-1] < 0.5)
-    assert times[-1] < 0.5, times
+    Later(crowd, BURST).get()
 
 
-@case(limit=60, settings=("connections.max.idle.ms=3000",))
+@case(settings=("connections.max.idle.ms=3000",))
 def config_a_slow_request_is_not_idle(t):
     """connections.max.idle.ms: a request of 960 KB that takes twice as long to arrive is answered; a silent connection is closed."""
     name = t.topic()
-    silent, slow = t.connect(), t.connect()
-    body = {"Acks": -1, "TimeoutMs": 10000, "TransactionalId": None, "TopicData": [
+    body = {"Acks": -1, "TimeoutMs": LONG_MS, "TransactionalId": None, "TopicData": [
         {"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch([(None, b"x" * 960_000)])}]}]}
+    silent, slow = t.connect(), t.connect()
     frame = slow.frame("Produce", 9, body, 1)
-    for at in range(0, len(frame), 70_000):
-        slow.send_raw(frame[at:at + 70_000])
-        time.sleep(0.5)
-    answer = slow.receive("Produce", 9, correlation=1, timeout=10)["Responses"][0]["PartitionResponses"][0]
+    for at in range(0, len(frame), 14_000):
+        slow.send_raw(frame[at:at + 14_000])
+        time.sleep(0.1)
+    answer = slow.receive("Produce", 9, correlation=1)["Responses"][0]["PartitionResponses"][0]
     assert (answer["ErrorCode"], answer["BaseOffset"]) == (0, 0), answer
-    assert silent.is_closed(5), "a connection that was silent for seven seconds is still open"
+    assert silent.is_closed(), "a silent connection is still open"

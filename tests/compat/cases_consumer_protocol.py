@@ -5,7 +5,7 @@ import uuid
 
 import wire
 from cases_clients import CLIENTS
-from cases_groups import commit, coordinator_ready
+from cases_groups import commit, coordinator_ready, partition_of
 from cases_members import Group
 from harness import case
 
@@ -72,7 +72,7 @@ def described(t, group):
     )
 
 
-@case(limit=60)
+@case()
 def behaviour_68_epochs_and_errors(t):
     """ConsumerGroupHeartbeat: the responses to a join, a heartbeat, a rejoin, a wrong epoch and a leave."""
     topic, group = t.topic(partitions=3), t.topic_name("g")
@@ -121,7 +121,7 @@ def behaviour_68_epochs_and_errors(t):
     t.note("gone", described(t, group)[0])
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def behaviour_68_partitions_move(t):
     """A second member gets partitions once the first revokes them; a static member keeps its own; regex subscriptions."""
     topic, group = t.topic(partitions=4), t.topic_name("g")
@@ -151,11 +151,7 @@ def behaviour_68_partitions_move(t):
 
 def logged(t, group, hidden):
     """A group's records in the log, with their types. `hidden` names the values that vary between runs."""
-    number = 0
-    for letter in group:
-        number = (31 * number + ord(letter)) & 0xFFFFFFFF
-    signed = number - (1 << 32) if number >> 31 else number
-    found = t.fetch_one("__consumer_offsets", partition=abs(signed) % 50)["Records"]
+    found = t.fetch_one("__consumer_offsets", partition=partition_of(group))["Records"]
     rows = []
     for batch in wire.batches(found):
         for _, _, key, value, _ in batch.records():
@@ -171,7 +167,7 @@ def logged(t, group, hidden):
     return rows
 
 
-@case(limit=60)
+@case()
 def behaviour_consumer_group_records(t):
     """The __consumer_offsets records for a join, a static leave, a rejoin and a leave are byte-identical."""
     topic, group = t.topic(partitions=2), t.topic_name("g")
@@ -236,21 +232,21 @@ def make(client):
 
     shared.__name__ = f"{client}_consumer_protocol"
     shared.__doc__ = f"{title}, group.protocol=consumer: two members share a topic, one leaves; every record read and committed."
-    case(limit=90, smoke=False, needs=needs)(shared)
+    case(smoke=False, needs=needs)(shared)
 
     def rolled(t):
         rolls(t, client)
 
     rolled.__name__ = f"{client}_consumer_protocol_rolling"
     rolled.__doc__ = f"{title}: a group goes to the new protocol and back, member by member; no offset is lost or read twice."
-    case(limit=200, smoke=False, needs=needs)(rolled)
+    case(smoke=False, needs=needs)(rolled)
 
 
 for _client in ("librdkafka", "java431"):
     make(_client)
 
 
-@case(limit=200, smoke=False, needs="java-4.3.1")
+@case(smoke=False, needs="java-4.3.1")
 def consumer_protocol_tools(t):
     """kafka-consumer-groups.sh and kafka-configs.sh on a group of the new protocol."""
     with Group(t, 2) as group:

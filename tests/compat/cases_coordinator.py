@@ -8,7 +8,8 @@ import uuid
 from cases_directories import Home
 from cases_groups import PROTOCOL, commit, committed, coordinator_ready, join, stable_member, sync
 from cases_produce import put, producer
-from harness import case
+from harness import LONG_MS, case
+from support.waiting import WAIT_SECONDS
 
 
 def beat(t, group, member, generation, **fields):
@@ -34,8 +35,8 @@ class Later:
             self.error = error
         self.ended = time.monotonic()
 
-    def get(self, seconds=20):
-        self.thread.join(seconds)
+    def get(self):
+        self.thread.join(WAIT_SECONDS)
         assert not self.thread.is_alive(), "no answer"
         assert self.error is None, self.error
         return self.answer
@@ -66,7 +67,7 @@ def behaviour_54_member_id_required(t):
     group = t.topic_name("g")
     coordinator_ready(t, group)
     for version in (4, 5, 9):
-        answer = join(t, group, version=version, **({"Reason": "I want to"} if version >= 8 else {}))
+        answer = join(t, group, version=version, session=LONG_MS if version == 9 else 6000, **({"Reason": "I want to"} if version >= 8 else {}))
         t.note(f"v{version}", (answer["ErrorCode"], answer["GenerationId"], answer["Members"]))
         assert answer["MemberId"].startswith("compat-") and len(answer["MemberId"]) > 36, answer["MemberId"]
     member = answer["MemberId"]
@@ -81,31 +82,32 @@ def behaviour_54_member_id_required(t):
         t.note(f"at once, v{version}", (old["ErrorCode"], old["GenerationId"], old["MemberId"] == old["Leader"], len(old["Members"])))
 
 
-@case(limit=45, smoke=False)
+@case(smoke=False, settings=("offsets.topic.num.partitions=3",))     # brokers of its own, because it reconfigures them
 def behaviour_55_first_rebalance_waits(t):
     """The first round of an empty group waits 3 s, longer when somebody comes meanwhile; a later round waits for those it knows."""
     group = t.topic_name("g")
     coordinator_ready(t, group)
     first, second = named(t, group), named(t, group)
     one = Later(join, t, group, first, connection=t.connect())
-    time.sleep(1.5)
+    t.until(lambda: state_of(t, group), "PreparingRebalance")
     two = Later(join, t, group, second, connection=t.connect())
     answers = one.get(), two.get()
-    assert 4 < one.took < 9, f"the first waited {one.took:.1f} s"
+    assert one.took > 4, f"the first waited {one.took:.1f} s"
     t.note("one round", sorted((answer["ErrorCode"], answer["GenerationId"], len(answer["Members"])) for answer in answers))
     leader, follower = (first, second) if answers[0]["Leader"] == first else (second, first)
     for member, share in ((leader, [(leader, b"a"), (follower, b"b")]), (follower, ())):
         assert sync(t, group, member, 1, share)["ErrorCode"] == 0
+    t.side.add_settings(f"group.initial.rebalance.delay.ms={LONG_MS}")     # a later round that waited would hang
+    t.restart()
+    coordinator_ready(t, group)
     third = named(t, group)
-    begin = time.monotonic()
     late = Later(join, t, group, third, connection=t.connect())
     t.until(lambda: beat(t, group, leader, 1) == 27)
     again = [Later(join, t, group, member, connection=t.connect()) for member in (leader, follower)]
     t.note("the next round", [waiting.get()["GenerationId"] for waiting in (late, *again)])
-    assert time.monotonic() - begin < 3, "a round that everybody joined waited all the same"
 
 
-@case(limit=45, smoke=False)
+@case(smoke=False)
 def behaviour_56_leader_and_protocol(t):
     """Only the leader sees the members; the protocol is one that all know, chosen by vote; nothing in common is 23."""
     group = t.topic_name("g")
@@ -148,7 +150,7 @@ def behaviour_57_group_ids(t):
     t.note("delete", t.call("DeleteGroups", 2, {"GroupsNames": [""]})["Results"][0]["ErrorCode"])
 
 
-@case(limit=45, smoke=False)
+@case(smoke=False)
 def behaviour_58_sync_group(t):
     """A follower waits for the leader's assignment; who is not in it gets nothing; another type or name is 23; a new round is 27."""
     group = t.topic_name("g")
@@ -161,15 +163,14 @@ def behaviour_58_sync_group(t):
 
     def call(member, connection=None, **fields):
         body = {"GroupId": group, "GenerationId": generation, "MemberId": member, "Assignments": [], **fields}
-        return (connection or t).call("SyncGroup", 5, body, 15)
+        return (connection or t).call("SyncGroup", 5, body)
     for key, fields in {"other type": {"ProtocolType": "connect", "ProtocolName": "range"}, "other name": {"ProtocolType": "consumer", "ProtocolName": "x"},
                         "other generation": {"GenerationId": 9}, "unknown member": {"MemberId": "x"}}.items():
         t.note(key, call(**{"member": follower, **fields})["ErrorCode"] if "MemberId" not in fields else call("x")["ErrorCode"])
     waiting = Later(call, follower, t.connect(), ProtocolType="consumer", ProtocolName="range")
-    time.sleep(0.5)
-    assert waiting.ended is None, waiting.answer
     t.note("beat while completing", beat(t, group, follower, generation))
     t.note("commit while completing", commit(t, group, t.topic(), 1, member=leader, generation=generation))
+    assert waiting.ended is None, waiting.answer
     mine = call(leader, Assignments=[{"MemberId": leader, "Assignment": b"all of it"}], ProtocolType="consumer", ProtocolName="range")
     t.note("leader", (mine["ErrorCode"], mine["Assignment"], mine["ProtocolType"], mine["ProtocolName"]))
     theirs = waiting.get()
@@ -184,7 +185,7 @@ def behaviour_58_sync_group(t):
     t.note("the third", late.get()["ErrorCode"])
 
 
-@case(limit=45)
+@case()
 def behaviour_59_heartbeat_by_state(t):
     """Heartbeat: 0 while the assignment is awaited and when stable, 27 while members gather, 25 in an empty or unknown group."""
     group = t.topic_name("g")
@@ -262,7 +263,7 @@ def behaviour_61_offset_fetch(t):
     t.note("a member that is none", t.call("OffsetFetch", 9, named_member)["Groups"][0]["ErrorCode"])
 
 
-@case(limit=45)
+@case()
 def behaviour_62_static_members(t):
     """A static member that comes back gets a new id and its assignment without a round; its old id is fenced everywhere (82)."""
     name = t.topic()
@@ -360,7 +361,7 @@ def behaviour_65_describe_and_delete_groups(t):
     t.note("after it", t.call("DescribeGroups", 6, {"Groups": [group]})["Groups"][0]["ErrorCode"])
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def behaviour_82_kill_keeps_groups_and_producers(t):
     """After kill -9: positions, members, generation, and a producer's last batches are those that were acknowledged."""
     name = t.topic()
@@ -381,23 +382,20 @@ def behaviour_82_kill_keeps_groups_and_producers(t):
     t.note("commit", commit(t, group, name, 6, member=member, generation=generation))
 
 
-@case(limit=45)
+@case()
 def lesson_who_never_syncs_is_removed(t):
     """A member that joins and beats but never fetches its assignment holds the group up for its rebalance timeout, not for ever."""
     group = t.topic_name("g")
     coordinator_ready(t, group)
-    short = {"RebalanceTimeoutMs": 1000, "session": 30000}
+    short = {"RebalanceTimeoutMs": 1000}
     member = named(t, group, **short)
     generation = join(t, group, member, **short)["GenerationId"]
-    deadline = time.monotonic() + 12
-    while beat(t, group, member, generation) == 0:
-        assert time.monotonic() < deadline, state_of(t, group)
-        time.sleep(0.2)
+    t.until(lambda: beat(t, group, member, generation) != 0)
     t.until(lambda: state_of(t, group) == "Empty")
     t.note("beat", beat(t, group, member, generation))
 
 
-@case(limit=45, smoke=False)
+@case(smoke=False)
 def lesson_join_0_has_one_timeout(t):
     """JoinGroup 0 has no rebalance timeout: a round waits for such a member as long as its session, then goes on without it."""
     group = t.topic_name("g")
@@ -405,34 +403,28 @@ def lesson_join_0_has_one_timeout(t):
     old = join(t, group, version=0, session=6000)
     assert sync(t, group, old["MemberId"], old["GenerationId"], [(old["MemberId"], b"")], version=0)["ErrorCode"] == 0
     newcomer = named(t, group)
-    begin = time.monotonic()
     late = Later(join, t, group, newcomer, connection=t.connect(), RebalanceTimeoutMs=1000)
-    while late.ended is None:
-        beat(t, group, old["MemberId"], old["GenerationId"])    # alive, but it does not join again
-        assert time.monotonic() - begin < 20, "the round waited for more than the session"
-        time.sleep(0.2)
+    t.first(lambda: beat(t, group, old["MemberId"], old["GenerationId"]), lambda _: late.ended)    # alive, but it does not join again
     assert late.took > 4, f"the round waited {late.took:.1f} s only"
     t.note("who is left", (late.get()["ErrorCode"], len(late.get()["Members"])))
 
 
-@case(limit=200, smoke=False)
+@case(smoke=False)
 def behaviour_63_offsets_expire(t):
     """Positions live for offsets.retention.minutes: of a simple consumer since each commit, of a group since it became empty; the
     group goes with its last position. On brokers of their own that look every second."""
     home = Home(t)
     quick = ("offsets.retention.minutes=1", "offsets.retention.check.interval.ms=1000")
     for side in (home.kafka, home.weir):
-        side.settings = [*side.settings, *quick]
-    with open(home.kafka.environment["KAFKA_PROPS"], "a", encoding="utf-8") as file:
-        file.write("\n".join(quick) + "\n")
+        side.add_settings(*quick)
     try:
         owner = home.open("kafka" if t.is_kafka else "weir")
         name = owner.topic(partitions=2)
         simple, busy = owner.topic_name("s"), owner.topic_name("b")
         coordinator_ready(owner, simple)
         coordinator_ready(owner, busy)
-        member = named(owner, busy, session=120_000)
-        generation = join(owner, busy, member, session=120_000)["GenerationId"]
+        member = named(owner, busy)
+        generation = join(owner, busy, member)["GenerationId"]
         assert sync(owner, busy, member, generation, [(member, b"")])["ErrorCode"] == 0
         begin = time.monotonic()
         assert commit(owner, simple, name, 1) == 0 and commit(owner, simple, name, 2, partition=1) == 0
@@ -441,16 +433,17 @@ def behaviour_63_offsets_expire(t):
         def positions():
             return [committed(owner, group, name, index)[0] for group, index in ((simple, 0), (simple, 1), (busy, 0))]
 
-        def at(second):
-            time.sleep(max(0, begin + second - time.monotonic()))
-        at(30)
+        time.sleep(30)
+        renewed = time.monotonic()
         assert commit(owner, simple, name, 2, partition=1) == 0     # this one counts anew
         owner.call("LeaveGroup", 5, {"GroupId": busy, "Members": [{"MemberId": member}]})
-        at(55)
         t.note("before a minute", positions())
-        at(70)
+        owner.until(lambda: positions() != [1, 2, 3])
+        assert time.monotonic() - begin > 59
         t.note("after a minute", (positions(), state_of(owner, simple), state_of(owner, busy)))
-        at(100)
+        owner.until(lambda: positions() != [-1, 2, 3])
+        assert time.monotonic() - renewed > 59
+        owner.until(lambda: {state_of(owner, simple), state_of(owner, busy)}, {"Dead"})
         t.note("a minute after the last commit and the leave", (positions(), state_of(owner, simple), state_of(owner, busy)))
         home.close()
     finally:

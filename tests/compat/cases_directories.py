@@ -7,7 +7,7 @@ import glob
 import hashlib
 import json
 import os
-import time
+import signal
 
 import cases_txn
 import harness
@@ -15,7 +15,8 @@ import wire
 from cases_groups import commit, coordinator_ready
 from cases_produce import producer
 from cases_transactions import visible
-from harness import case
+from harness import LONG_MS, case
+from support.server import weir_program
 
 STAMP = 1_700_000_000_000          # fixed, so that both sides write the same bytes
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -29,20 +30,6 @@ TOPICS = {                         # name: (partitions, settings)
 }
 
 
-class WeirOn(harness.Weir):
-    """`weir` on a directory that Kafka knows too."""
-
-    def __init__(self, home):
-        super().__init__(harness.weir_program(), home.folder, ("offsets.topic.num.partitions=4", "auto.create.topics.enable=false"))
-        self.port, self.dirs, self.data = home.port, home.dirs, home.dirs[0]
-
-    def command(self):
-        line = [self.program, "serve", "--port", str(self.port), "--override", "log.dirs=" + ",".join(self.dirs)]
-        for setting in self.settings:
-            line += ["--override", setting]
-        return line
-
-
 class Home:
     """The directory, and whoever has it open now."""
 
@@ -50,15 +37,14 @@ class Home:
         self.t = t
         self.folder = os.path.join(t.folder, f"{t.name}-{t.side.name}")
         os.makedirs(self.folder)
-        self.port = harness.free_ports(3)
         run = os.path.join(self.folder, "run")
         self.dirs = [os.path.join(run, "data")] + [os.path.join(run, f"data{index}") for index in range(2, dirs + 1)]
-        settings = ["offsets.topic.num.partitions=4", "auto.create.topics.enable=false", "group.initial.rebalance.delay.ms=0",
-                    "log.dirs=" + ",".join(self.dirs)]
-        self.kafka = harness.Kafka(self.folder, settings)
-        self.kafka.port = self.port
-        self.kafka.environment.update(KAFKA_PORT=str(self.port), KAFKA_HEAP="320m")
-        self.weir = WeirOn(self)
+        settings = ["offsets.topic.num.partitions=4", "auto.create.topics.enable=false", "log.dirs=" + ",".join(self.dirs)]
+        self.weir = harness.Weir(weir_program(), self.folder, settings)
+        self.weir.data = self.dirs[0]
+        self.kafka = harness.Kafka(self.folder, [*settings, "group.initial.rebalance.delay.ms=0"])
+        self.kafka.port = self.weir.port
+        self.kafka.environment.update(KAFKA_PORT=str(self.weir.port), KAFKA_HEAP="320m")
         self.open_now = None
 
     def open(self, who):
@@ -82,10 +68,12 @@ class Home:
 
     def close(self, kill=False):
         self.context.close()
-        self.open_now.stop(kill)
+        self.open_now.stop(signal.SIGKILL if kill else signal.SIGTERM)
         self.open_now = None
 
     def wipe(self):
+        if self.open_now:          # the case has failed
+            print(self.open_now.log_tail(), flush=True)
         if not os.environ.get("KEEP_DIRECTORIES"):
             self.kafka.peer("wipe")
             self.weir.wipe()       # and the folder with it
@@ -105,7 +93,7 @@ def carried(function):
 
 
 def create(t, name, partitions, settings):
-    answer = t.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [
+    answer = t.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [
         {"Name": name, "NumPartitions": partitions, "ReplicationFactor": 1,
          "Configs": [{"Name": key, "Value": value} for key, value in {**KEPT, **settings}.items()]}]})["Topics"][0]
     assert answer["ErrorCode"] == 0, answer
@@ -156,11 +144,11 @@ def fill(t):
     mine = Producer(t)
     for _ in range(3):
         mine.put(t)
-    answer = t.call("DeleteRecords", 2, {"TimeoutMs": 10000, "Topics": [{"Name": "trimmed", "Partitions": [{"PartitionIndex": 0, "Offset": 15}]}]})
+    answer = t.call("DeleteRecords", 2, {"TimeoutMs": LONG_MS, "Topics": [{"Name": "trimmed", "Partitions": [{"PartitionIndex": 0, "Offset": 15}]}]})
     assert answer["Topics"][0]["Partitions"][0]["ErrorCode"] == 0, answer
     create(t, "gone", 2, {})
     put(t, "gone", wire.batch([(b"k", b"v")]))
-    deleted = t.call("DeleteTopics", 6, {"TimeoutMs": 5000, "Topics": [{"Name": "gone"}]})
+    deleted = t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": "gone"}]})
     assert deleted["Responses"][0]["ErrorCode"] == 0
     t.await_gone("gone")
     set_broker(t, "1", "log.cleaner.io.buffer.size", "655360")
@@ -249,7 +237,7 @@ def told(seen):
     return {**{key: value for key, value in seen.items() if key != "ids"}, "settings": settings}
 
 
-@case(limit=150)
+@case(starts_kafka=True)
 @carried
 def directories_there_and_back(t, home, first, second):
     """A cleanly stopped broker's directory opened by the other and by itself again: records, topics, settings, positions, producers."""
@@ -269,7 +257,7 @@ def directories_there_and_back(t, home, first, second):
     t.note("in the end", told(seen))
 
 
-@case(limit=150, smoke=False)
+@case(smoke=False, starts_kafka=True)
 @carried
 def directories_after_kill(t, home, first, second):
     """The same after kill -9: the other broker recovers, and the first one again after the other was killed."""
@@ -292,7 +280,7 @@ def directories_after_kill(t, home, first, second):
 
 
 def adopt(t, home, *flags, code=0):
-    done = t.run([harness.weir_program(), "adopt", *flags, *home.dirs], check=False)
+    done = t.run([weir_program(), "adopt", *flags, *home.dirs], check=False)
     assert done.returncode == code, f"weir adopt {' '.join(flags)}: {done.returncode}, not {code}: {done.out} {done.err}"
     return done.out + done.err
 
@@ -317,7 +305,7 @@ def on_kafka_side(function):
     return body
 
 
-@case(limit=120)
+@case(starts_kafka=True)
 @on_kafka_side
 def directories_adopt(t):
     """A directory as Kafka formats it, with all its features, is adopted, served, and given back; a check changes nothing."""
@@ -354,7 +342,7 @@ def directories_adopt(t):
         home.wipe()
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False, starts_kafka=True)
 @on_kafka_side
 def directories_two_log_dirs(t):
     """Two log directories: adopted together, served, and carried back."""
@@ -366,7 +354,7 @@ def directories_two_log_dirs(t):
         home.close()
         report = json.loads(adopt(t, home, "--check", "--json"))
         assert len(report["directories"]) == 2 and all(entry["partitions"] > 0 for entry in report["directories"]), report
-        single = t.run([harness.weir_program(), "adopt", "--check", home.dirs[1]], check=False)
+        single = t.run([weir_program(), "adopt", "--check", home.dirs[1]], check=False)
         assert single.returncode == 1 and "metadata log" in single.out, single.out
         for who in ("weir", "kafka"):
             owner = home.open(who)
@@ -383,20 +371,10 @@ class Transaction:
 
     def __init__(self, t, name):
         self.t, self.name = t, name
-        while True:
-            found = t.call("FindCoordinator", 4, {"KeyType": 1, "CoordinatorKeys": [name]})["Coordinators"][0]
-            answer = t.call("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
-            if found["ErrorCode"] == 0 and answer["ErrorCode"] == 0:
-                break
-            assert t.left() > 1, (found, answer)
-            time.sleep(0.1)
-        self.who = {"TransactionalId": name, "ProducerId": answer["ProducerId"], "ProducerEpoch": answer["ProducerEpoch"]}
+        self.who = cases_txn.Producer(t, name).who()
 
     def commit(self, group, offset):
-        answer = self.t.call("AddOffsetsToTxn", 3, {**self.who, "GroupId": group})
-        while answer["ErrorCode"] == 51:          # the transaction before is still being ended
-            time.sleep(0.05)
-            answer = self.t.call("AddOffsetsToTxn", 3, {**self.who, "GroupId": group})
+        answer = self.t.call_until_settled("AddOffsetsToTxn", 3, {**self.who, "GroupId": group})
         assert answer["ErrorCode"] == 0, answer
         answer = self.t.call("TxnOffsetCommit", 3, {**self.who, "GroupId": group, "GenerationId": -1, "MemberId": "", "Topics": [
             {"Name": "plain", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": offset, "CommittedMetadata": ""}]}]})
@@ -407,7 +385,7 @@ class Transaction:
         assert answer["ErrorCode"] == 0, answer
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False, starts_kafka=True)
 def directories_transactional_positions(t):
     """Positions that Kafka wrote within transactions are the same to whoever opens the directory next: the last record counts,
     not the last marker, and what is undecided is said to be so. `weir adopt` names what is open."""
@@ -447,12 +425,9 @@ def directories_transactional_positions(t):
 def write_within(transaction, sequence, text):
     """One record to "plain", as clients of transaction.version 2 send it."""
     data = wire.batch([(None, text)], attributes=0x10, producer_id=transaction.id, producer_epoch=transaction.epoch, base_sequence=sequence)
-    while True:
-        answer = transaction.t.produce("plain", data, version=12, transactional_id=transaction.name)
-        if answer["ErrorCode"] == 0:
-            return
-        assert answer["ErrorCode"] in cases_txn.UNSETTLED and transaction.t.left() > 1, answer
-        time.sleep(0.05)
+    answer = transaction.t.first(lambda: transaction.t.produce("plain", data, version=12, transactional_id=transaction.name),
+                                 lambda answer: answer["ErrorCode"] not in harness.UNSETTLED)
+    assert answer["ErrorCode"] == 0, answer
 
 
 def end_within(transaction, committed):
@@ -461,14 +436,14 @@ def end_within(transaction, committed):
     transaction.take(answer)
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False, starts_kafka=True)
 @carried
 def directories_open_transactions(t, home, first, second):
     """Transactions that are open when the directory changes hands: their producers write on and end them at the next owner, the
     abandoned one ends by its timeout, and so again on the way back."""
     owner = home.open(first)
     create(owner, "plain", 1, {})
-    kept, dropped, abandoned = (cases_txn.Producer(owner, name, timeout) for name, timeout in (("kept", 60000), ("dropped", 60000), ("left", 8000)))
+    kept, dropped, abandoned = (cases_txn.Producer(owner, name, timeout) for name, timeout in (("kept", LONG_MS), ("dropped", LONG_MS), ("left", 8000)))
     for transaction in (kept, dropped, abandoned):
         write_within(transaction, 0, transaction.name.encode())
     home.close()

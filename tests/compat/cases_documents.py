@@ -7,7 +7,8 @@ import tempfile
 from pathlib import Path
 
 from cases_frameworks import lines_of, of_set
-from harness import HERE, ROOT, case, free_ports
+from harness import HERE, ROOT, case
+from support.ports import free_ports
 
 PAGE = Path(ROOT) / "docs" / "clients.md"
 RECORDS = 3
@@ -31,19 +32,19 @@ def run_documented(t, language, name, command, env=None):
     t.note("rows", rows)
 
 
-@case(limit=60, needs="python")
+@case(needs="python")
 def librdkafka_as_documented(t):
     """The Python program of docs/clients.md."""
     run_documented(t, "python", "orders.py", lambda _: [t.clients.get("python"), "orders.py"])
 
 
-@case(limit=60, needs="java-4.3.1")
+@case(needs="java-4.3.1")
 def java431_as_documented(t):
     """The Java program of docs/clients.md."""
     run_documented(t, "java", "Orders.java", lambda _: [*t.clients.get("java-4.3.1")[:-1], "Orders.java"])
 
 
-@case(limit=120, needs="go")
+@case(needs="go")
 def go_as_documented(t):
     """The Go program of docs/clients.md, with the versions of the other Go cases."""
     module = "go119" if t.clients.get("go").endswith("-go119") else "go"
@@ -58,13 +59,13 @@ def go_as_documented(t):
     )
 
 
-@case(limit=60, needs="node")
+@case(needs="node")
 def node_as_documented(t):
     """The JavaScript program of docs/clients.md."""
     run_documented(t, "javascript", "orders.js", lambda _: ["node", "orders.js"], {"NODE_PATH": t.clients.get("node")})
 
 
-@case(limit=180)
+@case(needs="connect")
 def connect_as_documented(t):
     """The Kafka Connect worker of docs/connectors.md."""
     topic = t.topic("orders")

@@ -11,7 +11,7 @@ import time
 import wire
 from cases_groups import commit, committed, coordinator_ready
 from cases_members import Group
-from harness import PEER, case
+from harness import LONG_MS, PEER, case
 
 
 class Program:
@@ -21,8 +21,10 @@ class Program:
         self.t, self.lines, self.errors = t, [], []
         self.process = subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                         cwd=t.folder, env={**os.environ, "TOOL_HEAP": "256m", **environment})
-        for stream, kept in ((self.process.stdout, self.lines), (self.process.stderr, self.errors)):
-            threading.Thread(target=lambda stream=stream, kept=kept: kept.extend(line.rstrip("\n") for line in stream), daemon=True).start()
+        self.readers = [threading.Thread(target=kept.extend, args=((line.rstrip("\n") for line in stream),), daemon=True)
+                        for stream, kept in ((self.process.stdout, self.lines), (self.process.stderr, self.errors))]
+        for reader in self.readers:
+            reader.start()
 
     def __enter__(self):
         return self
@@ -35,16 +37,25 @@ class Program:
     def stop(self):
         """As a service manager does; the exit code."""
         self.process.send_signal(signal.SIGTERM)
-        try:
-            return self.process.wait(40)
-        except subprocess.TimeoutExpired:
-            raise AssertionError(f"it did not stop in 40 s of SIGTERM; it said: {self.errors[-5:]}") from None
+        return self.wait()
 
-    def until(self, what, condition, pause=0.2):
-        while not condition():
-            assert self.process.poll() is None, f"{what}: it ended with {self.process.returncode}: {self.lines[-3:]} {self.errors[-8:]}"
-            assert self.t.left() > 2, f"{what}: {self.lines[-3:]} {self.errors[-8:]}"
-            time.sleep(pause)
+    def wait(self):
+        """The exit code, once all output has been read."""
+        try:
+            self.process.wait(self.t.left())
+        except subprocess.TimeoutExpired:
+            raise AssertionError(f"it did not exit; it said: {self.errors[-5:]}") from None
+        for reader in self.readers:
+            reader.join()
+        return self.process.returncode
+
+    def until(self, what, condition):
+        def holds():
+            result = condition()
+            assert result or self.process.poll() is None, f"{what}: it ended with {self.process.returncode}: {self.lines[-3:]} {self.errors[-8:]}"
+            return result
+
+        self.t.until(holds, what=lambda: f"{what}: {self.lines[-3:]} {self.errors[-8:]}")
 
     def told(self, kind):
         """The JSON lines of one kind that a verifiable client wrote."""
@@ -74,7 +85,7 @@ def read_all(t, topic, partition=0):
 # -- the tools
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def java_client_compatibility_test(t):
     """ClientCompatibilityTest of Kafka's system tests (in its published tools): everything that it knows is supported."""
     name = t.topic()
@@ -84,7 +95,7 @@ def java_client_compatibility_test(t):
     t.note("said", [line for line in (done.out + done.err).splitlines() if "SUCCESS" in line or "supported" in line])
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def java_acls_without_authorizer(t):
     """AclCommand is told that there is no authorizer, whatever it asks."""
     for key, words in {"list": ("--list",), "add": ("--add", "--allow-principal", "User:a", "--operation", "Read", "--topic", "x"),
@@ -93,7 +104,7 @@ def java_acls_without_authorizer(t):
         t.note(key, sorted(set(re.findall(r"(\w+Exception): No [Aa]uthorizer", done.out + done.err))))
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def java_features_and_groups(t):
     """FeatureCommand describes what is finalized; GroupsCommand lists groups by type and protocol."""
     out = t.java("FeatureCommand", "describe").out
@@ -109,7 +120,7 @@ def java_features_and_groups(t):
         t.note(f"groups {words}", [row[1:] for row in rows if row and row[0] == group])
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def java_topics_filters(t):
     """TopicCommand's filters: own settings, partitions that lack replicas or leaders, no internal topics."""
     name = t.topic(retention_ms=4242, min_insync_replicas=1)
@@ -122,7 +133,7 @@ def java_topics_filters(t):
     t.note("internal", ("__consumer_offsets" in every, "__consumer_offsets" in own, name in own))
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def java_tools_with_files(t):
     """Settings of a client and of a topic out of files; offsets of several topics at once; load after a warm-up."""
     one, two = t.topic("a", partitions=2), t.topic("b")
@@ -144,7 +155,7 @@ def group_rows(t, name, group, *words, check=True):
     return [line.split() for line in text.splitlines() if line.strip()]
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False)
 def java_consumer_groups_describe(t):
     """ConsumerGroupCommand describes a live and an empty group in every form: offsets, members, assignments, state, all groups."""
     with Group(t, 2) as group:
@@ -156,7 +167,7 @@ def java_consumer_groups_describe(t):
         group.await_read()
 
         def ask(key, *words):
-            rows = group_rows(t, group.topic, group.name, *words, "--timeout", "20000")
+            rows = group_rows(t, group.topic, group.name, *words, "--timeout", LONG_MS)
             rows = [[re.sub(r"^rdkafka-[0-9a-f-]{36}$", "MEMBER", word) for word in row] for row in rows
                     if row[0] in ("GROUP", "Consumer") or "GROUP" in row]
             t.note(key, rows)
@@ -175,7 +186,7 @@ def java_consumer_groups_describe(t):
         t.note("no such group", (missing.returncode, re.findall(r"\w+Exception|does not exist", missing.out + missing.err)[:1]))
 
 
-@case(limit=150, smoke=False)
+@case(smoke=False)
 def java_consumer_groups_reset_offsets(t):
     """ConsumerGroupCommand --reset-offsets by every option, tried (--dry-run) and done (--execute), for partitions and all topics."""
     name = t.topic(partitions=2)
@@ -205,7 +216,7 @@ def java_consumer_groups_reset_offsets(t):
     t.note("exported", sorted(exported.replace(name, "TOPIC").replace(group, "GROUP").split()))
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def java_consumer_groups_delete(t):
     """ConsumerGroupCommand deletes offsets of a topic and of one partition, groups one and many, and says what it could not."""
     one, two = t.topic("a", partitions=2), t.topic("b")
@@ -232,19 +243,19 @@ def java_consumer_groups_delete(t):
     t.note("listed", [group in listed for group in groups])
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def java_consumer_performance(t):
     """ConsumerPerformance reads 20,000 records of three partitions as a group, and prints its table."""
     name = t.topic(partitions=3)
     t.java("ProducerPerformance", "--topic", name, "--num-records", 20000, "--record-size", 100, "--throughput", -1)
-    out = t.java("ConsumerPerformance", "--topic", name, "--num-records", 20000, "--timeout", 20000, "--group", t.topic_name("g")).out
+    out = t.java("ConsumerPerformance", "--topic", name, "--num-records", 20000, "--timeout", LONG_MS, "--group", t.topic_name("g")).out
     head, row = [line.split(", ") for line in out.splitlines() if line.count(", ") > 5]
     t.note("columns", head)
     counted = int(row[head.index("data.consumed.in.nMsg")])
     assert counted == 20000, row
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def java_end_to_end_latency(t):
     """EndToEndLatency: 300 records there and back one by one, acks=1 and acks=all; how long it took is printed, not compared."""
     for acks in ("1", "all"):
@@ -259,7 +270,7 @@ def acknowledged(program):
     return {(row["partition"], row["offset"]): row["value"] for row in program.told("producer_send_success")}
 
 
-@case(limit=180, smoke=False)
+@case(smoke=False)
 def java_verifiable_producer_over_restarts(t):
     """VerifiableProducer while its broker stops, is killed, and starts again: what it was told is stored is there, at that offset."""
     name = t.topic(partitions=2)
@@ -281,7 +292,7 @@ def java_verifiable_producer_over_restarts(t):
         t.note("enough", len(wanted) > 900)
 
 
-@case(limit=180, smoke=False)
+@case(smoke=False)
 def java_verifiable_consumer_over_restarts(t):
     """VerifiableConsumer in a group while its broker stops, is killed, and starts again: every record is read, positions are kept."""
     name = t.topic(partitions=2)

@@ -3,12 +3,12 @@
 Numbers are those of the list of client-visible behaviours in docs/compatibility.md.
 """
 
-import threading
+import itertools
 import time
 import uuid
 
 import wire
-from harness import case
+from harness import LONG_MS, case
 
 
 def fill(t, name, count, size=10, partition=0, per_batch=1):
@@ -19,6 +19,12 @@ def fill(t, name, count, size=10, partition=0, per_batch=1):
 
 def offsets(part):
     return [(one.base_offset, one.last_offset) for one in wire.batches(part["Records"])]
+
+
+def assert_waiting(t, connection, name, end):
+    """The fetch on `connection` still waits after a later one has timed out."""
+    assert offsets(t.fetch_one(name, end, MaxWaitMs=200, MinBytes=1)) == []
+    assert not connection.has_response()
 
 
 @case()
@@ -61,25 +67,19 @@ def behaviour_42_long_poll(t):
     started = time.monotonic()
     part = t.fetch_one(name, 1, MaxWaitMs=700, MinBytes=1)
     waited = time.monotonic() - started
-    assert part["ErrorCode"] == 0 and offsets(part) == [] and 0.65 <= waited < 3, waited
-    started = time.monotonic()
-    t.fetch_one(name, 1, MaxWaitMs=5000, MinBytes=0)
-    assert time.monotonic() - started < 2, "min_bytes 0 does not wait"
+    assert part["ErrorCode"] == 0 and offsets(part) == [] and waited >= 0.65, waited
+    t.fetch_one(name, 1, MaxWaitMs=LONG_MS, MinBytes=0)
     connection = t.connect()
-    correlation = connection.send("Fetch", 12, t.fetch_body(12, name, {0: 1}, MaxWaitMs=10000, MinBytes=1))
-    time.sleep(0.4)
-    started = time.monotonic()
+    correlation = connection.send("Fetch", 12, t.fetch_body(12, name, {0: 1}, MaxWaitMs=LONG_MS, MinBytes=1))
+    assert_waiting(t, connection, name, 1)
     fill(t, name, 1)
     answer = connection.receive("Fetch", 12, correlation)
-    assert time.monotonic() - started < 2, "a record wakes the waiter"
     assert offsets(answer["Responses"][0]["Partitions"][0]) == [(1, 1)]
-    started = time.monotonic()
     for offset in (99, -1):
-        part = t.fetch_one(name, offset, MaxWaitMs=5000, MinBytes=1)
+        part = t.fetch_one(name, offset, MaxWaitMs=LONG_MS, MinBytes=1)
         assert part["ErrorCode"] == 1 and part["HighWatermark"] == -1, part
         t.note(f"offset {offset}", {key: part[key] for key in ("LastStableOffset", "LogStartOffset", "AbortedTransactions")})
         t.note(f"records {offset}", part["Records"] in (None, b""))
-    assert time.monotonic() - started < 3
 
 
 @case()
@@ -88,17 +88,13 @@ def behaviour_42_min_bytes_over_partitions(t):
     does wait beside a partition that does not exist)."""
     name = t.topic(partitions=2)
     connection = t.connect()
-    body = t.fetch_body(12, name, {0: 0, 1: 0}, MaxWaitMs=8000, MinBytes=3000)
+    body = t.fetch_body(12, name, {0: 0, 1: 0}, MaxWaitMs=LONG_MS, MinBytes=3000)
     correlation = connection.send("Fetch", 12, body)
-    started = time.monotonic()
     fill(t, name, 1, 2000, 0)
     fill(t, name, 1, 2000, 1)
     answer = connection.receive("Fetch", 12, correlation)
-    assert time.monotonic() - started < 4
     assert [len(offsets(part)) for part in answer["Responses"][0]["Partitions"]] == [1, 1]
-    started = time.monotonic()
-    answer = t.fetch(name, {0: 1, 1: 99}, MaxWaitMs=8000, MinBytes=1)
-    assert time.monotonic() - started < 4
+    answer = t.fetch(name, {0: 1, 1: 99}, MaxWaitMs=LONG_MS, MinBytes=1)
     assert {part["PartitionIndex"]: part["ErrorCode"] for part in answer["Responses"][0]["Partitions"]} == {0: 0, 1: 1}
     started = time.monotonic()
     answer = t.fetch(name, {0: 1, 5: 0}, MaxWaitMs=1000, MinBytes=1)
@@ -288,13 +284,14 @@ def behaviour_46_session_emptied_and_deleted(t):
     gone = t.topic("gone")
     ident = t.topic_id(gone)
     number = session(t, connection, 0, 0, ident, {0: 0}, 13)["SessionId"]
-    t.call("DeleteTopics", 6, {"TimeoutMs": 5000, "Topics": [{"Name": gone}]})
-    epoch, error = 1, 0
-    while not error and t.left() > 2:
-        answer = session(t, connection, number, epoch, version=13)
-        error = answer["ErrorCode"] or max([part["ErrorCode"] for topic in answer["Responses"] for part in topic["Partitions"]], default=0)
-        epoch += 1
-        time.sleep(0.05)
+    t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": gone}]})
+    epochs = itertools.count(1)
+
+    def next_error():
+        answer = session(t, connection, number, next(epochs), version=13)
+        return answer["ErrorCode"] or max([part["ErrorCode"] for topic in answer["Responses"] for part in topic["Partitions"]], default=0)
+
+    error = t.until(next_error)
     # by its id the topic is unknown as an id (100), or still as a name (3) while the session remembers it
     assert error in (3, 100), error
 
@@ -305,17 +302,10 @@ def behaviour_46_session_long_poll(t):
     name = t.topic(partitions=4)
     connection = t.connect()
     number = session(t, connection, 0, 0, name, {index: 0 for index in range(4)})["SessionId"]
-    timer = threading.Timer(0.4, lambda: wake(t, name))
-    timer.start()
-    started = time.monotonic()
-    answer = session(t, connection, number, 1, MaxWaitMs=8000, MinBytes=1)
-    assert time.monotonic() - started < 4 and listed(answer) == {3: [(0, 0)]}
-    timer.join()
-
-
-def wake(t, name):
-    with t.connect() as connection:
-        t.produce(name, wire.batch([(None, b"x")]), partition=3, connection=connection)
+    correlation = connection.send("Fetch", 12, t.fetch_body(12, None, {}, SessionId=number, SessionEpoch=1, MaxWaitMs=LONG_MS, MinBytes=1))
+    assert_waiting(t, connection, name, 0)
+    fill(t, name, 1, partition=3)
+    assert listed(connection.receive("Fetch", 12, correlation)) == {3: [(0, 0)]}
 
 
 # ------------------------------------------------------------------------------------------------------------- epochs

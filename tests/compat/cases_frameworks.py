@@ -6,13 +6,16 @@ import http.client
 import json
 import os
 import time
+from pathlib import Path
 
 import wire
 from cases_ecosystem import Program, properties, read_all
 from cases_groups import commit, committed, coordinator_ready
 from cases_shares import group_tool
-from cases_transactions import visible
-from harness import PEER, Kafka, case, free_ports, need_transactions
+from cases_transactions import visible, visible_batches
+from harness import LONG_MS, PEER, Kafka, case, need_transactions
+from support.ports import free_ports
+from support.waiting import WAIT_SECONDS
 
 
 def of_set(t, jars, name, *words, **environment):
@@ -41,9 +44,9 @@ class WordCount:
     def __init__(self, t, **settings):
         self.t, self.counted, self.wanted = t, {}, collections.Counter()
         for topic in (INPUT, "streams-wordcount-output"):
-            t.call("DeleteTopics", 6, {"TimeoutMs": 5000, "Topics": [{"Name": topic}]})     # of a case before
+            t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": topic}]})     # of a case before
             t.await_gone(topic)
-            made = t.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [{"Name": topic, "NumPartitions": 2, "ReplicationFactor": 1}]})
+            made = t.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [{"Name": topic, "NumPartitions": 2, "ReplicationFactor": 1}]})
             assert made["Topics"][0]["ErrorCode"] == 0, made
             t.await_topic(topic, 2)
         self.config = properties(t, "app", bootstrap__servers=t.bootstrap, state__dir=os.path.join(t.folder, f"{t.side.name}-{t.name}"),
@@ -73,7 +76,7 @@ def wordcount(t, **settings):
     for text in ("all streams lead to kafka\nhello kafka streams", "join kafka summit\nall streams"):
         with words.run() as program:
             words.write(text)
-            program.until("the words are counted", words.is_right, pause=1)
+            program.until("the words are counted", words.is_right)
             program.stop()
     t.note("counts", sorted(words.counted.items()))
     topics = [line for line in t.topics_tool("--list").out.split() if line.startswith("streams-wordcount-")]
@@ -85,19 +88,19 @@ def wordcount(t, **settings):
     t.note("reset", [committed(t, "streams-wordcount", INPUT, index)[0] for index in range(2)])
 
 
-@case(limit=150, smoke=False)
+@case(smoke=False)
 def streams_wordcount(t):
     """Kafka Streams' WordCount example: right counts, also after it is stopped and started again; then its reset tool."""
     wordcount(t)
 
 
-@case(limit=150, smoke=False)
+@case(smoke=False)
 def streams_protocol_wordcount(t):
     """The same with group.protocol=streams: the broker shares out the tasks and makes the topics."""
     wordcount(t, group__protocol="streams")
 
 
-@case(limit=240, smoke=False)
+@case(smoke=False)
 def streams_groups_tool(t):
     """kafka-streams-groups.sh lists, describes, resets and deletes, while the application runs and after it."""
     words, tool = WordCount(t, group__protocol="streams", commit__interval__ms=200), ("StreamsGroupCommand", "streams-wordcount", INPUT)
@@ -105,7 +108,7 @@ def streams_groups_tool(t):
     reset = ("--reset-offsets", *group, "--input-topic", INPUT, "--to-earliest")
     with words.run() as program:
         words.write("all streams lead to kafka\nhello kafka streams")
-        program.until("the words are counted", words.is_right, pause=1)
+        program.until("the words are counted", words.is_right)
         t.note("listed with its state", group_tool(t, *tool, "--list", "--state"))
         t.note("members", group_tool(t, *tool, "--describe", *group, "--members"))
         t.note("state", group_tool(t, *tool, "--describe", *group, "--state"))
@@ -135,12 +138,12 @@ def streams_smoke(t, disturb, guarantee="at_least_once", protocol="classic"):
         return [topic["Name"] for topic in t.call("Metadata", 12, {"Topics": None})["Topics"]
                 if topic["Name"] in SMOKE_TOPICS or topic["Name"].startswith("SmokeTest-")]
     for name in known():        # of a run before this one
-        t.call("DeleteTopics", 6, {"TimeoutMs": 5000, "Topics": [{"Name": name}]})
+        t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name}]})
     t.until(lambda: not known())
     coordinator_ready(t, "SmokeTest")
     t.until(lambda: t.call("DeleteGroups", 2, {"GroupsNames": ["SmokeTest"]})["Results"][0]["ErrorCode"] in (0, 69))
     for topic in SMOKE_TOPICS:
-        made = t.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [{"Name": topic, "NumPartitions": 5, "ReplicationFactor": 1}]})
+        made = t.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [{"Name": topic, "NumPartitions": 5, "ReplicationFactor": 1}]})
         assert made["Topics"][0]["ErrorCode"] == 0, made
     t.await_topic("tagg", 5)
     smoke = "org.apache.kafka.streams.tests.StreamsSmokeTest"
@@ -168,13 +171,13 @@ def streams_smoke(t, disturb, guarantee="at_least_once", protocol="classic"):
                 else:
                     t.restart(kill=what)
             time.sleep(1)
-        time.sleep(0.5)
+        driver.wait()
         for _, app in apps:
             app.stop()
         return driver.lines
 
 
-@case(limit=540, smoke=False)
+@case(smoke=False)
 def streams_smoke_driver(t):
     """Kafka Streams' self-checking smoke test with at_least_once: windows, joins, aggregates; its driver judges the results."""
     lines = streams_smoke(t, ())
@@ -183,7 +186,7 @@ def streams_smoke_driver(t):
     t.note("verdict", verdict)
 
 
-@case(limit=540, smoke=False)
+@case(smoke=False)
 def streams_smoke_over_restarts(t):
     """The same while the broker stops and is killed: nothing is lost, though some records may count twice with at_least_once."""
     lines = streams_smoke(t, ((40, False), (65, True)))
@@ -192,7 +195,7 @@ def streams_smoke_over_restarts(t):
     t.note("nothing is lost", bool(said))
 
 
-@case(limit=540, smoke=False)
+@case(smoke=False)
 def streams_smoke_exactly_once(t):
     """The same with exactly_once_v2 while the application and the broker are killed: each record counts once."""
     need_transactions(t)
@@ -200,7 +203,7 @@ def streams_smoke_exactly_once(t):
     assert "SUCCESS" in lines, lines[-20:]
 
 
-@case(limit=300, smoke=False)
+@case(smoke=False)
 def streams_eos_driver(t):
     """Kafka Streams' exactly-once system test: while its driver writes, one of two applications is killed and begun again, and the
     broker is killed; its verifier finds each result once, and none of a transaction that did not end."""
@@ -208,7 +211,7 @@ def streams_eos_driver(t):
     # the application insists on three replicas where it makes a topic itself
     states = [f"EosTest-KSTREAM-AGGREGATE-STATE-STORE-{number:010}-changelog" for number in (3, 7, 14, 18)]
     for topic in [*states, *"data echo min sum repartition max cnt".split()]:
-        made = t.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [{"Name": topic, "NumPartitions": 5, "ReplicationFactor": 1, "Configs": [
+        made = t.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [{"Name": topic, "NumPartitions": 5, "ReplicationFactor": 1, "Configs": [
             {"Name": "cleanup.policy", "Value": "compact" if topic in states else "delete"}]}]})
         assert made["Topics"][0]["ErrorCode"] == 0, made
     t.await_topic("cnt", 5)
@@ -225,6 +228,12 @@ def streams_eos_driver(t):
 
     def counted():
         return sum(t.list_offset("cnt", -1, partition=index, IsolationLevel=1)["Offset"] for index in range(5))
+    def is_processed(topic, partition):
+        """No transaction is open, and no committed record follows the application's offset."""
+        offset = committed(t, "EosTest", topic, partition)[0]
+        stable, end = (t.list_offset(topic, -1, partition=partition, IsolationLevel=level)["Offset"] for level in (1, 0))
+        return offset >= 0 and stable == end and not visible_batches(t, topic, partition, offset)
+
     with apps, of_set(t, "streams-eos", main, config(0), "run") as driver:
         one, two = begin(1), begin(2)
 
@@ -240,19 +249,19 @@ def streams_eos_driver(t):
         t.await_topic("cnt", 5)
         go_on()
         driver.stop()
-        time.sleep(5)
+        for topic in ("data", "repartition"):
+            one.until(f"{topic} is processed", lambda: all(is_processed(topic, index) for index in range(5)))
         for app in (one, two):
             app.stop()
     with of_set(t, "streams-eos", main, config(0), "verify-complex") as verifier:
-        verifier.process.wait(t.left())
-        time.sleep(0.5)
+        verifier.wait()
         assert "ALL-RECORDS-DELIVERED" in verifier.lines, (verifier.lines[-8:], verifier.errors[-5:])
 
 
 # -- Kafka Connect
 
 
-@case(limit=180, smoke=False)
+@case(smoke=False)
 def connect_file_source_and_sink(t):
     """Connect standalone, file to topic to file: every line once and in order, also after the worker is stopped and started."""
     name = t.topic()
@@ -280,7 +289,8 @@ def connect_file_source_and_sink(t):
             write(100)
             program.until("the new lines are there", lambda: len(lines_of(sink)) >= len(written))
             program.until("the position is stored", lambda: committed(t, "connect-file-sink", name)[0] == len(written))
-            time.sleep(1.5)     # the source's position goes to a file once a second
+            position = b'{"position":%d}' % os.path.getsize(source)
+            t.until(lambda: position in Path(folder, "offsets").read_bytes(), what="the source's offset", ignoring=FileNotFoundError)
             program.stop()
         write(50)
     with of_set(t, "connect", "org.apache.kafka.connect.cli.ConnectStandalone", worker, *files) as program:
@@ -292,7 +302,7 @@ def connect_file_source_and_sink(t):
 
 def ask_worker(port, verb, path, body=None):
     """(status, JSON) of a Connect worker's REST interface; status 0 while nobody answers."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=WAIT_SECONDS)
     try:
         connection.request(verb, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
         answer = connection.getresponse()
@@ -303,7 +313,7 @@ def ask_worker(port, verb, path, body=None):
         connection.close()
 
 
-@case(limit=300, smoke=False)
+@case(smoke=False)
 def connect_exactly_once_source(t):
     """A Connect worker with exactly-once sources, file to topic: its task is restarted, the worker killed, and the broker, all
     in the middle of the file, and readers of committed records get each line once and in order."""
@@ -331,7 +341,7 @@ def connect_exactly_once_source(t):
         with open(source, "a", encoding="utf-8") as file:
             file.write("".join(line + "\n" for line in more))
         written.extend(more)
-        program.until("lines arrive", lambda: stable() > before + 200, pause=0.05)
+        program.until("lines arrive", lambda: stable() > before + 200)
 
     def begin(program):
         program.until("the connector is taken", lambda: ask_worker(rest, "PUT", "/connectors/lines/config", lines)[0] in (200, 201))
@@ -351,7 +361,7 @@ def connect_exactly_once_source(t):
         t.await_topic(name)
         write_and_wait(program)
         # the connector keeps back what is in its buffer, 100 lines or so, until the file grows again
-        program.until("the lines are there", lambda: len(visible(t, name)) > len(written) - 200, pause=1)
+        program.until("the lines are there", lambda: len(visible(t, name)) > len(written) - 200)
         program.stop()
     got = visible(t, name)
     assert got == written[:len(got)], (len(got), len(written))
@@ -360,7 +370,7 @@ def connect_exactly_once_source(t):
 # -- MirrorMaker 2
 
 
-@case(limit=400, smoke=False)
+@case(smoke=False, starts_kafka=True)
 def mirror_both_ways_with_kafka(t):
     """MirrorMaker 2 between this broker (A) and a real Kafka of its own (B), both ways: records, settings and group positions
     arrive on the other side, and a second run goes on where the first ended."""
@@ -397,12 +407,18 @@ def mirror_both_ways_with_kafka(t):
             if found["ErrorCode"] or len(found["Partitions"]) != 3:
                 return -1
             return sum(side.list_offset(topic, -1, partition=index)["Offset"] for index in range(3))
+        def stored(side, topic, copy):
+            """How many records of `topic` a restarted MirrorMaker would skip."""
+            rows = [row for index in range(25) for row in read_all(side, f"mm2-offsets.{copy[0]}.internal", index)]
+            newest = {row[2]: row[3] for row in rows if b"MirrorSourceConnector" in row[2] and topic.encode() in row[2]}
+            return sum(json.loads(value)["offset"] + 1 for value in newest.values())
+
         for total in (300, 600):
             with of_set(t, "connect", "org.apache.kafka.connect.mirror.MirrorMaker", config) as program:
-                program.until("everything is mirrored", lambda: all(end(to, copy) >= total for _, _, to, copy in ways), pause=0.5)
+                program.until("everything is mirrored", lambda: all(end(to, copy) >= total for _, _, to, copy in ways))
                 program.until(f"positions are mirrored, {total}", lambda: all(
-                    committed(to, group, copy)[0] == committed(at, group, topic)[0] for at, topic, to, copy in ways), pause=0.5)
-                time.sleep(2)     # the source's position is stored once a second
+                    committed(to, group, copy)[0] == committed(at, group, topic)[0] for at, topic, to, copy in ways))
+                program.until("the source offsets are stored", lambda: all(stored(to, topic, copy) == total for _, topic, to, copy in ways))
                 program.stop()
             for at, topic, to, copy in ways:
                 assert end(to, copy) == total, (copy, end(to, copy), "records came twice")

@@ -2,25 +2,29 @@
 
 import json
 import re
-import time
 import uuid
 
-from harness import case
+import wire
+from harness import KEY_OF_EACH_PARTITION, LONG_MS, case
 
 PROTOCOL = b"\x00\x00" + b"\x00\x00\x00\x00" + b"\xff\xff\xff\xff"  # a subscription to nothing
 
 
 def coordinator_ready(t, group):
-    """Waits until the group's coordinator serves."""
-    while True:
-        found = t.call("FindCoordinator", 4, {"KeyType": 0, "CoordinatorKeys": [group]})["Coordinators"][0]
-        if found["ErrorCode"] == 0:
-            assert (found["NodeId"], found["Port"]) == (1, t.port), found
-            probe = t.call("OffsetFetch", 8, {"Groups": [{"GroupId": group, "Topics": None}], "RequireStable": False})["Groups"][0]
-            if probe["ErrorCode"] == 0:
-                return
-        assert t.left() > 1, found
-        time.sleep(0.1)
+    """Waits until the group's coordinator serves, and has loaded the partitions of all other groups too."""
+    found = t.first(lambda: t.call("FindCoordinator", 4, {"KeyType": 0, "CoordinatorKeys": [group]})["Coordinators"][0],
+                    lambda found: found["ErrorCode"] == 0)
+    assert (found["NodeId"], found["Port"]) == (1, t.port), found
+    probe = {"Groups": [{"GroupId": one, "Topics": None} for one in {group, *KEY_OF_EACH_PARTITION}], "RequireStable": False}
+    t.until(lambda: {row["ErrorCode"] for row in t.call("OffsetFetch", 8, probe)["Groups"]}, {0})
+
+
+def partition_of(group):
+    """Its partition of __consumer_offsets."""
+    number = 0
+    for letter in group:
+        number = (31 * number + ord(letter)) & 0xFFFFFFFF
+    return abs(number - (1 << 32) if number >> 31 else number) % 50
 
 
 def commit(t, group, topic, offset, version=8, member="", generation=-1, metadata="", partition=0):
@@ -38,11 +42,11 @@ def committed(t, group, topic, partition=0):
     return part["CommittedOffset"], part["CommittedLeaderEpoch"], part["Metadata"], part["ErrorCode"]
 
 
-def join(t, group, member="", version=5, session=10000, connection=None, **fields):
-    body = {"GroupId": group, "SessionTimeoutMs": session, "RebalanceTimeoutMs": 10000, "MemberId": member, "ProtocolType": "consumer",
+def join(t, group, member="", version=5, session=LONG_MS, connection=None, **fields):
+    body = {"GroupId": group, "SessionTimeoutMs": session, "RebalanceTimeoutMs": LONG_MS, "MemberId": member, "ProtocolType": "consumer",
             "Protocols": [{"Name": "range", "Metadata": PROTOCOL}]}
     body.update(fields)
-    return (connection.call if connection else t.call)("JoinGroup", version, body, 15)
+    return (connection.call if connection else t.call)("JoinGroup", version, body)
 
 
 def sync(t, group, member, generation, assignments=(), version=3):
@@ -58,7 +62,7 @@ def stable_member(t, group):
     return member, joined["GenerationId"]
 
 
-@case(limit=60)
+@case()
 def groups_kcat_consumes_and_resumes(t):
     """kcat -G reads a topic as a group of one, leaves, and a second run goes on where the first ended."""
     name = t.topic(partitions=2)
@@ -72,13 +76,13 @@ def groups_kcat_consumes_and_resumes(t):
     assert t.kcat("-G", group, *options, name).out.split() == ["d"]
 
 
-@case(limit=90)
+@case()
 def groups_java_console_consumer_and_tool(t):
     """The Java console consumer as a group; ConsumerGroupCommand lists, describes, resets and deletes it."""
     name = t.topic()
     t.kcat("-P", "-t", name, "-p", 0, input="one\ntwo\nthree\n")
     group = t.topic_name("g")
-    got = t.java("ConsoleConsumer", "--topic", name, "--group", group, "--from-beginning", "--max-messages", 3, "--timeout-ms", 20000).out
+    got = t.java("ConsoleConsumer", "--topic", name, "--group", group, "--from-beginning", "--max-messages", 3, "--timeout-ms", LONG_MS).out
     assert got.split() == ["one", "two", "three"]
     assert group in t.java("ConsumerGroupCommand", "--list").out.split()
     rows = t.java("ConsumerGroupCommand", "--describe", "--group", group).out
@@ -159,7 +163,7 @@ def groups_member_by_bytes(t):
     """One member through its whole life: ids, generations, heartbeats, describe and list in every version, leave."""
     group = t.topic_name("g")
     coordinator_ready(t, group)
-    first = join(t, group)
+    first = join(t, group, session=6000)     # a rebalance waits this long for the unused member ID
     t.note("first join", (first["ErrorCode"], first["GenerationId"], first["ProtocolName"], first["Leader"], len(first["Members"])))
     member, generation = stable_member(t, group)
     t.note("generation", generation)
@@ -190,12 +194,8 @@ def groups_member_by_bytes(t):
     t.note("leave", [(row["ErrorCode"]) for row in t.call("LeaveGroup", 5, {"GroupId": group, "Members": [
         {"MemberId": "x"}, {"MemberId": member}]})["Members"]])
     t.note("beat after leave", t.call("Heartbeat", 4, {"GroupId": group, "GenerationId": generation, "MemberId": member})["ErrorCode"])
-    deadline = time.monotonic() + 10
-    while True:  # real Kafka may be caught in the rebalance that nobody joins
-        state = t.call("DescribeGroups", 5, {"Groups": [group]})["Groups"][0]
-        if state["GroupState"] != "PreparingRebalance" or time.monotonic() > deadline:
-            break
-        time.sleep(0.05)
+    # real Kafka may be caught in the rebalance that nobody joins
+    state = t.first(lambda: t.call("DescribeGroups", 5, {"Groups": [group]})["Groups"][0], lambda row: row["GroupState"] != "PreparingRebalance")
     t.note("empty", (state["GroupState"], state["ProtocolType"], state["ProtocolData"]))
 
 
@@ -214,7 +214,7 @@ def groups_join_refusals(t):
         t.note(key, join(t, group, **fields)["ErrorCode"])
 
 
-@case(limit=60)
+@case()
 def groups_survive_restart(t):
     """After a restart positions and group are there, and the member goes on without joining again."""
     name = t.topic()
@@ -228,7 +228,7 @@ def groups_survive_restart(t):
     t.note("beat", t.call("Heartbeat", 4, {"GroupId": group, "GenerationId": generation, "MemberId": member})["ErrorCode"])
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def groups_formatters_read_the_topic(t):
     """Kafka's own formatters decode the records of the topic."""
     name = t.topic()
@@ -236,8 +236,11 @@ def groups_formatters_read_the_topic(t):
     coordinator_ready(t, group)
     member, generation = stable_member(t, group)
     assert commit(t, group, name, 7, member=member, generation=generation, metadata="seen") == 0
+    partition = partition_of(group)
+    stored = wire.batches(t.fetch_one("__consumer_offsets", {"FetchOffset": 0, "PartitionMaxBytes": 8 << 20}, partition)["Records"])
+    count = sum(one.count for one in stored if not one.attributes & 0x20)
     for kind in ("OffsetsMessageFormatter", "GroupMetadataMessageFormatter"):
-        done = t.java("ConsoleConsumer", "--topic", "__consumer_offsets", "--from-beginning", "--timeout-ms", 8000,
+        done = t.java("ConsoleConsumer", "--topic", "__consumer_offsets", "--partition", partition, "--offset", "earliest", "--max-messages", count,
                       "--formatter", f"org.apache.kafka.tools.consumer.{kind}", check=False)
         rows, at = [], 0
         while at < len(done.out) and done.out[at] == "{":

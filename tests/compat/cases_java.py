@@ -1,9 +1,8 @@
 """Kafka's own Java tools, unmodified, against either broker."""
 
 import re
-import time
 
-from harness import case
+from harness import LONG_MS, case
 
 LINES = "".join(f"k{index}\tvalue {index}\n" for index in range(50))
 
@@ -21,7 +20,7 @@ def produce_lines(t, name, text=LINES, *extra):
 
 def consume_lines(t, name, count, *extra, partition=0, offset="earliest"):
     return t.java("ConsoleConsumer", "--topic", name, "--partition", partition, "--offset", offset, "--max-messages", count,
-                  "--timeout-ms", 15000, "--formatter-property", "print.key=true", *extra).out
+                  "--timeout-ms", LONG_MS, "--formatter-property", "print.key=true", *extra).out
 
 
 @case()
@@ -41,9 +40,7 @@ def java_topics_create_list_describe_delete(t):
     t.note("rows", rows)
     assert described.count("Partition: ") == 3
     t.topics_tool("--delete", "--topic", name)
-    deadline = time.monotonic() + 5
-    while name in t.topics_tool("--list").out.split():
-        assert time.monotonic() < deadline
+    t.until(lambda: name not in t.topics_tool("--list").out.split())
     missing = t.topics_tool("--describe", "--topic", name, check=False)
     assert missing.returncode == 1 and "does not exist as expected" in missing.out + missing.err
 
@@ -70,7 +67,7 @@ def java_topics_create_refusals(t):
         t.note(key, refusal(refused))
 
 
-@case(limit=60)
+@case()
 def java_configs_topic(t):
     """ConfigCommand describes, sets and deletes a topic's settings, with source and synonyms."""
     name = t.topic()
@@ -87,7 +84,7 @@ def java_configs_topic(t):
     t.note("all names", [name for name in names if not name.startswith("weir.")])
 
 
-@case(limit=60)
+@case()
 def java_configs_broker(t):
     """ConfigCommand sets and removes a dynamic broker setting and a cluster-wide default."""
     for entity in (("--entity-name", "1"), ("--entity-default",)):
@@ -102,7 +99,7 @@ def java_configs_broker(t):
         assert "log.cleaner.threads=2" not in out
 
 
-@case(limit=60)
+@case()
 def java_offsets_special_times(t):
     """GetOffsetShell: earliest, latest, max-timestamp, earliest-local, latest-tiered, and a time."""
     name = t.topic(partitions=2)
@@ -118,7 +115,7 @@ def java_offsets_special_times(t):
     assert t.notes["a time"][0] == f"{name}:0:1"
 
 
-@case(limit=45)
+@case()
 def java_console_produce_and_consume(t):
     """ConsoleProducer (idempotent by default) and ConsoleConsumer of one assigned partition, with keys."""
     name = t.topic()
@@ -127,7 +124,7 @@ def java_console_produce_and_consume(t):
     assert consume_lines(t, name, 3, offset=47) == "".join(LINES.splitlines(True)[47:])
 
 
-@case(limit=60)
+@case()
 def java_console_headers_nulls_timestamps(t):
     """Headers, null keys and null values of ConsoleProducer come back through ConsoleConsumer."""
     name = t.topic()
@@ -149,14 +146,14 @@ def codec_case(codec):
             {["none", "gzip", "snappy", "lz4", "zstd"].index(codec)}
     body.__name__ = f"java_console_codec_{codec}"
     body.__doc__ = f"The Java clients' {codec} (snappy in its xerial framing) out and back."
-    return case(limit=45, smoke=codec in ("snappy", "zstd"))(body)
+    return case(smoke=codec in ("snappy", "zstd"))(body)
 
 
 for _codec in ("gzip", "snappy", "lz4", "zstd"):
     codec_case(_codec)
 
 
-@case(limit=45, smoke=False)
+@case(smoke=False)
 def java_console_read_committed(t):
     """A read_committed consumer of a topic without transactions reads everything."""
     name = t.topic()
@@ -164,7 +161,7 @@ def java_console_read_committed(t):
     assert consume_lines(t, name, 50, "--isolation-level", "read_committed") == LINES
 
 
-@case(limit=60)
+@case()
 def java_producer_performance(t):
     """ProducerPerformance: 20,000 records over 3 partitions, all there afterwards."""
     name = t.topic(partitions=3)
@@ -209,7 +206,7 @@ def java_metadata_quorum(t):
     t.note("leader", rows["LeaderId"])
     assert int(rows["HighWatermark"]) > 0
     replication = t.java("MetadataQuorumCommand", "describe", "--replication").out.splitlines()
-    t.note("columns", replication[0].split("\t"))
+    t.note("columns", replication[0].split())
     assert len(replication) == 2 and replication[1].split()[0] == "1"
 
 
@@ -227,7 +224,7 @@ def java_log_dirs(t):
     assert found["error"] is None and found["partitions"][0]["size"] > 0
 
 
-@case(limit=45, smoke=False)
+@case(smoke=False)
 def java_describe_producers(t):
     """DescribeProducers through TransactionsCommand: an idempotent producer shows with its id and last sequence."""
     name = t.topic()
@@ -238,7 +235,7 @@ def java_describe_producers(t):
     t.note("epoch and sequence", (row[1], row[3]))
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def java_consume_every_partition(t):
     """Two consumers of the Java client one after another on all partitions, by assignment from the console tool."""
     name = t.topic(partitions=2)

@@ -1,9 +1,11 @@
 """kcat (librdkafka): every way it reads, writes and asks; -P, -C, -L, -Q and -G."""
 
 import json
+import subprocess
 import time
 
 from harness import case
+from support.waiting import WAIT_SECONDS
 
 LINES = "".join(f"key{index}|value {index}\n" for index in range(20))
 
@@ -93,9 +95,10 @@ def kcat_null_keys_and_values(t):
 def kcat_json_output(t):
     """-J carries topic, partition, offset, timestamp type and broker id."""
     name = t.topic()
+    before = time.time()
     t.kcat("-P", "-t", name, "-p", 0, "-k", "key", input="text\n")
     row = json.loads(t.kcat("-C", "-t", name, "-o", "beginning", "-e", "-q", "-J").out)
-    assert abs(row["ts"] / 1000 - time.time()) < 60
+    assert before - 1 < row["ts"] / 1000 < time.time() + 1
     t.note("row", {key: row[key] for key in ("partition", "offset", "tstype", "key", "payload")})
 
 
@@ -122,9 +125,8 @@ def kcat_consume_from_timestamp(t):
     """-o s@T starts at the first record at or after T, and -o e@T stops there."""
     name = t.topic()
     t.kcat("-P", "-t", name, "-p", 0, input="before\n")
-    time.sleep(0.3)
-    middle = int(time.time() * 1000)
-    time.sleep(0.3)
+    middle = t.list_offset(name, -3)["Timestamp"] + 1
+    t.until(lambda: time.time() * 1000 > middle + 1)
     t.kcat("-P", "-t", name, "-p", 0, input="after\n")
     assert t.kcat("-C", "-t", name, "-p", 0, "-o", f"s@{middle}", "-e", "-q").out == "after\n"
     assert t.kcat("-C", "-t", name, "-p", 0, "-o", "beginning", "-o", f"e@{middle}", "-q").out == "before\n"
@@ -143,13 +145,10 @@ def kcat_query_offset(t):
 def kcat_acks(t):
     """acks 0, 1 and all deliver alike."""
     name = t.topic()
-    for acks in (0, 1, "all"):
+    for count, acks in enumerate((0, 1, "all"), 1):
         t.kcat("-P", "-t", name, "-p", 0, "-X", f"acks={acks}", input=f"acks {acks}\n")
-    deadline = time.monotonic() + 5
-    while time.monotonic() < deadline:
-        got = t.kcat("-C", "-t", name, "-o", "beginning", "-e", "-q").out
-        if got.count("\n") == 3:
-            break
+        t.until(lambda: t.list_offset(name, -1)["Offset"], count)
+    got = t.kcat("-C", "-t", name, "-o", "beginning", "-e", "-q").out
     assert got == "acks 0\nacks 1\nacks all\n", got
 
 
@@ -201,20 +200,19 @@ def kcat_read_committed(t):
 @case()
 def kcat_follow_while_producing(t):
     """A consumer that waits at the end is given records as they come."""
-    import subprocess
     name = t.topic()
-    reader = subprocess.Popen(["kcat", "-b", t.bootstrap, "-C", "-t", name, "-p", "0", "-o", "end", "-c", "3", "-q", "-u"],
-                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+    reader = subprocess.Popen(["kcat", "-b", t.bootstrap, "-C", "-t", name, "-p", "0", "-o", "end", "-c", "3", "-u", "-m", str(WAIT_SECONDS)],
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     try:
-        time.sleep(1.5)
+        assert any(b"Reached end of topic" in line for line in reader.stderr)
         for index in range(3):
             t.kcat("-P", "-t", name, "-p", 0, input=f"live {index}\n")
-        assert reader.communicate(timeout=15)[0].decode() == "live 0\nlive 1\nlive 2\n"
+        assert reader.communicate(timeout=WAIT_SECONDS)[0].decode() == "live 0\nlive 1\nlive 2\n"
     finally:
         reader.kill()
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def kcat_group_goes_on(t):
     """-G alone: reads all, commits when it leaves, and goes on from there the next time."""
     name, group = t.topic(partitions=3), t.topic_name("g")
@@ -227,7 +225,7 @@ def kcat_group_goes_on(t):
     assert t.kcat("-q", "-G", group, *options).out == "1 5 new\n"
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def kcat_group_of_several_topics(t):
     """-G with two topics and with a regular expression."""
     one, two = t.topic("one"), t.topic("two")

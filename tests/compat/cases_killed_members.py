@@ -1,13 +1,12 @@
 """Killed members in all three group types, using Kafka's verifiable consumers."""
 
-import signal
-
 import wire
 from cases_ecosystem import Program
 from cases_frameworks import streams_smoke
 from cases_groups import committed, coordinator_ready
 from cases_shares import begin_early
 from harness import PEER, case
+from support.server import pause_process
 
 PARTITIONS = 4
 SHORT_SESSIONS = (
@@ -72,7 +71,7 @@ def consumer_killed(t, *words):
         two.until("the first records", lambda: len(read()) == topic.count and stored() == topic.count)
         topic.write(200)
         one.process.kill()
-        one.process.wait()
+        one.wait()
         topic.write(200)
         two.until("the other reads the remaining records", lambda: len(read()) == topic.count)
         two.until("everything is committed", lambda: stored() == topic.count)
@@ -82,13 +81,13 @@ def consumer_killed(t, *words):
         t.note("read and committed", (len(read()), stored()))
 
 
-@case(limit=150, smoke=False, settings=SHORT_SESSIONS)
+@case(smoke=False, settings=SHORT_SESSIONS)
 def java_verifiable_consumer_killed(t):
     """One of two VerifiableConsumers is killed: the other resumes its partitions from the committed offsets."""
     consumer_killed(t, "--session-timeout", "8000")
 
 
-@case(limit=150, smoke=False, settings=SHORT_SESSIONS)
+@case(smoke=False, settings=SHORT_SESSIONS)
 def java_verifiable_consumer_killed_in_consumer_protocol(t):
     """The same with group.protocol=consumer."""
     consumer_killed(t, "--group-protocol", "CONSUMER")
@@ -105,7 +104,7 @@ def acknowledged(program):
     ]
 
 
-@case(limit=150, smoke=False, settings=SHORT_SESSIONS)
+@case(smoke=False, settings=SHORT_SESSIONS)
 def java_verifiable_share_consumer_killed(t):
     """One of two VerifiableShareConsumers is killed with acquired records: each record is accepted once or redelivered."""
     topic, group = Numbers(t), t.topic_name("g")
@@ -127,10 +126,10 @@ def java_verifiable_share_consumer_killed(t):
     with Program(t, line) as one, Program(t, line) as two:
         topic.write(400)
         two.until("both have accepted some", lambda: topic.write(40) or all(acknowledged(program) for program in (one, two)))
-        one.process.send_signal(signal.SIGSTOP)  # its pending fetch acquires the next records
+        pause_process(one.process.pid)  # its pending fetch acquires the next records
         topic.write(400)
         one.process.kill()
-        one.process.wait()
+        one.wait()
         topic.write(400)
         two.until("nothing is left", lambda: lag(t, group, topic.name) == 0)
         two.stop()
@@ -172,7 +171,7 @@ def over_restarts(t, tool, is_done, *words):
         t.note("delivered", len(values(program)))
 
 
-@case(limit=180, smoke=False)
+@case(smoke=False)
 def java_verifiable_share_consumer_over_restarts(t):
     """VerifiableShareConsumer while its broker is stopped, killed and restarted: every record is delivered and accepted."""
     over_restarts(
@@ -180,7 +179,7 @@ def java_verifiable_share_consumer_over_restarts(t):
     )
 
 
-@case(limit=180, smoke=False)
+@case(smoke=False)
 def java_verifiable_consumer_over_restarts_in_consumer_protocol(t):
     """VerifiableConsumer with group.protocol=consumer in the same way: every record is read, and committed."""
 
@@ -198,7 +197,7 @@ def lag(t, group, topic):
     return sum(part["Lag"] if part["Lag"] >= 0 else 1 << 30 for part in answer["Topics"][0]["Partitions"])
 
 
-@case(limit=540, smoke=False)
+@case(smoke=False)
 def streams_protocol_smoke(t):
     """Kafka Streams' smoke test with group.protocol=streams and exactly_once_v2. A second instance joins, then the first instance
     and the broker are killed; each record is processed exactly once."""

@@ -10,7 +10,8 @@ import time
 import wire
 from cases_clients import CLIENTS, command
 from cases_groups import committed, coordinator_ready
-from harness import case
+from harness import LONG_MS, case
+from support.waiting import WAIT_SECONDS
 
 SESSION_SECONDS = 6     # the least that a broker allows unless told otherwise
 
@@ -20,6 +21,7 @@ class Member:
 
     def __init__(self, t, client, topic, group, **settings):
         self.client, self.events, self.errors = client, [], []
+        settings.setdefault("session_ms", LONG_MS)      # waiting for the session of a member that has left would hang
         line, extra = self.line(t, client, topic, dict(settings, group=group))
         self.process = subprocess.Popen(line, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                         env={**os.environ, **extra})
@@ -29,7 +31,7 @@ class Member:
     def line(self, t, client, topic, settings):
         if client == "kcat":
             options = ["-X", "auto.offset.reset=earliest", "-X", "partition.assignment.strategy=range", "-X", "auto.commit.interval.ms=100",
-                       "-X", f"session.timeout.ms={SESSION_SECONDS * 1000}", "-f", "%p %o\\n"]
+                       "-X", f"session.timeout.ms={settings['session_ms']}", "-f", "%p %o\\n"]
             return ["kcat", "-u", "-b", t.bootstrap, "-G", settings["group"], *options, topic], {}
         return command(t, client, topic, "member", json.dumps(settings))
 
@@ -64,9 +66,9 @@ class Member:
         else:
             self.process.stdin.close()
         try:
-            self.process.wait(15)
+            self.process.wait(WAIT_SECONDS)
         except subprocess.TimeoutExpired:
-            raise AssertionError(f"{self.client} has not left in 15 s: {self.events[-3:]} {self.errors[-3:]}") from None
+            raise AssertionError(f"{self.client} has not left: {self.events[-3:]} {self.errors[-3:]}") from None
 
     def kill(self):
         self.process.kill()
@@ -101,16 +103,21 @@ class Group:
             self.ends[index] += count
 
     def until(self, what, condition):
-        while not condition():
-            said = [(member.client, member.events[-3:], member.errors[-2:], member.process.poll()) for member in self.members]
-            assert self.t.left() > 1, f"{what}: {said}"
-            time.sleep(0.05)
+        def said():
+            return [(member.client, member.events[-3:], member.errors[-2:], member.process.poll()) for member in self.members]
+
+        self.t.until(condition, what=lambda: f"{what}: {said()}")
 
     def await_shared(self, *members):
-        """Every partition has one owner among `members`."""
-        everything = list(range(self.partitions))
-        self.until("the topic is shared", lambda: sorted(sum((list(member.owned) for member in members), [])) == everything)
-        return sorted(len(member.owned) for member in members)
+        """Every partition has one owner among `members`, and each of them owns some."""
+        shares = []
+
+        def is_shared():
+            shares[:] = [list(member.owned) for member in members]
+            return all(shares) and sorted(sum(shares, [])) == list(range(self.partitions))
+
+        self.until("the topic is shared", is_shared)
+        return sorted(map(len, shares))
 
     def await_read(self):
         """Everything written was read and committed."""
@@ -128,35 +135,35 @@ class Group:
 
 def share(t, client):
     with Group(t, 6) as group:
-        group.produce(5)
         first, second, third = (group.add(client) for _ in range(3))
         t.note("shared by three", group.await_shared(first, second, third))
-        t.note("read twice in peace", group.await_read() > 30)     # the first may be alone at first
+        group.produce(5)
+        t.note("read twice in peace", group.await_read() > 30)
         state = group.described()
         t.note("described", (state[0], state[1], state[3]))
-        begin = time.monotonic()
         third.leave()
         t.note("shared by two", group.await_shared(first, second))
-        t.note("at once", time.monotonic() - begin < SESSION_SECONDS)
         group.produce(3)
         group.await_read()
         first.leave()
         second.leave()
         t.note("left", [member.process.returncode for member in group.members])
-        t.note("empty", group.described()[0])
+        t.until(lambda: group.described()[0], "Empty")
 
 
 def killed(t, client):
     with Group(t, 4) as group:
         group.produce(3)
-        first, second = group.add(client), group.add(client)
+        first = group.add(client)
+        group.await_read()
+        begin = time.monotonic()      # before the last heartbeat of the second member
+        second = group.add(client, session_ms=SESSION_SECONDS * 1000)
         group.await_shared(first, second)
         group.await_read()
-        begin = time.monotonic()
         second.kill()
         group.produce(3)
         group.await_shared(first)
-        t.note("not before its session ended", time.monotonic() - begin > SESSION_SECONDS - 2)
+        assert time.monotonic() - begin > SESSION_SECONDS, "its partitions moved before its session ended"
         group.await_read()
         first.leave()
 
@@ -168,20 +175,20 @@ def make(client, smoke):
         share(t, client)
     shared.__name__ = f"{client}_group_shares"
     shared.__doc__ = f"{title}: three members share a topic, one leaves, the others take over; every record read and committed."
-    case(limit=75, smoke=smoke, needs=needs)(shared)
+    case(smoke=smoke, needs=needs)(shared)
 
     def dies(t):
         killed(t, client)
     dies.__name__ = f"{client}_group_member_killed"
     dies.__doc__ = f"{title}: a killed member's partitions go to the other when its session ends."
-    case(limit=75, smoke=client == "go", needs=needs)(dies)
+    case(smoke=client == "go", needs=needs)(dies)
 
 
 for _client in CLIENTS:
     make(_client, smoke=_client in ("librdkafka", "purepython", "node"))
 
 
-@case(limit=75, smoke=False, needs="go python")
+@case(smoke=False, needs="go python")
 def groups_mixed_clients(t):
     """franz-go, confluent-kafka, kafka-python and kcat in one group: whoever leads, everybody understands the assignment."""
     with Group(t, 8) as group:
@@ -197,7 +204,7 @@ def groups_mixed_clients(t):
         group.await_read()
 
 
-@case(limit=90, smoke=False, needs="java-2.1.1 java-4.3.1 python sarama rust")
+@case(smoke=False, needs="java-2.1.1 java-4.3.1 python sarama rust")
 def groups_java_beside_others(t):
     """Kafka's oldest and newest Java client, confluent-kafka, sarama and rust-rdkafka in one group: whoever leads, all understand."""
     with Group(t, 10) as group:
@@ -241,7 +248,7 @@ def make_cooperative(client, smoke):
         cooperative(t, client)
     keeps.__name__ = f"{client}_group_cooperative"
     keeps.__doc__ = f"{title}, cooperative-sticky: members keep what stays theirs when another comes."
-    case(limit=75, smoke=smoke, needs=needs)(keeps)
+    case(smoke=smoke, needs=needs)(keeps)
 
 
 # 2.1.1 is older than cooperative rebalancing; sarama, aiokafka, kafka-python and kafkajs do not have it
@@ -274,7 +281,7 @@ def make_static(client):
         static(t, client)
     returns.__name__ = f"{client}_group_static_returns"
     returns.__doc__ = f"{title}: a static member that is killed and started again has its partitions back, unnoticed by the other."
-    case(limit=75, smoke=False, needs=needs)(returns)
+    case(smoke=False, needs=needs)(returns)
 
 
 # 2.1.1 is older than static members
@@ -282,7 +289,7 @@ for _client in ("go", "sarama", "rust", "aiokafka", "java282", "java391", "java4
     make_static(_client)
 
 
-@case(limit=75, needs="python")
+@case(needs="python")
 def librdkafka_group_static(t):
     """Static members: one that is killed and started again has its partitions back without a rebalance; its double fences it."""
     with Group(t, 4) as group:
@@ -301,13 +308,13 @@ def librdkafka_group_static(t):
         t.note("instances", sorted(member["GroupInstanceId"] for member in row["Members"]))
         group.add("librdkafka", instance="two")
         group.until("the double takes over", lambda: group.members[-1].owned == owned)
-        group.until("the former is fenced", lambda: third.process.poll() is not None)
+        group.until("the former is fenced", lambda: third.process.poll() is not None and any(third.told("fatal")))
         t.note("fenced", [(event["error"], event["fatal"]) for event in third.events if "error" in event][-1:])
         t.note("leave by name", [row["ErrorCode"] for row in t.call("LeaveGroup", 5, {"GroupId": group.name, "Members": [
             {"MemberId": "", "GroupInstanceId": "two"}, {"MemberId": "", "GroupInstanceId": "three"}]})["Members"]])
 
 
-@case(limit=75, smoke=False, needs="python")
+@case(smoke=False, needs="python")
 def librdkafka_group_protocol_choice(t):
     """The assignor is the one that all members know, whatever they like best; nothing in common is refused."""
     with Group(t, 4) as group:
@@ -329,7 +336,8 @@ def librdkafka_group_protocol_choice(t):
 def outlive(t, kill, *clients):
     with Group(t, 4) as group:
         group.produce(3)
-        members = [group.add(client, strategies="range") for client in clients]
+        # a client may rejoin with a new member ID, and the old one must then expire
+        members = [group.add(client, strategies="range", session_ms=SESSION_SECONDS * 1000) for client in clients]
         group.await_shared(*members)
         group.await_read()
         t.restart(kill=kill)
@@ -351,7 +359,7 @@ def make_outlive(client):
         outlive(t, True, client, client)
     goes_on.__name__ = f"{client}_group_outlives_its_broker"
     goes_on.__doc__ = f"{title}: the broker is killed and started again under two members; positions are there, both go on."
-    case(limit=90, smoke=False, needs=needs)(goes_on)
+    case(smoke=False, needs=needs)(goes_on)
 
 
 for _client in CLIENTS:
@@ -359,19 +367,19 @@ for _client in CLIENTS:
         make_outlive(_client)
 
 
-@case(limit=90, smoke=False, needs="go python")
+@case(smoke=False, needs="go python")
 def groups_outlive_a_killed_broker(t):
     """A broker that is killed and started again in the middle of a group's life: positions are there, members go on."""
     outlive(t, True, "librdkafka", "go")
 
 
-@case(limit=90, smoke=False, needs="go python")
+@case(smoke=False, needs="go python")
 def groups_outlive_a_stopped_broker(t):
     """The same with a clean stop."""
     outlive(t, False, "librdkafka", "go")
 
 
-@case(limit=90, smoke=False, needs="go python")
+@case(smoke=False, needs="go python")
 def groups_tool_on_a_live_group(t):
     """ConsumerGroupCommand refuses to reset, delete or delete offsets of a group that is in use, and does so when it is not."""
     with Group(t, 2) as group:

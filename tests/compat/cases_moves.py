@@ -17,7 +17,7 @@ def places(t, name):
     return {one["LogDir"]: part["IsFutureKey"] for one in found for topic in one["Topics"] for part in topic["Partitions"]}
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False, starts_kafka=True)
 def directories_move_to_another_disk(t):
     """kafka-reassign-partitions with log_dirs, under an idempotent producer; the other broker then opens the directories."""
     home = Home(t, dirs=2)

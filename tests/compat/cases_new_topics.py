@@ -9,7 +9,7 @@ from harness import case
 UNKNOWN_TOPIC_OR_PARTITION = 3
 
 
-@case(limit=60, smoke=False, needs="kafkago")
+@case(smoke=False, needs="kafkago")
 def groups_kafka_go_reads_an_auto_created_topic(t):
     """A kafka-go reader with WatchPartitionChanges, whose own Metadata request creates the topic, receives a record."""
     name, group = t.topic_name(), t.topic_name("g")
@@ -23,7 +23,7 @@ def groups_kafka_go_reads_an_auto_created_topic(t):
         assert reader.result().out == "first\n"
 
 
-@case(limit=60)
+@case()
 def groups_leader_sees_the_topic_it_creates(t):
     """Metadata reports a topic that it creates as unknown; Weir describes it to a group leader that computes an assignment."""
     group = t.topic_name("g")

@@ -5,11 +5,11 @@ Numbers are those of the list of client-visible behaviours in docs/compatibility
 
 import socket
 import struct
-import time
 import uuid
 
 import wire
-from harness import case
+from harness import LONG_MS, case
+from support.waiting import WAIT_SECONDS
 
 HOUR = 3600 * 1000
 NOT_PARSED = "weir checks each record only where the topic needs it (compaction, LogAppendTime, another codec)"
@@ -64,7 +64,8 @@ def behaviour_30_bad_batches(t):
     }
     for key, data in batches.items():
         before = t.list_offset(name, -1)["Offset"]
-        connection = t.connect(timeout=2)
+        is_unanswered = t.is_kafka and key == "null records"
+        connection = t.connect(timeout=2 if is_unanswered else WAIT_SECONDS)
         try:
             answer = t.produce(name, data, connection=connection)
             t.note(key, answer["ErrorCode"], differs={
@@ -75,6 +76,7 @@ def behaviour_30_bad_batches(t):
         except wire.Closed:
             t.note(key, "closed")
         except TimeoutError:
+            assert is_unanswered, f"{key}: no response"
             t.note(key, "no answer", differs="real Kafka never answers this request; ours must not leave a client waiting")
         connection.close()
     for key in ("bad checksum", "two batches", "control batch", "count too high", "count 0"):
@@ -121,7 +123,7 @@ def behaviour_32_timestamp_limits(t):
         assert answer["ErrorCode"] == error, (key, answer)
         if error:
             t.note(key, [entry["BatchIndex"] for entry in answer["RecordErrors"]])
-    strict = t.topic("strict", message_timestamp_before_max_ms=1000, message_timestamp_after_max_ms=1000)
+    strict = t.topic("strict", message_timestamp_before_max_ms=HOUR // 2, message_timestamp_after_max_ms=1000)
     assert t.produce(strict, wire.batch([(b"k", b"v")], first_timestamp=now - HOUR))["ErrorCode"] == 32
     mixed = t.produce(strict, wire.batch([(b"k", b"v"), (b"k", b"v", (), HOUR)]))
     assert mixed["ErrorCode"] == 32
@@ -163,7 +165,7 @@ def behaviour_34_unknown_partition(t):
     """Unknown topics and partitions are answered one by one beside the good ones."""
     name = t.topic()
     data = wire.batch([(None, b"x")])
-    answer = t.call("Produce", 9, {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
+    answer = t.call("Produce", 9, {"Acks": -1, "TimeoutMs": LONG_MS, "TopicData": [
         {"Name": name, "PartitionData": [{"Index": 0, "Records": data}, {"Index": 7, "Records": data}, {"Index": -1, "Records": data}]},
         {"Name": "no-such-topic", "PartitionData": [{"Index": 0, "Records": data}]}]})
     found = {(topic["Name"], part["Index"]): part["ErrorCode"] for topic in answer["Responses"] for part in topic["PartitionResponses"]}
@@ -234,12 +236,8 @@ def behaviour_36_produce_response(t):
 # ------------------------------------------------------------------------------------------------------- idempotence
 
 def producer(t):
-    while True:
-        answer = t.call("InitProducerId", 4, {"TransactionalId": None, "TransactionTimeoutMs": 60000})
-        if answer["ErrorCode"] != 14:           # a broker that has just started may still be fetching its block of ids
-            break
-        assert t.left() > 1
-        time.sleep(0.05)
+    # a broker that has just started may still be fetching its block of ids
+    answer = t.call_until_settled("InitProducerId", 4, {"TransactionalId": None, "TransactionTimeoutMs": 60000})
     assert answer["ErrorCode"] == 0 and answer["ProducerId"] >= 0 and answer["ProducerEpoch"] == 0
     return answer["ProducerId"]
 
@@ -321,7 +319,7 @@ def behaviour_37_pipelined(t):
     connection = t.connect()
     sent = []
     for sequence in (0, 1, 2, 3, 4, 6, 7, 5):
-        sent.append(connection.send("Produce", 9, {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
+        sent.append(connection.send("Produce", 9, {"Acks": -1, "TimeoutMs": LONG_MS, "TopicData": [
             {"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch(
                 [(None, b"%d" % sequence)], producer_id=pid, producer_epoch=0, base_sequence=sequence)}]}]}))
     errors = [connection.receive("Produce", 9, one)["Responses"][0]["PartitionResponses"][0]["ErrorCode"] for one in sent]
@@ -334,7 +332,7 @@ def produce_after_half_close(t):
     """A client that shuts down its sending side still receives the responses to its pipelined requests."""
     name = t.topic()
     connection = t.connect()
-    request = {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
+    request = {"Acks": -1, "TimeoutMs": LONG_MS, "TopicData": [
         {"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch([(None, b"v")])}]}]}
     sent = [connection.send("Produce", 9, request) for _ in range(20)]
     connection.socket.shutdown(socket.SHUT_WR)

@@ -7,7 +7,7 @@ import struct
 import time
 
 import wire
-from harness import case
+from harness import LONG_MS, case
 
 ME = {"ClientSoftwareName": "compat", "ClientSoftwareVersion": "1.0"}
 
@@ -78,7 +78,7 @@ def behaviour_05_unknown_api_closes(t):
     for name, body in frames.items():
         connection = t.connect()
         connection.send_raw(struct.pack(">i", len(body)) + body)
-        closed = connection.is_closed(3)
+        closed = connection.is_closed()
         t.note(name, closed)
         assert closed, name
     assert t.call("ApiVersions", 3, ME)["ErrorCode"] == 0, "the broker goes on"
@@ -92,7 +92,7 @@ def behaviour_05_trailing_bytes(t):
     frame = struct.pack(">i", len(frame) - 4 + 3) + frame[4:] + b"abc"
     connection.send_raw(frame)
     try:
-        connection.decode("Metadata", 1, connection.receive_raw(3), 5)
+        connection.decode("Metadata", 1, connection.receive_raw(), 5)
         t.note("trailing bytes", "answered")
     except wire.Closed:
         t.note("trailing bytes", "closed")
@@ -108,7 +108,7 @@ def behaviour_06_produce_advertised_from_0(t):
         body = struct.pack(">hiih", 1, 1000, 1, 1) + b"t" + struct.pack(">iii", 1, 0, 0)
         head = struct.pack(">hhih", 0, version, 1, -1)
         connection.send_raw(struct.pack(">i", len(head + body)) + head + body)
-        t.note(f"produce v{version} closes", connection.is_closed(3))
+        t.note(f"produce v{version} closes", connection.is_closed())
 
 
 @case()
@@ -148,14 +148,14 @@ def behaviour_07_every_version_answers(t):
         "TxnOffsetCommit": lambda v: {"TransactionalId": "x", "GroupId": "g", "ProducerId": 1, "ProducerEpoch": 0, "Topics": [
             {"Name": "no-such-topic", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": 0, "CommittedMetadata": ""}]}]},
         "Fetch": lambda v: t.fetch_body(v, ident if v >= 13 else name, {0: 0}),
-        "Produce": lambda v: {"Acks": 1, "TimeoutMs": 1000, "TopicData": [
+        "Produce": lambda v: {"Acks": 1, "TimeoutMs": LONG_MS, "TopicData": [
             {"TopicId" if v >= 13 else "Name": ident if v >= 13 else name,
              "PartitionData": [{"Index": 0, "Records": wire.batch([(b"k", b"v")])}]}]},
-        "CreateTopics": lambda v: {"TimeoutMs": 5000, "ValidateOnly": True, "Topics": [
+        "CreateTopics": lambda v: {"TimeoutMs": LONG_MS, "ValidateOnly": True, "Topics": [
             {"Name": name + "x", "NumPartitions": 1, "ReplicationFactor": 1}]},
-        "CreatePartitions": lambda v: {"Topics": [{"Name": name, "Count": 4, "Assignments": None}], "TimeoutMs": 5000,
+        "CreatePartitions": lambda v: {"Topics": [{"Name": name, "Count": 4, "Assignments": None}], "TimeoutMs": LONG_MS,
                                        "ValidateOnly": True},
-        "DeleteTopics": lambda v: {"TimeoutMs": 5000, **({"Topics": [{"Name": "no-such-topic"}]} if v >= 6 else
+        "DeleteTopics": lambda v: {"TimeoutMs": LONG_MS, **({"Topics": [{"Name": "no-such-topic"}]} if v >= 6 else
                                                          {"TopicNames": ["no-such-topic"]})},
         "AlterConfigs": lambda v: {"Resources": [{"ResourceType": 2, "ResourceName": name, "Configs": []}], "ValidateOnly": True},
         "IncrementalAlterConfigs": lambda v: {"Resources": [{"ResourceType": 2, "ResourceName": name, "Configs": []}],
@@ -165,7 +165,7 @@ def behaviour_07_every_version_answers(t):
         "ConsumerGroupDescribe": lambda v: {"GroupIds": [name]},
         "DescribeClientQuotas": lambda v: {"Components": [], "Strict": False},
         "AlterClientQuotas": lambda v: {"Entries": [], "ValidateOnly": True},
-        "ListPartitionReassignments": lambda v: {"TimeoutMs": 1000, "Topics": [{"Name": name, "PartitionIndexes": [0]}]},
+        "ListPartitionReassignments": lambda v: {"TimeoutMs": LONG_MS, "Topics": [{"Name": name, "PartitionIndexes": [0]}]},
     }
     for api, body in bodies.items():
         low, _, high = t.definitions.requests[api]["validVersions"].partition("-")
@@ -212,7 +212,7 @@ def behaviour_10_answers_in_order(t):
     expected = []
     for index in range(20):
         if index % 4 == 0:
-            expected.append(("Produce", 9, connection.send("Produce", 9, {"Acks": -1, "TimeoutMs": 5000, "TopicData": [
+            expected.append(("Produce", 9, connection.send("Produce", 9, {"Acks": -1, "TimeoutMs": LONG_MS, "TopicData": [
                 {"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch([(None, str(index).encode())])}]}]})))
         elif index == 5:
             # a long poll beyond the end: it holds up what follows
@@ -236,7 +236,7 @@ def behaviour_11_frame_limits(t):
     for name, size in {"negative": -1, "over the limit": 104857601, "huge": 0x7FFFFFFF, "empty": 0}.items():
         connection = t.connect()
         connection.send_raw(struct.pack(">i", size) + b"\0" * 16)
-        closed = connection.is_closed(3)
+        closed = connection.is_closed()
         t.note(name, closed)
         assert closed, name
 
@@ -261,22 +261,20 @@ def behaviour_12_acks_0_is_silent(t):
     name = t.topic()
     connection = t.connect()
     for index in range(3):
-        connection.send("Produce", 9, {"Acks": 0, "TimeoutMs": 1000, "TopicData": [
+        connection.send("Produce", 9, {"Acks": 0, "TimeoutMs": LONG_MS, "TopicData": [
             {"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch([(None, b"%d" % index)])}]}]})
     correlation = connection.send("ApiVersions", 3, ME)
     assert connection.receive("ApiVersions", 3, correlation)["ErrorCode"] == 0
-    while t.list_offset(name, -1)["Offset"] < 3:
-        assert t.left() > 1
-        time.sleep(0.02)
+    t.until(lambda: t.list_offset(name, -1)["Offset"], 3)
 
 
 @case()
 def behaviour_12_acks_0_error_closes(t):
     """acks=0 with an error (here an unknown topic): the connection closes instead."""
     connection = t.connect()
-    connection.send("Produce", 9, {"Acks": 0, "TimeoutMs": 1000, "TopicData": [
+    connection.send("Produce", 9, {"Acks": 0, "TimeoutMs": LONG_MS, "TopicData": [
         {"Name": "no-such-topic", "PartitionData": [{"Index": 0, "Records": wire.batch([(None, b"x")])}]}]})
-    assert connection.is_closed(5)
+    assert connection.is_closed()
 
 
 @case()

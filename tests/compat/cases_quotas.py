@@ -5,7 +5,8 @@ import time
 import urllib.request
 
 import wire
-from harness import case
+from harness import LONG_MS, case
+from support.waiting import WAIT_SECONDS
 
 
 def alter(t, entity, validate=False, version=1, **quotas):
@@ -92,56 +93,50 @@ def quotas_set_and_described(t):
     t.until(lambda: not described(t, [("client-id", 0, mine)]))
 
 
-def timed(action):
-    began = time.monotonic()
-    return action(), time.monotonic() - began
-
-
 @case()
 def quotas_bytes_and_rests(t):
     """A producer and a consumer over their quota get the throttle time immediately and are muted for it; others are served."""
     name = t.topic()
-    busy, other = t.topic_name("busy"), t.topic_name("other")
-    for client, quotas in ((busy, {"producer_byte_rate": 10_000, "consumer_byte_rate": 10_000}),):
-        assert alter(t, {"client-id": client}, **quotas)["ErrorCode"] == 0
-    t.until(lambda: described(t, [("client-id", 0, busy)]))
-    time.sleep(0.2)
+    busy, stalled, other = map(t.topic_name, ("busy", "stalled", "other"))
+    for client, rate in ((busy, 10_000), (stalled, 100)):
+        assert alter(t, {"client-id": client}, producer_byte_rate=rate, consumer_byte_rate=rate)["ErrorCode"] == 0
+    t.await_metadata()
     connection = t.connect(client_id=busy)
     body = {
         "Acks": -1,
-        "TimeoutMs": 10000,
+        "TimeoutMs": LONG_MS,
         "TransactionalId": None,
         "TopicData": [{"Name": name, "PartitionData": [{"Index": 0, "Records": wire.batch([(None, b"x" * 109_000)])}]}],
     }
-    answer, took = timed(lambda: connection.call("Produce", 9, body))
-    t.note("producer rests", round(answer["ThrottleTimeMs"], -2))
-    assert took < 0.7, took
-    answer, took = timed(lambda: connection.call("ApiVersions", 0, {}))
-    assert 0.5 < took < 2, took
+    began = time.monotonic()
+    throttle_ms = connection.call("Produce", 9, body)["ThrottleTimeMs"]
+    t.note("producer rests", round(throttle_ms, -2))
+    connection.call("ApiVersions", 0, {})
+    assert (time.monotonic() - began) * 1000 > 0.9 * throttle_ms, "the connection was not muted"
+    # A response that waited for this throttle time would hang.
+    assert t.connect(client_id=stalled).call("Produce", 9, body)["ThrottleTimeMs"] > LONG_MS
+    assert t.fetch(name, {0: 0}, connection=t.connect(client_id=stalled))["ThrottleTimeMs"] > LONG_MS
     t.note("one that is not charged", t.connect(client_id=other).call("Produce", 9, body)["ThrottleTimeMs"])
     consumer = t.connect(client_id=busy)
-    answer, took = timed(lambda: t.fetch(name, {0: 0}, connection=consumer))
-    assert took < 0.7, took
+    answer = t.fetch(name, {0: 0}, connection=consumer)
     t.note("consumer rests", round(answer["ThrottleTimeMs"], -2))
     t.note("with records", bool(answer["Responses"]), differs="they would be read twice")
-    while not answer["Responses"]:
-        answer = t.fetch(name, {0: 0}, connection=consumer)
+    t.until(lambda: answer["Responses"] or t.fetch(name, {0: 0}, connection=consumer)["Responses"])
 
 
-@case()
+@case(settings=("controller.quota.window.size.seconds=1000",))  # the quota hardly refills during the case
 def quotas_changes_of_metadata(t):
     """Topics over controller_mutation_rate are rejected from version 6; older clients succeed and are throttled."""
     busy = t.topic_name("busy")
-    assert alter(t, {"client-id": busy}, controller_mutation_rate=2)["ErrorCode"] == 0
-    t.until(lambda: described(t, [("client-id", 0, busy)]))
-    time.sleep(0.2)
+    assert alter(t, {"client-id": busy}, controller_mutation_rate=0.002)["ErrorCode"] == 0
+    t.await_metadata()
 
     def create(version, *names):
         answer = t.connect(client_id=busy).call(
             "CreateTopics",
             version,
             {
-                "TimeoutMs": 10000,
+                "TimeoutMs": LONG_MS,
                 "ValidateOnly": False,
                 "Topics": [{"Name": t.topic_name(one), "NumPartitions": 12, "ReplicationFactor": 1} for one in names],
             },
@@ -150,15 +145,15 @@ def quotas_changes_of_metadata(t):
 
     codes, rest = create(7, "a", "b", "c")  # the burst is 22 partitions, and 24 are created
     t.note("strict", codes)
-    assert 0 < rest <= 1000, rest
+    assert 0 < rest <= 1_000_000, rest
     codes, rest = create(5, "d")
     t.note("permissive", codes)
-    assert 2000 < rest <= 7000, rest
-    gone = t.connect(client_id=busy).call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [{"Name": t.topic_name("a")}]})
+    assert 6_000_000 < rest <= 7_000_000, rest
+    gone = t.connect(client_id=busy).call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": t.topic_name("a")}]})
     t.note("deletion", [one["ErrorCode"] for one in gone["Responses"]])
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def java_configs_quotas(t):
     """kafka-configs.sh sets, shows and removes client and IP quotas; the Java producer reports its throttle time."""
     client = t.topic_name("c")
@@ -198,15 +193,13 @@ def java_configs_quotas(t):
 
 
 def rows_of_clients(t, client):
-    """A client's series in /metrics, whose address is taken from the log."""
-    with open(f"{t.side.folder}/weir.log", encoding="utf-8") as log:
-        page = re.findall(r"http://[^/, ]+", log.read())[-1]
-    with urllib.request.urlopen(page + "/metrics", timeout=5) as answer:
+    """A client's series in /metrics."""
+    with urllib.request.urlopen(f"http://{t.host}:{t.port + 2}/metrics", timeout=WAIT_SECONDS) as answer:
         lines = answer.read().decode().splitlines()
     return [line for line in lines if line.startswith("kafka_client_") and f'"{client}"' in line]
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def java_client_metrics(t):
     """kafka-client-metrics.sh subscribes, the Java producer pushes the requested metrics, and /metrics shows them."""
     client, name = t.topic_name("c"), t.topic()

@@ -6,7 +6,7 @@ import re
 
 import wire
 from cases_produce import put, producer
-from harness import case
+from harness import LONG_MS, case
 
 
 def state(t, name):
@@ -14,7 +14,7 @@ def state(t, name):
     return {"id": topic["TopicId"], "end": t.list_offset(name, -1)["Offset"], "start": t.list_offset(name, -2)["Offset"]}
 
 
-@case(limit=90)
+@case()
 def restart_clean_keeps_everything(t):
     """After a clean stop: records, offsets, topic id, settings, and the producers' last batches (behaviour 37)."""
     name = t.topic(retention_ms=123456789)
@@ -42,7 +42,7 @@ def restart_clean_keeps_everything(t):
            differs="which epoch a restarted leader takes is the controller's choice")
 
 
-@case(limit=90)
+@case()
 def restart_after_kill_keeps_acknowledged(t):
     """After kill -9: every acknowledged record, and a producer's repeated batch is still known (behaviours 37, 82)."""
     name = t.topic()
@@ -59,19 +59,19 @@ def restart_after_kill_keeps_acknowledged(t):
     assert got == list(range(21)), got
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def restart_deleted_topic_stays_deleted(t):
     """A topic deleted before the stop is not there after it."""
     name = t.topic()
     t.produce(name, wire.batch([(None, b"x")]))
-    t.call("DeleteTopics", 6, {"TimeoutMs": 5000, "Topics": [{"Name": name}]})
+    t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name}]})
     t.await_gone(name)
     t.restart()
     found = t.call("Metadata", 12, {"Topics": [{"Name": name}], "AllowAutoTopicCreation": False})["Topics"][0]
     assert found["ErrorCode"] == 3
 
 
-@case(limit=120)
+@case()
 def dump_log_segments(t):
     """DumpLogSegments reads log, indexes and producer snapshot of a cleanly stopped broker without a complaint."""
     name = t.topic(segment_bytes=1048576, index_interval_bytes=512)
@@ -112,7 +112,7 @@ def dump_log_segments(t):
         t.side.start()
 
 
-@case(limit=90)
+@case()
 def dump_cluster_metadata(t):
     """Kafka's decoder reads the metadata log of a cleanly stopped broker: every record, with the topic just made."""
     name = t.topic(retention_ms=4242)

@@ -4,7 +4,10 @@ import json
 import os
 
 import cases_clients
-from harness import PEER, case, weir_program
+from cases_ecosystem import Program
+from harness import LONG_MS, PEER, case
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS
 
 PLAIN_USERS = {"dora": "dora-secret", "nobody": "nobody-secret", "gina": "gina-secret"}
 _MODULES = "org.apache.kafka.common.security."
@@ -90,26 +93,26 @@ def of_client(name, slow_refusal=False):
         topic, hidden = t.topic(), t.topic("hidden")
         path = add_user(t, "other-" + name, "--read", topic, "--write", topic, "--group", "unused")
         for label, where, password in (("hidden", hidden, password_of(path)), ("wrong password", topic, "wrong")):
-            done = run_as(t, name, where, login(t, "other-" + name, password))
+            done = run_as(t, name, where, login(t, "other-" + name, password) | {"COMPAT_RETRY_SECONDS": "20"})
             assert done.returncode, f"{label}: {done.out[-300:]}"
             assert end_of(t, where) == 0, label
 
     served.__name__ = f"security_{name}"
     served.__doc__ = f"{title} over SASL_SSL with SCRAM-SHA-512 writes and reads authorized topics."
-    case(limit=60, settings=SECURE, needs=needs)(served)
+    case(settings=SECURE, needs=needs)(served)
     refused.__name__ = f"security_{name}_refused"
     refused.__doc__ = f"{title}: an unauthorized topic and a wrong password are rejected and write nothing."
-    case(limit=150, smoke=not slow_refusal, settings=SECURE, needs=needs)(refused)
+    case(smoke=not slow_refusal, settings=SECURE, needs=needs)(refused)
 
 
-# (these libraries retry for half a minute)
+# These libraries retry a rejected request until their time limit.
 of_client("librdkafka", slow_refusal=True)
 of_client("purepython", slow_refusal=True)
 of_client("go", slow_refusal=True)
 of_client("node")
 
 
-@case(limit=60, settings=SECURE, needs="go python node")
+@case(settings=SECURE, needs="go python node")
 def security_plain(t):
     """PLAIN over SASL_SSL with a statically configured user, in two libraries; a wrong password is rejected."""
     topic = t.topic()
@@ -124,7 +127,7 @@ def security_plain(t):
     assert end_of(t, topic) == 104
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def security_kcat(t):
     """kcat over SASL_SSL produces and consumes in a group; missing permissions and a wrong password are reported."""
     # uses PLAIN: librdkafka before 2.6.1 sends a malformed second SCRAM message, which Kafka 4 also rejects
@@ -132,9 +135,10 @@ def security_kcat(t):
     t.weir("acl", "allow", "dora", "all", "topic", topic)
     t.weir("acl", "allow", "dora", "read", "group", "kcat-*")
     options = ["-X", "security.protocol=SASL_SSL", "-X", "sasl.mechanism=PLAIN", "-X", "ssl.ca.location=" + certificate(t)]
+    options += ["-m", str(WAIT_SECONDS)]
 
-    def kcat(name, password, *words, input=None):
-        line = [
+    def command(name, password):
+        return [
             "kcat",
             "-b",
             f"{t.host}:{t.port + 3}",
@@ -144,14 +148,17 @@ def security_kcat(t):
             "-X",
             f"sasl.password={password}",
         ]
-        return t.run([*line, *words], input=input, check=False)
+
+    def kcat(name, password, *words, input=None):
+        return t.run([*command(name, password), *words], input=input, check=False)
 
     wrote = kcat("dora", PLAIN_USERS["dora"], "-P", "-t", topic, input="one\ntwo\n")
     assert wrote.returncode == 0, wrote.err[-400:]
     read = kcat("dora", PLAIN_USERS["dora"], "-X", "auto.offset.reset=earliest", "-G", "kcat-1", "-c2", topic)
     assert read.out.split() == ["one", "two"], read.err[-400:]
     # a name that no other case fails with, because Weir's delay grows with each failure
-    assert "Authentication failed" in kcat("dorothy", "wrong", "-L", "-m", "2").err
+    with Program(t, [*command("dorothy", "wrong"), "-L"]) as rejected:
+        t.until(lambda: "Authentication failed" in "".join(rejected.errors), what=lambda: f"a rejection: {rejected.errors}")
     stranger = PLAIN_USERS["nobody"]
     seen = kcat("nobody", stranger, "-L")
     assert seen.returncode == 0 and topic not in seen.out, seen.out
@@ -171,7 +178,7 @@ def tool_as(t, path, tool, *words, input=None):
     )
 
 
-@case(limit=100, settings=SECURE)
+@case(settings=SECURE)
 def security_java_tools(t):
     """kafka-acls grants permissions; the console producer and consumer accept the file that `weir user add` printed."""
     topic = t.topic()
@@ -180,12 +187,12 @@ def security_java_tools(t):
     wrote = tool_as(t, path, "ConsoleProducer", "--topic", topic, input="one\ntwo\n")
     assert end_of(t, topic) == 2, wrote.err[-500:]
     read = tool_as(
-        t, path, "ConsoleConsumer", "--topic", topic, "--from-beginning", "--max-messages", "2", "--timeout-ms", "20000"
+        t, path, "ConsoleConsumer", "--topic", topic, "--from-beginning", "--max-messages", "2", "--timeout-ms", str(LONG_MS)
     )
     assert read.out.split() == ["one", "two"], read.err[-500:]
 
 
-@case(limit=150, smoke=False, settings=SECURE)
+@case(smoke=False, settings=SECURE)
 def security_java_tools_take_away(t):
     """kafka-configs sets a password; kafka-acls lists and revokes permissions, which affects that user's tools."""
     topic = t.topic()
@@ -232,7 +239,7 @@ def security_java_tools_take_away(t):
     assert end_of(t, topic) == 0
 
 
-@case(limit=100, smoke=False, settings=SECURE)
+@case(smoke=False, settings=SECURE)
 def security_weir_login(t):
     """`weir login` saves a SCRAM user, then a PLAIN user, for later commands; a wrong password saves nothing."""
     topic = t.topic()

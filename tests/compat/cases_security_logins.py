@@ -8,12 +8,14 @@ import time
 import cases_clients
 import identity
 import wire
-from harness import PEER, case, free_ports, make_certificate, weir_program
+from harness import LONG_MS, PEER, Weir, case, make_certificate
 from sql_shop import door
+from support.server import weir_program
 
 _MODULES = "org.apache.kafka.common.security."
 _PLAIN = {"paula": "of-paula", "peter": "of-peter"}
 SESSION_MS, SHORT_MS = 8000, 1500
+ILLEGAL_SASL_STATE = 34
 SETTINGS = (
     "listeners=PLAINTEXT://127.0.0.1:{port+0},CONTROLLER://127.0.0.1:{port+1},ENDING://127.0.0.1:{port+3},BEARER://127.0.0.1:{port+4}",
     "advertised.listeners=PLAINTEXT://127.0.0.1:{port+0},ENDING://127.0.0.1:{port+3},BEARER://127.0.0.1:{port+4}",
@@ -103,15 +105,25 @@ def is_served(connection):
         return False
 
 
-@case(limit=40, settings=SETTINGS)
+def lasts(connection, since):
+    """Whether a session that began after `since` is still served, or has at least had its whole lifetime."""
+    return is_served(connection) or time.monotonic() - since >= SHORT_MS / 1000
+
+
+@case(settings=SETTINGS)
 def security_sessions(t):
     """An expired session is closed at its next request; a client that re-authenticates in time as the same user stays."""
     stays, leaves, late, changes, other = (connect(t) for _ in range(5))
     t.note("logins", [enter(one) for one in (stays, leaves, late, changes, other)])
     begin = time.monotonic()
-    time.sleep(max(0.0, SHORT_MS * 0.0007 - (time.monotonic() - begin)))
+    time.sleep(SHORT_MS * 0.0007)
+    renewed = time.monotonic()
     t.note("again", enter(stays))
-    t.note("again at once", stays.call("SaslHandshake", 1, {"Mechanism": "PLAIN"})["ErrorCode"])
+    if error := stays.call("SaslHandshake", 1, {"Mechanism": "PLAIN"})["ErrorCode"]:
+        assert error == ILLEGAL_SASL_STATE
+    else:
+        assert time.monotonic() - renewed >= 1, "a client re-authenticated twice within a second"
+        stays.call("SaslAuthenticate", 2, {"AuthBytes": f"\0paula\0{_PLAIN['paula']}".encode()})
     t.note("another user", enter(changes, "peter")[0])
     t.note("another user is served", is_served(changes))
     t.note("another mechanism", other.call("SaslHandshake", 1, {"Mechanism": "SCRAM-SHA-256"})["ErrorCode"])
@@ -121,11 +133,12 @@ def security_sessions(t):
     refused = between.call("ListGroups", 4, {"StatesFilter": []})
     t.note("between two messages of a login", [refused["ErrorCode"], between.is_closed()])
     time.sleep(max(0.0, SHORT_MS * 0.0011 - (time.monotonic() - begin)))
-    t.note("after the end of the first session", [is_served(stays), is_served(leaves)])
-    t.note("a login after the end", [enter(late), is_served(late)])
+    t.note("after the end of the first session", [lasts(stays, renewed), is_served(leaves)])
+    renewed = time.monotonic()
+    t.note("a login after the end", [enter(late), lasts(late, renewed)])
 
 
-@case(limit=90, smoke=False, settings=SETTINGS)
+@case(smoke=False, settings=SETTINGS)
 def security_sessions_under_load(t):
     """The Java producer and consumer outlive several 8-second sessions without an error or a lost record."""
     topic, count = t.topic(), 50_000
@@ -136,7 +149,7 @@ def security_sessions_under_load(t):
     assert f"{count} records sent" in wrote.out, wrote.out[-300:]
     assert t.list_offset(topic, -1)["Offset"] == count
     read = tool_as(
-        t, path, "ConsoleConsumer", "--topic", topic, "--from-beginning", "--max-messages", count, "--timeout-ms", 20000
+        t, path, "ConsoleConsumer", "--topic", topic, "--from-beginning", "--max-messages", count, "--timeout-ms", LONG_MS
     )
     assert len(read.out.splitlines()) == count, read.err[-600:]
 
@@ -148,7 +161,7 @@ def rows_of(text):
     return [] if heads is None else [dict(zip(lines[heads], line, strict=False)) for line in lines[heads + 1 :] if len(line) > 4]
 
 
-@case(limit=120, smoke=False, settings=SETTINGS)
+@case(smoke=False, settings=SETTINGS)
 def security_delegation_tokens(t):
     """kafka-delegation-tokens creates, lists, renews and expires a token; Java clients authenticate with it until then."""
     topic, owner, renewer = t.topic(), add_user(t, "olga"), add_user(t, "rita")
@@ -166,7 +179,7 @@ def security_delegation_tokens(t):
         t.note(f"listed for the {label}", [row["TOKENID"] == token["TOKENID"] for row in tokens(who, *listing)[0]])
 
     with_token = scram_file(t, "token.properties", token["TOKENID"], token["HMAC"], 'tokenauth="true"')
-    time.sleep(1)  # Kafka applies a new token slightly later
+    t.await_metadata()
     wrote = tool_as(t, with_token, "ConsoleProducer", "--topic", topic, input="one\ntwo\n")
     assert t.list_offset(topic, -1)["Offset"] == 2, wrote.err[-500:]
     refused = tokens(with_token, "--create", "--max-life-time-period", -1)[1]
@@ -176,7 +189,7 @@ def security_delegation_tokens(t):
     t.note("renewed", renewed.returncode)
     ended = tokens(owner, "--expire", "--expiry-time-period", -1, "--hmac", token["HMAC"])[1]
     t.note("ended", ended.returncode)
-    time.sleep(1)
+    t.await_metadata()
     t.note("listed after the end", tokens(owner, *listing)[0])
     late = tool_as(t, with_token, "TopicCommand", "--list")
     assert "SaslAuthenticationException" in late.err + late.out, late.err[-500:]
@@ -198,7 +211,7 @@ def bearer_file(t, url, secret=identity.SECRET, more="", path="/token"):
     )
 
 
-@case(limit=60, smoke=False, settings=SETTINGS)
+@case(smoke=False, settings=SETTINGS)
 def security_bearer_java(t):
     """A Java client gets a token from an identity provider, then produces and consumes as the token's user."""
     topic = t.topic()
@@ -217,13 +230,14 @@ def weir_as(t, properties, *words, **options):
     return t.run([weir_program(), *words, *there], **options)
 
 
-@case(limit=60, smoke=False, settings=SETTINGS)
+@case(smoke=False, settings=SETTINGS)
 def security_bearer_weir(t):
     """weir commands get tokens from an identity provider, refresh them, and report why a token request fails."""
     topic = t.topic()
     with identity.Provider(keys_of(t), seconds=3) as provider:
         path = bearer_file(t, provider.url, more='extension_team="reports"')
         line = [weir_program(), "produce", topic, "--bootstrap-server", f"{t.host}:{t.port + 4}", "--command-config", path]
+        began = time.monotonic()
         with subprocess.Popen(line, stdin=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as program:
             for number in range(16):
                 program.stdin.write(f"{number}\n")
@@ -233,7 +247,7 @@ def security_bearer_weir(t):
             said = program.stderr.read()
         assert program.returncode == 0, said
         assert t.list_offset(topic, -1)["Offset"] == 16
-        assert 3 <= provider.given <= 6, provider.given
+        assert 3 <= provider.given <= 2 + (time.monotonic() - began) / 2, provider.given
         assert topic in weir_as(t, path, "topic", "list").out
 
         refused = weir_as(t, bearer_file(t, provider.url, "guessed"), "topic", "list", check=False)
@@ -243,12 +257,13 @@ def security_bearer_weir(t):
     weir_as(t, bearer_file(t, "file:" + token, path=""), "topic", "list")
 
 
-@case(limit=90, smoke=False, settings=SETTINGS)
+@case(smoke=False, settings=SETTINGS)
 def security_bearer_https(t):
     """Signing keys over HTTPS from a provider that starts late, rotates them, and presents an untrusted certificate."""
     if t.is_kafka:
         return
-    port, keys = free_ports(4), keys_of(t)
+    node = Weir(weir_program(), os.path.join(t.side.folder, "late"))
+    port, keys = node.port, keys_of(t)
     trusted, other = (os.path.join(t.side.folder, name) for name in ("trusted.pem", "other.pem"))
     for path in (trusted, other):
         make_certificate(path)
@@ -268,13 +283,7 @@ def security_bearer_https(t):
         "sasl.oauthbearer.client.credentials.client.id=node1",
         f"sasl.oauthbearer.client.credentials.client.secret={identity.SECRET}",
         f"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config={trust}",
-        f"weir.http.listener=http://127.0.0.1:{port + 2}",
     ]
-    said = os.path.join(t.side.folder, "late.log")
-
-    def log():
-        with open(said, encoding="utf-8") as file:
-            return file.read()
 
     def enters():
         token = write_file(t, "fresh.token", [identity.make_token(keys, "ida")])
@@ -283,31 +292,22 @@ def security_bearer_https(t):
         line = [weir_program(), "topic", "list", "--bootstrap-server", f"127.0.0.1:{port}", "--command-config", path]
         return t.run(line, check=False).returncode == 0
 
-    line = [
-        weir_program(),
-        "serve",
-        write_file(t, "late.properties", settings),
-        "--data-dir",
-        os.path.join(t.side.folder, "late"),
-    ]
-    with open(said, "wb") as out, subprocess.Popen(line, stdout=out, stderr=out) as node:
-        try:
-            t.until(lambda: "is ready in" in log())
-            assert not enters()
-            with identity.Provider(keys, port=port + 3, certificate=other):
-                t.until(lambda: "TLS connection with" in log())
-                assert not enters()
-            with identity.Provider(keys, port=port + 3, certificate=trusted):
-                t.until(enters)
-                identity.make_keys(keys)
-                t.until(enters)
-            assert enters(), "the provider is down, but its keys are cached"
-        finally:
-            node.terminate()
-    assert node.returncode == 0, log()[-900:]
+    node.arguments = [write_file(t, "late.properties", settings)]
+    t.cleanups.callback(node.wipe)
+    node.start()
+    assert not enters()
+    with identity.Provider(keys, port=port + 3, certificate=other):
+        t.until(lambda: "TLS connection with" in node.log, what=node.log_tail)
+        assert not enters()
+    with identity.Provider(keys, port=port + 3, certificate=trusted):
+        t.until(enters, what=node.log_tail)
+        identity.make_keys(keys)
+        t.until(enters, what=node.log_tail)
+    assert enters(), "the provider is down, but its keys are cached"
+    assert node.stop() == 0, node.log_tail()
 
 
-@case(limit=60, smoke=False, settings=SETTINGS)
+@case(smoke=False, settings=SETTINGS)
 def security_bearer_sql(t):
     """psql and weir sql authenticate with a token as its subject; an invalid token is rejected."""
     if t.is_kafka:
@@ -330,7 +330,7 @@ def security_bearer_sql(t):
         assert done.out.split() == ["fetch-service"], done.out
 
 
-@case(limit=60, smoke=False, settings=SETTINGS, needs="python")
+@case(smoke=False, settings=SETTINGS, needs="python")
 def security_bearer_librdkafka(t):
     """librdkafka gets a token from an identity provider, and produces and consumes with it."""
     topic = t.topic()
@@ -349,7 +349,7 @@ def security_bearer_librdkafka(t):
         assert t.list_offset(topic, -1)["Offset"] == 52
 
 
-@case(limit=30, settings=SETTINGS)
+@case(settings=SETTINGS)
 def security_bearer_errors(t):
     """An invalid token gets an error message, and authentication fails once the client has acknowledged it."""
     keys = keys_of(t)
@@ -360,8 +360,9 @@ def security_bearer_errors(t):
         message = f"n,,\x01auth=Bearer {token}\x01\x01".encode()
         return connection, connection.call("SaslAuthenticate", 2, {"AuthBytes": message})
 
-    good, answer = bearer(identity.make_token(keys, "ida", seconds=100))
-    assert 90_000 < answer["SessionLifetimeMs"] <= 100_000, answer
+    issued = int(time.time())
+    good, answer = bearer(identity.make_token(keys, "ida", seconds=1000))
+    assert issued + 999 - time.time() < answer["SessionLifetimeMs"] / 1000 <= 1000, answer
     t.note("a good token", [answer["ErrorCode"], answer["AuthBytes"], is_served(good)])
     token = identity.make_token(keys, "ida")
     for label, wrong in (

@@ -2,12 +2,12 @@
 
 import json
 import re
-import time
 import uuid
 
 import wire
 from cases_groups import commit, coordinator_ready
-from harness import case
+from harness import LONG_MS, case
+from support.waiting import eventually
 
 GROUP_CONFIG = 32
 UNKNOWN_TOPIC_OR_PARTITION = 3
@@ -59,7 +59,7 @@ def java_shares(t, group, topic, count, action):
     return json.loads(t.run([*line, t.bootstrap, group, topic, str(count), action]).out)
 
 
-@case(limit=90, needs="shares")
+@case(needs="shares")
 def shares_java_consumer(t):
     """KafkaShareConsumer accepts, releases and rejects explicitly, resumes at the group's position, and shares a topic."""
     name, group = t.topic(partitions=2), t.topic_name("g")
@@ -73,7 +73,7 @@ def shares_java_consumer(t):
     assert t.notes["implicit"]["seen"] == list(range(30, 40))
 
 
-@case(limit=90, smoke=False, needs="shares")
+@case(smoke=False, needs="shares")
 def shares_java_two_members(t):
     """Two members of a group; each record is delivered to one of them."""
     name, group = t.topic(partitions=2), t.topic_name("g")
@@ -83,7 +83,7 @@ def shares_java_two_members(t):
     assert t.notes["two"] == {"count": 2000, "different": 2000}
 
 
-@case(limit=60, smoke=False, needs="goshares")
+@case(smoke=False, needs="goshares")
 def shares_franz_go(t):
     """franz-go's share consumer: accepts, releases, rejects."""
     name, group = t.topic(partitions=2), t.topic_name("g")
@@ -116,16 +116,17 @@ class Member:
 
     def join(self):
         """Sends heartbeats until it is assigned a partition."""
-        topics, answer = [self.topic], None
-        while True:
+        topics = [self.topic]
+
+        def assigned():
+            nonlocal topics
             answer = self.heartbeat(topics=topics)
             assert answer["ErrorCode"] == 0, answer
             self.epoch, topics = answer["MemberEpoch"], None
             assignment = answer["Assignment"]
-            if assignment and assignment["TopicPartitions"]:
-                return answer
-            assert self.t.left() > 1, answer
-            time.sleep(0.2)
+            return assignment and assignment["TopicPartitions"] and answer
+
+        return eventually(assigned, what="an assignment")
 
     def fetch(self, acks=(), session=None, version=2, member=None, **fields):
         body = {
@@ -179,21 +180,21 @@ class Member:
 
     def take(self, **fields):
         """Fetches until records are acquired, and returns them."""
-        while True:
+
+        def acquired():
             answer = self.fetch(**fields)
             assert answer["ErrorCode"] == 0, answer
-            rows = [
+            return [
                 (row["FirstOffset"], row["LastOffset"], row["DeliveryCount"])
                 for topic in answer["Responses"]
                 for partition in topic["Partitions"]
                 for row in partition["AcquiredRecords"]
             ]
-            if rows:
-                return rows
-            assert self.t.left() > 1, answer
+
+        return eventually(acquired, what="acquired records")
 
 
-@case(limit=60)
+@case()
 def behaviour_79_share_sessions_and_verdicts(t):
     """Share session epochs; acquiring, accepting, releasing, rejecting and renewing records; the errors of each."""
     name, group = t.topic(), t.topic_name("g")
@@ -225,7 +226,7 @@ def behaviour_79_share_sessions_and_verdicts(t):
     t.note("leave", (one.heartbeat(epoch=-1)["MemberEpoch"], one.heartbeat(epoch=one.epoch)["ErrorCode"]))
 
 
-@case(limit=60)
+@case()
 def behaviour_79_share_batch_size_renewal_and_deleted_topic(t):
     """batch_size splits acquired ranges; a disabled RENEW and requests for a deleted topic have their own errors."""
     name, group = t.topic(), t.topic_name("g")
@@ -237,7 +238,7 @@ def behaviour_79_share_batch_size_renewal_and_deleted_topic(t):
     assert one.take(BatchSize=2) == [(0, 1, 1), (2, 6, 1), (7, 7, 1)]
     assert one.acknowledge(0, 1, [4], renew=True) == INVALID_RECORD_STATE
     assert one.acknowledge(0, 1, [1]) == 0
-    assert t.call("DeleteTopics", 5, {"TopicNames": [name], "TimeoutMs": 10000})["Responses"][0]["ErrorCode"] == 0
+    assert t.call("DeleteTopics", 5, {"TopicNames": [name], "TimeoutMs": LONG_MS})["Responses"][0]["ErrorCode"] == 0
     t.until(
         lambda: t.call("Metadata", 12, {"Topics": [{"Name": name}], "AllowAutoTopicCreation": False})["Topics"][0]["ErrorCode"]
     )
@@ -248,7 +249,7 @@ def behaviour_79_share_batch_size_renewal_and_deleted_topic(t):
     assert t.is_kafka or rows == [(UNKNOWN_TOPIC_ID, UNKNOWN_TOPIC_ID)], answer
 
 
-@case(limit=60)
+@case()
 def behaviour_91_offsets_of_a_new_share_group(t):
     """A share group that does not exist has no offsets to describe or delete; setting one creates the group."""
     name, unread, group = t.topic(), t.topic("unread"), t.topic_name("g")
@@ -306,7 +307,7 @@ def share_tool(t, group, topic, *words):
     return group_tool(t, "ShareGroupCommand", group, topic, *words)
 
 
-@case(limit=180, smoke=False)
+@case(smoke=False)
 def shares_kafka_share_groups_tool(t):
     """kafka-share-groups.sh lists, describes, resets and deletes, with a member and without."""
     name, group = t.topic(), t.topic_name("g")

@@ -37,7 +37,7 @@ LISTS = {
 LONG = "SELECT sum(a + b + c) FROM generate_series(1, 9999) a, generate_series(1, 9999) b, generate_series(1, 9999) c;\n"
 
 
-@case(limit=60)
+@case()
 def sql_psql_lists(t):
     r"""psql: every \d command lists the expected objects."""
     if t.is_kafka:
@@ -50,7 +50,7 @@ def sql_psql_lists(t):
     assert not others, others
 
 
-@case(limit=60)
+@case()
 def sql_psql_tables(t):
     """psql: a table's description shows its PRIMARY KEY, DEFAULT and NOT NULL."""
     if t.is_kafka:
@@ -64,7 +64,7 @@ def sql_psql_tables(t):
     psql(t, "-c", "DROP TABLE listed")
 
 
-@case(limit=60)
+@case()
 def sql_psql_queries(t):
     """psql: FETCH_COUNT paging, \\gdesc, COPY, an aborted transaction, error codes, Ctrl-C."""
     if t.is_kafka:
@@ -103,7 +103,7 @@ def said_after_interrupt(t):
         return program.stderr.read()
 
 
-@case(limit=60)
+@case()
 def sql_topics(t):
     """Undeclared topics by name: columns inferred from JSON, plain text, skipped records, LIMIT."""
     if t.is_kafka:
@@ -131,7 +131,7 @@ def sql_topics(t):
     assert f'does not exist; did you mean "{shop}"' in missing.err, missing.err
 
 
-@case(limit=60)
+@case()
 def sql_catalog(t):
     """Quoted identifiers in psql's listings and information_schema; names as OIDs."""
     if t.is_kafka:

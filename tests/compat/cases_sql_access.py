@@ -33,7 +33,7 @@ def ask(t, user, sql, password=PASSWORD, **options):
     return done.out.strip() if done.returncode == 0 else done.err
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def sql_login(t):
     """psql with verify-full, with and without channel binding; wrong password and unknown user look alike; the owner's socket."""
     if t.is_kafka:
@@ -51,7 +51,7 @@ def sql_login(t):
     assert done.out.split() == ["1"], done.out
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def sql_session_ends(t):
     """An open psql session is terminated when its user is deleted."""
     if t.is_kafka:
@@ -72,7 +72,7 @@ def sql_session_ends(t):
         program.kill()
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def sql_rights(t):
     """Users see and do only what their ACLs allow. A view pauses when its owner loses a permission, and resumes with it."""
     if t.is_kafka:
@@ -108,7 +108,7 @@ def sql_rights(t):
     t.until(lambda: ask(t, "noa", "SELECT n FROM mia_count") == "3")
 
 
-@case(limit=60, smoke=False, settings=SECURE, needs="python")
+@case(smoke=False, settings=SECURE, needs="python")
 def sql_login_python(t):
     """psycopg 3 and asyncpg authenticate over TLS; a wrong password has the right SQLSTATE."""
     if t.is_kafka:
@@ -121,7 +121,7 @@ def sql_login_python(t):
     assert found == {"psycopg": "refused", "asyncpg": "28P01"}, found
 
 
-@case(limit=90, smoke=False, settings=SECURE, needs="jdbc")
+@case(smoke=False, settings=SECURE, needs="jdbc")
 def sql_login_jdbc(t):
     """pgjdbc authenticates over TLS with channel binding; a wrong password has the right SQLSTATE."""
     if t.is_kafka:

@@ -40,7 +40,7 @@ def ask_python(t, name):
     return ask(t, [t.clients.get("python"), os.path.join(HERE, "clients", "sql", f"with_{name}.py")])
 
 
-@case(limit=60, needs="python")
+@case(needs="python")
 def sql_psycopg3(t):
     """psycopg 3: text and binary rows, parameters, a savepoint, COPY, server-side cursors, errors, cancel."""
     if t.is_kafka:
@@ -65,7 +65,7 @@ def sql_psycopg3(t):
     same(ask_python(t, "psycopg3"), wanted)
 
 
-@case(limit=60, needs="python")
+@case(needs="python")
 def sql_asyncpg(t):
     """asyncpg: binary format, inferred parameter types, cursors, COPY, a pool that resets its sessions."""
     if t.is_kafka:
@@ -90,7 +90,7 @@ def sql_asyncpg(t):
     same(ask_python(t, "asyncpg"), wanted)
 
 
-@case(limit=60, smoke=False, needs="python")
+@case(smoke=False, needs="python")
 def sql_psycopg2(t):
     """psycopg 2: client-side parameters, COPY, a named cursor, errors, cancel."""
     if t.is_kafka:
@@ -110,7 +110,7 @@ def sql_psycopg2(t):
     same(ask_python(t, "psycopg2"), wanted)
 
 
-@case(limit=90, smoke=False, needs="python")
+@case(smoke=False, needs="python")
 def sql_sqlalchemy(t):
     """SQLAlchemy 2 over both psycopgs: the inspector, table reflection, stream_results."""
     if t.is_kafka:
@@ -139,7 +139,7 @@ def sql_sqlalchemy(t):
         same(found[driver], wanted)
 
 
-@case(limit=60, smoke=False, needs="python")
+@case(smoke=False, needs="python")
 def sql_pandas(t):
     """pandas: read_sql with parameters, read_sql_table, a chunked result."""
     if t.is_kafka:
@@ -153,7 +153,7 @@ def sql_pandas(t):
     same(ask_python(t, "pandas"), wanted)
 
 
-@case(limit=60, smoke=False, needs="python")
+@case(smoke=False, needs="python")
 def sql_odbc(t):
     """psqlODBC, as office applications use it: table and column lists, parameters, UseDeclareFetch, errors, cancel."""
     if t.is_kafka:
@@ -178,7 +178,7 @@ def sql_odbc(t):
     same(found, wanted)
 
 
-@case(limit=60, smoke=False, needs="jdbc")
+@case(smoke=False, needs="jdbc")
 def sql_jdbc(t):
     """pgjdbc: DatabaseMetaData, a statement repeated until it uses binary rows, fetchSize, COPY, savepoints, cancel."""
     if t.is_kafka:
@@ -211,7 +211,7 @@ def sql_jdbc(t):
     same(found, wanted)
 
 
-@case(limit=60, smoke=False, needs="node")
+@case(smoke=False, needs="node")
 def sql_node(t):
     """node-postgres: named statements, multiple statements, pg-cursor outside a transaction, statement_timeout."""
     if t.is_kafka:
@@ -233,7 +233,7 @@ def sql_node(t):
     same(found, wanted)
 
 
-@case(limit=60, smoke=False, needs="go-pgx")
+@case(smoke=False, needs="go-pgx")
 def sql_pgx(t):
     """pgx in each of its five modes, a batch, COPY, cancel."""
     if t.is_kafka:
@@ -246,7 +246,7 @@ def sql_pgx(t):
     same(found, {**wanted, "copy": LINES, "batch": [0, 2, 4], "cancelled": "57014", "afterwards": 10})
 
 
-@case(limit=60, smoke=False, needs="rust-tokio")
+@case(smoke=False, needs="rust-tokio")
 def sql_tokio(t):
     """tokio-postgres: binary format, a portal fetched in pages, COPY, cancel."""
     if t.is_kafka:

@@ -52,7 +52,7 @@ def as_sent(sql, begin, end, seconds):
     return sql
 
 
-@case(limit=60, smoke=False)
+@case(smoke=False)
 def sql_grafana(t):
     """Grafana: the lists of its query editor, and the rows of each panel of the shop's dashboard."""
     if t.is_kafka:

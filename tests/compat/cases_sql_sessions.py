@@ -60,7 +60,7 @@ def active(t, application):
     return results(t, f"SELECT query FROM pg_stat_activity WHERE application_name = '{application}' AND state = 'active'")
 
 
-@case(limit=60)
+@case()
 def sql_error_positions(t):
     """psql places its caret under the error, also in a later statement, after non-ASCII text, and in a nested query."""
     if t.is_kafka:
@@ -82,7 +82,7 @@ def sql_error_positions(t):
     assert re.search(r"^HINT: .*length", psql(t, "-c", "SELECT lenght('a')", check=False).err, re.MULTILINE)
 
 
-@case(limit=60)
+@case()
 def sql_protocol_negotiation(t):
     """A client that requests protocol 3.2 and an unknown extension is offered 3.0, as a full version number."""
     if t.is_kafka:
@@ -95,7 +95,7 @@ def sql_protocol_negotiation(t):
         assert incoming.read(len(offer) + 9) == offer + b"R" + struct.pack(">ii", 8, 0)
 
 
-@case(limit=60)
+@case()
 def sql_prepared_statements(t):
     """PREPARE, EXECUTE and DEALLOCATE, with declared and inferred types; arguments cannot see the statement's columns."""
     if t.is_kafka:
@@ -109,7 +109,7 @@ def sql_prepared_statements(t):
     assert results(t, *table, "EXECUTE add(1, 'a')", "SELECT * FROM prepared", "DROP TABLE prepared") == ["1|a"]
 
 
-@case(limit=60)
+@case()
 def sql_read_only(t):
     """Every way to make a transaction read-only rejects every kind of change, and still allows queries."""
     if t.is_kafka:
@@ -137,7 +137,7 @@ def sql_read_only(t):
     ]
 
 
-@case(limit=60)
+@case()
 def sql_settings(t):
     """statement_timeout in each spelling; the scope of SET and SET LOCAL; unsupported settings are reported."""
     if t.is_kafka:
@@ -164,7 +164,7 @@ def sql_settings(t):
         t.until(lambda: results(t, "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'idler'") == ["0"])
 
 
-@case(limit=60)
+@case()
 def sql_statement_size(t):
     """The size limit applies to each statement, not to the message that carries them."""
     if t.is_kafka:
@@ -174,7 +174,7 @@ def sql_statement_size(t):
     assert "54000" in psql(t, "-v", "VERBOSITY=sqlstate", input=f"SELECT length('{'x' * (5 << 20)}');").err
 
 
-@case(limit=90)
+@case()
 def sql_query_ends_with_client(t):
     """A query and an INSERT ... SELECT end when their psql or HTTP client disconnects, and no row is written."""
     if t.is_kafka:
@@ -192,7 +192,7 @@ def sql_query_ends_with_client(t):
     assert results(t, "SELECT count(*) FROM abandoned", "DROP TABLE abandoned") == ["0"]
 
 
-@case(limit=60)
+@case()
 def sql_cancel_and_terminate(t):
     """pg_cancel_backend ends the query, pg_terminate_backend the session; only rows that the query returns are signalled."""
     if t.is_kafka:
@@ -216,7 +216,7 @@ def sql_cancel_and_terminate(t):
     assert results(t, "SELECT pg_cancel_backend(pg_backend_pid())", "SELECT pg_sleep(0.01), 1") == ["|1", "57014"]
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def sql_session_permissions(t):
     """Users see and signal only their own sessions unless they may alter the cluster; a cursor ends with its permission."""
     if t.is_kafka:
@@ -248,7 +248,7 @@ def sql_session_permissions(t):
         t.until(lambda: ask(t, "vic", f"SELECT count(*) {hers}") == "0")
 
 
-@case(limit=60, settings=SECURE)
+@case(settings=SECURE)
 def sql_http_query_ends_with_permission(t):
     """A running POST /api/query fails once its user may no longer read the topic."""
     if t.is_kafka:
@@ -267,7 +267,7 @@ def sql_http_query_ends_with_permission(t):
         assert json.loads(response.read().splitlines()[-1])["sqlstate"] == "42501"
 
 
-@case(limit=120, smoke=False, needs="python")
+@case(smoke=False, needs="python")
 def sql_sessions_psycopg(t):
     """psycopg 3: 65,535 parameters, error positions with parameters, read-only connections, PREPARE by the extended protocol."""
     if t.is_kafka:

@@ -5,12 +5,12 @@ import os
 import re
 
 import wire
-from harness import case
+from harness import LONG_MS, case
 
 
 def delete_records(t, targets, version=2):
     """targets: [(topic, [(partition, offset)])]; {(topic, partition): (error, low watermark)}"""
-    answer = t.call("DeleteRecords", version, {"TimeoutMs": 10000, "Topics": [
+    answer = t.call("DeleteRecords", version, {"TimeoutMs": LONG_MS, "Topics": [
         {"Name": name, "Partitions": [{"PartitionIndex": index, "Offset": offset} for index, offset in parts]} for name, parts in targets]})
     return {(topic["Name"], entry["PartitionIndex"]): (entry["ErrorCode"], entry["LowWatermark"])
             for topic in answer["Topics"] for entry in topic["Partitions"]}
@@ -25,7 +25,7 @@ def ten(t, name, partition=0):
         assert t.produce(name, wire.batch([(b"k", b"%d" % index)]), partition=partition)["ErrorCode"] == 0
 
 
-@case(limit=60)
+@case()
 def behaviour_delete_records(t):
     """DeleteRecords: to an offset, to the high watermark (-1), before the start, beyond the end, below -1; every version."""
     name = t.topic(partitions=3)
@@ -50,7 +50,7 @@ def behaviour_delete_records(t):
     assert by_time["Offset"] == 6, by_time
 
 
-@case(limit=60)
+@case()
 def behaviour_delete_records_refusals(t):
     """DeleteRecords refuses compacted and internal topics and unknown partitions, each by itself; what is named twice is done once."""
     name, compacted, both = t.topic("a"), t.topic("b", cleanup_policy="compact"), t.topic("c", cleanup_policy="compact,delete")
@@ -69,7 +69,7 @@ def behaviour_delete_records_refusals(t):
     t.note("nothing", delete_records(t, []))
 
 
-@case(limit=120)
+@case()
 def restart_keeps_deleted_records_deleted(t):
     """The start that DeleteRecords answered stays after a clean stop and after kill -9 at once, and the offsets go on."""
     name = t.topic(partitions=2)
@@ -88,7 +88,7 @@ def restart_keeps_deleted_records_deleted(t):
     assert t.produce(name, wire.batch([(None, b"on")]), partition=1)["BaseOffset"] == 10
 
 
-@case(limit=60)
+@case()
 def java_delete_records(t):
     """kafka-delete-records: the tool's file in, its table out."""
     name = t.topic(partitions=2)
@@ -103,7 +103,7 @@ def java_delete_records(t):
     assert bounds(t, name) == (3, 10) and bounds(t, name, 1) == (10, 10)
 
 
-@case(limit=60)
+@case()
 def delete_records_frees_segments(t):
     """Segments wholly below the new start leave the disk by themselves."""
     name = t.topic(segment_bytes=1048576, file_delete_delay_ms=100)
@@ -119,7 +119,7 @@ def delete_records_frees_segments(t):
     assert bounds(t, name) == (40, 40)
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def lesson_segments_roll_and_are_read_across(t):
     """A time index is full one entry early and segments roll before the append, as Kafka's; a reader with small limits sees every
     offset once, before and after a restart."""

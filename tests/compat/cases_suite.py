@@ -9,7 +9,6 @@ from harness import HERE, PEER, ROOT, Skip, case, need_transactions
 
 LIST = os.path.join(HERE, "librdkafka_tests.txt")
 BROKER_VERSION = "4.3.1"        # which features the tests may expect
-SECONDS = 120
 PARTITIONS = "num.partitions=4"  # what the tests are written for
 SCENARIOS = {"default": (PARTITIONS,), "idempotent": (PARTITIONS,), "noautocreate": (PARTITIONS, "auto.create.topics.enable=false")}
 TOOLS = {"kafka-topics.sh": "TopicCommand"}
@@ -20,11 +19,10 @@ class Row:
     def __init__(self, line):
         self.number, self.name, self.verdict, *rest = line.split(None, 3)
         self.reason = rest[0].strip() if rest else ""
-        self.seconds, self.quick, self.transactions = SECONDS, False, False
+        self.quick, self.transactions = False, False
         if self.verdict == "run":
             words = self.reason.split()
             self.quick, self.transactions = "quick" in words, "transactions" in words
-            self.seconds = int("".join(word for word in words if word.isdigit()) or SECONDS)
         self.number, _, self.scenario = self.number.partition("@")
         self.number, _, self.subtest = self.number.partition("/")
         assert self.verdict in ("run", "no") and (self.verdict == "run" or self.reason), line
@@ -119,7 +117,7 @@ def make(row):
     words = [row.number, re.sub(r"\W+", "_", row.subtest.removeprefix("do_test_")).strip("_") or row.name, *([row.scenario] if row.scenario else [])]
     body.__name__ = "suite_" + "_".join(words)
     body.__doc__ = f"librdkafka's test {row.number} ({row.name})" + (f", its part {row.subtest}." if row.subtest else ".")
-    case(limit=row.seconds, smoke=False, needs="suite", settings=SCENARIOS[row.scenario or "default"])(body)
+    case(smoke=False, needs="suite", settings=SCENARIOS[row.scenario or "default"])(body)
 
 
 _made = set()

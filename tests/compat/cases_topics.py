@@ -3,11 +3,10 @@
 Numbers are those of the list of client-visible behaviours in docs/compatibility.md.
 """
 
-import time
 import uuid
 
 import wire
-from harness import case
+from harness import LONG_MS, case
 
 NOTHING = uuid.UUID(int=0)
 # Kafka's eligible leader replicas, a finalized feature there, write this setting into the cluster default.
@@ -24,7 +23,7 @@ def create(t, name, version=7, **fields):
     topic = {"Name": name, "NumPartitions": 1, "ReplicationFactor": 1}
     validate = fields.pop("validate", False)
     topic.update(fields)
-    return t.call("CreateTopics", version, {"TimeoutMs": 10000, "ValidateOnly": validate, "Topics": [topic]})["Topics"][0]
+    return t.call("CreateTopics", version, {"TimeoutMs": LONG_MS, "ValidateOnly": validate, "Topics": [topic]})["Topics"][0]
 
 
 @case()
@@ -81,7 +80,7 @@ def behaviour_18_topic_ids(t):
     unknown = metadata(t, 12, Topics=[{"TopicId": uuid.uuid4(), "Name": None}])["Topics"][0]
     assert unknown["ErrorCode"] == 100, unknown
     t.note("unknown id", (unknown["ErrorCode"], unknown["Name"]))
-    assert t.call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [{"Name": name}]})["Responses"][0]["ErrorCode"] == 0
+    assert t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name}]})["Responses"][0]["ErrorCode"] == 0
     t.await_gone(name)
     t.topic()
     assert t.topic_id(name) != first
@@ -97,7 +96,7 @@ def behaviour_19_leader_epochs(t):
     epochs = []
     for count in (2, 3):
         epochs.append(t.await_topic(name, count - 1)["Partitions"][0]["LeaderEpoch"])
-        t.call("CreatePartitions", 3, {"Topics": [{"Name": name, "Count": count, "Assignments": None}], "TimeoutMs": 5000})
+        t.call("CreatePartitions", 3, {"Topics": [{"Name": name, "Count": count, "Assignments": None}], "TimeoutMs": LONG_MS})
         epochs.append(t.await_topic(name, count)["Partitions"][0]["LeaderEpoch"])
     assert epochs == sorted(epochs)
     t.note("epochs", epochs)
@@ -160,7 +159,7 @@ def behaviour_21_create_topics_duplicates_and_validate(t):
     """The same name twice in one request is 42 for it; validate_only judges and makes nothing."""
     name = t.topic_name()
     entry = {"Name": name, "NumPartitions": 1, "ReplicationFactor": 1}
-    answer = t.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [entry, entry, {**entry, "Name": name + "-good"}]})
+    answer = t.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [entry, entry, {**entry, "Name": name + "-good"}]})
     found = sorted((topic["Name"], topic["ErrorCode"]) for topic in answer["Topics"])
     t.note("errors", found)
     assert found == [(name, 42), (name + "-good", 0)], found
@@ -201,13 +200,13 @@ def behaviour_23_delete_topics(t):
     t.produce(name, wire.batch([(None, b"x")] * 5))
     by_id = t.topic("by-id")
     ident = t.topic_id(by_id)
-    answer = t.call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [
+    answer = t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [
         {"Name": name}, {"TopicId": ident}, {"Name": "no-such-topic"}, {"TopicId": uuid.UUID(int=12345)}]})
     found = {(topic["Name"], topic["TopicId"] == ident): topic["ErrorCode"] for topic in answer["Responses"]}
     t.note("errors", sorted((topic["Name"] or "", topic["ErrorCode"]) for topic in answer["Responses"]))
     assert found[(name, False)] == 0 and found[(by_id, True)] == 0
     assert found[("no-such-topic", False)] == 3 and found[(None, False)] == 100
-    old = t.call("DeleteTopics", 1, {"TimeoutMs": 10000, "TopicNames": ["no-such-topic"]})
+    old = t.call("DeleteTopics", 1, {"TimeoutMs": LONG_MS, "TopicNames": ["no-such-topic"]})
     assert old["Responses"][0]["ErrorCode"] == 3
     t.await_gone(name)
     t.topic()
@@ -222,14 +221,14 @@ def behaviour_23_delete_topics_same_twice(t):
     """One topic named twice, or by name and id, in one request: what each entry is told."""
     name = t.topic()
     ident = t.topic_id(name)
-    answer = t.call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [{"Name": name}, {"Name": name}]})
+    answer = t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name}, {"Name": name}]})
     t.note("name twice", sorted(entry["ErrorCode"] for entry in answer["Responses"]))
-    answer = t.call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [{"Name": name}, {"TopicId": ident}]})
+    answer = t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name}, {"TopicId": ident}]})
     t.note("name and id", sorted(entry["ErrorCode"] for entry in answer["Responses"]))
     t.note("name and id: says", [(entry["Name"] == name, entry["TopicId"] == ident) for entry in answer["Responses"]])
-    answer = t.call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [{"TopicId": ident}, {"TopicId": ident}]})
+    answer = t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"TopicId": ident}, {"TopicId": ident}]})
     t.note("id twice", [(entry["ErrorCode"], entry["Name"] == name, entry["TopicId"] == ident) for entry in answer["Responses"]])
-    answer = t.call("DeleteTopics", 6, {"TimeoutMs": 10000, "Topics": [{"Name": name, "TopicId": ident}]})
+    answer = t.call("DeleteTopics", 6, {"TimeoutMs": LONG_MS, "Topics": [{"Name": name, "TopicId": ident}]})
     t.note("both in one entry", sorted(entry["ErrorCode"] for entry in answer["Responses"]))
 
 
@@ -240,7 +239,7 @@ def behaviour_24_create_partitions(t):
 
     def ask(count, assignments=None, validate=False, topic=name):
         result = t.call("CreatePartitions", 3, {"Topics": [{"Name": topic, "Count": count, "Assignments": assignments}],
-                                                "TimeoutMs": 5000, "ValidateOnly": validate})["Results"]
+                                                "TimeoutMs": LONG_MS, "ValidateOnly": validate})["Results"]
         assert len(result) == 1 and result[0]["Name"] == topic
         return result[0]
 
@@ -258,7 +257,7 @@ def behaviour_24_create_partitions(t):
     t.await_topic(name, 3)
     assert t.produce(name, wire.batch([(None, b"x")]), partition=2)["BaseOffset"] == 0
     twice = t.call("CreatePartitions", 3, {"Topics": [{"Name": name, "Count": count, "Assignments": None} for count in (6, 7)],
-                                           "TimeoutMs": 5000})["Results"]
+                                           "TimeoutMs": LONG_MS})["Results"]
     t.note("twice in one request", [entry["ErrorCode"] for entry in twice])
 
 
@@ -394,9 +393,7 @@ def behaviour_26_changes_take_effect(t):
     data = wire.batch([(None, b"x" * 3000)])
     assert t.produce(name, data)["ErrorCode"] == 0
     assert alter(t, 2, name, (SET, "max.message.bytes", "1000"))["ErrorCode"] == 0
-    while t.produce(name, data)["ErrorCode"] != 10:
-        assert t.left() > 1
-        time.sleep(0.05)
+    t.until(lambda: t.produce(name, data)["ErrorCode"], 10)
 
 
 @case()
@@ -406,11 +403,8 @@ def behaviour_26_broker_configs(t):
     t.note("another broker", alter(t, 4, "55", (SET, "log.retention.ms", "1000000"))["ErrorCode"])
     assert alter(t, 4, "1", (SET, "log.retention.ms", "999999999"))["ErrorCode"] == 0
     try:
-        entry = describe(t, 4, "1", ["log.retention.ms"], IncludeSynonyms=True)[1]["log.retention.ms"]
-        while entry["Value"] != "999999999":
-            assert t.left() > 1
-            time.sleep(0.05)
-            entry = describe(t, 4, "1", ["log.retention.ms"], IncludeSynonyms=True)[1]["log.retention.ms"]
+        entry = t.first(lambda: describe(t, 4, "1", ["log.retention.ms"], IncludeSynonyms=True)[1]["log.retention.ms"],
+                        lambda entry: entry["Value"] == "999999999")
         assert entry["ConfigSource"] == 2
         t.note("synonyms", [(one["Name"], one["Source"]) for one in entry["Synonyms"]])
         name = t.topic()
@@ -440,7 +434,7 @@ def behaviour_list_partition_reassignments(t):
     asked = {"all": None, "none": [], "still": [{"Name": name, "PartitionIndexes": [0, 1]}], "twice": [{"Name": name, "PartitionIndexes": [0, 0]}] * 2,
              "unknown": [{"Name": "no-such-topic", "PartitionIndexes": [0]}, {"Name": name, "PartitionIndexes": [7, -1]}, {"Name": "", "PartitionIndexes": []}]}
     for what, topics in asked.items():
-        answer = t.call("ListPartitionReassignments", 0, {"TimeoutMs": 5000, "Topics": topics})
+        answer = t.call("ListPartitionReassignments", 0, {"TimeoutMs": LONG_MS, "Topics": topics})
         assert answer["Topics"] == [] and answer["ErrorCode"] == 0, (what, answer)
         t.note(what, answer)
     t.note("no time", t.call("ListPartitionReassignments", 0, {"TimeoutMs": -1, "Topics": None}))

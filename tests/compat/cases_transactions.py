@@ -2,14 +2,17 @@
 
 import json
 import os
+import signal
 import subprocess
 import time
 
 import wire
 from cases_clients import run_client
-from cases_ecosystem import Program, read_all
+from cases_ecosystem import read_all
 from cases_groups import coordinator_ready
-from harness import PEER, case, free_ports, need_transactions, weir_program
+from cases_txn import transaction_coordinator_ready
+from harness import LONG_MS, PEER, case, need_transactions
+from support.node import SqlRunner
 
 
 def fill(t, topic, count, partition=0):
@@ -19,10 +22,10 @@ def fill(t, topic, count, partition=0):
     )
 
 
-def visible_batches(t, topic, partition=0):
+def visible_batches(t, topic, partition=0, start=0):
     """The records that a read_committed consumer receives, in order, by Kafka's rules."""
     stable = t.list_offset(topic, -1, partition=partition, IsolationLevel=1)["Offset"]
-    found, aborting, at = [], {}, 0
+    found, aborting, at = [], {}, start
     while at < stable:
         got = t.fetch_one(topic, at, partition, IsolationLevel=1)
         for one in got["AbortedTransactions"] or ():
@@ -35,6 +38,12 @@ def visible_batches(t, topic, partition=0):
             elif not (one.attributes & 0x10 and any(first <= one.base_offset for first in firsts)):
                 found.append(one)
     return found
+
+
+def await_markers(t, topic, partition=0):
+    """The end of a transaction is acknowledged before its markers are written."""
+    end = t.list_offset(topic, -1, partition=partition)["Offset"]
+    t.until(lambda: t.list_offset(topic, -1, partition=partition, IsolationLevel=1)["Offset"] >= end, what="transaction markers")
 
 
 def visible(t, topic, partition=0):
@@ -61,7 +70,7 @@ def make(name, title, needs):
 
     body.__name__ = f"transactions_{name}"
     body.__doc__ = f"{title}: read, process, write with the offsets in the transaction; an abort leaves no trace."
-    case(limit=60, needs=needs)(body)
+    case(needs=needs)(body)
 
 
 make("librdkafka", "confluent-kafka", "python")
@@ -155,13 +164,13 @@ def copy_in_chain(t, broker_dies=()):
         assert got == sent, (topic, len(got), [pair for pair in zip(got, sent, strict=False) if pair[0] != pair[1]][:3])
 
 
-@case(limit=240, smoke=False)
+@case(smoke=False)
 def transactions_copier_chain(t):
     """Kafka's TransactionalMessageCopier, three in a chain, with aborts and kills: each record arrives once and in order."""
     copy_in_chain(t)
 
 
-@case(limit=360, smoke=False)
+@case(smoke=False)
 def transactions_copier_chain_over_kills(t):
     """The same while the broker is killed twice: incomplete transactions are completed, and offsets stay consistent with data."""
     copy_in_chain(t, broker_dies=(100, 700))
@@ -172,14 +181,8 @@ class Open:
 
     def __init__(self, t, name):
         self.t, self.name = t, name
-        while t.call("FindCoordinator", 4, {"KeyType": 1, "CoordinatorKeys": [name]})["Coordinators"][0]["ErrorCode"]:
-            assert t.left() > 1
-            time.sleep(0.1)
-        answer = t.call("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
-        while answer["ErrorCode"] in (14, 15, 16, 51):
-            assert t.left() > 1, answer
-            time.sleep(0.1)
-            answer = t.call("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": 60000})
+        transaction_coordinator_ready(t)
+        answer = t.call_until_settled("InitProducerId", 4, {"TransactionalId": name, "TransactionTimeoutMs": LONG_MS})
         assert answer["ErrorCode"] == 0, answer
         self.id, self.epoch, self.next = answer["ProducerId"], answer["ProducerEpoch"], {}
 
@@ -209,7 +212,7 @@ class Open:
         return self.t.produce(topic, data, version=11, partition=partition, transactional_id=self.name)["ErrorCode"]
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def transactions_kafka_tool(t):
     """kafka-transactions.sh lists, describes and finds an open transaction, and terminates it."""
     need_transactions(t)
@@ -241,7 +244,7 @@ def transactions_kafka_tool(t):
 # -- weir's command line
 
 
-@case(limit=60)
+@case()
 def transactions_weir_produce(t):
     """weir produce --transactional-id batches records into transactions; a failed one leaves nothing, and earlier ones stay."""
     need_transactions(t)
@@ -249,18 +252,20 @@ def transactions_weir_produce(t):
     lines = "".join(f"{index}\n" for index in range(25))
     told = json.loads(t.weir("produce", topic, "--transactional-id", name, "--transaction-size", 10, "--json", input=lines).out)
     assert (told["records"], told["transactions"]) == (25, 3), told
+    await_markers(t, topic)
     assert t.weir("consume", topic, "--read-committed").out == lines
     wrong = "".join(f'{{"value":"{index}"}}\n' for index in range(15)) + "no record\n"
     done = t.weir(
         "produce", topic, "--input", "json", "--transactional-id", name, "--transaction-size", 10, input=wrong, check=False
     )
     assert done.returncode and "line 16 of standard input" in done.err and "tail -n +11\n" in done.err, done.err
+    await_markers(t, topic)
     assert t.weir("consume", topic, "--read-committed").out == lines + "".join(f"{index}\n" for index in range(10))
     assert len(t.weir("consume", topic).out.splitlines()) >= 35
     t.until(lambda: visible(t, topic) == [*map(str, range(25)), *map(str, range(10))])
 
 
-@case(limit=60)
+@case()
 def transactions_weir_txn(t):
     """weir txn shows which transaction blocks consumers, its age and timeout, and aborts it, which fences its producer."""
     need_transactions(t)
@@ -273,7 +278,7 @@ def transactions_weir_txn(t):
     listed = [row for row in map(json.loads, t.weir("txn", "list", "--open", "--json").out.splitlines()) if row["id"] == name]
     assert [(row["state"], row["producer"]) for row in listed] == [("Ongoing", one.id)], listed
     told = json.loads(t.weir("txn", "describe", name, "--json").out)
-    assert told["partitions"] == [{"topic": topic, "partition": 1}] and told["timeout_ms"] == 60000, told
+    assert told["partitions"] == [{"topic": topic, "partition": 1}] and told["timeout_ms"] == LONG_MS, told
     why = json.loads(t.weir("txn", "diagnose", f"{topic}-1", "--json").out)
     assert (why["stable"], why["end"], why["open"]) == (3, 9, 1), why
     assert (why["held_by"]["id"], why["held_by"]["started"]) == (name, told["started"]), why
@@ -282,13 +287,14 @@ def transactions_weir_txn(t):
     assert "no open transaction" in t.weir("txn", "diagnose", f"{topic}-0").out
     assert json.loads(t.weir("txn", "why", name, "--json").out)["partitions"] == [why]
     t.weir("txn", "abort", f"{topic}-1")
+    await_markers(t, topic, 1)
     assert visible(t, topic, 1) == [f"value {index}" for index in (0, 1, 2, 0, 1, 2, 3)]
     assert one.write(topic, b"c", partition=1) != 0
     again = t.weir("txn", "abort", name, check=False)
     assert again.returncode == 1 and "has no open transaction" in again.err, again.err
 
 
-@case(limit=60, smoke=False, settings=("transaction.partition.verification.enable=false",))
+@case(smoke=False, settings=("transaction.partition.verification.enable=false",))
 def transactions_weir_txn_orphan(t):
     """A record written after its transaction ended blocks consumers: weir txn abort ends it, but not a possibly live one."""
     need_transactions(t)
@@ -307,7 +313,7 @@ def transactions_weir_txn_orphan(t):
     assert t.list_offset(topic, -1, IsolationLevel=1)["Offset"] == 2 and visible(t, topic) == []
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False)
 def transactions_sql_sink(t):
     """A transactional sink of weir sql run is killed repeatedly. After each transaction the topic matches a state of the view,
     and each row of an append-only sink appears once."""
@@ -324,8 +330,8 @@ CREATE MATERIALIZED VIEW balances AS SELECT account, sum(amount) AS balance FROM
 CREATE SINK balances_out FROM balances WITH (topic = '{target}', partitions = 3, transactional = true);
 CREATE SINK moves_out AS SELECT amount FROM transfers WITH (topic = '{target}-moves', partitions = 1, transactional = true);
 """)
-    places = f"--bootstrap-server {t.bootstrap} --state-dir {folder}/state --http 127.0.0.1:{free_ports(1)}"
-    line = [weir_program(), "sql", "run", path, *places.split()]
+    runner = t.cleanups.enter_context(SqlRunner(None, folder))
+    runner.arguments = [path, "--bootstrap-server", t.bootstrap]
     accounts, sent = [f"a{index}" for index in range(20)], 0
 
     def rows():
@@ -359,25 +365,14 @@ CREATE SINK moves_out AS SELECT amount FROM transfers WITH (topic = '{target}-mo
         return {key.decode(): value for one in rows() for key, value in one}
 
     for turn in range(4):
-        with Program(t, line) as program:
-            program.until(
-                "the topic exists",
-                lambda: t.call("Metadata", 12, {"Topics": [{"Name": target}], "AllowAutoTopicCreation": False})["Topics"][0][
-                    "ErrorCode"
-                ]
-                == 0,
-                pause=0.05,
-            )
-            t.await_topic(target, 3)
-            before = len(rows())
-            while len(rows()) < before + 3:
-                assert t.left() > 2, rows()[-1:]
-                move()
-            if turn == 3:
-                program.until("all balances are written", lambda: last() == balances)
-                program.until("all moves are written", lambda: len(visible(t, target + "-moves")) >= 40 * sent)
-            program.process.kill()
-            program.process.wait()
+        runner.start()
+        t.await_topic(target, 3)
+        before = len(rows())
+        t.first(move, lambda _, before=before: len(rows()) >= before + 3)
+        if turn == 3:
+            t.until(last, balances, what="all balances")
+            t.until(lambda: len(visible(t, target + "-moves")) >= 40 * sent, what="all moves")
+        runner.stop(signal.SIGKILL)
     state = {}
     for one in rows():
         state.update(one)

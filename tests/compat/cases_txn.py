@@ -1,11 +1,17 @@
 """The transaction coordinator on the wire: its responses in each state, for the request versions that differ."""
 
 import itertools
-import time
 
-from harness import case
+from harness import KEY_OF_EACH_PARTITION, LONG_MS, UNSETTLED, case
 
-UNSETTLED = (14, 15, 16, 51)  # loading, not available, not coordinator, concurrent transactions
+
+def transaction_coordinator_ready(t):
+    """Waits until the coordinator has loaded every partition. The first request creates its topic."""
+    t.until(lambda: t.call("FindCoordinator", 3, {"KeyType": 1, "Key": "any"})["ErrorCode"], 0)
+    t.first(
+        lambda: t.call("DescribeTransactions", 0, {"TransactionalIds": KEY_OF_EACH_PARTITION})["TransactionStates"],
+        lambda rows: all(row["ErrorCode"] not in UNSETTLED for row in rows),
+    )
 
 
 class Producer:
@@ -13,31 +19,19 @@ class Producer:
 
     serial = itertools.count()
 
-    def __init__(self, t, name=None, timeout=60000):
+    def __init__(self, t, name=None, timeout=LONG_MS):
         self.t, self.name = t, name or f"{t.topic_name('id')}-{next(self.serial)}"
-        self.settled(
-            "FindCoordinator",
-            4,
-            {"KeyType": 1, "CoordinatorKeys": [self.name]},
-            lambda answer: answer["Coordinators"][0]["ErrorCode"],
-        )
+        transaction_coordinator_ready(t)
         self.take(self.init(timeout=timeout))
-
-    def settled(self, api, version, body, code=lambda answer: answer["ErrorCode"]):
-        """The first response that is not a retriable error."""
-        while True:
-            answer = self.t.call(api, version, body)
-            if code(answer) not in UNSETTLED:
-                return answer
-            assert self.t.left() > 1, (api, answer)
-            time.sleep(0.02)
 
     def take(self, answer):
         assert answer["ErrorCode"] == 0, answer
         self.id, self.epoch = answer["ProducerId"], answer["ProducerEpoch"]
 
-    def init(self, version=5, timeout=60000, **more):
-        return self.settled("InitProducerId", version, {"TransactionalId": self.name, "TransactionTimeoutMs": timeout, **more})
+    def init(self, version=5, timeout=LONG_MS, **more):
+        return self.t.call_until_settled(
+            "InitProducerId", version, {"TransactionalId": self.name, "TransactionTimeoutMs": timeout, **more}
+        )
 
     def who(self, epoch=0, **more):
         return {"TransactionalId": self.name, "ProducerId": self.id, "ProducerEpoch": self.epoch + epoch, **more}
@@ -64,7 +58,7 @@ class Producer:
                 for part in topic["ResultsByPartition"]
             }
 
-        answer = self.settled(
+        answer = self.t.call_until_settled(
             "AddPartitionsToTxn",
             version,
             self.add_body(version, topics, **more),
@@ -73,14 +67,14 @@ class Producer:
         return codes(answer)
 
     def end(self, commit, version, epoch=0):
-        return self.settled("EndTxn", version, self.who(epoch, Committed=commit))
+        return self.t.call_until_settled("EndTxn", version, self.who(epoch, Committed=commit))
 
     def state(self):
         return self.t.call("DescribeTransactions", 0, {"TransactionalIds": [self.name]})["TransactionStates"][0]
 
 
 def in_state(t, topic, state, version):
-    """A producer whose last transaction has ended, or is ending, in the given state. It has the current epoch."""
+    """A producer whose last transaction is in the given state. It has the current epoch."""
     one = Producer(t)
     if state != "Empty":
         assert one.add((topic, [0]), version=3 if version < 5 else 4) == {(topic, 0): 0}
@@ -89,6 +83,7 @@ def in_state(t, topic, state, version):
         assert ended["ErrorCode"] == 0, ended
         if version >= 5:
             one.take(ended)
+        t.until(lambda: one.state()["TransactionState"], state)
     return one
 
 
@@ -122,12 +117,18 @@ def behaviour_txn_partitions(t):
     for version in (0, 1, 2, 3, 4, 5):
         t.note(f"v{version} old epoch", sorted(one.add((topic, [1]), version=version, epoch=-1).values()))
         if version < 5:
-            old = one.settled("AddOffsetsToTxn", version, one.who(-1, GroupId="g"))
+            old = t.call_until_settled("AddOffsetsToTxn", version, one.who(-1, GroupId="g"))
             t.note(f"offsets v{version} old epoch", old["ErrorCode"])
     t.note("verified", sorted(one.add((topic, [0, 1]), version=4, verify=True).items()))
     state = one.state()
     t.note(
-        "state", (state["TransactionState"], state["Topics"], state["TransactionTimeoutMs"], state["TransactionStartTimeMs"] > 0)
+        "state",
+        (
+            state["TransactionState"],
+            state["Topics"],
+            state["TransactionTimeoutMs"] == LONG_MS,
+            state["TransactionStartTimeMs"] > 0,
+        ),
     )
     one.id += 1000
     t.note("other producer id", sorted(one.add((topic, [0])).values()))
@@ -185,7 +186,7 @@ def behaviour_txn_lists(t):
     t.note("described", [{key: value for key, value in one.items()} for one in unknown])
 
 
-@case(limit=120, smoke=False)
+@case(smoke=False)
 def java_transactions_tool(t):
     """kafka-transactions.sh lists transactions and describes one; an unknown id is an error."""
     topic = t.topic()

@@ -3,8 +3,8 @@
 import json
 import os
 
-import harness
 from harness import case
+from support.server import weir_program
 
 
 def records(t, name):
@@ -13,18 +13,18 @@ def records(t, name):
                   for one in map(json.loads, lines))
 
 
-@case(limit=60)
+@case()
 def weir_cli_bench_counts_every_record(t):
     """produce --verify and e2e read every acknowledged record once, at a rate and as fast as it goes."""
     for line in (["produce", "--count", 5000, "--verify", "--partitions", 3, "--keys", 50, "--compression", "lz4"],
-                 ["e2e", "--rate", 2000, "--duration", "1s"]):
+                 ["e2e", "--rate", 2000, "--count", 2000]):
         got = json.loads(t.weir("bench", *line, "--warm-up", "200ms", "--json").out)
         assert got["verified"]["lost"] == 0 and got["verified"]["repeated"] == 0, got
         assert got["verified"]["acknowledged"] >= 2000 and got["refused"] == 0, got
         assert got["latency_us"]["count"] >= 2000, got
 
 
-@case(limit=60)
+@case()
 def weir_cli_bench_groups_and_connections(t):
     """Twenty members join, one leaves, one joins; fifty connections are open at the end."""
     got = json.loads(t.weir("bench", "groups", "--members", 20, "--heartbeat", "200ms", "--json").out)
@@ -66,7 +66,7 @@ def weir_cli_delete_records(t):
         assert (got["start"], got["end"]) == (start, 20), got
 
 
-@case(limit=60)
+@case()
 def weir_cli_backup_and_restore(t):
     """A backup verifies, a flipped bit is found, and a restore brings records, options and positions back."""
     name = t.topic(partitions=3, **{"max.message.bytes": 2000000})
@@ -77,7 +77,7 @@ def weir_cli_backup_and_restore(t):
     folder = os.path.join(t.folder, f"backup-{t.side.name}")
     t.weir("backup", "--to", folder, "--topic", name)
     assert t.weir("backup", "--to", folder, "--topic", name, check=False).returncode == 1
-    t.run([harness.weir_program(), "backup", "--verify", folder])
+    t.run([weir_program(), "backup", "--verify", folder])
     assert t.weir("restore", folder, check=False).returncode == 1      # the topic is there
     assert records(t, name) == before
     t.weir("restore", folder, "--overwrite")
@@ -93,7 +93,7 @@ def weir_cli_backup_and_restore(t):
         byte = damaged.read(1)
         damaged.seek(100)
         damaged.write(bytes([byte[0] ^ 1]))
-    assert t.run([harness.weir_program(), "backup", "--verify", folder], check=False).returncode == 1
+    assert t.run([weir_program(), "backup", "--verify", folder], check=False).returncode == 1
 
 
 @case()

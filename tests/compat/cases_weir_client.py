@@ -6,10 +6,11 @@ import re
 import signal
 import subprocess
 import threading
-import time
 
 import harness
-from harness import case
+from harness import LONG_MS, case
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS
 
 
 def group_json(t, group):
@@ -34,16 +35,16 @@ class Running:
         if self.process.poll() is None:
             self.process.send_signal(how)
             try:
-                self.process.wait(30)
+                self.process.wait(WAIT_SECONDS)
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait()
-        self.reader.join(10)
+        self.reader.join()
         return self.lines
 
 
-def weir_member(t, group, topic, *options):
-    return Running([harness.weir_program(), "consume", topic, "--group", group, "--bootstrap-server", t.bootstrap, "--session", "10s", *options])
+def weir_member(t, group, topic, *options, session_ms=LONG_MS):
+    return Running([weir_program(), "consume", topic, "--group", group, "--bootstrap-server", t.bootstrap, "--session", f"{session_ms}ms", *options])
 
 
 def kcat_member(t, group, topic, *options):
@@ -66,17 +67,16 @@ def fill(t, topic, first, count, partitions):
 
 def share_of(t, group, members, partitions):
     """Waits until so many members are there and hold all partitions; how many each holds."""
-    while True:
+    def shares():
         found = t.weir("group", "describe", group, "--json", check=False)  # before the first member is in there is no group
         described = json.loads(found.out) if found.returncode == 0 else {"state": "", "members": []}
         held = sorted(len(member["assigned"]) for member in described["members"])
-        if described["state"] == "Stable" and len(held) == members and sum(held) == partitions:
-            return held
-        assert t.left() > 1, described
-        time.sleep(0.2)
+        return described["state"], held
+
+    return t.first(shares, lambda seen: seen[0] == "Stable" and len(seen[1]) == members and sum(seen[1]) == partitions)[1]
 
 
-@case(limit=60)
+@case()
 def weir_client_produces_and_consumes(t):
     """weir produce with every codec is read by kcat as it was written; weir consume reads what kcat wrote with every codec."""
     name = t.topic(partitions=1)
@@ -95,7 +95,7 @@ def weir_client_produces_and_consumes(t):
     t.note("tail", t.weir("consume", other, "--from", "-2", "--format", "%o %v\\n").out)
 
 
-@case(limit=60)
+@case()
 def weir_client_produces_lines_that_end_in_cr(t):
     """weir produce splits an input without LF at CR; in an input with LF, a CR within a line is data."""
     name = t.topic(partitions=1)
@@ -104,7 +104,7 @@ def weir_client_produces_lines_that_end_in_cr(t):
     assert t.kcat("-C", "-t", name, "-e", "-q", "-f", "%S\\n").out.split() == ["1", "2", "3", "4"]
 
 
-@case(limit=60)
+@case()
 def weir_client_topics_and_options(t):
     """weir topic and weir config: what they make and change is what Java's tools and kcat see."""
     name = t.topic_name()
@@ -122,7 +122,7 @@ def weir_client_topics_and_options(t):
     t.await_gone(name)
 
 
-@case(limit=90)
+@case()
 def weir_client_group_commands(t):
     """weir group lists, describes, resets and deletes; Java's tool and kcat see the same."""
     name = t.topic(partitions=2)
@@ -199,25 +199,25 @@ def mixed_group(t, assignor, partitions=6, others=(kcat_member, java_member)):
     t.until(lambda: group_json(t, group)["state"] == "Empty")
 
 
-@case(limit=150, smoke=False)
+@case(smoke=False)
 def weir_client_mixed_group_range(t):
     """weir, kcat and a Java consumer in one group with the range assignor; whoever leads, partitions are shared out evenly."""
     mixed_group(t, "range")
 
 
-@case(limit=150)
+@case()
 def weir_client_mixed_group_cooperative(t):
     """weir, kcat and a Java consumer in one group with cooperative-sticky: they understand each other's owned partitions."""
     mixed_group(t, "cooperative-sticky")
 
 
-@case(limit=90, smoke=False)
+@case(smoke=False)
 def weir_client_mixed_group_round_robin(t):
     """weir and kcat in one group with round robin."""
     mixed_group(t, "roundrobin", others=(kcat_member,))
 
 
-@case(limit=60)
+@case()
 def weir_client_static_member(t):
     """A static member that goes and comes back keeps its partitions without a rebalance; a second one with its id fences it."""
     name = t.topic(partitions=2)
@@ -235,23 +235,21 @@ def weir_client_static_member(t):
     said = second.process.stderr.read().decode()
     t.note("fenced", (fenced, re.sub(r'"[^"]*"', "G", said)))
     third.stop()
-    second.reader.join(5)
+    second.reader.join()
 
 
-@case(limit=120)
+@case()
 def weir_client_survives_restart(t):
     """A member goes on by itself after the broker was killed and started again; nothing is left out."""
     name = t.topic(partitions=3)
     group = t.topic_name("g")
-    member = weir_member(t, group, name)
+    member = weir_member(t, group, name, session_ms=10_000)
     fill(t, name, 0, 300, 3)
     t.until(lambda: len(set(member.lines)) == 300)
     t.restart(kill=not t.is_kafka)
     fill(t, name, 300, 300, 3)
-    while len(set(member.lines)) < 600:
-        ended = member.process.poll()
-        assert ended is None, f"the member ended ({ended}): {member.process.stderr.read().decode()}"
-        assert t.left() > 15, f"{len(set(member.lines))} of 600 records; {t.weir('group', 'describe', group, check=False).out}"
-        time.sleep(0.1)
+    t.until(lambda: len(set(member.lines)) == 600 or member.process.poll() is not None,
+            what=lambda: f"{len(set(member.lines))} of 600 records; {t.weir('group', 'describe', group, check=False).out}")
+    assert member.process.poll() is None, f"the member ended ({member.process.returncode}): {member.process.stderr.read().decode()}"
     member.stop()
     t.note("left", group_json(t, group)["state"])

@@ -1,19 +1,24 @@
 """What a case sees and how the two brokers are kept: one `weir`, one real Apache Kafka, the same cases against both."""
 
+import contextlib
 import glob
 import os
-import random
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
 
+sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
 import identity
 import messages
 import wire
+from support.downloads import install_once
+from support.ports import free_ports
+from support.server import LOG_TAIL_CHARACTERS, Server, serve_command, weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -21,8 +26,10 @@ PEER = os.path.join(ROOT, "tests", "peers", "kafka")
 CACHE = os.path.join(os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache"), "weir")
 
 CASES = []
-# A time limit only ends a case that hangs. The Java tools are several times slower on a busy machine.
-BUSY_FACTOR = 3
+# These limits only end a case that hangs. Cases outside the smoke list run whole test suites of other projects.
+SMOKE_CASE_SECONDS, CASE_SECONDS = 3 * WAIT_SECONDS, 10 * WAIT_SECONDS
+# For timeouts that must not expire: a wait for one fails as a hang. librdkafka accepts a session of at most five minutes.
+LONG_MS = (WAIT_SECONDS + 100) * 1000
 
 
 class Skip(Exception):
@@ -30,22 +37,26 @@ class Skip(Exception):
 
 
 class Case:
-    def __init__(self, function, limit, smoke, settings, needs):
-        self.function, self.limit, self.smoke, self.settings, self.needs = function, limit, smoke, tuple(settings), needs
+    def __init__(self, function, smoke, settings, needs, starts_kafka):
+        self.function, self.smoke, self.settings, self.needs, self.starts_kafka = function, smoke, tuple(settings), needs, starts_kafka
+        self.limit = SMOKE_CASE_SECONDS if smoke else CASE_SECONDS
         self.name = function.__name__
 
 
-def case(limit=30, smoke=True, settings=(), needs=None):
-    """Marks a function as a case. `limit` is its time in seconds on an idle machine; `smoke` whether the short suite has it;
+def case(smoke=True, settings=(), needs=None, starts_kafka=False):
+    """Marks a function as a case. `smoke` is whether the short suite has it;
     `settings` are options that both brokers must run with (they get brokers of their own); `needs` names the client program, made
-    before the first case."""
+    before the first case; `starts_kafka` means that it needs a Kafka broker on either side, so --recorded omits it."""
     def mark(function):
-        CASES.append(Case(function, limit * BUSY_FACTOR, smoke, settings, needs))
+        CASES.append(Case(function, smoke, settings, needs, starts_kafka))
         return function
     return mark
 
 
 END_TXN = 26
+UNSETTLED = (14, 15, 16, 51)  # loading, not available, not coordinator, concurrent transactions
+# Group or transactional IDs whose hashes cover the 50 partitions of a coordinator's topic.
+KEY_OF_EACH_PARTITION = [chr(ord("A") + index) for index in range(50)]
 
 
 def need_transactions(t):
@@ -53,24 +64,6 @@ def need_transactions(t):
     served = {one["ApiKey"] for one in t.call("ApiVersions", 3, {"ClientSoftwareName": "compat", "ClientSoftwareVersion": "1"})["ApiKeys"]}
     if END_TXN not in served:
         raise Skip("this broker has no transactions")
-
-
-def port_is_free(port):
-    with socket.socket() as probe:
-        try:
-            probe.bind(("127.0.0.1", port))
-        except OSError:
-            return False
-    return True
-
-
-def free_ports(count):
-    """The first of `count` free ports in a row, below the range from which the kernel gives out ports of its own."""
-    for _ in range(200):
-        first = random.randrange(20000, 32000)
-        if all(port_is_free(first + index) for index in range(count)):
-            return first
-    raise RuntimeError("no free ports")
 
 
 def fill_in(settings, port, folder):
@@ -95,10 +88,6 @@ def make_certificate(path):
         file.write(certificate.read())
 
 
-def weir_program():
-    return os.environ.get("WEIR") or os.path.join(ROOT, "build", "release", "weir")
-
-
 def require_weir():
     """The program, which is there: else ends with a sentence."""
     program = weir_program()
@@ -111,28 +100,21 @@ def require_weir():
 def definitions():
     """Kafka's own descriptions of its messages, taken from its jars once."""
     subprocess.run([PEER, "resolve"], check=True)
-    folder = os.path.join(CACHE, "kafka-4.3.1", "definitions")
-    if not os.path.isdir(os.path.join(folder, "clients")):
-        subprocess.run([PEER, "definitions", folder], check=True, stdout=subprocess.DEVNULL)
-    return messages.Definitions(folder)
+    folder = install_once("kafka-4.3.1-definitions",
+                          lambda home: subprocess.run([PEER, "definitions", home], check=True, stdout=subprocess.DEVNULL))
+    return messages.Definitions(str(folder))
 
 
-def serves(port):
-    try:
-        with socket.create_connection(("127.0.0.1", port), 1):
-            return True
-    except OSError:
-        return False
-
-
-class Weir:
+class Weir(Server):
     name = "weir"
+    READY = " is ready in "
 
-    def __init__(self, program, folder, settings=()):
-        self.program, self.folder = program, folder
+    def __init__(self, program, folder, settings=(), arguments=()):
+        super().__init__(os.path.join(folder, "weir.log"))
+        self.program, self.folder, self.arguments = program, folder, arguments
         self.data = os.path.join(folder, "data")
         self.port = free_ports(6)         # clients, controller, HTTP, two more listeners, SQL
-        self.process = None
+        self.earlier_starts = 0
         os.makedirs(folder, exist_ok=True)
         self.settings = fill_in(settings, self.port, folder)
 
@@ -140,52 +122,24 @@ class Weir:
     def pid(self):
         return self.process.pid if self.process else None
 
-    def command(self):
-        line = [self.program, "serve", "--data-dir", self.data, "--port", str(self.port)]
-        for setting in self.settings:
-            line += ["--override", setting]
-        return line
+    def add_settings(self, *settings):
+        """They apply from the next start."""
+        self.settings += settings
 
-    def launch(self):
-        """Starts the process and waits for nothing."""
-        with open(os.path.join(self.folder, "weir.log"), "ab") as log:
-            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        return self.process
+    def command_line(self):
+        data = None if any(setting.startswith("log.dirs=") for setting in self.settings) else self.data
+        overrides = [f"weir.postgres.listener=127.0.0.1:{self.port + 5}", *self.settings]
+        return serve_command(self.port, *self.arguments, data=data, overrides=overrides, weir=self.program)
 
     def start(self):
-        self.launch()
-        deadline = time.monotonic() + 60
-        while not serves(self.port):
-            if self.process.poll() is not None:
-                raise RuntimeError(f"weir ended while starting (exit code {self.process.returncode}): {self.last_words()}")
-            if time.monotonic() > deadline:
-                raise RuntimeError("weir did not listen within 60 s")
-            time.sleep(0.01)
+        self.earlier_starts = self.log.count(self.READY)
+        super().start()
 
-    def last_words(self):
-        try:
-            with open(os.path.join(self.folder, "weir.log"), encoding="utf-8", errors="replace") as log:
-                return " | ".join(log.read().splitlines()[-4:])
-        except OSError:
-            return ""
-
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
-
-    def stop(self, kill=False):
-        if self.alive():
-            self.process.send_signal(signal.SIGKILL if kill else signal.SIGTERM)
-            try:
-                self.process.wait(30)
-            except subprocess.TimeoutExpired:
-                self.process.kill()
-                self.process.wait()
-                raise RuntimeError("weir did not stop within 30 s of SIGTERM")
+    def is_ready(self):
+        return self.log.count(self.READY) > self.earlier_starts
 
     def wipe(self):
-        if self.alive():
-            self.process.kill()
-            self.process.wait()
+        self.stop(signal.SIGKILL)
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
@@ -198,27 +152,30 @@ class Kafka:
         self.port = free_ports(5)         # clients, controller, two more listeners from the fourth on
         self.pid = None
         os.makedirs(folder, exist_ok=True)
-        self.settings = fill_in(settings, self.port, folder)
-        self.environment = dict(os.environ, KAFKA_RUN=os.path.join(folder, "run"), KAFKA_PORT=str(self.port))
-        if self.settings:
-            path = os.path.join(folder, "extra.properties")
-            with open(path, "w", encoding="utf-8") as file:
-                file.write("\n".join(self.settings) + "\n")
-            self.environment["KAFKA_PROPS"] = path
-            keys = os.path.join(folder, "keys.json")
-            if os.path.exists(keys):  # it reads only what it is allowed to
-                options = {"urls": f"file:{keys}", "files": keys}
-                self.environment["JAVA_TOOL_OPTIONS"] = " ".join(
-                    f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.{kind}={value}" for kind, value in options.items())
+        self.settings = []
+        self.environment = dict(os.environ, KAFKA_RUN=os.path.join(folder, "run"), KAFKA_PORT=str(self.port),
+                                KAFKA_PROPS=os.path.join(folder, "extra.properties"))
+        self.add_settings(*fill_in(settings, self.port, folder))
+        keys = os.path.join(folder, "keys.json")
+        if os.path.exists(keys):  # it reads only what it is allowed to
+            options = {"urls": f"file:{keys}", "files": keys}
+            self.environment["JAVA_TOOL_OPTIONS"] = " ".join(
+                f"-Dorg.apache.kafka.sasl.oauthbearer.allowed.{kind}={value}" for kind, value in options.items())
+
+    def add_settings(self, *settings):
+        """They apply from the next start."""
+        self.settings += settings
+        with open(self.environment["KAFKA_PROPS"], "w", encoding="utf-8") as file:
+            file.write("\n".join(self.settings) + "\n")
 
     def peer(self, verb):
         # to a file, not a pipe: the broker it leaves behind inherits the descriptor
         path = os.path.join(self.folder, f"{verb}.out")
         with open(path, "wb") as out:
             try:
-                done = subprocess.run([PEER, verb], env=self.environment, stdin=subprocess.DEVNULL, stdout=out, stderr=out, timeout=240)
+                done = subprocess.run([PEER, verb], env=self.environment, stdin=subprocess.DEVNULL, stdout=out, stderr=out, timeout=CASE_SECONDS)
             except subprocess.TimeoutExpired:
-                sys.exit(f"real Kafka: {verb} took more than 240 s; it says in {path} how far it got. A run that goes on: --resume, "
+                sys.exit(f"real Kafka: {verb} took more than {CASE_SECONDS} s; it says in {path} how far it got. A run that goes on: --resume, "
                          "or --all without --again")
         with open(path, encoding="utf-8", errors="replace") as file:
             text = file.read()
@@ -238,17 +195,20 @@ class Kafka:
                                      "-cp", f"{program}/libs/*", "kafka.Kafka", f"{run}/server.properties"],
                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
-    def alive(self):
+    def is_alive(self):
         return self.pid is not None and os.path.exists(f"/proc/{self.pid}")
 
-    def last_words(self):
-        return ""
+    def log_tail(self):
+        path = os.path.join(self.environment["KAFKA_RUN"], "server.log")
+        if not os.path.exists(path):
+            return ""
+        with open(path, encoding="utf-8", errors="replace") as log:
+            return f"--- the end of {path} ---\n{log.read()[-LOG_TAIL_CHARACTERS:]}"
 
-    def stop(self, kill=False):
-        if kill and self.alive():
-            os.kill(self.pid, signal.SIGKILL)
-            while self.alive():
-                time.sleep(0.05)
+    def stop(self, how=signal.SIGTERM):
+        if how == signal.SIGKILL and self.is_alive():
+            os.kill(self.pid, how)
+            eventually(self.is_alive, False, what="Kafka to exit")
         self.peer("stop")
 
     def wipe(self):
@@ -266,13 +226,16 @@ class Context:
         self.deadline = time.monotonic() + limit
         self.folder = folder
         self.notes, self.allowed, self.connections = {}, {}, []
+        self.cleanups = contextlib.ExitStack()      # runs when the case ends
 
     @property
     def is_kafka(self):
         return self.side.name == "kafka"
 
     def note(self, key, value, differs=None):
-        """An observation that must be the same on both sides, unless `differs` says why it may not be."""
+        """An observation that must be the same on both sides, unless `differs` says why it may not be.
+
+        It is also compared with a recording, so it must not depend on the time, the machine or earlier cases."""
         self.notes[key] = value
         if differs:
             self.allowed[key] = differs
@@ -282,12 +245,12 @@ class Context:
 
     # -- programs
 
-    def run(self, line, input=None, check=True, env=None, timeout=None, cwd=None):
+    def run(self, line, input=None, check=True, env=None, cwd=None):
         data = input.encode() if isinstance(input, str) else input
         try:
             done = subprocess.run(line, input=data if data is not None else None,
                                   stdin=subprocess.DEVNULL if data is None else None,
-                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=timeout or self.left(), env=env, cwd=cwd)
+                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=self.left(), env=env, cwd=cwd)
         except subprocess.TimeoutExpired as error:
             said = ((error.stderr or b"") + (error.stdout or b"")).decode(errors="replace")
             raise AssertionError(f"{os.path.basename(line[0])} {' '.join(line[1:4])} ran out of time; it said: {said[-400:]}") from None
@@ -298,23 +261,26 @@ class Context:
                                  f"{done.err[-500:]} {done.out[-300:]}")
         return done
 
-    def kcat(self, *args, input=None, check=True, timeout=None):
+    def kcat(self, *args, input=None, check=True):
         if not shutil.which("kcat"):
             raise Skip("kcat is not installed (apt-get install kcat)")
-        return self.run(["kcat", "-b", self.bootstrap, *map(str, args)], input=input, check=check, timeout=timeout)
+        return self.run(["kcat", "-b", self.bootstrap, "-m", str(WAIT_SECONDS), *map(str, args)], input=input, check=check)
 
-    def java(self, tool, *args, input=None, check=True, bootstrap=True, timeout=None):
+    def java(self, tool, *args, input=None, check=True, bootstrap=True):
         line = [PEER, "tool", tool]
         if bootstrap:
             line += ["--bootstrap-server", self.bootstrap]
-        return self.run(line + list(map(str, args)), input=input, check=check, timeout=timeout)
+        return self.run(line + list(map(str, args)), input=input, check=check)
 
     def topics_tool(self, *args, check=True):
         return self.java("TopicCommand", *args, check=check)
 
-    def weir(self, *args, input=None, check=True, timeout=None):
+    def weir(self, *args, input=None, check=True):
         """A command of the program that is tested, against either broker."""
-        return self.run([weir_program(), *map(str, args), "--bootstrap-server", self.bootstrap], input=input, check=check, timeout=timeout)
+        done = self.run([weir_program(), *map(str, args), "--bootstrap-server", self.bootstrap], input=input, check=check)
+        if self.is_kafka and args[0] in ("acl", "user", "topic"):
+            self.await_metadata()
+        return done
 
     # -- the wire
 
@@ -323,11 +289,29 @@ class Context:
         self.connections.append(connection)
         return connection
 
-    def call(self, name, version, body, timeout=None):
+    def call(self, name, version, body):
         """One request on the case's own connection."""
         if not hasattr(self, "main"):
             self.main = self.connect()
-        return self.main.call(name, version, body, timeout)
+        answer = self.main.call(name, version, body)
+        if self.is_kafka and name.endswith("AlterConfigs") and not body.get("ValidateOnly"):
+            self.await_metadata()
+        return answer
+
+    def call_until_settled(self, name, version, body, code=lambda answer: answer["ErrorCode"]):
+        """The first response whose code is not a retriable error of a coordinator."""
+        return self.first(lambda: self.call(name, version, body), lambda answer: code(answer) not in UNSETTLED)
+
+    def await_metadata(self):
+        """Returns when the broker has applied all earlier metadata changes. Kafka acknowledges a change before that.
+
+        A marker is set and then removed, because Kafka describes a batch of changes before it has applied all of them."""
+        entity = {"EntityType": "client-id", "EntityName": "compat-marker"}
+        wanted = {"Components": [{"EntityType": "client-id", "MatchType": 0, "Match": "compat-marker"}]}
+        for remove in (False, True):
+            self.call("AlterClientQuotas", 1, {"Entries": [{"Entity": [entity], "Ops": [
+                {"Key": "producer_byte_rate", "Value": 1e9, "Remove": remove}]}]})
+            eventually(lambda: not self.call("DescribeClientQuotas", 1, wanted)["Entries"], remove, what="the metadata marker")
 
     def topic_name(self, suffix="t"):
         return f"{self.name.replace('_', '-')[:60]}-{suffix}"
@@ -335,7 +319,7 @@ class Context:
     def topic(self, suffix="t", partitions=1, **config):
         """Creates a topic of this case and waits until its leaders serve; config keys use _ for the dots."""
         name = self.topic_name(suffix)
-        answer = self.call("CreateTopics", 7, {"TimeoutMs": 10000, "Topics": [
+        answer = self.call("CreateTopics", 7, {"TimeoutMs": LONG_MS, "Topics": [
             {"Name": name, "NumPartitions": partitions, "ReplicationFactor": 1,
              "Configs": [{"Name": key.replace("_", "."), "Value": str(value)} for key, value in config.items()]}]})
         result = answer["Topics"][0]
@@ -344,7 +328,7 @@ class Context:
         return name
 
     def await_topic(self, name, partitions=1):
-        while True:
+        def served():
             topic = self.call("Metadata", 12, {"Topics": [{"Name": name}], "AllowAutoTopicCreation": False})["Topics"][0]
             if topic["ErrorCode"] == 0 and len(topic["Partitions"]) == partitions and \
                     all(entry["LeaderId"] >= 0 and entry["ErrorCode"] == 0 for entry in topic["Partitions"]):
@@ -353,14 +337,23 @@ class Context:
                     {"PartitionIndex": index, "Timestamp": -1} for index in range(partitions)]}]})
                 if all(entry["ErrorCode"] == 0 for entry in probe["Topics"][0]["Partitions"]):
                     return topic
-            assert self.left() > 0.6, f"{name} did not become ready"
-            time.sleep(0.05)
+            return None
 
-    def until(self, condition):
-        """Waits for what becomes true a moment after the request that asked for it was answered."""
-        while not condition():
-            assert self.left() > 1, "it did not come true in time"
-            time.sleep(0.05)
+        return eventually(served, what=f"the leaders of {name}")
+
+    until = staticmethod(eventually)
+
+    @staticmethod
+    def first(read, accept):
+        """The first result of read() for which accept(result) is true."""
+        results = []
+
+        def is_accepted():
+            results[:] = [read()]
+            return accept(results[0])
+
+        eventually(is_accepted, what=lambda: f"another result than {results[0]!r:.1000}")
+        return results[0]
 
     def await_gone(self, name):
         self.until(lambda: self.call("Metadata", 12, {"Topics": [{"Name": name}], "AllowAutoTopicCreation": False})
@@ -371,7 +364,7 @@ class Context:
 
     def produce(self, topic, data, version=9, acks=-1, partition=0, connection=None, transactional_id=None):
         """One batch to one partition; the partition's response."""
-        body = {"Acks": acks, "TimeoutMs": 10000, "TransactionalId": transactional_id, "TopicData": [
+        body = {"Acks": acks, "TimeoutMs": LONG_MS, "TransactionalId": transactional_id, "TopicData": [
             {"TopicId" if version >= 13 else "Name": topic, "PartitionData": [{"Index": partition, "Records": data}]}]}
         answer = (connection.call if connection else self.call)("Produce", version, body)
         return answer["Responses"][0]["PartitionResponses"][0]
@@ -390,9 +383,9 @@ class Context:
         body.setdefault("Topics", [{"TopicId" if version >= 13 else "Topic": topic, "Partitions": entries}] if entries else [])
         return body
 
-    def fetch(self, topic, parts, version=12, connection=None, timeout=None, **options):
+    def fetch(self, topic, parts, version=12, connection=None, **options):
         body = self.fetch_body(version, topic, parts, **options)
-        return (connection.call if connection else self.call)("Fetch", version, body, timeout)
+        return (connection.call if connection else self.call)("Fetch", version, body)
 
     def fetch_one(self, topic, offset=0, partition=0, version=12, **options):
         """The response of one partition."""
@@ -417,7 +410,7 @@ class Context:
         self.connections.clear()
         if hasattr(self, "main"):
             del self.main
-        self.side.stop(kill)
+        self.side.stop(signal.SIGKILL if kill else signal.SIGTERM)
         self.side.start()
 
     def close(self):

@@ -1,26 +1,42 @@
 """The client programs of the cases: fetched and built on first use below the cache directory, each from its own registry."""
 
 import hashlib
-import json
 import os
 import re
 import shutil
 import subprocess
 import tarfile
 import threading
+from pathlib import Path
 
-from harness import CACHE, HERE, Skip
+from harness import CACHE, HERE, PEER, Skip
+from support.downloads import install_once
 
 LIBRDKAFKA_PACKAGE = "@confluentinc/kafka-javascript"     # carries the whole source of librdkafka, its tests too
 LIBRDKAFKA_VERSION = "1.10.1"
+LIBRDKAFKA_TESTS = "package/deps/librdkafka/tests"
 PGJDBC_VERSION = "42.7.15"
+
+
+def needed_by(cases):
+    return list(dict.fromkeys(name for case in cases for name in (case.needs or "").split()))
+
+
+def cached(name, sources, build):
+    """The cache directory that build(directory) fills once for each content of the files `sources`."""
+    def install(home):
+        home.mkdir()
+        build(str(home))
+
+    digest = hashlib.sha256(b"".join(Path(source).read_bytes() for source in sources)).hexdigest()[:12]
+    return str(install_once(f"compat-{name}-{digest}" if sources else f"compat-{name}", install))
 
 
 class Clients:
     """The client programs, installed on first use below the cache directory; a missing toolchain is a skip that says so."""
 
     def __init__(self, folder):
-        self.folder = folder
+        self.folder = folder        # the working directory of the build tools
         self.lock = threading.Lock()
         self.ready = {}
 
@@ -36,7 +52,8 @@ class Clients:
                 raise self.ready[name]
             return self.ready[name]
 
-    def shell(self, line, timeout=600, **options):
+    def shell(self, line, timeout=1800, **options):
+        options.setdefault("cwd", self.folder)
         done = subprocess.run(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout, **options)
         if done.returncode:
             raise RuntimeError(f"{' '.join(line)} failed: {done.stdout[-800:]}")
@@ -44,31 +61,23 @@ class Clients:
 
     def make_python(self):
         requirements = os.path.join(HERE, "clients", "python", "requirements.txt")
-        with open(requirements, "rb") as file:
-            stamp = hashlib.sha256(file.read()).hexdigest()[:12]
-        home = os.path.join(CACHE, "compat-python-" + stamp)
-        python = os.path.join(home, "bin", "python")
-        if not os.path.exists(os.path.join(home, "complete")):
-            shutil.rmtree(home, ignore_errors=True)
+
+        def build(home):
             self.shell(["python3", "-m", "venv", home])
-            self.shell([python, "-m", "pip", "install", "--quiet", "--only-binary", ":all:", "-r", requirements])
-            open(os.path.join(home, "complete"), "w").close()
-        return python
+            self.shell([f"{home}/bin/python", "-m", "pip", "install", "--quiet", "--only-binary", ":all:", "-r", requirements])
+
+        return os.path.join(cached("python", [requirements], build), "bin", "python")
 
     def make_node(self):
         if not shutil.which("npm") or not shutil.which("node"):
             raise Skip("node and npm are not installed (apt-get install nodejs npm)")
-        source = os.path.join(HERE, "clients", "node")
-        with open(os.path.join(source, "package.json"), encoding="utf-8") as file:
-            wanted = json.load(file)["dependencies"]
-        home = os.path.join(CACHE, "compat-node-" + "-".join(f"{name}_{version}" for name, version in wanted.items()).replace("/", "_"))
-        if not os.path.exists(os.path.join(home, "complete")):
-            shutil.rmtree(home, ignore_errors=True)
-            os.makedirs(home)
-            shutil.copy(os.path.join(source, "package.json"), home)
+        package = os.path.join(HERE, "clients", "node", "package.json")
+
+        def build(home):
+            shutil.copy(package, home)
             self.shell(["npm", "install", "--no-audit", "--no-fund", "--silent"], cwd=home)
-            open(os.path.join(home, "complete"), "w").close()
-        return os.path.join(home, "node_modules")
+
+        return os.path.join(cached("node", [package], build), "node_modules")
 
     def make_go(self, folder="go"):
         if not shutil.which("go"):
@@ -77,14 +86,14 @@ class Clients:
         major, minor = map(int, re.search(r"go(\d+)\.(\d+)", self.shell(["go", "version"])).groups())
         # the newest client for a newer Go; the last one that Debian 12's Go 1.19 compiles otherwise
         module = "go.mod" if (major, minor) >= (1, 26) else "go119.mod"
-        program = os.path.join(self.folder, f"{folder}-client-" + module.removesuffix(".mod"))
+        program = f"{folder}-client-" + module.removesuffix(".mod")
         environment = dict(os.environ, GOFLAGS="-mod=readonly -buildvcs=false", GOTOOLCHAIN="local", CGO_ENABLED="0")
-        copy = os.path.join(self.folder, folder + "-source")
-        shutil.rmtree(copy, ignore_errors=True)
-        shutil.copytree(source, copy)
-        line = ["go", "build", "-modfile", module, "-o", program, "."]
-        self.shell(line, cwd=copy, env=environment)
-        return program
+
+        def build(home):
+            shutil.copytree(source, home, dirs_exist_ok=True)
+            self.shell(["go", "build", "-modfile", module, "-o", program, "."], cwd=home, env=environment)
+
+        return os.path.join(cached(program, sorted(Path(source).iterdir()), build), program)
 
     def make_sarama(self):
         return self.make_go("sarama")
@@ -100,7 +109,7 @@ class Clients:
         target = os.path.join(CACHE, "compat-" + folder)
         os.makedirs(target, exist_ok=True)
         self.shell(["cargo", "build", "--quiet", "--release", "--locked", "--manifest-path", os.path.join(source, "Cargo.toml"),
-                    "--target-dir", target], timeout=1800)
+                    "--target-dir", target])
         return os.path.join(target, "release", "weir-compat-" + folder)
 
     def java_libraries(self, version):
@@ -108,33 +117,29 @@ class Clients:
         for tool, package in (("mvn", "maven"), ("javac", "openjdk-17-jdk-headless")):
             if not shutil.which(tool):
                 raise Skip(f"{tool} is not installed (apt-get install {package})")
-        source = os.path.join(HERE, "clients", "java")
-        home = os.path.join(CACHE, "compat-java-" + version)
-        libs = os.path.join(home, "libs")
-        if not os.path.exists(os.path.join(home, "complete")):
-            shutil.rmtree(home, ignore_errors=True)
-            os.makedirs(home)
-            self.shell(["mvn", "--batch-mode", "--quiet", "-f", os.path.join(source, "pom.xml"), f"-Dkafka.version={version}",
-                        f"-Dlibs={libs}", "package"])
-            open(os.path.join(home, "complete"), "w").close()
-        return libs
+        pom = os.path.join(HERE, "clients", "java", "pom.xml")
+        return cached("java-" + version, [pom], lambda home: self.shell(
+            ["mvn", "--batch-mode", "--quiet", "-f", pom, f"-Dkafka.version={version}", f"-Dlibs={home}", "package"]))
+
+    def java_classes(self, name, class_path, *files):
+        """The folder with the classes of these files below clients/."""
+        sources = [os.path.join(HERE, "clients", file) for file in files]
+        return cached(name + "-classes", sources, lambda home: self.shell(
+            ["javac", "-nowarn", "-Xlint:none", "-d", home, "-cp", class_path, *sources]))
+
+    def make_connect(self):
+        return self.shell([PEER, "classpath", "connect"]).splitlines()[-1]
 
     def make_java(self, version):
         """(command, environment) of our small program, compiled against this version of kafka-clients."""
-        libs, source = self.java_libraries(version), os.path.join(HERE, "clients", "java")
-        classes = os.path.join(self.folder, "java-" + version)
-        os.makedirs(classes, exist_ok=True)
-        self.shell(["javac", "-nowarn", "-Xlint:none", "-d", classes, "-cp", os.path.join(libs, "*"), os.path.join(source, "Client.java"),
-                    os.path.join(source, "Member.java")])
+        libs = self.java_libraries(version)
+        classes = self.java_classes("java-" + version, f"{libs}/*", "java/Client.java", "java/Member.java")
         return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xshare:auto", "-Xmx256m", "-cp", f"{classes}:{libs}/*", "Client"]
 
     def make_shares(self):
         """(classes, libraries) of our program over Kafka's share consumer."""
         libs = self.java_libraries("4.3.1")
-        classes = os.path.join(self.folder, "shares")
-        os.makedirs(classes, exist_ok=True)
-        self.shell(["javac", "-nowarn", "-Xlint:none", "-d", classes, "-cp", os.path.join(libs, "*"), os.path.join(HERE, "clients", "java", "Shares.java")])
-        return classes, libs
+        return self.java_classes("shares", f"{libs}/*", "java/Shares.java"), libs
 
     def make_goshares(self):
         program = self.make_go("goshares")
@@ -147,26 +152,21 @@ class Clients:
         for tool, package in (("mvn", "maven"), ("javac", "openjdk-17-jdk-headless")):
             if not shutil.which(tool):
                 raise Skip(f"{tool} is not installed (apt-get install {package})")
-        home = os.path.join(CACHE, "compat-jdbc-" + PGJDBC_VERSION)
+        home = cached("jdbc-" + PGJDBC_VERSION, [], lambda home: self.shell(
+            ["mvn", "--batch-mode", "--quiet", "dependency:copy", f"-Dartifact=org.postgresql:postgresql:{PGJDBC_VERSION}",
+             f"-DoutputDirectory={home}"]))
         driver = os.path.join(home, f"postgresql-{PGJDBC_VERSION}.jar")
-        if not os.path.exists(driver):
-            self.shell(["mvn", "--batch-mode", "--quiet", "dependency:copy", f"-Dartifact=org.postgresql:postgresql:{PGJDBC_VERSION}",
-                        f"-DoutputDirectory={home}"])
-        classes = os.path.join(self.folder, "jdbc")
-        os.makedirs(classes, exist_ok=True)
-        self.shell(["javac", "-d", classes, "-cp", driver, os.path.join(HERE, "clients", "sql", "Jdbc.java")])
+        classes = self.java_classes("jdbc-" + PGJDBC_VERSION, driver, "sql/Jdbc.java")
         return ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx256m", "-cp", f"{classes}:{driver}", "Jdbc"]
 
     def make_suite(self):
         """The folder of librdkafka's own tests, built once: about five minutes."""
         if not shutil.which("npm") or not shutil.which("make"):
             raise Skip("npm and make are needed (apt-get install npm make)")
-        home = os.path.join(CACHE, f"librdkafka-of-kafka-javascript-{LIBRDKAFKA_VERSION}-tls")
-        tests = os.path.join(home, "package", "deps", "librdkafka", "tests")
-        if os.path.exists(os.path.join(home, "complete")):
-            return tests
-        shutil.rmtree(home, ignore_errors=True)
-        os.makedirs(home)
+        return os.path.join(cached("librdkafka-" + LIBRDKAFKA_VERSION, [], self.build_suite), LIBRDKAFKA_TESTS)
+
+    def build_suite(self, home):
+        tests = os.path.join(home, LIBRDKAFKA_TESTS)
         self.shell(["npm", "pack", "--silent", "--ignore-scripts", f"{LIBRDKAFKA_PACKAGE}@{LIBRDKAFKA_VERSION}"], cwd=home)
         archive = [name for name in os.listdir(home) if name.endswith(".tgz")][0]
         with tarfile.open(os.path.join(home, archive)) as file:
@@ -176,7 +176,5 @@ class Clients:
         environment = dict(os.environ, CC="clang-19", CXX="clang++-19")
         # no SASL: no test that runs here has use for it; one asks for TLS without speaking it
         self.shell(["./configure", "--disable-gssapi", "--disable-curl"], cwd=source, env=environment)
-        self.shell([*low, "make", f"-j{os.cpu_count()}", "libs"], timeout=1800, cwd=source, env=environment)
-        self.shell([*low, "make", f"-j{os.cpu_count()}", "build"], timeout=1800, cwd=tests, env=environment)
-        open(os.path.join(home, "complete"), "w").close()
-        return tests
+        self.shell([*low, "make", f"-j{os.cpu_count()}", "libs"], cwd=source, env=environment)
+        self.shell([*low, "make", f"-j{os.cpu_count()}", "build"], cwd=tests, env=environment)

@@ -1,9 +1,9 @@
 """Random ACLs for the user of a differential run, identical on both brokers."""
 
 import random
-import time
 
 from cases_security import PLAIN_USERS, SECURE
+from support.waiting import eventually
 
 USER = "gina"
 PASSWORD = PLAIN_USERS[USER]
@@ -64,7 +64,4 @@ class Rights:
 
     def settle(self):
         """Waits for both brokers, which may apply an ACL shortly after its creation."""
-        deadline = time.monotonic() + 5
-        while self.known(self.sides[0]) != self.known(self.sides[1]):
-            assert time.monotonic() < deadline, "the brokers have different ACLs"
-            time.sleep(0.01)
+        eventually(lambda: self.known(self.sides[0]) == self.known(self.sides[1]), what="equal ACLs on both brokers")

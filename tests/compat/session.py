@@ -11,6 +11,11 @@ import traceback
 
 import harness
 import programs
+import recording
+from support.waiting import Failure
+
+# Postpones the first retention check. log.retention.ms=-1 would hide the defaults that cases compare.
+NO_RETENTION = "log.initial.task.delay.ms=86400000"
 
 
 class Outcome:
@@ -23,7 +28,7 @@ def run_one(case, side, definitions, clients, folder):
     """One case on one side, ended when its time is over."""
     started = time.monotonic()
     try:
-        if not side.alive():
+        if not side.is_alive():
             side.start()
         context = harness.Context(side, definitions, clients, case.name, case.limit, folder)
     except Exception as error:  # noqa: BLE001
@@ -32,7 +37,8 @@ def run_one(case, side, definitions, clients, folder):
 
     def body():
         try:
-            case.function(context)
+            with context.cleanups:
+                case.function(context)
             box["result"] = ("passed", "")
         except harness.Skip as reason:
             box["result"] = ("skipped", str(reason))
@@ -51,8 +57,8 @@ def run_one(case, side, definitions, clients, folder):
     thread.join(case.limit + 5)
     context.close()
     state, why = box.get("result", ("failed", f"ran out of time ({case.limit} s)"))
-    if not side.alive():
-        state, why = "failed", f"the broker died: {side.last_words()} ({why})"
+    if not side.is_alive():
+        state, why = "failed", f"the broker died ({why})"
     return Outcome(state, time.monotonic() - started, why, context.notes, context.allowed)
 
 
@@ -63,6 +69,8 @@ def judge(outcomes):
         return "failed", "; ".join(failed)
     for name, outcome in outcomes.items():
         if outcome.state == "skipped":
+            if os.environ.get("CI") == "true":
+                return "failed", f"a skip is a failure in CI: {outcome.why}"
             return "skipped", outcome.why
     if len(outcomes) == 2:
         weir, kafka = outcomes["weir"], outcomes["kafka"]
@@ -91,6 +99,7 @@ class Session:
         self.clients = programs.Clients(output)
         self.folder = tempfile.mkdtemp(prefix="weir-compat-")
         self.sides, self.settings, self.turn = [], None, 0
+        self.recording = recording.read()
 
     def open(self, settings):
         """Fresh brokers with these settings, unless those at hand have them."""
@@ -99,21 +108,21 @@ class Session:
         self.close_sides()
         self.settings, self.turn = settings, self.turn + 1
         if self.options.side != "kafka":
-            self.sides.append(harness.Weir(self.program, os.path.join(self.folder, f"weir-{self.turn}"), [*settings, *self.options.override]))
+            self.sides.append(harness.Weir(self.program, os.path.join(self.folder, f"weir-{self.turn}"), [NO_RETENTION, *settings, *self.options.override]))
         if self.options.side != "weir":
-            self.sides.append(harness.Kafka(os.path.join(self.folder, f"kafka-{self.turn}"), settings))
+            self.sides.append(harness.Kafka(os.path.join(self.folder, f"kafka-{self.turn}"), [NO_RETENTION, *settings]))
         for side in self.sides:
             begin = time.monotonic()
             try:
                 side.start()
                 print(f"{side.name} on port {side.port} after {time.monotonic() - begin:.2f} s" +
                       (f" with {' '.join(settings):.200}" if settings else ""), flush=True)
-            except RuntimeError as error:
+            except (RuntimeError, Failure) as error:
                 print(f"{side.name} did not start: {error}", flush=True)
 
     def make_clients(self, cases):
         """Their time is not the cases' time."""
-        for name in dict.fromkeys(name for case in cases for name in (case.needs or "").split()):
+        for name in programs.needed_by(cases):
             begin = time.monotonic()
             try:
                 self.clients.get(name)
@@ -135,13 +144,35 @@ class Session:
                     continue
                 outcomes = self.run_case(case)
                 state, remark = judge(outcomes)
+                if self.options.record:
+                    self.record(case, outcomes["kafka"])
+                elif state == "passed" and (mismatch := self.compare_with_recording(case, outcomes)):
+                    state, remark = "failed", mismatch
                 totals[state] += 1
                 cells = "  ".join(f"{outcome.state + f' {outcome.seconds:.1f}s':<12}" for outcome in outcomes.values())
                 print(f"{case.name:<{width}}  {cells}  {state}" + (f": {remark}" if remark and state != "passed" else ""), flush=True)
                 if remark and state == "passed":
                     print(f"{'':<{width}}  {remark}", flush=True)
+                if state == "failed":
+                    print("\n".join(side.log_tail() for side in self.sides), flush=True)
                 finished(case, state, remark, outcomes)
         return totals
+
+    def record(self, case, kafka):
+        if recording.covers(case) and kafka.state == "passed":
+            recording.update(case.name, recording.notes_of(kafka))
+
+    def compare_with_recording(self, case, outcomes):
+        """The differences as text: Weir's with --recorded, and Kafka's in a run on both sides."""
+        if not self.options.recorded and (len(outcomes) < 2 or not recording.covers(case)):
+            return ""
+        fix = f"run tests/compat/run --record --only {case.name}"
+        if case.name not in self.recording:
+            return f"no recording; {fix if case.smoke else 'only the cases of --smoke have one'}"
+        if self.options.recorded:
+            return recording.differences("weir", outcomes["weir"], self.recording[case.name])
+        found = recording.differences("kafka", outcomes["kafka"], self.recording[case.name])
+        return found and f"{found}; {fix}"
 
     def run_case(self, case):
         outcomes = {}

@@ -2,8 +2,6 @@
 
 import contextlib
 import json
-import os
-import re
 
 RELATIONS = {"sales", "per_customer", "every_type"}
 SETUP = """
@@ -75,14 +73,8 @@ PAGES = [IDS[0:4], IDS[4:8], IDS[8:10]]
 
 
 def door(t):
-    """The address of the SQL listener, from the broker's log."""
-
-    def listeners():
-        with open(os.path.join(t.side.folder, "weir.log"), encoding="utf-8") as log:
-            return re.findall(r"SQL (\S*):(\d+)", log.read())
-
-    t.until(listeners)  # the Kafka port opens before that line is logged
-    return listeners()[-1]
+    """The address of the SQL listener."""
+    return t.host, str(t.port + 5)
 
 
 def psql(t, *words, **options):

@@ -4,12 +4,13 @@ Record batches (magic 2) are written and read here too, without any compression 
 """
 
 import gzip
+import select
 import socket
 import struct
 import time
 
 from messages import Reader, Writer, covers, read_struct, write_length, write_struct
-
+from support.waiting import WAIT_SECONDS
 
 # -------------------------------------------------------------------------------------------------------- connections
 
@@ -20,7 +21,7 @@ class Closed(Exception):
 class Connection:
     """One connection to a broker. Requests may be sent ahead; answers are taken in order."""
 
-    def __init__(self, definitions, host, port, client_id="compat", timeout=20.0):
+    def __init__(self, definitions, host, port, client_id="compat", timeout=WAIT_SECONDS):
         self.definitions, self.client_id = definitions, client_id
         self.socket = socket.create_connection((host, port), timeout)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -119,9 +120,13 @@ class Connection:
         answer = self.call("SaslAuthenticate", 2, {"AuthBytes": f"\0{name}\0{password}".encode()})
         assert answer["ErrorCode"] == 0, answer["ErrorMessage"]
 
-    def is_closed(self, wait=5.0):
-        """True when the broker closes within `wait` seconds; False when it stays open and silent."""
-        self.socket.settimeout(wait)
+    def has_response(self):
+        waiting = select.poll()
+        waiting.register(self.socket, select.POLLIN)
+        return bool(waiting.poll(0))
+
+    def is_closed(self):
+        """Waits until the broker closes the connection. False if it responds instead, or stays silent."""
         try:
             return self.socket.recv(1) == b""
         except ConnectionResetError:

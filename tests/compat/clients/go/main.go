@@ -134,7 +134,7 @@ func administer() interface{} {
 	grown, err := admin.UpdatePartitions(ctx, 5, topic)
 	check(err)
 	out["grown"] = word(grown[topic].Err)
-	for turn := 0; turn < 100; turn++ {
+	for {
 		listed, err := admin.ListTopics(ctx, topic)
 		check(err)
 		out["partitions"] = len(listed[topic].Partitions)
@@ -158,7 +158,7 @@ func administer() interface{} {
 	altered, err := admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "retention.ms", Value: &million}}, topic)
 	check(err)
 	out["altered"] = word(altered[0].Err)
-	for turn := 0; turn < 100 && !strings.HasPrefix(value(), million); turn++ {
+	for !strings.HasPrefix(value(), million) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	out["changed"] = value()
@@ -184,7 +184,11 @@ func main() {
 		return
 	}
 	var stop context.CancelFunc
-	ctx, stop = context.WithTimeout(context.Background(), 30*time.Second)
+	limit, err := time.ParseDuration(os.Getenv("COMPAT_RETRY_SECONDS") + "s")
+	if err != nil {
+		limit = 180 * time.Second
+	}
+	ctx, stop = context.WithTimeout(context.Background(), limit)
 	defer stop()
 	actions := map[string]func() interface{}{"roundtrip": roundtrip, "idempotent": idempotent, "admin": administer, "groups": groups, "transactions": transactions}
 	check(json.NewEncoder(os.Stdout).Encode(actions[arguments[2]]()))

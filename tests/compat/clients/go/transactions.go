@@ -44,7 +44,7 @@ func transactions() interface{} {
 	admin := kadm.NewClient(connection)
 	// A commit is acknowledged before its markers are written; until then the previous offset is returned.
 	var at kadm.OffsetResponse
-	for until := time.Now().Add(10 * time.Second); at.At != 30 && time.Now().Before(until); time.Sleep(20 * time.Millisecond) {
+	for ; at.At != 30; time.Sleep(20 * time.Millisecond) {
 		positions, err := admin.FetchOffsets(ctx, group)
 		check(err)
 		at, _ = positions.Lookup(topic, 0)

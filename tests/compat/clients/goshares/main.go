@@ -32,7 +32,7 @@ func main() {
 			}
 		}))
 	check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 180*time.Second)
 	defer cancel()
 	accepted, rejected, again := []int{}, []int{}, []int{}
 	for len(accepted)+len(rejected) < count {

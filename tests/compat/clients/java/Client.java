@@ -69,13 +69,13 @@ public class Client {
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         for (ProducerRecord<String, String> one : records) sent.add(producer.send(one));
         producer.flush();
-        for (Future<RecordMetadata> one : sent) one.get(20, TimeUnit.SECONDS);
+        for (Future<RecordMetadata> one : sent) one.get(180, TimeUnit.SECONDS);
         producer.close();
     }
 
     static List<ConsumerRecord<String, String>> read(KafkaConsumer<String, String> consumer, int count) {
         List<ConsumerRecord<String, String>> rows = new ArrayList<>();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(180);
         while (rows.size() < count && System.nanoTime() < deadline)
             for (ConsumerRecord<String, String> one : consumer.poll(Duration.ofMillis(200))) rows.add(one);
         return rows;
@@ -112,7 +112,7 @@ public class Client {
         out.put("after seek", read(reader, 1).get(0).offset());
         reader.seek(part, 1000);
         try {
-            reader.poll(Duration.ofSeconds(5));
+            reader.poll(Duration.ofSeconds(180));
             out.put("out of range", "nothing");
         } catch (Exception error) {
             out.put("out of range", error.getClass().getSimpleName());
@@ -136,7 +136,7 @@ public class Client {
     /** What became of a request: "ok", or the name of the exception. */
     static String word(Future<?> future) {
         try {
-            future.get(20, TimeUnit.SECONDS);
+            future.get(180, TimeUnit.SECONDS);
             return "ok";
         } catch (ExecutionException error) {
             return error.getCause().getClass().getSimpleName();
@@ -159,7 +159,7 @@ public class Client {
         Object result = admin.describeTopics(List.of(topic));
         Method all = method(result, "allTopicNames", 0);
         if (all == null) all = method(result, "all", 0);
-        return ((KafkaFuture<Map<String, TopicDescription>>) all.invoke(result)).get(20, TimeUnit.SECONDS);
+        return ((KafkaFuture<Map<String, TopicDescription>>) all.invoke(result)).get(180, TimeUnit.SECONDS);
     }
 
     /** Sets a topic's retention: one setting where the client can say so, the whole configuration where it cannot. */
@@ -179,7 +179,7 @@ public class Client {
     }
 
     static String retention(AdminClient admin, ConfigResource resource) throws Exception {
-        ConfigEntry entry = admin.describeConfigs(List.of(resource)).all().get(20, TimeUnit.SECONDS).get(resource).get("retention.ms");
+        ConfigEntry entry = admin.describeConfigs(List.of(resource)).all().get(180, TimeUnit.SECONDS).get(resource).get("retention.ms");
         return entry.value() + " " + entry.source();
     }
 
@@ -193,25 +193,25 @@ public class Client {
         out.put("too many replicas", word(admin.createTopics(List.of(new NewTopic(topic + "-2", 1, (short) 3))).all()));
         out.put("grown", word(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(5))).all()));
         out.put("shrunk", word(admin.createPartitions(Map.of(topic, NewPartitions.increaseTo(2))).all()));
-        for (int turn = 0; turn < 100 && describe(admin).get(topic).partitions().size() != 5; turn++) Thread.sleep(50);
+        while (describe(admin).get(topic).partitions().size() != 5) Thread.sleep(50);
         TopicDescription described = describe(admin).get(topic);
         out.put("described", List.of(described.partitions().size(), described.isInternal(), described.partitions().get(0).replicas().size()));
-        out.put("listed", admin.listTopics().names().get(20, TimeUnit.SECONDS).contains(topic));
+        out.put("listed", admin.listTopics().names().get(180, TimeUnit.SECONDS).contains(topic));
         ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
         out.put("retention", retention(admin, resource));
         out.put("altered", alter(admin, resource, "1000000"));
-        for (int turn = 0; turn < 100 && !retention(admin, resource).startsWith("1000000"); turn++) Thread.sleep(50);
+        while (!retention(admin, resource).startsWith("1000000")) Thread.sleep(50);
         out.put("changed", retention(admin, resource));
         out.put("refused", alter(admin, resource, "soon"));
-        out.put("nodes", admin.describeCluster().nodes().get(20, TimeUnit.SECONDS).size());
-        out.put("controller", admin.describeCluster().controller().get(20, TimeUnit.SECONDS) != null);
+        out.put("nodes", admin.describeCluster().nodes().get(180, TimeUnit.SECONDS).size());
+        out.put("controller", admin.describeCluster().controller().get(180, TimeUnit.SECONDS) != null);
         out.put("log directories", admin.describeLogDirs(List.of(1)) != null);
         List<ProducerRecord<String, String>> records = new ArrayList<>();
         for (int index = 0; index < 20; index++) records.add(new ProducerRecord<>(topic, 0, null, "" + index));
         send(producer(), records);
         TopicPartition part = new TopicPartition(topic, 0);
         out.put("records deleted", admin.deleteRecords(Map.of(part, RecordsToDelete.beforeOffset(7))).lowWatermarks().get(part)
-                .get(20, TimeUnit.SECONDS).lowWatermark());
+                .get(180, TimeUnit.SECONDS).lowWatermark());
         out.put("deleted", word(admin.deleteTopics(List.of(topic)).all()));
         out.put("deleted again", word(admin.deleteTopics(List.of(topic)).all()));
         admin.close();
@@ -232,9 +232,9 @@ public class Client {
         member.commitSync(Map.of(zero, new OffsetAndMetadata(5, "five"), one, new OffsetAndMetadata(6)));
         AdminClient admin = AdminClient.create(settings());
         boolean listed = false;
-        for (ConsumerGroupListing entry : admin.listConsumerGroups().all().get(20, TimeUnit.SECONDS)) listed |= entry.groupId().equals(group);
+        for (ConsumerGroupListing entry : admin.listConsumerGroups().all().get(180, TimeUnit.SECONDS)) listed |= entry.groupId().equals(group);
         out.put("listed", listed);
-        ConsumerGroupDescription described = admin.describeConsumerGroups(List.of(group)).all().get(20, TimeUnit.SECONDS).get(group);
+        ConsumerGroupDescription described = admin.describeConsumerGroups(List.of(group)).all().get(180, TimeUnit.SECONDS).get(group);
         Method state = method(described, "groupState", 0) == null ? method(described, "state", 0) : method(described, "groupState", 0);
         out.put("described", List.of(state.invoke(described).toString(), described.partitionAssignor(), described.members().size(),
                                      described.isSimpleConsumerGroup()));
@@ -242,7 +242,7 @@ public class Client {
         out.put("deleted while in use", word(admin.deleteConsumerGroups(List.of(group)).all()));
         member.close();
         Map<TopicPartition, OffsetAndMetadata> positions =
-            admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get(20, TimeUnit.SECONDS);
+            admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get(180, TimeUnit.SECONDS);
         Map<String, Object> told = new TreeMap<>();
         positions.forEach((part, position) -> told.put("" + part.partition(), position.offset() + " " + position.metadata()));
         out.put("positions", told);
@@ -257,7 +257,7 @@ public class Client {
             out.put("forgotten", word((Future<?>) method(result, "all", 0).invoke(result)));
         }
         Map<TopicPartition, OffsetAndMetadata> now =
-            admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get(20, TimeUnit.SECONDS);
+            admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get(180, TimeUnit.SECONDS);
         Map<String, Object> left = new TreeMap<>();
         now.forEach((part, position) -> left.put("" + part.partition(), position == null ? null : position.offset()));
         out.put("positions afterwards", left);

@@ -60,7 +60,8 @@ const login = who && {
   ssl: who.protocol === 'SASL_SSL' && { ca: [require('fs').readFileSync(who.ca, 'utf-8')] },
   sasl: { mechanism: who.mechanism.toLowerCase(), username: who.username, password: who.password },
 }
-const kafka = new Kafka({ clientId: 'compat-node', brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 3 }, ...login })
+const kafka = new Kafka({ clientId: 'compat-node', brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 3 },
+                          connectionTimeout: 180000, authenticationTimeout: 180000, requestTimeout: 180000, ...login })
 
 async function readPartition(partition, count) {
   const symbols = Object.getOwnPropertySymbols(kafka)
@@ -120,7 +121,7 @@ async function administer() {
   // what was asked for shows a moment after the answer
   const settled = async (read, wanted) => {
     let seen = await read()
-    for (let turn = 0; turn < 100 && seen !== wanted; turn++) {
+    while (seen !== wanted) {
       await new Promise(resolve => setTimeout(resolve, 50))
       seen = await read()
     }

@@ -5,9 +5,10 @@ const [bootstrap, topic, json] = process.argv.slice(2)
 const settings = JSON.parse(json)
 const say = event => console.log(JSON.stringify(event))
 
-const kafka = new Kafka({ clientId: 'compat-node', brokers: [bootstrap], logLevel: logLevel.NOTHING, retry: { retries: 20, maxRetryTime: 1000 } })
+const kafka = new Kafka({ clientId: 'compat-node', brokers: [bootstrap], logLevel: logLevel.NOTHING, connectionTimeout: 180000,
+                          retry: { retries: 20, maxRetryTime: 1000 } })
 const consumer = kafka.consumer({ groupId: settings.group, sessionTimeout: settings.session_ms || 6000, heartbeatInterval: 500,
-                                  rebalanceTimeout: 6000, maxWaitTimeInMs: 200 })
+                                  rebalanceTimeout: settings.session_ms || 6000, maxWaitTimeInMs: 200 })
 consumer.on(consumer.events.REBALANCING, () => say({ rebalancing: true }))
 consumer.on(consumer.events.GROUP_JOIN, event => say({ owned: (event.payload.memberAssignment[topic] || []).sort() }))
 consumer.on(consumer.events.CRASH, event => say({ error: event.payload.error.name, fatal: !event.payload.restart }))

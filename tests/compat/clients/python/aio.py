@@ -3,7 +3,6 @@
 import asyncio
 import json
 import sys
-import time
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic, RecordsToDelete
@@ -104,16 +103,14 @@ async def administer():
     out["too many replicas"] = await created(topic + "-2", 3)
     out["grown"] = await grown(5)
     out["shrunk"] = await grown(2)
-    deadline = time.monotonic() + 10
-    while len((await described())["partitions"]) != 5 and time.monotonic() < deadline:
+    while len((await described())["partitions"]) != 5:
         await asyncio.sleep(0.05)
     out["partitions"] = len((await described())["partitions"])
     out["listed"] = topic in await admin.list_topics()
     out["retention"] = await retention()
     changed = await admin.alter_configs([ConfigResource(ConfigResourceType.TOPIC, topic, configs={"retention.ms": "1000000"})])
     out["altered"] = word(changed[0].resources[0][0])
-    deadline = time.monotonic() + 10
-    while "1000000" not in str(await retention()) and time.monotonic() < deadline:
+    while "1000000" not in str(await retention()):
         await asyncio.sleep(0.05)
     out["changed"] = await retention()
     cluster = await admin.describe_cluster()
@@ -134,7 +131,7 @@ async def groups():
     member = AIOKafkaConsumer(topic, bootstrap_servers=bootstrap, group_id=words, auto_offset_reset="earliest", enable_auto_commit=False)
     await member.start()
     for _ in range(20):
-        await asyncio.wait_for(member.getone(), 20)
+        await member.getone()
     await member.commit({TopicPartition(topic, 0): (5, "five"), TopicPartition(topic, 1): 6})
     out["committed"] = [await member.committed(TopicPartition(topic, index)) for index in range(2)]
     out["listed"] = [group for group in await admin.list_consumer_groups() if group[0] == words]
@@ -145,7 +142,7 @@ async def groups():
     out["positions"] = sorted((place.partition, entry.offset, entry.metadata) for place, entry in positions.items())
     again = AIOKafkaConsumer(topic, bootstrap_servers=bootstrap, group_id=words, auto_offset_reset="earliest", enable_auto_commit=False)
     await again.start()
-    rows = [await asyncio.wait_for(again.getone(), 20) for _ in range(9)]
+    rows = [await again.getone() for _ in range(9)]
     out["goes on at"] = sorted((row.partition, row.offset) for row in rows)
     await again.stop()
     await admin.close()

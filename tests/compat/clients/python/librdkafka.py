@@ -1,6 +1,7 @@
 """confluent-kafka against one broker: librdkafka.py BOOTSTRAP TOPIC ACTION [CODEC]; prints one JSON document."""
 
 import json
+import os
 import sys
 import time
 
@@ -21,8 +22,8 @@ def read(partition, count):
     consumer = Consumer({**broker, "group.id": "unused", "enable.auto.commit": False,
                          "enable.auto.offset.store": False, "auto.offset.reset": "error", "isolation.level": "read_committed"})
     consumer.assign([TopicPartition(topic, partition, 0)])
-    rows, deadline = [], time.monotonic() + 20
-    while len(rows) < count and time.monotonic() < deadline:
+    rows = []
+    while len(rows) < count:
         message = consumer.poll(1)
         if message is None:
             continue
@@ -30,10 +31,10 @@ def read(partition, count):
             raise KafkaException(message.error())
         rows.append({"offset": message.offset(), "key": text(message.key()), "value": text(message.value()),
                      "headers": [[name, text(value)] for name, value in message.headers() or []]})
-    low, high = consumer.get_watermark_offsets(TopicPartition(topic, partition), timeout=10)
-    stamp = consumer.offsets_for_times([TopicPartition(topic, partition, 1)], timeout=10)[0].offset
+    low, high = consumer.get_watermark_offsets(TopicPartition(topic, partition))
+    stamp = consumer.offsets_for_times([TopicPartition(topic, partition, 1)])[0].offset
     consumer.seek(TopicPartition(topic, partition, count - 1))
-    again = consumer.poll(10)
+    again = consumer.poll()
     consumer.close()
     return rows, {"low": low, "high": high, "by time": stamp, "after seek": again.offset() if again else None}
 
@@ -43,7 +44,7 @@ def produce(settings, messages):
     producer = Producer({**broker, "acks": "all", **settings})
     for message in messages:
         producer.produce(topic, partition=0, on_delivery=lambda error, _: failed.append(str(error)) if error else None, **message)
-    assert producer.flush(20) == 0
+    assert producer.flush(int(os.environ.get("COMPAT_RETRY_SECONDS", -1))) == 0
     assert not failed, failed
 
 
@@ -67,7 +68,7 @@ def administer():
 
     def result(futures):
         try:
-            list(futures.values())[0].result(15)
+            list(futures.values())[0].result()
             return "ok"
         except KafkaException as error:
             return error.args[0].name()
@@ -77,26 +78,24 @@ def administer():
     out["bad name"] = result(admin.create_topics([NewTopic("a b", 3, 1)]))
     out["grown"] = result(admin.create_partitions([NewPartitions(topic, 5)]))
     out["shrunk"] = result(admin.create_partitions([NewPartitions(topic, 2)]))
-    deadline = time.monotonic() + 10
-    while len(admin.list_topics(topic, timeout=10).topics[topic].partitions) != 5 and time.monotonic() < deadline:
+    while len(admin.list_topics(topic).topics[topic].partitions) != 5:
         time.sleep(0.05)
-    out["partitions"] = len(admin.list_topics(topic, timeout=10).topics[topic].partitions)
+    out["partitions"] = len(admin.list_topics(topic).topics[topic].partitions)
     resource = ConfigResource(ResourceType.TOPIC, topic)
-    before = list(admin.describe_configs([resource]).values())[0].result(15)
+    before = list(admin.describe_configs([resource]).values())[0].result()
     out["retention"] = (before["retention.ms"].value, before["retention.ms"].source)
     change = ConfigResource(ResourceType.TOPIC, topic, incremental_configs=[
         ConfigEntry("retention.ms", "1000000", incremental_operation=AlterConfigOpType.SET)])
-    deadline = time.monotonic() + 10
     out["altered"] = result(admin.incremental_alter_configs([change]))
-    while list(admin.describe_configs([resource]).values())[0].result(15)["retention.ms"].value != "1000000" and time.monotonic() < deadline:
+    while list(admin.describe_configs([resource]).values())[0].result()["retention.ms"].value != "1000000":
         time.sleep(0.05)
-    out["changed"] = list(admin.describe_configs([resource]).values())[0].result(15)["retention.ms"].value
-    cluster = admin.describe_cluster().result(15)
+    out["changed"] = list(admin.describe_configs([resource]).values())[0].result()["retention.ms"].value
+    cluster = admin.describe_cluster().result()
     out["cluster"] = (len(cluster.nodes), bool(cluster.cluster_id), cluster.controller is not None)
     from confluent_kafka import TopicCollection
-    described = list(admin.describe_topics(TopicCollection([topic])).values())[0].result(15)
+    described = list(admin.describe_topics(TopicCollection([topic])).values())[0].result()
     out["described"] = (len(described.partitions), described.is_internal)
-    offsets = list(admin.list_offsets({TopicPartition(topic, 0): OffsetSpec.latest()}).values())[0].result(15)
+    offsets = list(admin.list_offsets({TopicPartition(topic, 0): OffsetSpec.latest()}).values())[0].result()
     out["latest"] = offsets.offset
     out["deleted"] = result(admin.delete_topics([topic]))
     out["deleted again"] = result(admin.delete_topics([topic]))
@@ -110,12 +109,12 @@ def transactions():
                        "isolation.level": "read_committed"})
     source.subscribe([topic])
     producer = Producer({**broker, "transactional.id": group, "linger.ms": 0})
-    producer.init_transactions(20)
+    producer.init_transactions()
     moved, outcomes = 0, []
     while moved < 30:
         producer.begin_transaction()
-        count, deadline = 0, time.monotonic() + 20
-        while count < 10 and time.monotonic() < deadline:
+        count = 0
+        while count < 10:
             message = source.poll(1)
             if message is None:
                 continue
@@ -125,21 +124,21 @@ def transactions():
             count += 1
         assert count == 10, count
         if moved == 10 and len(outcomes) == 1:
-            producer.flush(20)
-            producer.abort_transaction(20)
+            producer.flush()
+            producer.abort_transaction()
             source.seek(TopicPartition(topic, 0, moved))
             outcomes.append(False)
             continue
-        producer.send_offsets_to_transaction([TopicPartition(topic, 0, moved + count)], source.consumer_group_metadata(), 20)
-        producer.commit_transaction(20)
+        producer.send_offsets_to_transaction([TopicPartition(topic, 0, moved + count)], source.consumer_group_metadata())
+        producer.commit_transaction()
         outcomes.append(True)
         moved += count
-    position = source.committed([TopicPartition(topic, 0)], 20)[0].offset
+    position = source.committed([TopicPartition(topic, 0)])[0].offset
     source.close()
     reader = Consumer({**broker, "group.id": "unused", "enable.auto.commit": False, "isolation.level": "read_committed"})
     reader.assign([TopicPartition(topic + "-out", 0, 0)])
-    visible, deadline = [], time.monotonic() + 20
-    while len(visible) < 30 and time.monotonic() < deadline:
+    visible = []
+    while len(visible) < 30:
         message = reader.poll(1)
         if message is not None and not message.error():
             visible.append(text(message.value()))

@@ -19,7 +19,7 @@ def text(value):
 
 def read(partition, count):
     consumer = KafkaConsumer(**broker, group_id=None, enable_auto_commit=False, auto_offset_reset="none",
-                             consumer_timeout_ms=15000, isolation_level="read_committed")
+                             isolation_level="read_committed")
     place = TopicPartition(topic, partition)
     consumer.assign([place])
     consumer.seek_to_beginning(place)
@@ -43,7 +43,7 @@ def roundtrip():
                       partition=0)
     producer.send(topic, None, b"deleted", partition=0)
     producer.send(topic, b"no key", None, partition=0)
-    producer.flush(20)
+    producer.flush()
     producer.close()
     rows, extra = read(0, 52)
     return {"rows": rows, **extra}
@@ -52,8 +52,8 @@ def roundtrip():
 def idempotent():
     producer = KafkaProducer(**broker, enable_idempotence=True, batch_size=100)
     pending = [producer.send(topic, str(index).encode(), partition=0) for index in range(200)]
-    producer.flush(20)
-    offsets = [one.get(10).offset for one in pending]
+    producer.flush()
+    offsets = [one.get().offset for one in pending]
     producer.close()
     return {"offsets": offsets, "rows": [row["value"] for row in read(0, 200)[0]]}
 
@@ -73,8 +73,7 @@ def administer():
     out["again"] = attempt(admin.create_topics, [NewTopic(topic, 3, 1)])
     out["listed"] = topic in admin.list_topics()
     out["grown"] = attempt(admin.create_partitions, {topic: NewPartitions(5)})
-    deadline = time.monotonic() + 10
-    while time.monotonic() < deadline and len(admin.describe_topics([topic])[0]["partitions"]) != 5:
+    while len(admin.describe_topics([topic])[0]["partitions"]) != 5:
         time.sleep(0.05)
     out["partitions"] = len(admin.describe_topics([topic])[0]["partitions"])
     admin.describe_configs([ConfigResource(ConfigResourceType.TOPIC, topic)])

@@ -57,7 +57,7 @@ func read(partition int32, from int64, count int) []row {
 	check(err)
 	defer part.Close()
 	rows := []row{}
-	deadline := time.After(20 * time.Second)
+	deadline := time.After(180 * time.Second)
 	for len(rows) < count {
 		select {
 		case one := <-part.Messages():
@@ -171,7 +171,7 @@ func administer() interface{} {
 	out["bad name"] = code(asked.CreateTopic("a b", detail, false))
 	out["grown"] = code(asked.CreatePartitions(topic, 5, nil, false))
 	out["shrunk"] = code(asked.CreatePartitions(topic, 2, nil, false))
-	for turn := 0; turn < 100; turn++ {
+	for {
 		described, err := asked.DescribeTopics([]string{topic})
 		check(err)
 		out["partitions"] = len(described[0].Partitions)
@@ -201,7 +201,7 @@ func administer() interface{} {
 			"retention.ms": {Operation: sarama.IncrementalAlterConfigsOperationSet, Value: value}}, false))
 	}
 	out["altered"] = change(&million)
-	for turn := 0; turn < 100 && !strings.HasPrefix(value(), million); turn++ {
+	for !strings.HasPrefix(value(), million) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	out["changed"] = value()

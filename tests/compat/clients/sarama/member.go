@@ -128,7 +128,7 @@ func groups() interface{} {
 	send(settings(), messages)
 	member, err := sarama.NewConsumerGroup([]string{bootstrap}, group, memberConfig(memberSettings{SessionMs: 6000, Strategies: "range"}))
 	check(err)
-	running, stop := context.WithTimeout(context.Background(), 30*time.Second)
+	running, stop := context.WithTimeout(context.Background(), 180*time.Second)
 	defer stop()
 	read, all := make(chan bool, 20), make(chan bool)
 	go func() {

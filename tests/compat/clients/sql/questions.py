@@ -43,16 +43,21 @@ def plain(value: Any) -> Any:
     return list(value)
 
 
-def until_over(cancel: Callable[[], object]) -> threading.Event:
-    """Cancels repeatedly until the event is set, because the first cancel may arrive before the query starts."""
+def until_over(cancel: Callable[[], object]) -> Callable[[], None]:
+    """Cancels repeatedly until the result is called, because the first cancel may arrive before the query starts."""
     over = threading.Event()
 
     def body() -> None:
         while not over.wait(0.2):
             cancel()
 
-    threading.Thread(target=body, daemon=True).start()
-    return over
+    def stop() -> None:
+        over.set()
+        thread.join()  # a cancel in flight would end the next query
+
+    thread = threading.Thread(target=body, daemon=True)
+    thread.start()
+    return stop
 
 
 def tell(answers: dict[str, Any]) -> None:

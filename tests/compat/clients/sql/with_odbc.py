@@ -49,11 +49,11 @@ session.autocommit = True
 with pyodbc.connect(WAY + "UseDeclareFetch=1;Fetch=4", autocommit=True) as pages:
     answers["one by one"] = [row.id for row in pages.execute("SELECT id FROM sales WHERE id > ? ORDER BY id", 2)]
 cursor = session.cursor()
-over = until_over(cursor.cancel)
+stop_canceling = until_over(cursor.cancel)
 try:
     cursor.execute(LONG)
 except pyodbc.Error as error:
     answers["cancelled"] = error.args[0]
-over.set()
+stop_canceling()
 answers["afterwards"] = session.execute("SELECT count(*) FROM sales").fetchone()[0]
 tell(answers)

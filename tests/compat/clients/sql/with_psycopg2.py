@@ -44,9 +44,9 @@ with session.cursor(name="pages") as pages:
     pages.execute("SELECT id FROM sales ORDER BY id")
     answers["one by one"] = [row[0] for row in pages]
 session.rollback()
-over = until_over(session.cancel)
+stop_canceling = until_over(session.cancel)
 answers["cancelled"] = state_of(session, LONG)
-over.set()
+stop_canceling()
 session.rollback()
 answers["afterwards"] = rows_of(session, "SELECT count(*) FROM sales")[0]
 tell(answers)

@@ -48,8 +48,8 @@ with psycopg.connect(host=HOST, port=PORT, user="me", dbname="weir", autocommit=
         answers["pages"] = [[row[0] for row in pages.fetchmany(4)] for _ in range(4)]
     session.rollback()
     session.autocommit = True
-    over = until_over(session.cancel_safe)
+    stop_canceling = until_over(session.cancel_safe)
     answers["cancelled"] = state_of(session, LONG)
-    over.set()
+    stop_canceling()
     answers["afterwards"] = session.execute("SELECT count(*) FROM sales").fetchone()
 tell(answers)

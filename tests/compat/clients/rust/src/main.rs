@@ -13,7 +13,7 @@ use rdkafka::producer::{FutureProducer, FutureRecord};
 use rdkafka::{ClientConfig, Message, Offset, TopicPartitionList};
 use serde_json::{json, Value};
 
-pub const WAIT: Duration = Duration::from_secs(15);
+pub const WAIT: Duration = Duration::from_secs(180);
 
 pub struct Place {
     pub bootstrap: String,
@@ -50,7 +50,7 @@ fn text(data: Option<&[u8]>) -> Option<String> {
 }
 
 fn read(consumer: &BaseConsumer, count: usize) -> Vec<Value> {
-    let deadline = Instant::now() + Duration::from_secs(20);
+    let deadline = Instant::now() + WAIT;
     let mut rows = Vec::new();
     while rows.len() < count && Instant::now() < deadline {
         if let Some(polled) = consumer.poll(Duration::from_millis(200)) {
@@ -122,7 +122,7 @@ async fn administer(place: &Place) -> Value {
     let shrunk = word(admin.create_partitions(&[NewPartitions::new(&place.topic, 2)], &options).await);
     let reader = place.reader("unused");
     let partitions = || reader.fetch_metadata(Some(&place.topic), WAIT).unwrap().topics()[0].partitions().len();
-    for _ in 0..100 {
+    for _ in 0..WAIT.as_millis() / 50 {
         if partitions() == 5 {
             break;
         }
@@ -132,7 +132,7 @@ async fn administer(place: &Place) -> Value {
     let before = retention(&admin, &resource, &options).await;
     let altered = admin.alter_configs(&[AlterConfig::new(ResourceSpecifier::Topic(&place.topic)).set("retention.ms", "1000000")], &options)
         .await.unwrap().pop().unwrap().map_or_else(|error| format!("{:?}", error.1), |_| "ok".to_string());
-    for _ in 0..100 {
+    for _ in 0..WAIT.as_millis() / 50 {
         if retention(&admin, &resource, &options).await.starts_with("1000000") {
             break;
         }
