@@ -20,15 +20,14 @@ import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/data"))
+sys.path.insert(0, str(ROOT / "tests"))
 
-from postgres_support import running_postgres  # noqa: E402
-from support import Failure, require  # noqa: E402
-
-# isort: split
 from debezium import running_debezium  # noqa: E402
 from many_views import processes  # noqa: E402
-from node import running_node  # noqa: E402
+from support.node import running_node  # noqa: E402
+from support.pins import require_pinned  # noqa: E402
+from support.postgres import running_postgres  # noqa: E402
+from support.waiting import Failure  # noqa: E402
 
 WEIR = os.environ.get("WEIR", ROOT / "build/release/weir")
 TABLES = {
@@ -143,7 +142,7 @@ def compare_connectors(postgres, options):
 
 def measure_latency(postgres, seconds):
     """The latency starts at the INSERT, so it includes the commit. It ends when a subscriber of the view has the row."""
-    require("3.3.10", "psycopg", "psycopg-binary")
+    require_pinned("psycopg")
     import psycopg
 
     postgres.query("CREATE TABLE probes (id bigserial PRIMARY KEY, at timestamptz DEFAULT clock_timestamp())")

@@ -1,30 +1,28 @@
 """Debezium's PostgreSQL connector in a standalone Kafka Connect worker. The jars are fetched from Maven Central on first use."""
 
 import contextlib
-import os
 import subprocess
 import tarfile
 from pathlib import Path
 
-from node import free_ports
+from support.downloads import install_once
+from support.ports import free_ports
 
 VERSION = "3.7.1.Final"
 PEER = Path(__file__).resolve().parents[1] / "peers/kafka"
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "weir"
 # The defaults of Kafka's connect-standalone.sh.
 JVM_OPTIONS = ["-Xms256M", "-Xmx2G", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35"]
 JSON_CONVERTER = "org.apache.kafka.connect.json.JsonConverter"
 
 
 def plugin_directory():
-    home = CACHE / f"debezium-{VERSION}"
-    if not (home / "complete").exists():
+    def install(home):
         artifact = f"-Dartifact=io.debezium:debezium-connector-postgres:{VERSION}:tar.gz:plugin"
         subprocess.run(["mvn", "--batch-mode", "--quiet", "dependency:copy", artifact, f"-DoutputDirectory={home}"], check=True)
         with tarfile.open(next(home.glob("*.tar.gz"))) as archive:
             archive.extractall(home / "plugins")
-        (home / "complete").touch()
-    return home / "plugins"
+
+    return install_once(f"debezium-{VERSION}", install) / "plugins"
 
 
 def write_properties(path, properties):

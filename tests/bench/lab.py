@@ -16,6 +16,7 @@ sys.path.insert(0, os.path.join(ROOT, "tests", "compat"))
 
 import harness  # noqa: E402
 import wire  # noqa: E402
+from support.ports import free_ports, is_listening  # noqa: E402
 
 BUILD = os.path.join(ROOT, "build", "bench")
 PROGRAMS = os.path.join(BUILD, "build")
@@ -92,7 +93,7 @@ class Floor:
 
     def __init__(self, folder, flush):
         self.folder, self.flush = folder, flush
-        self.port, self.process, self.count = harness.free_ports(1), None, 0
+        self.port, self.process, self.count = free_ports(1), None, 0
 
     @property
     def pid(self):
@@ -127,6 +128,13 @@ def side_named(name, folder, flush, overrides=(), both=()):
     if name == "kafka":
         return harness.Kafka(folder, [QUICK_DELETE, *both, *(["log.flush.interval.messages=1"] if flush else [])])
     return harness.Weir(harness.require_weir(), folder, [f"weir.flush.on.ack={'true' if flush else 'false'}", QUICK_DELETE, *both, *overrides])
+
+
+def await_listening(side, process):
+    """Polls more often than eventually(), because the wait may be part of a measurement."""
+    while not is_listening(side.port):
+        assert process.poll() is None, "the broker ended while starting"
+        time.sleep(0.01)
 
 
 def wipe(sides):

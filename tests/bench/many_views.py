@@ -9,30 +9,24 @@ weir is build/release/weir, or $WEIR.
 
 import argparse
 import json
-import os
 import re
-import signal
 import sys
-import tempfile
 import time
 import urllib.request
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/streaming"))
+sys.path.insert(0, str(ROOT / "tests"))
 
-from node import WAIT_SECONDS, Node  # noqa: E402
+from support.node import running_node  # noqa: E402
+from support.waiting import WAIT_SECONDS  # noqa: E402
 
 QUIET_SECONDS = 0.25
 QUIET_CORES = 0.1
 
 
 def processes(node):
-    pid = node.process.pid
-    return [
-        pid,
-        *(int(child) for task in Path(f"/proc/{pid}/task").iterdir() for child in (task / "children").read_text().split()),
-    ]
+    return [node.process.pid, *node.children()]
 
 
 def cpu_ms(node):
@@ -99,14 +93,8 @@ def measure(node, options, is_one_file):
 
 
 def run(options, is_one_file):
-    with tempfile.TemporaryDirectory(prefix="weir-many-views-", ignore_cleanup_errors=True) as work:
-        node = Node(os.path.abspath(os.environ.get("WEIR", ROOT / "build/release/weir")), Path(work))
-        try:
-            node.start()
-            return measure(node, options, is_one_file)
-        finally:
-            node.stop(signal.SIGKILL)
-            node.mail.server_close()
+    with running_node() as node:
+        return measure(node, options, is_one_file)
 
 
 def main():

@@ -25,6 +25,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 
 import lab  # noqa: E402
+from support.waiting import eventually  # noqa: E402
 
 NODES = (1, 2, 3)
 PARTITIONS = 4
@@ -33,18 +34,11 @@ COMPILER_SHARE_MAX = 0.1
 CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
 
 
-class WeirNode(lab.harness.Weir):
-    join = ()
-
-    def command(self):
-        return [*super().command(), *self.join]
-
-
 def start_weir(folder, nodes):
     for node in NODES:
-        broker = WeirNode(lab.harness.require_weir(), f"{folder}/weir-{node}", [f"node.id={node}", lab.QUICK_DELETE])
+        broker = lab.harness.Weir(lab.harness.require_weir(), f"{folder}/weir-{node}", [f"node.id={node}", lab.QUICK_DELETE])
         if nodes:
-            broker.join = ("--join", f"localhost:{nodes[0].port}")
+            broker.arguments = ("--join", f"localhost:{nodes[0].port}")
         nodes.append(broker)
         broker.start()
 
@@ -67,15 +61,11 @@ def start_kafka(folder, nodes):
 
 
 def wait_for_cluster(bench, nodes):
-    deadline = time.monotonic() + 120
-    for broker in nodes:
-        while True:
-            assert time.monotonic() < deadline, f"the {broker.name} cluster did not start"
-            if lab.harness.serves(broker.port):
-                with bench.wire.connect(broker) as connection:
-                    if len(connection.call("Metadata", 12, {"Topics": []})["Brokers"]) == len(NODES):
-                        break
-            time.sleep(0.2)
+    def knows_all(broker):
+        with bench.wire.connect(broker) as connection:
+            return len(connection.call("Metadata", 12, {"Topics": []})["Brokers"]) == len(NODES)
+
+    eventually(lambda: all(map(knows_all, nodes)), what=f"the {nodes[0].name} cluster to start", ignoring=ConnectionError)
 
 
 def create_topics(bench, nodes):

@@ -8,78 +8,52 @@ CPU time and peak memory are those of a `weir sql run` process; the broker is no
 """
 
 import argparse
-import importlib
-import re
-import signal
+import contextlib
 import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parent / "nexmark"))
-engines = importlib.import_module("engine")
-topics = importlib.import_module("topics")
+HERE = Path(__file__).resolve().parent
+sys.path[:0] = [str(HERE.parent), str(HERE / "nexmark")]
 
-SECONDS_MAX = 1800
+from engine import Engine, cpu_seconds, peak_mib  # noqa: E402
+from support.server import ROOT  # noqa: E402
+from support.waiting import Failure  # noqa: E402
+from topics import Broker  # noqa: E402
+
 LINES_PER_CALL = 1_000_000
 KEY_STEP = 2_654_435_761  # a prime, so that multiples of it visit every key once, in scattered order
 
 
-class Engine:
-    """A `weir sql run` process with one view named `result`. Its state is kept across restarts."""
+class LimitedEngine(Engine):
+    def __init__(self, broker, text, memory_max):
+        super().__init__(broker, text, [f"weir.sql.memory.max={memory_max}", "weir.sql.memory.budget=0"])
 
-    def __init__(self, broker, name, text, memory_max):
-        self.folder = broker.work / name
-        self.folder.mkdir()
-        (self.folder / "view.sql").write_text(text)
-        self.port = topics.nodes.free_ports(2)
-        self.command = [topics.WEIR, "sql", "run", self.folder / "view.sql", "--state-dir", self.folder / "state"]
-        self.command += ["--bootstrap-server", f"127.0.0.1:{broker.port}", "--http", f"127.0.0.1:{self.port}"]
-        for option in (f"postgres.listener=127.0.0.1:{self.port + 1}", f"sql.memory.max={memory_max}", "sql.memory.budget=0"):
-            self.command += ["--override", f"weir.{option}"]
-
-    def __enter__(self):
-        with open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
-        return self
-
-    def __exit__(self, *_):
-        self.process.terminate()
-        self.process.wait()
-
-    def metrics(self):
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    @contextlib.contextmanager
+    def running(self):
+        self.launch()
         try:
-            with opener.open(f"http://127.0.0.1:{self.port}/metrics", timeout=SECONDS_MAX) as response:
-                text = response.read().decode()
-        except OSError:
-            return {}
-        return {name: int(value) for name, value in re.findall(r'^weir_view_(\w+)\{name="result".*\} (\d+)$', text, re.MULTILINE)}
-
-    def wait(self, metric, value, interval=0.1):
-        """Waits until a metric of the view has reached `value`, and returns all of its metrics."""
-        deadline = time.monotonic() + SECONDS_MAX
-        while (metrics := self.metrics()).get(metric, -1) < value:
-            log = (self.folder / "log").read_text()
-            if self.process.poll() is not None or time.monotonic() > deadline or "has stopped" in log:
-                raise topics.nodes.Failure(f"the view did not reach {metric} = {value}:\n{log[-1500:]}")
-            time.sleep(interval)
-        return metrics
+            yield
+        except Failure:
+            print(self.log_tail(), file=sys.stderr)
+            raise
+        finally:
+            self.stop()
 
     def cpu_seconds(self):
-        return engines.cpu_seconds(self.process.pid)
+        return cpu_seconds(self.process.pid)
 
-    def restart(self, rows):
+    def measure_restart(self, rows):
         """Prints how long a start takes until the view has `rows` rows."""
         began = time.monotonic()
-        with self:
+        with self.running():
             self.wait("rows", rows, interval=0.02)
             print(
                 f"  restart: {time.monotonic() - began:.2f} s, {self.cpu_seconds():.2f} CPU s, "
-                f"peak {engines.peak_mib(self.process.pid)} MiB"
+                f"peak {peak_mib(self.process.pid)} MiB"
             )
 
 
@@ -95,24 +69,24 @@ def measure_groups(broker, groups, updates, memory_max):
     broker.create_topic(topic)
     text = f"""CREATE SOURCE events (k bigint, v bigint) WITH (topic = '{topic}');
         CREATE MATERIALIZED VIEW result AS SELECT k, count(*) AS n, sum(v) AS total FROM events GROUP BY k"""
-    engine = Engine(broker, topic, text, memory_max)
+    engine = LimitedEngine(broker, text, memory_max)
     print(f"{groups:,} groups, " + (f"limit {memory_max >> 20} MiB" if memory_max else "no limit"))
     rates = []
     for title, count in (("insert", groups), ("update", updates)):
         # The records are produced first, so that the engine reads a backlog.
         if title == "update":
-            engine.restart(groups)
+            engine.measure_restart(groups)
         produce(broker, topic, count, lambda i: f'{{"k":{i * KEY_STEP % groups},"v":{i % 100}}}')
-        with engine:
+        with engine.running():
             engine.wait("rows", 0 if title == "insert" else groups, interval=0.02)
             cpu, began = engine.cpu_seconds(), time.monotonic()
             metrics = engine.wait("records_total", count)
             rates.append(count / max(engine.cpu_seconds() - cpu, 0.01))
             if metrics["rows"] != groups:
-                raise topics.nodes.Failure(f"the view has {metrics['rows']} rows")
+                raise Failure(f"the view has {metrics['rows']} rows")
             print(
                 f"  {title}: {rates[-1]:,.0f} records per CPU second, {time.monotonic() - began:.1f} s, "
-                f"peak {engines.peak_mib(engine.process.pid)} MiB, state {metrics['state_bytes'] >> 20} MiB, "
+                f"peak {peak_mib(engine.process.pid)} MiB, state {metrics['state_bytes'] >> 20} MiB, "
                 f"spilled {metrics['spilled_bytes'] >> 20} MiB"
             )
     return rates
@@ -132,12 +106,12 @@ def restart(broker, options):
     text = """CREATE SOURCE events (k bigint, v bigint) WITH (topic = 'ordered');
         CREATE MATERIALIZED VIEW result AS SELECT k, sum(step) AS span
         FROM (SELECT k, v - lag(v) OVER (PARTITION BY k ORDER BY v) AS step FROM events) AS steps GROUP BY k"""
-    engine = Engine(broker, "ordered", text, 0)
+    engine = LimitedEngine(broker, text, 0)
     print(f"{options.rows:,} rows of ordered state")
-    with engine:
+    with engine.running():
         metrics = engine.wait("records_total", options.rows)
         print(f"  build: {engine.cpu_seconds():.2f} CPU s, state {metrics['state_bytes'] >> 20} MiB")
-    engine.restart(metrics["rows"])
+    engine.measure_restart(metrics["rows"])
 
 
 def main():
@@ -147,17 +121,13 @@ def main():
     parser.add_argument("--limit-mib", type=int, default=256)
     parser.add_argument("--rows", type=int, default=1_000_000, help="of ordered state")
     options = parser.parse_args()
-    (topics.ROOT / "build").mkdir(exist_ok=True)
+    (ROOT / "build").mkdir(exist_ok=True)
     # /tmp may be in memory.
-    with tempfile.TemporaryDirectory(prefix="bench-state-", dir=topics.ROOT / "build") as work:
-        broker = topics.nodes.Node(topics.WEIR, Path(work), ["weir.flush.on.ack=false"])
-        try:
-            broker.start()
-            for case in (restart, spill):
-                if options.only in (None, case.__name__):
-                    case(broker, options)
-        finally:
-            broker.stop(signal.SIGTERM)
+    with tempfile.TemporaryDirectory(prefix="bench-state-", dir=ROOT / "build") as work, Broker(work) as broker:
+        broker.start()
+        for case in (restart, spill):
+            if options.only in (None, case.__name__):
+                case(broker, options)
 
 
 if __name__ == "__main__":

@@ -20,8 +20,12 @@ import tempfile
 import threading
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.path.insert(0, os.path.join(ROOT, "tests"))
+
+from support.ports import free_ports  # noqa: E402
+
 PEER = os.path.join(ROOT, "tests", "peers", "kafka")
-KAFKA_PORT, PROXY_PORT = 39392, 39399
+KAFKA_PORT, PROXY_PORT = free_ports(2), free_ports(1)
 FRAME_MAX = 3000
 KEEP = 2
 PRODUCE = 0

@@ -1,53 +1,49 @@
-"""A broker whose topics hold NEXMark events. Its data is kept in the build directory between runs."""
+"""A broker whose topics hold NEXMark events."""
 
-import importlib.util
+import hashlib
 import os
 import shutil
-import signal
 import subprocess
 from pathlib import Path
 
 import queries
+from support.downloads import install_once
+from support.node import Node
+from support.server import ROOT, weir_program
 
 HERE = Path(__file__).resolve().parent
-ROOT = HERE.parents[2]
 BUILD = Path(os.environ.get("WEIR_NEXMARK_DIR", ROOT / "build/bench/nexmark"))
-WEIR = os.path.abspath(os.environ.get("WEIR", ROOT / "build/release/weir"))
+WEIR = weir_program()
 PARTITIONS = 4
 
-_spec = importlib.util.spec_from_file_location("streaming_node", ROOT / "tests/streaming/node.py")
-nodes = importlib.util.module_from_spec(_spec)
-_spec.loader.exec_module(nodes)
+
+def generator():
+    """Builds the event generator once for each version of its source, and returns its directory."""
+
+    def build(home):
+        shutil.copytree(HERE / "generator", home)
+        subprocess.run(["cargo", "build", "--quiet", "--release", "--target-dir", "target"], cwd=home, check=True)
+
+    source = b"".join((HERE / "generator" / name).read_bytes() for name in ("Cargo.toml", "src/main.rs"))
+    return install_once(f"nexmark-{hashlib.sha256(source).hexdigest()[:12]}", build)
 
 
 def generate(events, rate):
     """Returns one file of JSON lines for each partition. `rate` is in events per second of event time."""
-    folder = BUILD / f"events-{events}-{rate}"
-    if not folder.exists():
-        shutil.copytree(HERE / "generator", BUILD / "generator", dirs_exist_ok=True)
-        partial = BUILD / "partial"
-        partial.mkdir(exist_ok=True)
-        arguments = [partial, str(PARTITIONS), str(events), str(rate)]
-        subprocess.run(["cargo", "run", "--quiet", "--release", "--", *arguments], cwd=BUILD / "generator", check=True)
-        partial.rename(folder)
+    home = generator()
+
+    def write(folder):
+        folder.mkdir()
+        subprocess.run([home / "target/release/nexmark-events", folder, str(PARTITIONS), str(events), str(rate)], check=True)
+
+    folder = install_once(f"{home.name}-{events}-{rate}", write)
     return [folder / str(partition) for partition in range(PARTITIONS)]
 
 
-class Broker(nodes.Node):
-    def __init__(self):
-        (BUILD / "broker").mkdir(parents=True, exist_ok=True)
-        super().__init__(WEIR, BUILD / "broker", ["weir.flush.on.ack=false"])
-
-    def __enter__(self):
-        self.start()
-        return self
-
-    def __exit__(self, *_):
-        self.stop(signal.SIGTERM)
-
-    @property
-    def bootstrap(self):
-        return f"127.0.0.1:{self.port}"
+class Broker(Node):
+    def __init__(self, work):
+        Path(work).mkdir(parents=True, exist_ok=True)
+        super().__init__(WEIR, work, ["weir.flush.on.ack=false"])
 
     def load(self, topic, partitions):
         """Creates the topic unless an earlier run did. `partitions` is a function that returns one file for each partition."""
@@ -68,8 +64,8 @@ class Broker(nodes.Node):
 
     def load_lines(self, topic, lines):
         def write():
-            (BUILD / "lines").write_text("".join(line + "\n" for line in lines))
-            return [BUILD / "lines"]
+            (self.work / "lines").write_text("".join(line + "\n" for line in lines))
+            return [self.work / "lines"]
 
         return self.load(topic, write)
 

@@ -1,15 +1,15 @@
 """An embedded Apache Flink that runs SQL scripts. Its libraries come from Maven and are kept in the user's cache."""
 
 import hashlib
-import os
 import re
 import select
 import subprocess
 import tempfile
 from pathlib import Path
 
+from support.downloads import install_once
+
 HERE = Path(__file__).resolve().parent
-CACHE = Path(os.environ.get("XDG_CACHE_HOME", Path.home() / ".cache")) / "weir"
 SCRIPT_SECONDS_MAX = 600
 
 
@@ -20,11 +20,13 @@ class FlinkError(Exception):
 def installed():
     """Returns the class path."""
     digest = hashlib.sha256((HERE / "pom.xml").read_bytes() + (HERE / "SqlScripts.java").read_bytes()).hexdigest()[:12]
-    home = CACHE / f"flink-{digest}"
-    if not (home / "SqlScripts.class").exists():
+
+    def install(home):
         goal = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
         subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", goal, f"-DoutputDirectory={home}"], check=True)
         subprocess.run(["javac", "-cp", f"{home}/*", "-d", home, HERE / "SqlScripts.java"], check=True)
+
+    home = install_once(f"flink-{digest}", install)
     return f"{home}:{home}/*"
 
 
