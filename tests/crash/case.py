@@ -3,10 +3,10 @@
 CASES = []
 
 
-def case(limit, smoke=None):
-    """`limit` in seconds of one round; `smoke` is the number of rounds in the short run, None: not in it."""
+def case(smoke=None):
+    """`smoke` is the number of rounds in the short run, None: not in it."""
     def mark(function):
-        function.limit, function.smoke = limit, smoke
+        function.smoke = smoke
         CASES.append(function)
         return function
     return mark

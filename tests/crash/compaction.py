@@ -9,6 +9,7 @@ import time
 import protocol
 from case import case
 from protocol import Connection, Gone
+from support.waiting import WAIT_SECONDS, eventually
 
 KEYS = 300
 SEGMENT = 1 << 20
@@ -40,7 +41,7 @@ class Table(threading.Thread):
             self.possible.setdefault(key, [None]).append(value)
         values = [None if value is None else b"%d " % value + b"x" * 500 for _, value in rows]
         data = protocol.batch(values, keys=[b"%d" % key for key, _ in rows])
-        if connection.produce("table", [(0, data)])[0][1]:
+        if connection.produce("table", [(0, data)], timeout=10_000)[0][1]:  # times out on a full disk
             time.sleep(0.05)
             return
         for key, value in rows:  # the last of duplicate keys wins
@@ -66,7 +67,7 @@ class Table(threading.Thread):
     def check(self):
         """Pauses the writer, verifies the whole table, and returns the number of records."""
         self.held.set()
-        assert self.resting.wait(30), "the writer did not pause"
+        assert self.resting.wait(WAIT_SECONDS), "the writer did not pause"
         connection = Connection(self.port)
         at, end = (connection.offsets("table", [0], which)[0][1] for which in (-2, -1))
         found, count = {}, 0
@@ -97,12 +98,19 @@ def marked(broker):
     return {name.rsplit(".", 1)[1] for name in names}
 
 
-def goes_on(broker, seconds=60):
+def pause_if_compacting(broker):
+    if marked(broker):
+        broker.pause()
+        if marked(broker):
+            return True
+        broker.resume()
+    return False
+
+
+def goes_on(broker):
     """Waits until two more compaction passes have completed."""
-    before, until = broker.metric("weir_cleaner_passes_total"), time.monotonic() + seconds
-    while broker.metric("weir_cleaner_passes_total") < before + 2:
-        assert time.monotonic() < until, f"compaction did not run: {broker.last_words()}"
-        time.sleep(0.05)
+    before = broker.metric("weir_cleaner_passes_total")
+    eventually(lambda: broker.metric("weir_cleaner_passes_total") >= before + 2, what="two compaction passes")
 
 
 def begin(context, broker):
@@ -123,17 +131,17 @@ def begin(context, broker):
     return table
 
 
-@case(limit=30, smoke=2)
+@case(smoke=2)
 def kill_while_compacting(context):
     """kill -9 during compaction: the table keeps the last values, and compaction resumes."""
     broker = context.broker(os.path.join(context.folder, "data"), settings(30))
     table = begin(context, broker)
     chance, seen = random.Random(context.seed), {"cleaned": 0, "swap": 0}
-    for _ in range(context.rounds):
-        until = time.monotonic() + 20
-        while not marked(broker) and time.monotonic() < until:
-            pass
-        time.sleep(chance.choice((0, chance.random() * 0.01, chance.random() * 0.2)))
+    for number in range(context.rounds):
+        eventually(lambda: pause_if_compacting(broker), what="a compaction in progress", poll_seconds=(0.005, 0.005))
+        if number % 3:  # these kills hit a later step
+            broker.resume()
+            time.sleep(chance.random() * chance.choice((0.01, 0.2)))
         broker.kill()
         for kind in marked(broker):
             seen[kind] += 1
@@ -143,33 +151,38 @@ def kill_while_compacting(context):
         goes_on(broker)
     assert sum(seen.values()) > 0, "no kill interrupted compaction"
     count = table.check()
-    assert broker.stop() == 0 and "cannot compact" not in broker.log(), broker.last_words()
+    assert broker.stop() == 0 and "cannot compact" not in broker.log, broker.log_tail()
     return (
         f"{context.rounds} kills, {seen['cleaned']} with a segment being written, {seen['swap']} with one being "
         f"exchanged; {table.acknowledged} written, {count} left, 0 lost"
     )
 
 
-@case(limit=180)
+@case()
 def disk_full_while_compacting(context):
     """The disk fills during compaction: no record is lost, and compaction resumes automatically when space is freed."""
     disk = context.disk(256)
     broker = context.broker(os.path.join(disk.place, "data"), [*settings(6), "weir.disk.reserve.bytes.max=0"])
     table = begin(context, broker)
-    until = time.monotonic() + 60
-    while True:
+
+    def fill_during_compaction():
+        """Returns the ballast file, or None if the pass needed no more space."""
+        if not pause_if_compacting(broker):
+            return None
         ballast = disk.fill()
-        time.sleep(1)
-        if "cannot compact" in broker.log():
-            break
-        assert time.monotonic() < until, "compaction was never short of space"
-        os.unlink(ballast)  # compaction was idle at that moment
-        time.sleep(1)
+        broker.resume()
+        time.sleep(1)  # the length of the fault
+        if "cannot compact" in broker.log:
+            return ballast
+        os.unlink(ballast)
+        return None
+
+    ballast = eventually(fill_during_compaction, what="compaction runs out of space")
     table.check()
     os.unlink(ballast)
     goes_on(broker)
     table.check()
-    assert broker.alive() and "offline" not in broker.log(), broker.last_words()
+    assert broker.is_alive() and "offline" not in broker.log, broker.log_tail()
     broker.kill()
     disk.cut_power()
     disk.restart()

@@ -4,16 +4,17 @@ Every partition has one idempotent producer that writes the numbers 0, 1, 2, ...
 a gap, a repetition or another order cannot hide. Names of anomalies are Jepsen's: lost-write, duplicate, inconsistent-offsets.
 """
 
+import contextlib
 import random
 import threading
 import time
 
 import protocol
 from protocol import Connection, Gone
+from support.waiting import WAIT_SECONDS, eventually
 
 WINDOW = 3             # requests in flight of one producer
 BATCH_MAX = 6          # records of one batch
-ANSWER_MAX = 12        # seconds that a request may take
 
 
 class Batch:
@@ -35,18 +36,28 @@ class Book:
         # A power cut silences a machine. FS_IOC_SHUTDOWN does not: the broker goes on, and ext4 lets a sync succeed that was under
         # way, though what it should have written is lost. What is heard from then on counts for nothing.
         self.power_is_off = threading.Event()
+        self.power_cuts = 0
+        self.full_speed = threading.Event()
+
+    def restore_power(self):
+        self.power_cuts += 1
+        self.power_is_off.clear()
+
+    def lost_power_since(self, power_cuts):
+        """A slow client can read a response of the old broker after the power has returned."""
+        return self.power_is_off.is_set() or self.power_cuts != power_cuts
 
     def total(self):
         return sum(self.acknowledged)
 
 
 class Producer(threading.Thread):
-    def __init__(self, book, mine, port, seed, value_bytes, pause=0.0):
+    def __init__(self, book, mine, port, seed, value_bytes, pause):
         super().__init__(daemon=True)
         self.book, self.mine, self.port, self.pause = book, list(mine), port, pause
         self.random, self.value_bytes = random.Random(seed), value_bytes
         self.identity = None
-        self.connection = None
+        self.connection, self.power_cuts = None, 0
         self.timed_out = {}                    # partition: the first records of batches of which nobody knows whether they are stored
         self.stopping = threading.Event()
         self.resting = threading.Event()       # acknowledges a pause
@@ -59,7 +70,8 @@ class Producer(threading.Thread):
     def connect(self):
         while not self.stopping.is_set():
             try:
-                self.connection = Connection(self.port, ANSWER_MAX)
+                self.power_cuts = self.book.power_cuts
+                self.connection = Connection(self.port)
                 if self.identity is None:
                     error, identity = self.connection.init_producer()
                     if error:
@@ -88,7 +100,7 @@ class Producer(threading.Thread):
 
     def answer(self):
         _, reader = self.connection.receive()
-        if self.book.power_is_off.is_set():
+        if self.book.lost_power_since(self.power_cuts):
             time.sleep(0.01)
             raise Gone("it was heard after the power was cut")
         return reader
@@ -155,16 +167,16 @@ class Producer(threading.Thread):
                 time.sleep(0.005)
                 continue
             self.resting.clear()
+            waiting = []
             try:
-                while len(flying) < WINDOW and not self.held.is_set():
+                while not flying or (len(flying) < WINDOW and not self.held.is_set()):
                     flying.append(self.compose())
                     self.send(flying[-1])
                 reader = self.answer()
                 failed = self.account(flying[0], reader)
                 flying.pop(0)
                 if not failed:
-                    if self.pause:
-                        time.sleep(self.pause)
+                    self.book.full_speed.wait(self.pause)
                     continue
                 waiting = [batch for batch, _ in failed]
                 while flying:     # later batches of these partitions are refused too
@@ -174,7 +186,7 @@ class Producer(threading.Thread):
             except Gone:
                 if not self.connect():
                     return
-                waiting = [batch for request in flying for batch in request]
+                waiting += [batch for request in flying for batch in request]
             flying = []
             if self.settle(waiting):
                 return
@@ -196,14 +208,15 @@ class Committer(threading.Thread):
         while not self.stopping.is_set():
             try:
                 if connection is None:
-                    connection = Connection(self.port, ANSWER_MAX)
+                    power_cuts = self.book.power_cuts
+                    connection = Connection(self.port)
                     for group in self.groups:
                         connection.find_coordinator(group)
                 for group in self.groups:
                     self.tried[group] += 1
                     wanted = self.tried[group]
                     errors = connection.commit(group, self.topic, {0: wanted, 1: wanted})
-                    if self.book.power_is_off.is_set():
+                    if self.book.lost_power_since(power_cuts):
                         raise Gone("it was heard after the power was cut")
                     if any(errors.values()):
                         for error in errors.values():
@@ -216,24 +229,18 @@ class Committer(threading.Thread):
                 connection = None
                 time.sleep(0.02)
 
-    def check(self, port, until):
+    def check(self, port):
         """Anomalies of positions, read from the broker."""
         wrong = []
         for group in self.groups:
             low = self.acknowledged[group]
-            while True:
-                try:
-                    connection = Connection(port)
+
+            def read(group=group):
+                with contextlib.closing(Connection(port)) as connection:
                     connection.find_coordinator(group)
                     found = connection.committed(group, self.topic, [0, 1])
-                    connection.close()
-                    if not any(error for _, error in found.values()):
-                        break
-                except Gone:
-                    pass
-                if time.monotonic() > until:
-                    return wrong + [f"group {group}: its position cannot be read"]
-                time.sleep(0.05)
+                return not any(error for _, error in found.values()) and found
+            found = eventually(read, what=f"the committed offsets of {group}", ignoring=Gone)
             high = self.tried[group]     # commits go on meanwhile
             for partition, (offset, _) in found.items():
                 if not low <= max(offset, 0) <= high:
@@ -242,7 +249,7 @@ class Committer(threading.Thread):
 
 
 class Load:
-    def __init__(self, topic, partitions, port, seed, producers=4, value_bytes=160, pause=0.0):
+    def __init__(self, topic, partitions, port, seed, producers=4, value_bytes=160, pause=0.05):
         self.book = Book(topic, partitions)
         self.producers = [Producer(self.book, range(index, partitions, producers), port, f"{seed}-{index}", value_bytes, pause)
                           for index in range(producers)]
@@ -253,15 +260,30 @@ class Load:
         for thread in [*self.producers, self.committer]:
             thread.start()
 
-    def hold(self, until):
-        """Lets what is under way end and sends nothing more; False when it does not end in time."""
+    @contextlib.contextmanager
+    def at_full_speed(self):
+        """Outside this block, the producers pause after each response."""
+        self.book.full_speed.set()
+        try:
+            yield
+        finally:
+            self.book.full_speed.clear()
+
+    def await_progress(self, count=1):
+        """Waits until `count` more records are acknowledged."""
+        wanted = self.book.total() + count
+        while (before := self.book.total()) < wanted:
+            eventually(lambda: self.ended_early() or self.book.total() > before, what="an acknowledgement")
+            assert not self.ended_early(), f"a producer gave up: {self.book.anomalies}"
+
+    def await_commits(self):
+        eventually(lambda: all(self.committer.acknowledged.values()), what="each group commits an offset")
+
+    def hold(self):
+        """Lets what is under way end and sends nothing more."""
         for producer in self.producers:
             producer.held.set()
-        for producer in self.producers:
-            while producer.is_alive() and not producer.resting.wait(0.05):
-                if time.monotonic() > until:
-                    return False
-        return True
+        eventually(lambda: all(one.resting.is_set() or not one.is_alive() for one in self.producers), what="the producers pause")
 
     def go_on(self):
         for producer in self.producers:
@@ -273,26 +295,26 @@ class Load:
             producer.stop()
         self.committer.stopping.set()
         for thread in [*self.producers, self.committer]:
-            thread.join(ANSWER_MAX + 5)
+            thread.join(WAIT_SECONDS)
 
     def ended_early(self):
         return any(not producer.is_alive() and not producer.stopping.is_set() for producer in self.producers)
 
 
-def check_log(book, port, since, until):
+def check_log(book, port, since):
     """Reads every partition from `since` (changed in place) to its end; (records read, anomalies)."""
     acknowledged = list(book.acknowledged)     # before reading: more may come meanwhile
     wrong, count = [], 0
     connection = Connection(port)
     ends = {}
     left = set(range(book.partitions))
-    while left:
-        if time.monotonic() > until:
-            return count, wrong + [f"{len(left)} partitions could not be read in time"]
+
+    def read_more():
+        nonlocal count
+        before = count, len(left)
         found = connection.fetch(book.topic, {partition: since[partition] for partition in sorted(left)})
         for partition, (error, high, data) in found.items():
             if error in protocol.RETRIABLE:
-                time.sleep(0.01)
                 continue
             if error:
                 wrong.append(f"partition {partition}: fetch at {since[partition]} answers error {error}; {acknowledged[partition]} were acknowledged")
@@ -316,5 +338,8 @@ def check_log(book, port, since, until):
                 if high < acknowledged[partition]:
                     wrong.append(f"lost-write: partition {partition} ends at {high}; {acknowledged[partition]} were acknowledged")
                 left.discard(partition)
+        return (count, len(left)) != before
+    while left:
+        eventually(read_more, what=f"records of {len(left)} partitions")
     connection.close()
     return count, wrong

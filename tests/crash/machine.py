@@ -1,19 +1,24 @@
 """The broker as a process, and disks that can be cut off from power, filled and taken away."""
 
+import contextlib
+import ctypes
 import errno
 import fcntl
+import json
 import os
-import random
 import shutil
 import signal
-import socket
 import struct
 import subprocess
 import sys
 import time
 
 from protocol import Connection, Gone
+from support.ports import free_ports
+from support.server import PORTS_PER_NODE, ROOT, Server, serve_command, weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
+CLONE_NEWNS = 0x20000
 FS_IOC_SHUTDOWN = 0x8004587D
 GOINGDOWN_DEFAULT, GOINGDOWN_LOGFLUSH, GOINGDOWN_NOLOGFLUSH = 0, 1, 2
 
@@ -24,79 +29,51 @@ class Skip(Exception):
 
 def require_weir():
     """The program that is tested, $WEIR or the release build: else ends with a sentence."""
-    root = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-    program = os.path.abspath(os.environ.get("WEIR") or os.path.join(root, "build", "release", "weir"))
+    program = weir_program()
     if not os.access(program, os.X_OK):
         print(f"there is no {program}: build it with ./dev build release, or set WEIR to the program", file=sys.stderr)
         sys.exit(2)
     return program
 
 
-def free_port():
-    """A free port below the range from which the kernel gives out ports of its own, with two free ones behind it."""
-    for _ in range(200):
-        first = random.randrange(20000, 32000)
-        try:
-            for port in range(first, first + 3):
-                with socket.socket() as probe:
-                    probe.bind(("127.0.0.1", port))
-            return first
-        except OSError:
-            continue
-    raise RuntimeError("no free ports")
+def write_results(suite, results):
+    """Replaces build/SUITE/results.json atomically, because runs can overlap."""
+    partial = ROOT / "build" / suite / f"results.{os.getpid()}"
+    partial.parent.mkdir(parents=True, exist_ok=True)
+    partial.write_text(json.dumps(results, indent=1))
+    partial.replace(partial.with_suffix(".json"))
 
 
-class Broker:
+class Broker(Server):
     def __init__(self, program, data, log_path, settings=(), directories=None):
-        self.program, self.data, self.log_path = program, data, log_path
-        self.settings = list(settings)
+        super().__init__(log_path)
+        self.program, self.data = program, data
+        self.settings = ["log.retention.ms=-1", *settings]
         if directories:
             self.settings.append("log.dirs=" + ",".join(directories))
-        self.port = free_port()
-        self.process = None
+        self.port = free_ports(PORTS_PER_NODE + 1)
+        self.spare_port = self.port + PORTS_PER_NODE
 
-    def command(self):
-        line = [self.program, "serve", "--port", str(self.port), "--override", f"weir.http.listener=127.0.0.1:{self.port + 2}"]
-        if self.data:
-            line += ["--data-dir", self.data]
-        for setting in self.settings:
-            line += ["--override", setting]
-        return line
+    def command_line(self):
+        return serve_command(self.port, data=self.data, overrides=self.settings, weir=self.program)
 
-    def start(self, limit=60):
+    def is_ready(self):
+        with contextlib.suppress(Gone), contextlib.closing(Connection(self.port)) as connection:
+            return connection.api_versions() == 0
+        return False
+
+    def start(self):
         """Starts it and returns the seconds until it answers."""
         began = time.monotonic()
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-        while True:
-            try:
-                connection = Connection(self.port, 5)
-                error = connection.api_versions()
-                connection.close()
-                if error == 0:
-                    return time.monotonic() - began
-            except Gone:
-                pass
-            if self.process.poll() is not None:
-                raise AssertionError(f"the broker ended while starting (exit code {self.process.returncode}): {self.last_words()}")
-            if time.monotonic() - began > limit:
-                raise AssertionError(f"the broker does not answer after {limit} s: {self.last_words()}")
-            time.sleep(0.005)
+        super().start()
+        return time.monotonic() - began
 
-    def await_topic(self, topic, partitions, limit=60):
+    def await_topic(self, topic, partitions):
         """Until every partition has a leader that answers."""
-        until = time.monotonic() + limit
-        while True:
-            try:
-                connection = Connection(self.port)
-                found = connection.offsets(topic, range(partitions))
-                connection.close()
-                if len(found) == partitions and not any(error for error, _ in found.values()):
-                    return
-            except Gone:
-                pass
-            assert time.monotonic() < until, f"{topic} is not served after {limit} s: {self.last_words()}"
-            time.sleep(0.01)
+        def errors():
+            with contextlib.closing(Connection(self.port)) as connection:
+                return [error for error, _ in connection.offsets(topic, range(partitions)).values()]
+        eventually(errors, [0] * partitions, what=f"{topic} is served", ignoring=Gone)
 
     def make_topic(self, topic, partitions=1, **configs):
         connection = Connection(self.port)
@@ -105,23 +82,8 @@ class Broker:
         assert error in (0, 36), f"CreateTopics {topic}: error {error}"
         self.await_topic(topic, partitions)
 
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
-
     def kill(self):
-        if self.process is not None:
-            self.process.kill()
-            self.process.wait()
-
-    def stop(self, limit=60):
-        if self.alive():
-            self.process.send_signal(signal.SIGTERM)
-            try:
-                self.process.wait(limit)
-            except subprocess.TimeoutExpired:
-                self.kill()
-                raise AssertionError(f"the broker did not stop within {limit} s of SIGTERM") from None
-        return self.process.returncode if self.process else 0
+        self.stop(signal.SIGKILL)
 
     def memory_kib(self):
         with open(f"/proc/{self.process.pid}/status", encoding="ascii") as file:
@@ -129,28 +91,28 @@ class Broker:
 
     def metric(self, name):
         import urllib.request
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.port + 2}/metrics", timeout=10) as answer:
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.port + 2}/metrics", timeout=WAIT_SECONDS) as answer:
             for line in answer.read().decode().splitlines():
                 if line.split(" ")[0] == name:
                     return float(line.split(" ")[1])
         return None
 
-    def log(self):
-        try:
-            with open(self.log_path, encoding="utf-8", errors="replace") as file:
-                return file.read()
-        except OSError:
-            return ""
-
-    def last_words(self):
-        return " | ".join(self.log().splitlines()[-4:])
-
 
 def shell(*line):
-    done = subprocess.run(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, stdin=subprocess.DEVNULL)
+    done = subprocess.run(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=WAIT_SECONDS, stdin=subprocess.DEVNULL)
     if done.returncode:
         raise RuntimeError(f"{' '.join(line)}: {done.stdout.strip()[-300:]}")
     return done.stdout.strip()
+
+
+def isolate_mounts():
+    """Gives this process its own mount namespace, if it may mount at all. Call it before any thread starts.
+
+    Otherwise a concurrent test that creates a namespace would copy our mounts, and keep a disk mounted across its power failure.
+    """
+    if ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0:
+        # This fails in a chroot whose root is not a mount point.
+        subprocess.run(["mount", "--make-rprivate", "/"], stderr=subprocess.DEVNULL, check=False)
 
 
 def attach(image):
@@ -158,7 +120,7 @@ def attach(image):
     for number in range(64):
         node = f"/dev/loop{number}"
         try:
-            if not os.path.exists(node):
+            with contextlib.suppress(FileExistsError):
                 os.mknod(node, 0o660 | 0o060000, os.makedev(7, number))
             shell("losetup", node, image)
             return node
@@ -193,13 +155,14 @@ class Disk:
         os.unlink(probe)
 
     def mount(self):
-        self.device = attach(self.image)
+        device = attach(self.image)
         try:
-            shell("mount", "-t", "ext4", "-o", "noatime", self.device, self.place)
+            shell("mount", "-t", "ext4", "-o", "noatime", device, self.place)
+            self.device = device
         except RuntimeError as error:
-            shell("losetup", "-d", self.device)
-            self.device = None
             raise Skip(f"ext4 cannot be mounted here ({error})") from None
+        finally:
+            shell("losetup", "-d", device)    # deferred until the unmount, so a killed test leaks no device
 
     def cut_power(self):
         """From now on nothing reaches the disk, and what was not synced is gone at the next mount."""
@@ -216,15 +179,7 @@ class Disk:
     def unmount(self):
         if self.device is None:
             return
-        for attempt in range(100):
-            try:
-                shell("umount", self.place)
-                break
-            except RuntimeError:
-                if attempt == 99:
-                    raise
-                time.sleep(0.05)
-        shell("losetup", "-d", self.device)
+        eventually(lambda: shell("umount", self.place), "", what="no process uses the disk", ignoring=RuntimeError)
         self.device = None
 
     def restart(self):
@@ -254,7 +209,7 @@ class Disk:
     def destroy(self):
         try:
             self.unmount()
-        except RuntimeError as error:
+        except AssertionError as error:
             print(f"crash: {error}", flush=True)
         if os.path.exists(self.image):
             os.unlink(self.image)

@@ -10,6 +10,9 @@ import protocol
 from case import case
 from load import Load, check_log
 from protocol import Connection
+from support.waiting import eventually
+
+CONNECTIONS = "kafka_server_socketservermetrics_connection_count"
 
 
 def open_many(port, count, first_bytes):
@@ -32,11 +35,11 @@ def open_many(port, count, first_bytes):
     return made
 
 
-def latency_of(broker, seconds):
+def latency_of(broker, count):
     """Acknowledgement times of lone produces, sorted."""
-    connection = Connection(broker.port, 30)
-    times, until = [], time.monotonic() + seconds
-    while time.monotonic() < until:
+    connection = Connection(broker.port)
+    times = []
+    for _ in range(count):
         began = time.monotonic()
         error = connection.produce("well", [(0, protocol.batch([b"x" * 100]))])[0][1]
         assert error == 0, f"a well-behaved client is answered with error {error}"
@@ -45,33 +48,33 @@ def latency_of(broker, seconds):
     return sorted(times)
 
 
+def is_closed(link):
+    try:
+        return link.recv(1, socket.MSG_DONTWAIT | socket.MSG_PEEK) == b""
+    except OSError as error:
+        return not isinstance(error, BlockingIOError)
+
+
 def hostile(context, kind, first_bytes, share_closed):
     """5,000 such connections at once: memory bounded, others served; at least so many of a hundred are closed, or none."""
     count = 1000 if context.smoke else 5000
     broker = context.broker(os.path.join(context.folder, kind), ["connections.max.idle.ms=600000"])
     broker.start()
     broker.make_topic("well")
-    before = latency_of(broker, 0.5 if context.smoke else 1)
+    before = latency_of(broker, 100 if context.smoke else 1000)
     memory = broker.memory_kib()
     links = open_many(broker.port, count, first_bytes)
-    during = latency_of(broker, 1 if context.smoke else 3)
+    during = latency_of(broker, 200 if context.smoke else 3000)
     grown = broker.memory_kib() - memory
-    closed = 0
+    eventually(lambda: sum(map(is_closed, links)) * 100 >= share_closed * len(links), what=f"{share_closed}% of the connections are closed")
+    closed = sum(map(is_closed, links))
     for link in links:
-        link.setblocking(False)
-        try:
-            closed += link.recv(1) == b""
-        except BlockingIOError:
-            pass
-        except OSError:
-            closed += 1
         link.close()
-    time.sleep(0.5)
-    latency_of(broker, 0.5)
-    lines = broker.log().count("\n")
-    assert broker.alive(), broker.last_words()
+    eventually(lambda: broker.metric(CONNECTIONS) < count // 100, what="the broker closes its ends")
+    latency_of(broker, 100)
+    lines = broker.log.count("\n")
+    assert broker.is_alive(), broker.log_tail()
     assert grown <= 64 << 10, f"{len(links)} connections that {kind} cost {grown} KiB"
-    assert closed * 100 >= share_closed * len(links), f"only {closed} of {len(links)} were closed"
     assert share_closed or closed == 0, f"{closed} of {len(links)} were closed"
     assert lines < 400, f"{lines} log lines"
     p99 = [sample[len(sample) * 99 // 100] * 1000 for sample in (before, during)]
@@ -79,7 +82,7 @@ def hostile(context, kind, first_bytes, share_closed):
     return f"{len(links)} that {kind}: +{grown / len(links):.1f} KiB each, {closed} closed, {lines} log lines, lone produce p99 {p99[0]:.1f} -> {p99[1]:.1f} ms"
 
 
-@case(limit=60, smoke=1)
+@case(smoke=1)
 def hostile_connections(context):
     """5,000 connections that send nothing, half a frame, a 2 GiB length or garbage: closed or kept within limits, memory bounded, others served."""
     import struct
@@ -97,7 +100,7 @@ def hostile_connections(context):
     return "; ".join(said) if context.smoke else f"{len(said)} kinds, see above"
 
 
-@case(limit=60, smoke=1)
+@case(smoke=1)
 def idle_connections(context):
     """5,000 connections that have asked for ApiVersions, and were busy before, cost at most 25 KiB each."""
     count = 1000 if context.smoke else 5000
@@ -111,7 +114,6 @@ def idle_connections(context):
     made = [Connection(broker.port) for _ in range(count)]
     for connection in made:
         connection.api_versions()
-    time.sleep(0.5)
     fresh = (broker.memory_kib() - memory) / count
     big = protocol.batch([b"y" * 100_000])
     busy = made[:count // 10]
@@ -119,7 +121,7 @@ def idle_connections(context):
         for connection in busy:
             connection.produce("well", [(0, big)])
             connection.fetch("well", {0: 0}, 200_000)
-    time.sleep(11)                  # until idle buffers are given back
+    time.sleep(11)                  # longer than the idle time after which buffers are released
     for connection in busy[:50]:    # and they still work
         assert connection.api_versions() == 0
     after = (broker.memory_kib() - memory) / count
@@ -130,7 +132,7 @@ def idle_connections(context):
     return f"{count} idle connections: {fresh:.1f} KiB each; after a tenth was busy {after:.1f} KiB each, with up to {cache / 1048576:.0f} MiB of tail cache in it"
 
 
-@case(limit=60, smoke=None)
+@case(smoke=None)
 def few_descriptors(context):
     """300 descriptors for 200 busy partitions and as many clients as come: connections are refused, the logs go on, nothing is lost."""
     import resource
@@ -146,21 +148,20 @@ def few_descriptors(context):
     load = Load("load", 200, broker.port, context.seed)
     load.start()
     context.on_end(load.stop)
-    time.sleep(1)
-    links = open_many(broker.port, 400, lambda index: b"")
-    time.sleep(3)
-    during = load.book.total()
-    time.sleep(2)
-    assert broker.alive(), broker.last_words()
-    assert "offline" not in broker.log(), broker.last_words()
-    assert load.book.total() > during, f"nothing is acknowledged beside 400 connections: {broker.last_words()}"
+    load.await_commits()
+    with load.at_full_speed():
+        eventually(lambda: all(load.book.acknowledged), what="each partition has records")
+        links = open_many(broker.port, 400, lambda index: b"")
+        load.await_progress(100_000)
+    assert broker.is_alive(), broker.log_tail()
+    assert "offline" not in broker.log, broker.log_tail()
     for link in links:
         link.close()
-    assert load.hold(time.monotonic() + 30), "producers do not come to rest"
-    count, wrong = check_log(load.book, broker.port, [0] * 200, time.monotonic() + 60)
+    load.hold()
+    count, wrong = check_log(load.book, broker.port, [0] * 200)
     wrong += load.book.anomalies
     assert not wrong, wrong[:5]
     load.stop()
-    assert broker.stop() == 0, broker.last_words()
+    assert broker.stop() == 0, broker.log_tail()
     assert resource.getrlimit(resource.RLIMIT_NOFILE) == before
     return f"{load.book.total()} acknowledged, {count} read back, refusals by error code {load.book.refusals}; 400 connections tried beside"

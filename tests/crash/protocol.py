@@ -5,6 +5,8 @@ import socket
 import struct
 import time
 
+from support.waiting import WAIT_SECONDS
+
 NONE, OFFSET_OUT_OF_RANGE, UNKNOWN_TOPIC, REQUEST_TIMED_OUT = 0, 1, 3, 7
 STORAGE_ERROR, OUT_OF_ORDER_SEQUENCE, DUPLICATE_SEQUENCE, UNKNOWN_PRODUCER_ID = 56, 45, 46, 59
 # A client tries these again: LEADER_NOT_AVAILABLE, NOT_LEADER, REQUEST_TIMED_OUT, COORDINATOR_*, NOT_ENOUGH_REPLICAS*, STORAGE_ERROR
@@ -157,10 +159,10 @@ class Reader:
 
 
 class Connection:
-    def __init__(self, port, timeout=15):
+    def __init__(self, port):
         self.correlation = 0
         try:
-            self.socket = socket.create_connection(("127.0.0.1", port), timeout)
+            self.socket = socket.create_connection(("127.0.0.1", port), WAIT_SECONDS)
             self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         except OSError as error:
             raise Gone(str(error)) from None
@@ -211,14 +213,14 @@ class Connection:
         _, error, producer, epoch = reader.take("ihqh")
         return error, (producer, epoch)
 
-    def create_topic(self, name, partitions=1, timeout=10000, **configs):
+    def create_topic(self, name, partitions=1, timeout=WAIT_SECONDS * 1000, **configs):
         pairs = [string(key.replace("_", ".")) + string(str(value)) for key, value in configs.items()]
         topic = string(name) + struct.pack(">ih", partitions, 1) + array([]) + array(pairs)
         reader = self.call(19, 2, array([topic]) + struct.pack(">i?", timeout, False))
         reader.take("i")
         return reader.each(lambda r: (r.string(), r.take("h"), r.string()))[0][1]
 
-    def delete_topic(self, name, timeout=10000):
+    def delete_topic(self, name, timeout=WAIT_SECONDS * 1000):
         reader = self.call(20, 1, array([string(name)]) + struct.pack(">i", timeout))
         reader.take("i")
         return reader.each(lambda r: (r.string(), r.take("h")))[0][1]
@@ -244,7 +246,7 @@ class Connection:
             rows += [(index, error, base) for index, error, base, _, _ in parts]
         return rows
 
-    def produce(self, topic, batches, acks=-1, timeout=10000):
+    def produce(self, topic, batches, acks=-1, timeout=WAIT_SECONDS * 1000):
         return self.produce_answer(self.call(0, 7, self.produce_body(topic, batches, acks, timeout)))
 
     def fetch(self, topic, wanted, bytes_max=8 << 20):

@@ -10,6 +10,7 @@ from load import Load, check_log
 from protocol import Connection
 
 PARTITIONS = 100
+ROUND_RECORDS = (10_000, 35_000)    # written at full speed before a fault
 
 
 def admin_step(context, broker, number):
@@ -35,7 +36,7 @@ def check_topics(context, broker):
     return wrong
 
 
-def rounds_of_faults(context, broker, fault, first_wait=0.4):
+def rounds_of_faults(context, broker, fault):
     """Load goes on all the time; in each round `fault` strikes, the broker starts again, and everything new is read back."""
     broker.start()
     broker.make_topic("load", PARTITIONS)
@@ -45,32 +46,29 @@ def rounds_of_faults(context, broker, fault, first_wait=0.4):
     chance = random.Random(context.seed)
     slowest = 0.0
     for number in range(context.rounds):
-        before = load.book.total()
-        until = time.monotonic() + 20
-        while load.book.total() == before and time.monotonic() < until and not load.ended_early():
-            time.sleep(0.01)
-        assert not load.ended_early(), f"a producer gave up: {load.book.anomalies}"
-        assert load.book.total() > before, f"nothing is acknowledged in round {number}: {broker.last_words()}"
-        admin_step(context, broker, number)
-        time.sleep(first_wait + chance.random())
-        fault(chance, load)
+        load.await_commits()
+        with load.at_full_speed():
+            load.await_progress()
+            admin_step(context, broker, number)
+            load.await_progress(chance.randint(*ROUND_RECORDS))
+            fault(chance, load)
         slowest = max(slowest, broker.start())
         broker.await_topic("load", PARTITIONS)
-        count, wrong = check_log(load.book, broker.port, load.checked_offset, time.monotonic() + 60)
-        wrong += load.book.anomalies + load.committer.check(broker.port, time.monotonic() + 20) + check_topics(context, broker)
+        count, wrong = check_log(load.book, broker.port, load.checked_offset)
+        wrong += load.book.anomalies + load.committer.check(broker.port) + check_topics(context, broker)
         context.say(f"round {number + 1}: {load.book.total()} acknowledged, {count} read back, {len(wrong)} anomalies")
         assert not wrong, "; ".join(wrong[:8])
-    assert load.hold(time.monotonic() + 60), "producers do not come to rest"
+    load.hold()
     whole = [0] * PARTITIONS
-    count, wrong = check_log(load.book, broker.port, whole, time.monotonic() + 240)
+    count, wrong = check_log(load.book, broker.port, whole)
     assert not wrong and not load.book.anomalies, "; ".join((wrong + load.book.anomalies)[:8])
     load.stop()
-    assert broker.stop() == 0, f"the last stop was not clean: {broker.last_words()}"
+    assert broker.stop() == 0, f"the last stop was not clean: {broker.log_tail()}"
     return (f"{context.rounds} rounds, {load.book.total()} records acknowledged, {count} read back, 0 lost, 0 twice, "
             f"slowest start {slowest:.2f} s")
 
 
-@case(limit=30, smoke=3)
+@case(smoke=3)
 def kill_9(context):
     """kill -9 under load: nothing acknowledged is lost, twice or out of order; positions and topics hold."""
     broker = context.broker(os.path.join(context.folder, "data"))
@@ -80,7 +78,7 @@ def kill_9(context):
     return rounds_of_faults(context, broker, fault)
 
 
-@case(limit=40, smoke=1)
+@case(smoke=1)
 def power_cut(context):
     """A power cut under load, in flush mode (the default of topics with one replica): nothing acknowledged is lost."""
     disk = context.disk(2048)
@@ -93,7 +91,7 @@ def power_cut(context):
             disk.cut_power()
             time.sleep(chance.random() * 0.1)
             broker.kill()
-            load.book.power_is_off.clear()
+            load.book.restore_power()
         else:
             broker.kill()
             disk.cut_power()
@@ -101,7 +99,7 @@ def power_cut(context):
     return rounds_of_faults(context, broker, fault)
 
 
-@case(limit=40, smoke=5)
+@case(smoke=5)
 def power_cut_control(context):
     """The control: the same cut without fsync (weir.flush.on.ack=false) must lose something, or the test above proves nothing."""
     lost = 0
@@ -112,14 +110,16 @@ def power_cut_control(context):
         broker.make_topic("load", PARTITIONS)
         load = Load("load", PARTITIONS, broker.port, f"{context.seed}-{number}")
         load.start()
-        time.sleep(1)
-        disk.cut_power()
+        context.on_end(load.stop)
+        with load.at_full_speed():
+            load.await_progress(ROUND_RECORDS[1])
+            disk.cut_power()
         broker.kill()
         load.stop()
         disk.restart()
         broker.start()
         broker.await_topic("load", PARTITIONS)
-        _, wrong = check_log(load.book, broker.port, load.checked_offset, time.monotonic() + 60)
+        _, wrong = check_log(load.book, broker.port, load.checked_offset)
         missing = sum(max(0, acknowledged - there) for acknowledged, there in zip(load.book.acknowledged, load.checked_offset))
         broker.kill()
         context.give_up_disk(disk)
