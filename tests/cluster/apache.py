@@ -7,7 +7,7 @@ import subprocess
 from harness import CACHE, PEER
 from nodes import FIRST_NODES, Cluster, WeirCluster
 
-from tools import tool, until
+from tools import tool
 
 KAFKA_VERSION = "4.3.1"
 INTERNAL_PARTITIONS = 4  # of each coordinator's internal topic
@@ -23,6 +23,7 @@ class Apache:
             self.options = {"broker.session.timeout.ms": 3000, "broker.heartbeat.interval.ms": 500}
 
     def format(self, node, roles, controllers, *words):
+        node.is_weir = False
         listeners = {"broker": f"PLAINTEXT://{node.address}", "controller": controller_of(node, "CONTROLLER://")}
         own = ",".join(listeners[role] for role in roles)
         options = {
@@ -33,6 +34,7 @@ class Apache:
             "advertised.listeners": own,
             "controller.listener.names": "CONTROLLER",
             "log.dirs": node.data,
+            "log.retention.ms": -1,
             "log.cleaner.dedupe.buffer.size": 8 << 20,
             "offsets.topic.num.partitions": INTERNAL_PARTITIONS,
             "transaction.state.log.num.partitions": INTERNAL_PARTITIONS,
@@ -61,6 +63,8 @@ class Apache:
 class KafkaCluster(Cluster):
     """Combined broker and controller nodes. The first ones are voters from the start."""
 
+    starts_kafka = True
+
     def __init__(self, folder, is_short):
         self.apache = Apache(is_short)
         super().__init__(folder, is_short)
@@ -87,6 +91,8 @@ class KafkaCluster(Cluster):
 class MixedCluster(WeirCluster):
     """An Apache Kafka controller and broker, joined by a Weir broker."""
 
+    starts_kafka = True
+
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
         self.apache = Apache(is_short)
@@ -106,7 +112,6 @@ class MixedCluster(WeirCluster):
     def begin(self):
         self.start(self.controller, self.kafka)
         self.start(self.guest)
-        until("both brokers are unfenced", lambda: [broker["fenced"] for broker in self.picture()["brokers"]] == [False, False])
 
 
 def controller_of(node, scheme=""):

@@ -8,11 +8,11 @@ from apache import INTERNAL_PARTITIONS, MixedCluster
 from cases import case
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
+from support.waiting import WAIT_SECONDS, eventually
 
-from tools import partitions, tool, until
+from tools import partitions, tool
 
 PARTITIONS = 4
-PATIENCE = 60  # seconds, for one request
 
 
 def spread(cluster, topic, count, **configs):
@@ -20,7 +20,7 @@ def spread(cluster, topic, count, **configs):
     turns = [[cluster.kafka.id, cluster.guest.id], [cluster.guest.id, cluster.kafka.id]] * count
     new = NewTopic(topic, count, replica_assignment=turns[:count], config=configs)
     admin = AdminClient({"bootstrap.servers": cluster.kafka.address, **load.RECONNECT})
-    admin.create_topics([new])[topic].result(PATIENCE)
+    admin.create_topics([new])[topic].result(WAIT_SECONDS)
 
 
 def spread_coordinators(cluster):
@@ -62,8 +62,9 @@ def beside_kafka(cluster, is_short):
     writing.finish()
     for partition in range(PARTITIONS):
         name = f"numbers-{partition}"
-        until(
-            f"both replicas of {name} are identical", lambda one: log_of(cluster.kafka, one) == log_of(cluster.guest, one), name
+        eventually(
+            lambda one=name: log_of(cluster.kafka, one) == log_of(cluster.guest, one),
+            what=f"both replicas of {name} are identical",
         )
 
 
@@ -83,21 +84,23 @@ def transact(cluster, name):
     spread(cluster, name, 2)
     servers = {"bootstrap.servers": cluster.bootstrap(), **load.RECONNECT}
     producer = Producer({**servers, "transactional.id": name})
-    producer.init_transactions(PATIENCE)
+    producer.init_transactions(WAIT_SECONDS)
     reader = Consumer({**servers, "group.id": name, "enable.partition.eof": True})
     for number, end in enumerate([producer.commit_transaction, producer.abort_transaction] * 2):
         producer.begin_transaction()
         for partition in range(2):
             producer.produce(name, str(number).encode(), partition=partition)
-        producer.send_offsets_to_transaction([TopicPartition(name, 0, number)], reader.consumer_group_metadata(), PATIENCE)
-        end(PATIENCE)
-    position = reader.committed([TopicPartition(name, 0)], PATIENCE)[0].offset
+        producer.send_offsets_to_transaction([TopicPartition(name, 0, number)], reader.consumer_group_metadata(), WAIT_SECONDS)
+        end(WAIT_SECONDS)
+    position = reader.committed([TopicPartition(name, 0)], WAIT_SECONDS)[0].offset
     assert position == 2, f"{name}: the group is at {position}, expected 2"
     for partition in range(2):
         reader.assign([TopicPartition(name, partition, OFFSET_BEGINNING)])
         read = []
-        while (message := reader.poll(PATIENCE)) and not message.error():
-            read.append(int(message.value()))
+        # The end that a consumer sees excludes a transaction until its marker is written.
+        while (message := reader.poll(WAIT_SECONDS)) is not None and not (message.error() and 2 in read):
+            if not message.error():
+                read.append(int(message.value()))
         assert read == [0, 2], f"{name}-{partition} has {read}, [0, 2] were committed"
     reader.close()
 

@@ -7,10 +7,11 @@ import pages
 from apache import Apache, controller_of, properties_of
 from cases import case
 from certificates import make_certificates
-from harness import weir_program
 from nodes import WeirCluster
+from support.server import weir_program
+from support.waiting import eventually
 
-from tools import tool, until
+from tools import tool
 
 PARTITIONS = 4
 MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required"
@@ -18,6 +19,8 @@ MODULE = "org.apache.kafka.common.security.plain.PlainLoginModule required"
 
 class SecureMixedCluster(WeirCluster):
     """Controllers require client certificates, brokers and clients use SASL over TLS, and an authorizer enforces ACLs."""
+
+    starts_kafka = authenticates = True
 
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
@@ -64,6 +67,7 @@ class SecureMixedCluster(WeirCluster):
             "listeners": f"SASL_SSL://{self.guest.address}",
             "log.dirs": self.guest.data,
             "weir.http.listener": f"{self.guest.host}:{self.guest.port + pages.PORT}",
+            "weir.postgres.listener": f"{self.guest.host}:{self.guest.port + 3}",
         }
         with open(properties_of(self.guest), "w", encoding="utf-8") as file:
             file.writelines(f"{name}={value}\n" for name, value in (self.common_options() | own).items())
@@ -89,11 +93,11 @@ class SecureMixedCluster(WeirCluster):
 
     def command(self, node):
         if node is self.guest:
-            return [os.path.abspath(weir_program()), "serve", properties_of(node)]
+            return [weir_program(), "serve", properties_of(node)]
         return self.apache.command(node)
 
-    def way(self):
-        return [*super().way(), "--command-config", self.client]
+    def way(self, node=None):
+        return ["--bootstrap-server", node.address if node else self.bootstrap(), "--command-config", self.client]
 
     def end(self):
         load.RECONNECT.clear()
@@ -106,7 +110,6 @@ def beside_secure_kafka(cluster, is_short):
     """Weir joins controllers that require certificates, and replicates to and from a broker that requires SASL."""
     cluster.start(cluster.controller, cluster.kafka)
     cluster.start(cluster.guest)
-    until("both brokers are unfenced", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False, False])
     at = ["--bootstrap-server", cluster.kafka.address, "--command-config", cluster.client]
     theirs, ours = cluster.kafka.id, cluster.guest.id
     turns = ",".join([f"{theirs}:{ours}", f"{ours}:{theirs}"] * (PARTITIONS // 2))
@@ -133,7 +136,6 @@ def http_beside_secure_kafka(cluster, is_short):
     """An HTTP user reads and writes partitions led by a Kafka broker that requires SASL, within the user's ACLs."""
     cluster.start(cluster.controller, cluster.kafka)
     cluster.start(cluster.guest)
-    until("both brokers are unfenced", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False, False])
     at = ["--bootstrap-server", cluster.kafka.address, "--command-config", cluster.client]
     turns = ",".join(str(broker.id) for broker in (cluster.kafka, cluster.guest) * (PARTITIONS // 2))
     for topic in ("numbers", "hidden"):
@@ -144,7 +146,7 @@ def http_beside_secure_kafka(cluster, is_short):
     def asked(verb, path, body=None):
         return pages.ask(cluster.guest, pages.basic("alice", "c"), verb, path, body)
 
-    until("Weir has the ACLs", lambda: asked("GET", "/api/topics/numbers/records")[0] == 200)
+    eventually(lambda: asked("GET", "/api/topics/numbers/records")[0] == 200, what="Weir has the ACLs")
     pages.store_and_read(asked, "numbers", 0, PARTITIONS)
     assert asked("GET", "/api/topics/hidden/records")[0] == 403
     assert asked("POST", "/topics/hidden", "{}")[0] == 403

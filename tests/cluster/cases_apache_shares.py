@@ -10,11 +10,11 @@ from apache import MixedCluster
 from cases import case
 from cases_apache import spread, spread_coordinators
 from programs import Clients
+from support.waiting import eventually
 
 from tools import tool
 
 PARTITIONS = 2  # one led by each
-LIMIT = 120  # seconds, for a group to resume
 
 
 class Member(threading.Thread):
@@ -47,11 +47,11 @@ class Member(threading.Thread):
                 self.got.add(record)
 
     def await_all(self, records):
-        until = time.monotonic() + LIMIT
-        while missing := records - self.got:
-            assert time.monotonic() < until, f"{self.group} lacks {len(missing)} of {len(records)}: {sorted(missing)[:5]}"
+        def missing():
             assert self.process.poll() is None, f"the member of {self.group} exited"
-            time.sleep(0.2)
+            return records - self.got
+
+        eventually(missing, set(), what=f"{self.group} receives all records")
         assert not self.wrong, f"{self.group} received {len(self.wrong)} accepted records again: {self.wrong[:5]}"
 
     def end(self):

@@ -1,15 +1,17 @@
 """Transactions across Apache Kafka and Weir brokers, with partitions, offsets and coordinators on both."""
 
 import time
+from functools import partial
 
 import load
 from apache import INTERNAL_PARTITIONS, MixedCluster
 from cases import case
-from cases_apache import PATIENCE, spread, spread_coordinators
+from cases_apache import spread, spread_coordinators
 from cases_transactions import STEP, Copier
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from support.waiting import WAIT_SECONDS, eventually
 
-from tools import tool, until
+from tools import tool
 
 PARTITIONS = 2  # one led by each
 COUNT = 2500  # per partition
@@ -61,17 +63,17 @@ def kafka_makes_coordinators_topics(cluster, _):
     cluster.begin()
     servers = {"bootstrap.servers": cluster.guest.address, **load.RECONNECT}
     producer = Producer({**servers, "transactional.id": "first"})
-    until("a transaction coordinator is available", has_begun, producer)
+    eventually(partial(has_begun, producer), what="a transaction coordinator is available")
     reader = Consumer({**servers, "group.id": "first"})
-    reader.committed([TopicPartition("__transaction_state", 0)], PATIENCE)
-    found = reader.list_topics(timeout=PATIENCE).topics
+    reader.committed([TopicPartition("__transaction_state", 0)], WAIT_SECONDS)
+    found = reader.list_topics(timeout=WAIT_SECONDS).topics
     counts = {name: len(found[name].partitions) for name in ("__transaction_state", "__consumer_offsets")}
     assert set(counts.values()) == {INTERNAL_PARTITIONS}, counts
 
 
 def has_begun(producer):
     try:
-        producer.init_transactions(PATIENCE)
+        producer.init_transactions(WAIT_SECONDS)
         return True
     except KafkaException as error:
         assert error.args[0].retriable(), error

@@ -9,7 +9,7 @@ PARTITIONS = 6
 IMPATIENT = {"request.timeout.ms": 1000, "socket.timeout.ms": 1500, "socket.connection.setup.timeout.ms": 1000}
 
 
-@case(made=MachinesCluster)
+@case(made=MachinesCluster, seconds=10)
 def cut_off(cluster, is_short):
     """Each node is disconnected and reconnected. The others stay available, and no acknowledged record is lost."""
     cluster.start()

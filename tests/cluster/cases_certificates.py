@@ -6,8 +6,7 @@ import subprocess
 import load
 from cases import case
 from secure import SecureCluster
-
-from tools import until
+from support.waiting import WAIT_SECONDS, eventually
 
 PARTITIONS = 6
 
@@ -18,7 +17,7 @@ def corporate(folder, host):
     os.makedirs(made)
 
     def openssl(*words):
-        subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=30, cwd=made)
+        subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=WAIT_SECONDS, cwd=made)
 
     new_key = ("req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
     openssl(
@@ -56,7 +55,7 @@ def secure_imported(cluster, is_short):
     cluster.start(second)
     cluster.weir("cert", "import", corporate(cluster.folder, first.host))
     shown = (f"{first.host}:{first.port}", "--json")
-    until("clients see it", lambda: "CN=Corporate" in cluster.weir("cert", "show", *shown))
+    eventually(lambda: "CN=Corporate" in cluster.weir("cert", "show", *shown), what="clients see it")
     cluster.log_in()
     load.RECONNECT["ssl.ca.location"] = cluster.access(first, "trusted.pem")  # contains both CAs
     cluster.start(third)

@@ -5,8 +5,7 @@ import os
 import load
 from cases import case
 from power import PoweredCluster
-
-from tools import until
+from support.waiting import eventually
 
 PARTITIONS = 12
 
@@ -29,7 +28,6 @@ def leads(cluster, node_id):
 def one_of_two_disks_fails(cluster, is_short):
     """The partitions of the failed disk fail over to other nodes, and no acknowledged record is lost."""
     cluster.start()
-    until("three nodes serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
     load.await_copies(cluster.bootstrap(), "numbers")
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS)
@@ -39,7 +37,7 @@ def one_of_two_disks_fails(cluster, is_short):
     node_id = node.id
     before = leads(cluster, node_id)
     cluster.disks[node].cut_power()
-    until("the disk's partitions fail over", lambda: leads(cluster, node_id) < before)
-    assert node.is_alive(), f"the node exited after one of its two disks failed: {node.last_words()}"
+    eventually(lambda: leads(cluster, node_id) < before, what="the disk's partitions fail over")
+    assert node.is_alive(), f"the node exited after one of its two disks failed: {node.log_tail()}"
     writing.await_progress()
     writing.finish()

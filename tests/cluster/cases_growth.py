@@ -7,10 +7,9 @@ import tarfile
 
 import load
 from cases import case
-from harness import ROOT, weir_program
 from nodes import WeirCluster
-
-from tools import until
+from support.server import ROOT, weir_program
+from support.waiting import eventually
 
 PARTITIONS = 6
 
@@ -30,10 +29,6 @@ def join(cluster, count):
     cluster.start(*new)
     ids = {node.id for node in new}
     assert len(ids) == count, ids
-    until(
-        "the new nodes are unfenced",
-        lambda: ids <= {broker["id"] for broker in cluster.picture()["brokers"] if not broker["fenced"]},
-    )
     return new
 
 
@@ -52,7 +47,7 @@ def check(cluster, writing):
     writing.finish()
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=15)
 def grow_and_shrink(cluster, is_short):
     """Two nodes join at once and receive replicas, and the active controller is removed, without affecting producers."""
     cluster.start()
@@ -62,19 +57,22 @@ def grow_and_shrink(cluster, is_short):
     writing.report("two nodes joined")
     cluster.weir("cluster", "balance", "--yes")
     writing.report("balanced")
-    shares = [held(cluster, node.id) for node in cluster.nodes]
-    assert max(shares) - min(shares) <= 1, shares
+
+    def shares():
+        return [held(cluster, node.id) for node in cluster.nodes]
+
+    eventually(lambda: max(now := shares()) - min(now) <= 1, what=lambda: f"equal numbers of replicas: {shares()}")
     leader = cluster.picture()["controller"]
     removed = next(node for node in cluster.nodes if node.id == leader)
     cluster.weir("cluster", "remove", leader, "--yes")
     writing.report("the leading controller was removed")
     cluster.stop(removed)
     cluster.nodes.remove(removed)
-    until("another node is a voter", lambda: len(now := voters(cluster)) == 3 and leader not in now)
+    eventually(lambda: len(now := voters(cluster)) == 3 and leader not in now, what="another node is a voter")
     check(cluster, writing)
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=10)
 def a_voter_lost_for_good(cluster, is_short):
     """A node is lost with its disk and replaced. The cluster then survives the failure of another node."""
     cluster.start()
@@ -87,7 +85,7 @@ def a_voter_lost_for_good(cluster, is_short):
     writing.report("a node was lost")
     (new,) = join(cluster, 1)
     cluster.weir("cluster", "remove", lost_id, "--yes")
-    until("the new node is a voter", lambda: new.id in voters(cluster))
+    eventually(lambda: new.id in voters(cluster), what="the new node is a voter")
     load.await_copies(cluster.bootstrap(), "numbers")
     writing.report("another one took its place")
     killed = cluster.nodes[0]
@@ -105,7 +103,7 @@ def facts(cluster):
     return subprocess.run(line, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=10)
 def old_directory_grows(cluster, is_short):
     """A single-node directory from an earlier version grows to three replicas, each with every record."""
     archive = sorted(glob.glob(os.path.join(ROOT, "tests", "released", "*-unclean.tar.gz")))[0]
@@ -118,16 +116,19 @@ def old_directory_grows(cluster, is_short):
     with open(archive.replace("-unclean.tar.gz", ".facts"), encoding="utf-8") as file:
         assert file.read().startswith(written), "the directory opened with missing data"
     cluster.start(*others)
-    until("three nodes are voters", lambda: len(voters(cluster)) == 3)
-    until(
-        "the internal topics have three replicas", lambda: "__consumer_offsets" not in str(cluster.picture()["topics_with_fewer"])
+    eventually(lambda: len(voters(cluster)) == 3, what="three nodes are voters")
+    eventually(
+        lambda: "__consumer_offsets" not in str(cluster.picture()["topics_with_fewer"]),
+        what="the internal topics have three replicas",
     )
     cluster.weir("cluster", "balance", "--yes")
-    picture = cluster.picture()
-    assert not picture["topics_with_fewer"] and not picture["not_in_sync"], picture
+    eventually(
+        lambda: not (now := cluster.picture())["topics_with_fewer"] and not now["not_in_sync"],
+        what="all replicas exist and are in sync",
+    )
     cluster.lose(first)
-    until(
-        "the other nodes lead partitions",
+    eventually(
         lambda: all(broker["fenced"] or broker["leads"] for broker in cluster.picture()["brokers"]),
+        what="the other nodes lead partitions",
     )
     assert facts(cluster) == written

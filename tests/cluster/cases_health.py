@@ -6,15 +6,16 @@ import shutil
 import subprocess
 import time
 import urllib.request
+from functools import partial
 
 import load
 import pages
 from cases import case
-from harness import Skip, weir_program
-from nodes import COMMAND_LIMIT, WeirCluster
+from harness import Skip
+from nodes import WeirCluster
 from secure import SecureCluster
-
-from tools import until
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 DISK_BYTES = 96 << 20  # its reserve is an eighth
 LEFT_BYTES = 6 << 20
@@ -44,7 +45,7 @@ class SmallDisk(WeirCluster):
 
     def end(self):
         super().end()
-        subprocess.run(["umount", self.disk], check=True)
+        subprocess.run(["umount", "--lazy", self.disk], check=True)
 
 
 class SecureSmallDisk(SecureCluster):
@@ -61,13 +62,13 @@ class SecureSmallDisk(SecureCluster):
 
     def end(self):
         super().end()
-        subprocess.run(["umount", self.disk], check=True)
+        subprocess.run(["umount", "--lazy", self.disk], check=True)
 
 
 def attempt(cluster, *words, text=""):
     """Runs a weir command that may fail."""
     line = [weir_program(), *map(str, words), *cluster.way()]
-    return subprocess.run(line, input=text, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+    return subprocess.run(line, input=text, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
 
 
 def problems(cluster):
@@ -83,13 +84,8 @@ def finds(cluster, *parts):
 
 
 def metrics(node):
-    with urllib.request.urlopen(f"http://{node.host}:{node.port + pages.PORT}/metrics", timeout=COMMAND_LIMIT) as response:
+    with urllib.request.urlopen(f"http://{node.host}:{node.port + pages.PORT}/metrics", timeout=WAIT_SECONDS) as response:
         return dict(line.rsplit(" ", 1) for line in response.read().decode().splitlines() if not line.startswith("#"))
-
-
-def await_three(cluster):
-    until("three voters", lambda: len(cluster.picture()["voters"]) == 3)
-    until("three nodes serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
 
 
 def broker_of(cluster, node):
@@ -101,37 +97,36 @@ def a_tls_node_starts_on_a_full_disk(cluster, _is_short):
     """A node with generated certificates restarts without free space, and its owner's commands show its network address."""
     node = cluster.nodes[0]
     cluster.start(node)
-    until("the node serves", lambda: attempt(cluster, "topic", "create", "kept").returncode == 0)
+    eventually(lambda: attempt(cluster, "topic", "create", "kept").returncode == 0, what="the node serves")
     assert attempt(cluster, "produce", "kept", text="one\n").returncode == 0
     cluster.stop(node)
     with open(os.path.join(cluster.disk, "filler"), "wb") as file:
         os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(cluster.disk).free)
     cluster.start(node)
-    until("the node serves its records", lambda: attempt(cluster, "consume", "kept", "--max", 1).stdout == "one\n")
+    eventually(lambda: attempt(cluster, "consume", "kept", "--max", 1).stdout == "one\n", what="the node serves its records")
     status = cluster.weir("cluster")
     assert f":{node.port} " in status and "owner.sock" not in status, status
     missing = attempt(cluster, "topic", "describe", "absent").stderr
     assert "does not exist on the local node" in missing, missing
 
 
-@case(made=SmallDisk)
+@case(made=SmallDisk, seconds=20)
 def one_of_three_disks_is_full(cluster, _is_short):
     """A node with a full disk leads nothing and delays no write, and it catches up when there is space."""
     cluster.start()
-    await_three(cluster)
     writing = load.begin_writing(cluster, 3)
     cluster.weir("consume", "numbers", "--group", "readers", "--max", 1)
     cluster.weir("cluster", "wait")
     node = cluster.nodes[2]
     cluster.weir("cluster", "balance", "--yes")
-    until("the node leads partitions", lambda: broker_of(cluster, node)["leads"] > 0)
+    eventually(lambda: broker_of(cluster, node)["leads"] > 0, what="the node leads partitions")
     log = os.path.join(node.folder, "log")
     logged = os.path.getsize(log)
 
     ballast = os.path.join(cluster.disk, "ballast")
     with open(ballast, "wb") as file:
         os.posix_fallocate(file.fileno(), 0, shutil.disk_usage(cluster.disk).free - LEFT_BYTES)
-    until("the node leads nothing", lambda: broker_of(cluster, node)["leads"] == 0)
+    eventually(lambda: broker_of(cluster, node)["leads"] == 0, what="the node leads nothing")
     writing.await_progress()
     cluster.weir("consume", "numbers", "--group", "readers", "--max", 1)
     load.make_topic(cluster.bootstrap(), "later", 3)
@@ -150,31 +145,30 @@ def one_of_three_disks_is_full(cluster, _is_short):
     os.remove(ballast)
     cluster.weir("cluster", "wait")
     cluster.weir("cluster", "balance", "--yes")
-    until("the node leads again", lambda: broker_of(cluster, node)["leads"] > 0)
+    eventually(lambda: broker_of(cluster, node)["leads"] > 0, what="the node leads again")
     writing.await_progress()
     writing.finish()
 
 
 def lose_quorum(cluster, keeps_controller):
     cluster.start()
-    await_three(cluster)
     cluster.weir("topic", "create", "orders", "--partitions", 3)
-    until("the doctor finds no problem", lambda: not problems(cluster))
+    eventually(lambda: not problems(cluster), what="the doctor finds no problem")
     controller = cluster.picture()["controller"]
     leader = next(node for node in cluster.nodes if node.id == controller)
     first, other = (node for node in cluster.nodes if node is not leader)
     survivor, second = (leader, other) if keeps_controller else (other, leader)
 
     cluster.kill(first)
-    until("the doctor misses a voter", finds, cluster, f"node {first.id}", "cannot survive another failure")
+    eventually(partial(finds, cluster, f"node {first.id}", "cannot survive another failure"), what="the doctor misses a voter")
     cluster.kill(second)
-    until("the metrics show no controller", lambda: metrics(survivor)[CONTROLLER_ID] == "-1")
+    eventually(lambda: metrics(survivor)[CONTROLLER_ID] == "-1", what="the metrics show no controller")
     found = metrics(survivor)
     assert found[ACTIVE_CONTROLLERS] == "0" and "kafka_controller_kafkacontroller_offlinepartitionscount" not in found
     return survivor, first
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=15)
 def lost_quorum_is_reported(cluster, _is_short):
     """Metrics and the doctor report a quorum without margin, and its loss on the former controller."""
     lose_quorum(cluster, keeps_controller=True)
@@ -192,15 +186,14 @@ def lost_quorum_is_reported_by_a_follower(cluster, _is_short):
     assert done.returncode == 1 and not picture["quorum"] and "no active controller" in done.stderr, done
     assert [broker["id"] for broker in picture["brokers"] if broker["reachable"]] == [survivor.id], picture
     cluster.start(stopped)
-    until("the quorum returns", lambda: attempt(cluster, "cluster").returncode == 0)
-    until("the metrics show a controller", lambda: metrics(survivor)[CONTROLLER_ID] != "-1")
+    eventually(lambda: attempt(cluster, "cluster").returncode == 0, what="the quorum returns")
+    eventually(lambda: metrics(survivor)[CONTROLLER_ID] != "-1", what="the metrics show a controller")
 
 
 @case(made=SecureCluster, smoke=False)
 def default_secure_cluster_has_no_warning(cluster, _is_short):
     """The doctor finds nothing wrong with three secure nodes, whatever the replication factor of a topic."""
     cluster.begin()
-    await_three(cluster)
     cluster.weir("topic", "create", "default")
     for replicas in (1, 2):
         cluster.weir("topic", "create", f"with{replicas}", "--replicas", replicas)
@@ -221,7 +214,7 @@ def retention_overtakes_consumers(cluster, _is_short):
 
     def sql(statement):
         url = f"http://{node.host}:{node.port + pages.PORT}/sql"
-        urllib.request.urlopen(url, statement.encode(), timeout=COMMAND_LIMIT).close()
+        urllib.request.urlopen(url, statement.encode(), timeout=WAIT_SECONDS).close()
 
     def view_offsets():
         objects = pages.ask(node, None, "GET", "/views")[1]["objects"]
@@ -232,14 +225,15 @@ def retention_overtakes_consumers(cluster, _is_short):
         return sorted(line.split(":")[0] for line in lines) == ["warning group readers", "warning materialized view total"]
 
     cluster.weir("topic", "create", "clicks", "--partitions", 1)
+    cluster.weir("config", "set", "topic", "clicks", f"retention.ms={7 * DAY_MS}")
     produce(5, 0)
     cluster.weir("consume", "clicks", "--group", "readers", "--max", 5)
     sql("CREATE SOURCE clicks (n integer) WITH (topic = 'clicks'); CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM clicks")
-    until("the view has read the topic", lambda: view_offsets() == [5])
+    eventually(lambda: view_offsets() == [5], what="the view has read the topic")
     sql("ALTER MATERIALIZED VIEW total PAUSE")
     cluster.weir("topic", "delete-records", "clicks", "--before", 5)
     produce(100, 6 * DAY_MS)
-    until("the time limit is near", warns_both, "100 records older than 80% of retention.ms")
+    eventually(partial(warns_both, "100 records older than 80% of retention.ms"), what="the time limit is near")
     cluster.weir("config", "set", "topic", "clicks", "retention.ms=-1")
     assert not finds(cluster, "retention"), problems(cluster)
     cluster.weir("topic", "delete-records", "clicks", "--before", 45)

@@ -6,8 +6,7 @@ import load
 import pages
 from cases import case
 from secure import SecureCluster
-
-from tools import until
+from support.waiting import eventually
 
 PARTITIONS = 6
 
@@ -56,5 +55,5 @@ def http_everywhere(cluster, is_short):
     cluster.kill(third)
     cluster.start(third)
     for node in cluster.nodes:
-        until("the login is revoked", lambda at=node: asked(at, goes)("GET", "/api/about")[0] == 401)
+        eventually(lambda at=node: asked(at, goes)("GET", "/api/about")[0] == 401, what="the login is revoked")
         expect(200, node, stays, "GET", "/api/about")

@@ -11,12 +11,13 @@ import urllib.request
 
 import load
 from cases import case
-from containers import PACKAGING, ContainerCluster, eventually, read_yaml
-from harness import weir_program
+from containers import PACKAGING, ContainerCluster, read_yaml
 from machines import MachinesCluster
-from nodes import COMMAND_LIMIT
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 NAMESPACE = "streaming"
+NOT_READY = (OSError, AssertionError)  # a request or a command fails
 
 
 def fetch(url, body=None, headers=None):
@@ -24,13 +25,13 @@ def fetch(url, body=None, headers=None):
     context = ssl.create_default_context()
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context))
-    with opener.open(urllib.request.Request(url, body, headers or {}), timeout=COMMAND_LIMIT) as response:
+    with opener.open(urllib.request.Request(url, body, headers or {}), timeout=WAIT_SECONDS) as response:
         return response.read().decode()
 
 
 def psql(connection, sql):
     line = ["psql", "--no-psqlrc", "-At", connection, "-c", sql]
-    return subprocess.check_output(line, text=True, timeout=COMMAND_LIMIT).strip()
+    return subprocess.check_output(line, text=True, timeout=WAIT_SECONDS).strip()
 
 
 def compose_up(cluster, path):
@@ -44,13 +45,17 @@ def compose_up(cluster, path):
             cluster.publish(node, mapping)
     cluster.start(*cluster.containers)
     for node in cluster.containers:
-        eventually(f"{node.name} is healthy", lambda node=node: cluster.execute(node, *cluster.image.healthcheck))
+        eventually(
+            lambda node=node: cluster.execute(node, *cluster.image.healthcheck),
+            what=f"{node.name} is healthy",
+            ignoring=NOT_READY,
+        )
 
 
 def use_published_ports(http_port, sql_port, topic):
     """Writes a compressed record over HTTP and reads it with SQL."""
     console = f"http://localhost:{http_port}"
-    eventually(f"{console} is ready", lambda: fetch(f"{console}/readyz"))
+    eventually(lambda: fetch(f"{console}/readyz"), what=f"{console} is ready", ignoring=NOT_READY)
     assert "<!doctype html>" in fetch(f"{console}/overview")
     headers = {"Content-Encoding": "gzip", "Origin": console}
     assert json.loads(fetch(f"{console}/topics/{topic}", gzip.compress(b'{"n":7}'), headers))["stored"] == 1
@@ -67,7 +72,7 @@ def compose_single_node(cluster, is_short):
     assert "clicks" in cluster.execute(cluster.containers[0], "weir", "topic", "list", "-b", "weir:9094")
 
 
-@case(made=ContainerCluster)
+@case(made=ContainerCluster, seconds=10)
 def compose_three_nodes(cluster, is_short):
     """compose-cluster.yml forms one cluster that the host can use, and that survives `down` and `up` with new addresses."""
     compose_up(cluster, "container/compose-cluster.yml")
@@ -82,9 +87,9 @@ def compose_three_nodes(cluster, is_short):
     for node in cluster.containers:
         node.process.terminate()
     for node in cluster.containers:
-        assert node.process.wait(COMMAND_LIMIT) == 0, node.last_words()
+        assert node.process.wait(WAIT_SECONDS) == 0, node.log_tail()
         cluster.change_address(node)
-    cluster.start()
+    cluster.start(*cluster.containers)
     load.await_copies("localhost:9092", "numbers")
     assert load.end_of("localhost:9092", "numbers") == 10
 
@@ -136,19 +141,18 @@ class StatefulSet:
             for probe in ("startupProbe", "readinessProbe", "livenessProbe"):
                 get = self.container[probe]["httpGet"]
                 url = f"{get['scheme'].lower()}://{pod.host}:{self.ports[get['port']]}{get['path']}"
-                eventually(f"{probe} of {pod.name}", lambda url=url: fetch(url))
+                eventually(lambda url=url: fetch(url), what=f"{probe} of {pod.name}", ignoring=NOT_READY)
 
     def run_pre_stop_hook(self, pod):
         self.cluster.execute(pod, *self.container["lifecycle"]["preStop"]["exec"]["command"])
 
     def recreate(self, pod, keeps_volume=True):
         self.run_pre_stop_hook(pod)
-        pod.process.terminate()
-        assert pod.process.wait(self.pod["terminationGracePeriodSeconds"]) == 0, pod.last_words()
+        assert pod.stop() == 0 and "controlled shutdown failed" not in pod.log, pod.log_tail()
         if not keeps_volume:
             self.cluster.new_volume(pod)
         self.cluster.change_address(pod)
-        self.cluster.launch(pod)
+        pod.launch()
         self.await_ready(pod)
 
     def weir(self, pod, *words, text=""):
@@ -159,16 +163,16 @@ def deploy(cluster):
     """Applies the manifest and writes three records."""
     pods = StatefulSet(cluster)
     for pod in reversed(pods.pods):
-        cluster.launch(pod)
+        pod.launch()
     pods.await_ready(*pods.pods)
     assert [pod.id for pod in pods.pods] == [0, 1, 2]
     create = ("topic", "create", "numbers", "--partitions", "3", "--replicas", "3")
-    eventually("all nodes have registered", lambda: pods.weir(pods.pods[0], *create))
+    eventually(lambda: pods.weir(pods.pods[0], *create), what="all nodes have registered", ignoring=NOT_READY)
     pods.weir(pods.pods[1], "produce", "numbers", text="1\n2\n3\n")
     return pods
 
 
-@case(made=ContainerCluster)
+@case(made=ContainerCluster, seconds=10)
 def kubernetes_forms(cluster, is_short):
     """The StatefulSet forms one cluster with TLS whose probes pass, and serves SQL and HTTP to other pods."""
     pods = deploy(cluster)
@@ -176,7 +180,7 @@ def kubernetes_forms(cluster, is_short):
     last = pods.pods[2]
     login = json.dumps({"user": "admin", "password": "secret"}).encode()
     url = f"https://{last.host}:{pods.ports['https']}/api/login"
-    eventually("the user can log in", lambda: fetch(url, login, {"Content-Type": "application/json"}))
+    eventually(lambda: fetch(url, login, {"Content-Type": "application/json"}), what="the user can log in", ignoring=NOT_READY)
     connection = f"host={last.host} port={pods.ports['sql']} user=admin password=secret sslmode=require"
     assert psql(connection, "SELECT count(*) FROM topics.numbers") == "3"
     pods.run_pre_stop_hook(last)
@@ -197,6 +201,8 @@ def kubernetes_replaces_pods(cluster, is_short):
 class SampleNode(MachinesCluster):
     """One node with the sample configuration of docs/production.md, at the address of its machine."""
 
+    authenticates = True
+
     def command(self, node):
         with open(os.path.join(PACKAGING, "..", "docs", "production.md"), encoding="utf-8") as page:
             sample = re.search(r"```properties\n(.*?)```", page.read(), re.DOTALL)[1]
@@ -208,8 +214,8 @@ class SampleNode(MachinesCluster):
 
 
 def kcat(configuration, *words, text=""):
-    line = ["kcat", "-F", configuration, *words]
-    return subprocess.run(line, input=text, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+    line = ["kcat", "-F", configuration, "-m", str(WAIT_SECONDS), *words]
+    return subprocess.run(line, input=text, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
 
 
 @case(made=SampleNode)
@@ -217,11 +223,11 @@ def sample_configuration_and_kcat(cluster, is_short):
     """The manual's configuration serves SQL and HTTPS. kcat accepts `user add --format librdkafka`; its SCRAM bug is logged."""
     node = cluster.nodes[0]
     cluster.start(node)
-    eventually("the node is ready", lambda: fetch(f"https://{node.host}:8080/readyz"))
+    eventually(lambda: fetch(f"https://{node.host}:8080/readyz"), what="the node is ready", ignoring=NOT_READY)
 
     def weir(*words, text=""):
-        line = [os.path.abspath(weir_program()), *words, "--data-dir", node.data]
-        return subprocess.check_output(line, input=text, text=True, timeout=COMMAND_LIMIT)
+        line = [weir_program(), *words, "--data-dir", node.data]
+        return subprocess.check_output(line, input=text, text=True, timeout=WAIT_SECONDS)
 
     weir("topic", "create", "orders")
     rights = ("--read", "orders", "--write", "orders")
@@ -238,9 +244,13 @@ def sample_configuration_and_kcat(cluster, is_short):
     version = re.search(r"librdkafka (\d+)\.(\d+)\.(\d+)", subprocess.check_output(["kcat", "-V"], text=True))
     with open(path, "w", encoding="utf-8") as file:
         file.write(printed.replace("sasl.mechanism=PLAIN", "sasl.mechanism=SCRAM-SHA-512"))
-    scram = kcat(path, "-L", "-m", "2")
     if tuple(map(int, version.groups())) >= (2, 6, 1):
+        scram = kcat(path, "-L")
         assert scram.returncode == 0, scram.stderr
-    else:
-        assert scram.returncode != 0
-        eventually("the log names the cause", lambda: "librdkafka before 2.6.1" in node.last_words())
+        return
+
+    def fails_with_cause():
+        assert kcat(path, "-L", "-m", "1").returncode != 0  # it retries until this timeout
+        return "librdkafka before 2.6.1" in node.log
+
+    eventually(fails_with_cause, what="the log names the cause")

@@ -6,10 +6,9 @@ import load
 from apache import controller_of, properties_of
 from cases import case
 from certificates import make_certificates
-from harness import weir_program
 from nodes import WeirCluster
-
-from tools import until
+from support.server import weir_program
+from support.waiting import eventually
 
 PARTITIONS = 6
 MODULES = "org.apache.kafka.common.security"
@@ -19,6 +18,8 @@ FLAWED = "of-somebody"
 
 class LoggedInCluster(WeirCluster):
     """Brokers use SCRAM, with users stored in the cluster. Controllers use PLAIN, whose users must exist beforehand."""
+
+    authenticates = True
 
     def __init__(self, folder, is_short):
         super().__init__(folder, is_short)
@@ -62,10 +63,7 @@ class LoggedInCluster(WeirCluster):
             file.writelines(f"{name}={value}\n" for name, value in options.items())
 
     def command(self, node):
-        return [os.path.abspath(weir_program()), "serve", properties_of(node)]
-
-    def way(self):
-        return ["--data-dir", next(node for node in self.nodes if node.is_alive()).data]
+        return [weir_program(), "serve", properties_of(node)]
 
     def add_user(self, name, password):
         path = os.path.join(self.folder, f"{name}.password")
@@ -97,6 +95,7 @@ def nodes_log_in(cluster, _):
     cluster.add_user("broker", PASSWORD)
     cluster.log_in()
     cluster.start(*others)
+    cluster.await_voters()
     writing = load.begin_writing(cluster, PARTITIONS)
     load.kill_in_turn(cluster, writing, cluster.nodes)
     writing.finish()
@@ -113,12 +112,9 @@ def a_node_with_a_wrong_password(cluster, _):
     cluster.log_in()
     cluster.start(*others)
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
-
-    def log():
-        with open(os.path.join(cluster.wrong.folder, "log"), encoding="utf-8", errors="replace") as file:
-            return file.read()
-
-    until("the failure is logged", lambda: "cannot fetch from broker 1: SASL_AUTHENTICATION_FAILED" in log())
+    eventually(
+        lambda: "cannot fetch from broker 1: SASL_AUTHENTICATION_FAILED" in cluster.wrong.log, what="the failure is logged"
+    )
     assert cluster.wrong.is_alive()
     cluster.stop(cluster.wrong)
     cluster.wrong, mended = None, cluster.wrong

@@ -6,14 +6,13 @@ import re
 import socket
 import ssl
 import subprocess
-import time
-from collections.abc import Callable
-from typing import Any
+from functools import partial
 
-import wire
+import pages
 from cases import case
-from harness import definitions, weir_program
-from nodes import COMMAND_LIMIT, START_LIMIT, Node, WeirCluster
+from nodes import Node, WeirCluster
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 COORDINATOR_NOT_AVAILABLE = 15
 INVALID_REPLICATION_FACTOR = 38
@@ -28,66 +27,48 @@ def overrides(*settings: str) -> tuple[str, ...]:
     return tuple(word for setting in settings for word in ("--override", setting))
 
 
-def call(node: Node, api: str, version: int, request: dict[str, Any]) -> Any:
-    with wire.Connection(definitions(), node.host, node.port) as connection:
-        return connection.call(api, version, request)
-
-
-def eventually(condition: Callable[[], object], what: str) -> None:
-    deadline = time.monotonic() + START_LIMIT
-    while not condition():
-        assert time.monotonic() < deadline, f"{what} within {START_LIMIT} s"
-        time.sleep(0.1)
-
-
 def start(cluster: WeirCluster, count: int) -> None:
     """Starts the first nodes in turn, and waits until each is unfenced."""
-    for started, node in enumerate(cluster.nodes[:count], 1):
+    for node in cluster.nodes[:count]:
         if not node.is_alive():
             cluster.start(node)
-            await_brokers(cluster.nodes[0], started)
 
 
 def await_brokers(node: Node, count: int) -> None:
-    eventually(lambda: len(call(node, "Metadata", 1, {"Topics": []})["Brokers"]) == count, f"not {count} brokers")
+    eventually(lambda: len(node.call("Metadata", 1, {"Topics": []})["Brokers"]) == count, what=f"{count} brokers")
 
 
 def replicas(node: Node, topic: str) -> list[list[int]]:
     """The replicas of each partition; empty if the node does not know the topic."""
-    found = call(node, "Metadata", 8, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})
+    found = node.call("Metadata", 8, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})
     return [partition["ReplicaNodes"] for partition in found["Topics"][0]["Partitions"]]
 
 
 def create(node: Node, topic: str, partitions: int, factor: int) -> int:
     wanted = {"Name": topic, "NumPartitions": partitions, "ReplicationFactor": factor}
-    code: int = call(node, "CreateTopics", 5, {"Topics": [wanted], "TimeoutMs": 30000})["Topics"][0]["ErrorCode"]
+    code: int = node.call("CreateTopics", 5, {"Topics": [wanted], "TimeoutMs": WAIT_SECONDS * 1000})["Topics"][0]["ErrorCode"]
     if code == 0:
-        eventually(lambda: replicas(node, topic), f"{topic} did not appear")
+        eventually(lambda: replicas(node, topic), what=f"{topic} exists")
     return code
 
 
 def find_coordinator(node: Node, key_type: int) -> int:
     request = {"KeyType": key_type, "CoordinatorKeys": ["g:AAAAAAAAAAAAAAAAAAAAAQ:0"]}
-    code: int = call(node, "FindCoordinator", 6, request)["Coordinators"][0]["ErrorCode"]
+    code: int = node.call("FindCoordinator", 6, request)["Coordinators"][0]["ErrorCode"]
     return code
 
 
 def expect_internal_topics(node: Node, factor: int) -> None:
     for topic, key_type in INTERNAL_TOPICS.items():
-        eventually(lambda t=topic, k=key_type: find_coordinator(node, k) == 0 and replicas(node, t), f"no {topic}")
+        eventually(lambda t=topic, k=key_type: find_coordinator(node, k) == 0 and replicas(node, t), what=f"{topic} exists")
         assert [len(one) for one in replicas(node, topic)] == [factor] * 2, (topic, replicas(node, topic))
 
 
 def alter(node: Node, broker: int, key: str, value: str | None) -> tuple[int, str | None]:
     config = {"Name": key, "ConfigOperation": 1 if value is None else 0, "Value": value}
     request = {"Resources": [{"ResourceType": 4, "ResourceName": str(broker), "Configs": [config]}]}
-    result = call(node, "IncrementalAlterConfigs", 1, request)["Responses"][0]
+    result = node.call("IncrementalAlterConfigs", 1, request)["Responses"][0]
     return result["ErrorCode"], result["ErrorMessage"]
-
-
-def log_of(node: Node) -> str:
-    with open(os.path.join(node.folder, "log"), encoding="utf-8") as file:
-        return file.read()
 
 
 @case(made=WeirCluster)
@@ -96,7 +77,7 @@ def topics_created_during_an_outage(cluster: WeirCluster, _: bool) -> None:
     cluster.options = overrides(*SMALL_TOPICS)
     start(cluster, 3)
     first = cluster.nodes[0]
-    eventually(lambda: len(cluster.picture()["voters"]) == len(cluster.nodes), "not three voters")
+    cluster.await_voters()
     cluster.stop(cluster.nodes[2])
     await_brokers(first, 2)
     assert create(first, "orders", 2, -1) == 0
@@ -113,7 +94,7 @@ def internal_topics_wait_for_their_replicas(cluster: WeirCluster, _: bool) -> No
     first = cluster.nodes[0]
     for (topic, key_type), prefix in zip(INTERNAL_TOPICS.items(), TOPIC_OPTIONS, strict=True):
         assert find_coordinator(first, key_type) == COORDINATOR_NOT_AVAILABLE
-        eventually(lambda p=prefix: f"lower {p}.replication.factor" in log_of(first), "no warning")
+        eventually(lambda p=prefix: f"lower {p}.replication.factor" in first.log, what="the warning")
         assert not replicas(first, topic)
     start(cluster, 2)
     expect_internal_topics(first, 2)
@@ -126,10 +107,10 @@ def auto_creation_uses_the_brokers_settings(cluster: WeirCluster, _: bool) -> No
     cluster.options = overrides("num.partitions=3", "default.replication.factor=1", "min.insync.replicas=3")
     start(cluster, 3)
     second = cluster.nodes[1]
-    call(second, "Metadata", 8, {"Topics": [{"Name": "auto"}], "AllowAutoTopicCreation": True})
-    eventually(lambda: replicas(second, "auto"), "no topic")
+    second.call("Metadata", 8, {"Topics": [{"Name": "auto"}], "AllowAutoTopicCreation": True})
+    eventually(lambda: replicas(second, "auto"), what="the topic exists")
     assert [len(one) for one in replicas(second, "auto")] == [1, 1, 1]
-    assert "is overridden by the cluster-wide value 2" in log_of(second)
+    assert "is overridden by the cluster-wide value 2" in second.log
 
 
 class TwoDirectories(WeirCluster):
@@ -144,7 +125,7 @@ class TwoDirectories(WeirCluster):
 
 def directories(node: Node) -> dict[str, tuple[bool, set[str]]]:
     """For each log directory, whether it is cordoned, and its topics."""
-    results = call(node, "DescribeLogDirs", 5, {"Topics": None})["Results"]
+    results = node.call("DescribeLogDirs", 5, {"Topics": None})["Results"]
     return {os.path.basename(one["LogDir"]): (one["IsCordoned"], {t["Name"] for t in one["Topics"]}) for one in results}
 
 
@@ -155,22 +136,22 @@ def cordoned_directories_get_no_replicas(cluster: TwoDirectories, _: bool) -> No
     first, second = cluster.nodes[:2]
     key = "cordoned.log.dirs"
     assert create(second, "one", 4, 2) == 0
-    assert directories(second) == {"a": (False, {"one"}), "b": (True, set())}
+    eventually(lambda: directories(second), {"a": (False, {"one"}), "b": (True, set())})
     move = {"Dirs": [{"Path": f"{second.data}/b", "Topics": [{"Name": "one", "Partitions": [0]}]}]}
-    assert call(second, "AlterReplicaLogDirs", 2, move)["Results"][0]["Partitions"][0]["ErrorCode"] == INVALID_REPLICA_ASSIGNMENT
+    assert second.call("AlterReplicaLogDirs", 2, move)["Results"][0]["Partitions"][0]["ErrorCode"] == INVALID_REPLICA_ASSIGNMENT
     assert alter(second, second.id, key, "/nowhere")[0] == INVALID_REQUEST
     assert alter(first, second.id, key, "*")[0] == INVALID_REQUEST, "only the broker itself knows its directories"
 
     assert alter(second, second.id, key, "*") == (0, None)
-    eventually(lambda: directories(second)["a"][0], "not cordoned")
+    eventually(lambda: directories(second)["a"][0], what="the directory is cordoned")
     assert create(second, "two", 4, 2) == INVALID_REPLICATION_FACTOR
     assert create(second, "two", 4, 1) == 0
     assert replicas(second, "two") == [[first.id]] * 4
 
     assert alter(second, second.id, key, "") == (0, None)
-    eventually(lambda: not directories(second)["a"][0], "still cordoned")
+    eventually(lambda: not directories(second)["a"][0], what="the directory is uncordoned")
     assert create(second, "three", 2, 2) == 0
-    assert directories(second) == {"a": (False, {"one"}), "b": (False, {"three"})}
+    eventually(lambda: directories(second), {"a": (False, {"one"}), "b": (False, {"three"})})
 
 
 def make_certificate(folder: str, name: str, subject: str = "broker") -> tuple[str, bytes]:
@@ -178,7 +159,7 @@ def make_certificate(folder: str, name: str, subject: str = "broker") -> tuple[s
     path = os.path.join(folder, f"{name}.pem")
     line = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
     line += ["-subj", f"/CN={subject}", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", f"{path}.key"]
-    certificate = subprocess.run(line, capture_output=True, text=True, check=True, timeout=COMMAND_LIMIT).stdout
+    certificate = subprocess.run(line, capture_output=True, text=True, check=True, timeout=WAIT_SECONDS).stdout
     with open(f"{path}.key", encoding="utf-8") as key, open(path, "w", encoding="utf-8") as store:
         store.write(key.read() + certificate)
     return path, ssl.PEM_cert_to_DER_cert(certificate)
@@ -187,7 +168,7 @@ def make_certificate(folder: str, name: str, subject: str = "broker") -> tuple[s
 def presented(node: Node) -> bytes | None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    with socket.create_connection((node.host, node.port + 2), START_LIMIT) as plain, context.wrap_socket(plain) as secure:
+    with socket.create_connection((node.host, node.port + 2), WAIT_SECONDS) as plain, context.wrap_socket(plain) as secure:
         return secure.getpeercert(binary_form=True)
 
 
@@ -248,7 +229,7 @@ def brokers_move_to_another_ca(cluster: WithTlsListener, _: bool) -> None:
             assert alter(node, node.id, key, value) == (0, None), (key, value)
     assert create(nodes[0], "after", 2, 2) == 0
     line = [weir_program(), "produce", "after", *cluster.way()]
-    subprocess.run(line, input=b"1\n2\n3\n", check=True, timeout=COMMAND_LIMIT)
+    subprocess.run(line, input=b"1\n2\n3\n", check=True, timeout=WAIT_SECONDS)
     partitions = json.loads(cluster.weir("topic", "describe", "after", "--json"))["partitions"]
     assert [len(one["isr"]) for one in partitions] == [2, 2], partitions
 
@@ -256,8 +237,10 @@ def brokers_move_to_another_ca(cluster: WithTlsListener, _: bool) -> None:
 @case(made=WeirCluster, smoke=False)
 def slow_heartbeats_keep_the_session(cluster: WeirCluster, _: bool) -> None:
     """With a heartbeat interval above Weir's early session timeout, brokers stay unfenced."""
-    cluster.options = overrides("broker.heartbeat.interval.ms=3000", "broker.session.timeout.ms=30000")
+    cluster.options = overrides("broker.heartbeat.interval.ms=3000", "broker.session.timeout.ms=600000")
     start(cluster, 2)
-    time.sleep(7)  # two intervals
-    assert not re.search(r"fencing broker", log_of(cluster.nodes[0]))
+    heartbeats = partial(pages.metric, cluster.nodes[0], 'kafka_network_requestmetrics_requests_total{request="BrokerHeartbeat"}')
+    before = heartbeats()
+    eventually(lambda: heartbeats() >= before + 6, what="two heartbeat intervals of both brokers")
+    assert not re.search(r"fencing broker", cluster.nodes[0].log)
     await_brokers(cluster.nodes[0], 2)

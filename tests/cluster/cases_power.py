@@ -1,17 +1,15 @@
 """Power failures, which lose unsynced data."""
 
-import time
-
 import load
 from cases import case
 from power import PoweredCluster
 
 PARTITIONS = 6
 RECORDS = 1000
-MOMENT = 0.5  # seconds of writing before a power failure
+RECENT_RECORDS = 125  # per partition, written just before a power failure
 
 
-@case(made=PoweredCluster)
+@case(made=PoweredCluster, seconds=10)
 def two_power_cuts_at_once(cluster, is_short):
     """Two of three nodes lose power at once, including while the third is down. No acknowledged record is lost."""
     cluster.start()
@@ -27,7 +25,7 @@ def two_power_cuts_at_once(cluster, is_short):
         if is_down:
             cluster.kill(third)
             writing.await_progress()
-        time.sleep(MOMENT)
+        writing.await_progress(RECENT_RECORDS)
         cluster.cut_power(*others)
         cluster.start(*([third] if is_down else []), *others)
     writing.await_progress()

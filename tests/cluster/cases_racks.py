@@ -7,8 +7,7 @@ from cases import case
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from nodes import WeirCluster
-
-from tools import until
+from support.waiting import WAIT_SECONDS, eventually
 
 SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector"
 
@@ -43,10 +42,10 @@ class Reader:
         values = []
 
         def has_all():
-            values.extend(int(message.value()) for message in self.consumer.consume(100, 0.2) if not message.error())
+            values.extend(int(message.value()) for message in self.consumer.consume(count, 0.2) if not message.error())
             return len(values) >= count
 
-        until(f"{count} records are read", has_all)
+        eventually(has_all, what=f"{count} records are read")
         return values
 
 
@@ -59,7 +58,7 @@ def consumers_read_in_their_rack(cluster, is_short):
     load.make_topic(at, "near", 1)
     load.write(at, "near", 1000)
     load.await_copies(at, "near")
-    leader = AdminClient({"bootstrap.servers": at}).list_topics("near", timeout=10).topics["near"].partitions[0].leader
+    leader = AdminClient({"bootstrap.servers": at}).list_topics("near", timeout=WAIT_SECONDS).topics["near"].partitions[0].leader
     near = next(node for node in cluster.nodes if node.id != leader)
     reader = Reader(cluster, "near", f"rack-{near.number}")
     assert reader.read(1000) == list(range(1000))
@@ -71,7 +70,7 @@ def consumers_read_in_their_rack(cluster, is_short):
         reader.consumer.poll(0.2)
         return reader.fetches.get(near.id, 0) > asked.get(near.id, 0)
 
-    until("it fetches from the replica in its rack", is_near)
+    eventually(is_near, what="it fetches from the replica in its rack")
     cluster.kill(near)
     load.write(at, "near", 100)
     assert reader.read(100) == list(range(100))

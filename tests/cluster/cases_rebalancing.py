@@ -5,14 +5,12 @@ import signal
 import subprocess
 
 import load
-import wire
 from cases import case
 from cases_throttle import MIB, fill
 from confluent_kafka.admin import AdminClient, NewTopic
-from harness import definitions, weir_program
-from nodes import COMMAND_LIMIT, WeirCluster
-
-from tools import until
+from nodes import WeirCluster
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 SIZE = 30 * MIB  # takes minutes at 1 KiB/s, although each quota window admits one fetch response
 TOPIC, BROKER = 2, 4  # resource types
@@ -23,21 +21,15 @@ NOT_LEADER = 6
 INTERRUPTED = 130
 
 
-def call(node, api, version, body):
-    with wire.Connection(definitions(), node.host, node.port) as connection:
-        return connection.call(api, version, body)
-
-
 def metadata(node, topic):
-    return call(node, "Metadata", 12, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})["Topics"][0]
+    return node.call("Metadata", 12, {"Topics": [{"Name": topic}], "AllowAutoTopicCreation": False})["Topics"][0]
 
 
 def create_on(cluster, topic, node):
     """Creates a topic whose only replica is on `node`."""
-    until("all nodes are unfenced", lambda: sum(not one["fenced"] for one in cluster.picture()["brokers"]) == len(cluster.nodes))
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap(), **load.RECONNECT})
-    admin.create_topics([NewTopic(topic, 1, replica_assignment=[[node.id]])])[topic].result(COMMAND_LIMIT)
-    until("all nodes know the topic", lambda: all(metadata(one, topic)["ErrorCode"] == 0 for one in cluster.nodes))
+    admin.create_topics([NewTopic(topic, 1, replica_assignment=[[node.id]])])[topic].result(WAIT_SECONDS)
+    eventually(lambda: all(metadata(one, topic)["ErrorCode"] == 0 for one in cluster.nodes), what="all nodes know the topic")
 
 
 def throttles(cluster, *topics):
@@ -46,7 +38,7 @@ def throttles(cluster, *topics):
     for node in cluster.nodes:
         names = [(BROKER, str(node.id)), *((TOPIC, topic) for topic in topics)]
         resources = [{"ResourceType": kind, "ResourceName": name, "ConfigurationKeys": None} for kind, name in names]
-        for result in call(node, "DescribeConfigs", 4, {"Resources": resources})["Results"]:
+        for result in node.call("DescribeConfigs", 4, {"Resources": resources})["Results"]:
             assert result["ErrorCode"] == 0, result
             for option in result["Configs"]:
                 if "throttled" in option["Name"] and option["ConfigSource"] in OWN_SOURCES:
@@ -55,7 +47,9 @@ def throttles(cluster, *topics):
 
 
 def is_moving(cluster):
-    return bool(call(cluster.nodes[0], "ListPartitionReassignments", 0, {"TimeoutMs": 30000, "Topics": None})["Topics"])
+    return bool(
+        cluster.nodes[0].call("ListPartitionReassignments", 0, {"TimeoutMs": WAIT_SECONDS * 1000, "Topics": None})["Topics"]
+    )
 
 
 @contextlib.contextmanager
@@ -64,14 +58,14 @@ def slowly(cluster, *words):
     line = [weir_program(), "cluster", *map(str, words), "--yes", "--throttle", "1k", *cluster.way()]
     with subprocess.Popen(line, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as command:
         try:
-            until("the moves have started", lambda: command.poll() is not None or is_moving(cluster))
+            eventually(lambda: command.poll() is not None or is_moving(cluster), what="the moves have started")
             assert command.poll() is None, command.communicate()[0]
             yield command
         finally:
             command.kill()
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=10)
 def throttled_moves(cluster, _):
     """--throttle limits the moves and restores the operator's throttles: at the end, after Ctrl-C, and after a killed run."""
     cluster.start()
@@ -83,12 +77,12 @@ def throttled_moves(cluster, _):
     of_operator = {(str(first.id), LEADER_RATE): "777777777", ("a", FOLLOWER_REPLICAS): "7:7"}
 
     def expect_restored(topic, replicas):
-        until("only the operator's throttles are left", lambda: throttles(cluster, "a", topic) == of_operator)
-        until("the moves have ended", lambda: not is_moving(cluster))
-        until(f"{replicas} replicas", lambda: len(metadata(first, topic)["Partitions"][0]["ReplicaNodes"]) == replicas)
+        eventually(lambda: throttles(cluster, "a", topic) == of_operator, what="only the operator's throttles are left")
+        eventually(lambda: not is_moving(cluster), what="the moves have ended")
+        eventually(lambda: len(metadata(first, topic)["Partitions"][0]["ReplicaNodes"]) == replicas, what=f"{replicas} replicas")
 
     with slowly(cluster, "remove", third.id):
-        assert throttles(cluster)[str(third.id), LEADER_RATE] == "1024"
+        eventually(lambda: throttles(cluster).get((str(third.id), LEADER_RATE)), "1024")
     plan = cluster.weir("cluster", "balance", "--replicas", 1, "--dry-run")
     assert "wait for 1 reassignment" in plan and "throttle of an earlier run" in plan, plan
     cluster.weir("cluster", "remove", third.id, "--yes", "--throttle", "1g")
@@ -97,9 +91,9 @@ def throttled_moves(cluster, _):
     expect_restored("a", 1)
 
     with slowly(cluster, "balance") as command:
-        assert throttles(cluster)[str(first.id), LEADER_RATE] == "1024"
+        eventually(lambda: throttles(cluster).get((str(first.id), LEADER_RATE)), "1024")
         command.send_signal(signal.SIGINT)
-        said = command.communicate(timeout=COMMAND_LIMIT)[0]
+        said = command.communicate(timeout=WAIT_SECONDS)[0]
         assert command.returncode == INTERRUPTED and "the throttle was removed" in said, said
     expect_restored("a", 2)
 
@@ -121,7 +115,7 @@ def share_requests_at_the_wrong_node(cluster, _):
     topic = metadata(other, "jobs")["TopicId"]
     accepted = [{"FirstOffset": 0, "LastOffset": 0, "AcknowledgeTypes": [1]}]
     requests = [("ShareFetch", [], {"MaxRecords": 1, "BatchSize": 1}), ("ShareAcknowledge", accepted, {})]
-    with wire.Connection(definitions(), other.host, other.port) as connection:
+    with other.connect() as connection:
         for epoch, (api, batches, fields) in enumerate(requests):
             topics = [{"TopicId": topic, "Partitions": [{"PartitionIndex": 0, "AcknowledgementBatches": batches}]}]
             answer = connection.call(

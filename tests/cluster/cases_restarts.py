@@ -1,19 +1,18 @@
 """Rolling restarts, rolling upgrades and pauses, as clients experience them."""
 
 import os
-import signal
 import urllib.request
+from functools import partial
 
 import load
 import pages
 import transactional_load
 import wire
 from cases import case
-from cases_growth import held, join, voters
-from harness import Skip, definitions
+from cases_growth import held, join
+from harness import Skip
 from nodes import WeirCluster
-
-from tools import until
+from support.waiting import WAIT_SECONDS, eventually
 
 PREVIOUS = os.environ.pop("WEIR_PREVIOUS", "")  # a node would read the variable as a property
 PARTITIONS = 4
@@ -31,7 +30,6 @@ def start(cluster, internal_partitions):
         cluster.options += ("--override", f"{option}={internal_partitions}")
     cluster.options += ("--override", "group.initial.rebalance.delay.ms=0")
     cluster.start()
-    until("three nodes are voters", lambda: len(voters(cluster)) == 3)
 
 
 class Clients:
@@ -67,8 +65,8 @@ class Clients:
 
 def restart(cluster, node, clients):
     """One step of a rolling restart, as the manual describes it."""
-    cluster.stop(node)
-    assert node.process.returncode == 0, f"node {node.number} exited {node.process.returncode}: {node.last_words()}"
+    status = cluster.stop(node)
+    assert status == 0, f"node {node.number} exited {status}: {node.log_tail()}"
     cluster.start(node)
     cluster.weir("cluster", "wait")
     clients.await_progress()
@@ -125,79 +123,78 @@ def rolling_upgrade(cluster, _):
         assert len(fatal) == during_upgrade, f"fatal errors after the upgrade: {fatal[during_upgrade:][:3]}"
 
 
-def call(node, name, version, body):
-    with wire.Connection(definitions(), node.host, node.port) as connection:
-        return connection.call(name, version, body)
-
-
 def produce(node, topic, sequence):
     batch = wire.batch([(None, b"x")], producer_id=4711, producer_epoch=0, base_sequence=sequence)
     data = [{"Name": topic, "PartitionData": [{"Index": 0, "Records": batch}]}]
-    response = call(node, "Produce", 9, {"Acks": -1, "TimeoutMs": 5000, "TransactionalId": None, "TopicData": data})
+    response = node.call("Produce", 9, {"Acks": -1, "TimeoutMs": WAIT_SECONDS * 1000, "TransactionalId": None, "TopicData": data})
     return response["Responses"][0]["PartitionResponses"][0]["ErrorCode"]
 
 
 def fetch(node, topic, offset):
     topics = [{"Topic": topic, "Partitions": [{"Partition": 0, "FetchOffset": offset, "PartitionMaxBytes": 1000}]}]
-    return call(node, "Fetch", 11, {"MaxBytes": 1000, "Topics": topics})["Responses"][0]["Partitions"][0]
+    return node.call("Fetch", 11, {"MaxBytes": 1000, "Topics": topics})["Responses"][0]["Partitions"][0]
 
 
 def end_of_epoch(node, topic, epoch):
     topics = [{"Topic": topic, "Partitions": [{"Partition": 0, "LeaderEpoch": epoch}]}]
-    return call(node, "OffsetForLeaderEpoch", 3, {"Topics": topics})["Topics"][0]["Partitions"][0]["ErrorCode"]
+    return node.call("OffsetForLeaderEpoch", 3, {"Topics": topics})["Topics"][0]["Partitions"][0]["ErrorCode"]
 
 
 def delete_records(node, topic, offset):
     topics = [{"Name": topic, "Partitions": [{"PartitionIndex": 0, "Offset": offset}]}]
-    return call(node, "DeleteRecords", 1, {"Topics": topics, "TimeoutMs": 5000})["Topics"][0]["Partitions"][0]["ErrorCode"]
+    return node.call("DeleteRecords", 1, {"Topics": topics, "TimeoutMs": WAIT_SECONDS * 1000})["Topics"][0]["Partitions"][0][
+        "ErrorCode"
+    ]
 
 
 def init_producer(node):
-    response = call(node, "InitProducerId", 4, {"TransactionalId": "shop", "TransactionTimeoutMs": 60000})
+    response = node.call("InitProducerId", 4, {"TransactionalId": "shop", "TransactionTimeoutMs": 60000})
     return response if response["ErrorCode"] == 0 else None
 
 
 def commit(node, producer):
     body = {"TransactionalId": "shop", "Committed": True, **{key: producer[key] for key in ("ProducerId", "ProducerEpoch")}}
-    return call(node, "EndTxn", 3, body)["ErrorCode"]
+    return node.call("EndTxn", 3, body)["ErrorCode"]
 
 
 def coordinator(cluster, asked):
-    response = call(asked, "FindCoordinator", 2, {"Key": "shop", "KeyType": 1})
+    response = asked.call("FindCoordinator", 2, {"Key": "shop", "KeyType": 1})
     return next((node for node in cluster.nodes if response["ErrorCode"] == 0 and node.id == response["NodeId"]), None)
 
 
 def elect_preferred_leader(node, topic):
     partitions = [{"Topic": topic, "Partitions": [0]}]
-    call(node, "ElectLeaders", 1, {"ElectionType": 0, "TopicPartitions": partitions, "TimeoutMs": 5000})
+    node.call("ElectLeaders", 1, {"ElectionType": 0, "TopicPartitions": partitions, "TimeoutMs": WAIT_SECONDS * 1000})
 
 
 def create_topic(node, name, replicas):
     assignments = [{"PartitionIndex": 0, "BrokerIds": [replica.id for replica in replicas]}]
     topic = {"Name": name, "NumPartitions": -1, "ReplicationFactor": -1, "Assignments": assignments}
-    assert call(node, "CreateTopics", 5, {"Topics": [topic], "TimeoutMs": 30000})["Topics"][0]["ErrorCode"] == 0
+    assert node.call("CreateTopics", 5, {"Topics": [topic], "TimeoutMs": WAIT_SECONDS * 1000})["Topics"][0]["ErrorCode"] == 0
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=20)
 def paused_leader_returns_retriable_errors(cluster, _):
     """A leader and coordinator that was replaced during a pause, and reaches no controller, gives clients no fatal error."""
     start(cluster, 1)
-    paused = until("the transaction coordinator is known", coordinator, cluster, cluster.nodes[0])
+    paused = eventually(partial(coordinator, cluster, cluster.nodes[0]), what="the transaction coordinator is known")
     others = [node for node in cluster.nodes if node is not paused]
     create_topic(paused, "replicated", [paused, *others])
     create_topic(paused, "local", [paused])
     for topic in "replicated", "local":
-        until("the first batch is accepted", lambda topic=topic: produce(paused, topic, 0) == 0)
-    first = until("the producer is initialized", init_producer, paused)
-    until("a gap is rejected", lambda: produce(paused, "replicated", 5) == OUT_OF_ORDER_SEQUENCE_NUMBER)
-    until("an offset beyond the end is rejected", lambda: fetch(paused, "replicated", 2)["ErrorCode"] == OFFSET_OUT_OF_RANGE)
+        eventually(lambda topic=topic: produce(paused, topic, 0) == 0, what="the first batch is accepted")
+    first = eventually(partial(init_producer, paused), what="the producer is initialized")
+    eventually(lambda: produce(paused, "replicated", 5) == OUT_OF_ORDER_SEQUENCE_NUMBER, what="a gap is rejected")
+    eventually(
+        lambda: fetch(paused, "replicated", 2)["ErrorCode"] == OFFSET_OUT_OF_RANGE, what="an offset beyond the end is rejected"
+    )
 
-    paused.process.send_signal(signal.SIGSTOP)
-    until("another leader accepts the next batch", lambda: any(produce(node, "replicated", 1) == 0 for node in others))
-    second = until("another coordinator bumps the epoch", lambda: init_producer(others[0]) or init_producer(others[1]))
+    paused.pause()
+    eventually(lambda: any(produce(node, "replicated", 1) == 0 for node in others), what="another leader accepts the next batch")
+    second = eventually(lambda: init_producer(others[0]) or init_producer(others[1]), what="another coordinator bumps the epoch")
     for node in others:
         cluster.kill(node)
-    paused.process.send_signal(signal.SIGCONT)
+    paused.resume()
 
     ahead = {
         "Produce": produce(paused, "replicated", 2),
@@ -211,7 +208,7 @@ def paused_leader_returns_retriable_errors(cluster, _):
     assert fetch(paused, "replicated", 0)["Records"], "committed records are not served"
     local = [produce(paused, "local", sequence) for sequence in (1, 5)]
     assert local == [0, OUT_OF_ORDER_SEQUENCE_NUMBER], f"error codes of the only replica: {local}"
-    with urllib.request.urlopen(f"http://{paused.host}:{paused.port + pages.PORT}/metrics", timeout=pages.LIMIT) as page:
+    with urllib.request.urlopen(f"http://{paused.host}:{paused.port + pages.PORT}/metrics", timeout=WAIT_SECONDS) as page:
         metrics = page.read().decode().splitlines()
     row = 'kafka_network_requestmetrics_errors_total{request="EndTxn",error="NOT_COORDINATOR"} 1'
     assert row in metrics, f"the metrics lack {row}"
@@ -227,5 +224,5 @@ def paused_leader_returns_retriable_errors(cluster, _):
         codes = [fetch(node, "later", offset)["ErrorCode"] for node, offset in ((paused, 9), (others[0], 0), (others[0], 9))]
         return codes == [OFFSET_OUT_OF_RANGE, 0, NOT_LEADER_OR_FOLLOWER]
 
-    until("only the leader rejects an offset beyond the end", only_the_leader_rejects_the_offset)
-    until("the first producer is fenced", lambda: any(commit(node, first) == PRODUCER_FENCED for node in cluster.nodes))
+    eventually(only_the_leader_rejects_the_offset, what="only the leader rejects an offset beyond the end")
+    eventually(lambda: any(commit(node, first) == PRODUCER_FENCED for node in cluster.nodes), what="the first producer is fenced")

@@ -9,21 +9,16 @@ import time
 import load
 from cases import case
 from secure import SecureCluster
-
-from tools import until
+from support.ports import is_listening
+from support.waiting import WAIT_SECONDS, eventually
 
 PARTITIONS = 6
 
 
-def words_of(node):
-    with open(os.path.join(node.folder, "log"), encoding="utf-8", errors="replace") as log:
-        return log.read()
-
-
 def refused(cluster, node, sentence):
     """Checks that the node fails to start or keeps waiting, and logs the reason."""
-    cluster.launch(node)
-    until(f"node {node.number} says: {sentence}", lambda: sentence in words_of(node))
+    node.launch()
+    eventually(lambda: sentence in node.log, what=f"node {node.number} says: {sentence}")
     if node.is_alive():
         cluster.kill(node)
 
@@ -32,18 +27,17 @@ def says_of_strangers(cluster, node):
     """Checks that the controller port serves neither plaintext clients nor clients without a certificate."""
     at = (node.host, node.port + 1)
     hello = bytes.fromhex("0000000a 0012 0000 00000001 ffff")  # ApiVersions 0
-    with socket.create_connection(at, 5) as plain:
-        plain.settimeout(15)
+    with socket.create_connection(at, WAIT_SECONDS) as plain:
         plain.sendall(hello)
         assert plain.recv(100) == b"", "a controller responded to a plaintext request"
     ask = ["openssl", "s_client", "-quiet", "-connect", f"{at[0]}:{at[1]}", "-CAfile", cluster.access(node, "ca.pem")]
     vote = bytes.fromhex("0000000b 0034 0000 00000001 ffff 00")  # only nodes may send Vote
-    done = subprocess.run(ask, input=vote, capture_output=True, timeout=30, check=False)
+    done = subprocess.run(ask, input=vote, capture_output=True, timeout=WAIT_SECONDS, check=False)
     assert done.stdout == b"", done.stdout
-    until("the rejection is logged", lambda: "without the certificate of a node" in words_of(node))
+    eventually(lambda: "without the certificate of a node" in node.log, what="the rejection is logged")
 
 
-@case(made=SecureCluster)
+@case(made=SecureCluster, seconds=20)
 def secure(cluster, is_short):
     """Three nodes join by invitation. Clients survive the restart of one, and a peer without a certificate is rejected."""
     cluster.begin()
@@ -58,7 +52,7 @@ def secure_replaced(cluster, is_short):
     """The first node is lost with its disk. Another node invites its replacement, and no record is lost."""
     cluster.begin()
     writing = load.begin_writing(cluster, PARTITIONS)
-    until("the internal topics have three replicas", lambda: not cluster.picture()["topics_with_fewer"])
+    eventually(lambda: not cluster.picture()["topics_with_fewer"], what="the internal topics have three replicas")
     cluster.weir("cluster", "wait")
     load.await_copies(cluster.bootstrap(), "numbers")
     lost = cluster.nodes[0]
@@ -67,7 +61,6 @@ def secure_replaced(cluster, is_short):
     writing.await_progress()
     cluster.invite()
     cluster.start(cluster.add())
-    until("the new node is unfenced", lambda: sum(not broker["fenced"] for broker in cluster.picture()["brokers"]) == 3)
     cluster.weir("cluster", "remove", lost_id, "--yes")
     cluster.nodes.remove(lost)
     load.await_copies(cluster.bootstrap(), "numbers")
@@ -80,7 +73,7 @@ def secure_secrets(cluster, is_short):
     first, newcomer = cluster.nodes[:2]
     cluster.start(first)
     cluster.invite("--for", "1s")
-    time.sleep(2)
+    time.sleep(2)  # longer than the secret is valid
     refused(cluster, newcomer, "the join secret has expired")
     cluster.hand_over("no secret\n")
     refused(cluster, newcomer, "invalid join secret: it is truncated")
@@ -98,7 +91,9 @@ def secure_twice(cluster, is_short):
     """A second start on a running node's data directory fails and leaves the owner's sockets intact."""
     node = cluster.nodes[0]
     cluster.start(node)
-    second = subprocess.run(cluster.command(node), stdin=subprocess.DEVNULL, capture_output=True, timeout=60, check=False)
+    second = subprocess.run(
+        cluster.command(node), stdin=subprocess.DEVNULL, capture_output=True, timeout=WAIT_SECONDS, check=False
+    )
     assert second.returncode != 0, second
     cluster.weir("topic", "list")
     cluster.invite()
@@ -126,7 +121,7 @@ def secure_strangers(cluster, is_short):
         shutil.copy(cluster.access(other, name), cluster.access(newcomer, name))
     cluster.alone.add(newcomer)  # like a restart, without a secret
     refused(cluster, newcomer, "signed by untrusted CA")
-    until("the peer logs the rejection", lambda: "the peer rejected our certificate" in words_of(first))
+    eventually(lambda: "the peer rejected our certificate" in first.log, what="the peer logs the rejection")
 
 
 @case(made=SecureCluster, smoke=False)
@@ -140,11 +135,11 @@ def secure_later(cluster, is_short):
         cluster.stop(node)
     cluster.is_insecure, cluster.joins_controllers = False, True  # clients are served only once the quorum has formed
     first, *others = cluster.nodes
-    cluster.launch(first)
-    cluster.await_port(first)
+    first.launch()
+    eventually(lambda: is_listening(first.port, first.host), what="the first node listens")
     cluster.invite()
     cluster.start(*others)
-    until("all serve", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
+    eventually(lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3, what="all serve")
     cluster.log_in()
     load.await_copies(cluster.bootstrap(), "numbers")
     assert load.end_of(cluster.bootstrap(), "numbers") == 100
@@ -216,8 +211,7 @@ def secure_renewal(cluster, is_short):
     cluster.stop(node)
     expire(cluster, node)
     cluster.start(node)
-    until("it serves", lambda: [broker["fenced"] for broker in cluster.picture()["brokers"]] == [False] * 3)
-    assert "created a certificate" in words_of(node)
+    assert "created a certificate" in node.log
 
 
 def expire(cluster, node):
@@ -234,7 +228,7 @@ def expire(cluster, node):
         )
 
     def openssl(*words):
-        subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=30)
+        subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=WAIT_SECONDS)
 
     request, made = os.path.join(folder, "request"), os.path.join(folder, "made")
     openssl("req", "-new", "-key", server, "-subj", "/OU=Weir node/CN=old", "-out", request)

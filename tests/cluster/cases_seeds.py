@@ -9,27 +9,21 @@ import urllib.error
 import urllib.request
 
 from cases import case
-from harness import weir_program
 from machines import MachinesCluster
-from nodes import COMMAND_LIMIT, STOP_LIMIT, WeirCluster
+from nodes import NO_RETENTION, WeirCluster
 from secure import SecureCluster
-
-from tools import until
+from support.server import serve_command, weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 RECORDS = "".join(f"{number}\n" for number in range(100))
 CLUSTER_ID = "teBPfoPH19GEgl0xDE1A9Q"
-
-
-def log_of(node):
-    with open(os.path.join(node.folder, "log"), encoding="utf-8", errors="replace") as log:
-        return log.read()
 
 
 def page(node, path):
     """Returns the HTTP status and body, or status 0 if the node does not respond."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(f"http://localhost:{node.port + 2}{path}", timeout=10) as response:
+        with opener.open(f"http://localhost:{node.port + 2}{path}", timeout=WAIT_SECONDS) as response:
             return response.status, response.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
@@ -54,27 +48,9 @@ class SeedsCluster(WeirCluster):
         return ["--data-dir", node.data, *(f"--override={name}={value}" for name, value in self.settings(node).items())]
 
     def command(self, node):
-        return [
-            os.path.abspath(weir_program()),
-            "serve",
-            "--port",
-            str(node.port),
-            *self.configuration(node),
-            *self.seed_options(),
-        ]
-
-    def start(self, *nodes):
-        """A new seed listens before it is ready, so this waits for its log line."""
-        nodes = nodes or self.nodes
-        before = {node: log_of(node).count(" is ready in ") if node.process else 0 for node in nodes}
-        for node in nodes:
-            self.launch(node)
-
-        def is_ready(node):
-            assert node.is_alive(), f"node {node.number} exited during startup: {node.last_words()}"
-            return log_of(node).count(" is ready in ") > before[node]
-
-        until("all nodes are ready", lambda: all(map(is_ready, nodes)))
+        return serve_command(
+            node.port, *self.configuration(node), *self.seed_options(), overrides=[NO_RETENTION], host=self.service_host
+        )
 
 
 class VotersCluster(SeedsCluster):
@@ -102,13 +78,11 @@ class SharedSecretCluster(SeedsCluster, MachinesCluster):
     """Secure nodes on separate machines, with a secret that the operator chose."""
 
     secret = "0123456789abcdef" * 4
+    authenticates = True
 
     def command(self, node):
         inside = ["nsenter", "--target", str(self.holders[node].pid), "--net", "env", f"WEIR_JOIN_SECRET={self.secret}"]
         return [*inside, *super().command(node), "--host", node.host]
-
-    def way(self):
-        return ["--data-dir", next(node for node in self.brokers() if node.is_alive()).data]
 
 
 class SecureDedicatedCluster(SharedSecretCluster, DedicatedCluster):
@@ -122,11 +96,11 @@ def voters(cluster):
 def write_records(cluster):
     cluster.weir("topic", "create", "orders", "--partitions", 1)
     line = [weir_program(), "produce", "orders", *cluster.way()]
-    subprocess.run(line, input=RECORDS, text=True, capture_output=True, timeout=COMMAND_LIMIT, check=True)
+    subprocess.run(line, input=RECORDS, text=True, capture_output=True, timeout=WAIT_SECONDS, check=True)
 
 
 def check_records(cluster):
-    cluster.weir("cluster", "wait", "--timeout", "2m")
+    cluster.weir("cluster", "wait")
     assert cluster.weir("consume", "orders", "--from", "beginning") == RECORDS
 
 
@@ -135,8 +109,8 @@ def stop_all(cluster):
     for node in cluster.nodes:
         node.process.send_signal(signal.SIGTERM)
     for node in cluster.nodes:
-        assert node.process.wait(STOP_LIMIT) == 0, node.last_words()
-        assert "controlled shutdown failed" not in log_of(node), node.last_words()
+        assert node.process.wait(WAIT_SECONDS) == 0, node.log_tail()
+        assert "controlled shutdown failed" not in node.log, node.log_tail()
 
 
 def empty_the_first_seed(cluster):
@@ -149,11 +123,11 @@ def empty_the_first_seed(cluster):
     first, *others = cluster.nodes
     shutil.rmtree(first.data)
     os.remove(os.path.join(first.folder, "log"))
-    cluster.launch(first)
-    until("the first seed waits for the others", lambda: "forms only when all seeds are running and new" in log_of(first))
+    first.launch()
+    eventually(lambda: "forms only when all seeds are running and new" in first.log, what="the first seed waits for the others")
     assert not glob.glob(os.path.join(first.data, "log", "meta.properties"))
     cluster.start(*others)
-    until("the first seed is ready", lambda: " is ready in " in log_of(first))
+    first.wait_until_ready()
     assert cluster.picture()["cluster"] == formed
     check_records(cluster)
 
@@ -170,9 +144,9 @@ def seeds_shared_secret(cluster, is_short):
     empty_the_first_seed(cluster)
     cluster.secret = "another secret of more than 32 characters"
     stranger = cluster.add()
-    cluster.launch(stranger)
-    assert stranger.process.wait(STOP_LIMIT) != 0
-    assert "invalid join secret" in log_of(stranger), stranger.last_words()
+    stranger.launch()
+    assert stranger.process.wait(WAIT_SECONDS) != 0
+    assert "invalid join secret" in stranger.log, stranger.log_tail()
 
 
 @case(made=VotersCluster, smoke=False)
@@ -181,9 +155,9 @@ def seeds_formatted_voters(cluster, is_short):
     cluster.seeds += [cluster.add(), cluster.add()]
     for node in cluster.nodes:
         line = [weir_program(), "format", "--cluster-id", CLUSTER_ID, *cluster.configuration(node)]
-        subprocess.run(line, capture_output=True, timeout=COMMAND_LIMIT, check=True)
+        subprocess.run(line, capture_output=True, timeout=WAIT_SECONDS, check=True)
     cluster.start()
-    until("five nodes vote", lambda: voters(cluster) == [1, 2, 3, 4, 5])
+    eventually(lambda: voters(cluster) == [1, 2, 3, 4, 5], what="five nodes vote")
     assert cluster.picture()["cluster"] == CLUSTER_ID
 
 
@@ -209,20 +183,19 @@ def seeds_second_cluster(cluster, is_short):
     """Without seeds, an emptied first node stops when old members contact it, and stays stopped. They still restart."""
     first, *others = cluster.nodes
     cluster.start()
-    until("three nodes vote", lambda: len(voters(cluster)) == 3)
     write_records(cluster)
     cluster.weir("cluster", "wait")
     for node in others:
         cluster.stop(node)  # after a crash they would not be eligible to lead
     cluster.lose(first)
     cluster.start(first)
-    until("the second cluster serves", lambda: page(first, "/readyz")[0] == 200)
+    eventually(lambda: page(first, "/readyz")[0] == 200, what="the second cluster serves")
     cluster.start(*others)
-    assert first.process.wait(STOP_LIMIT) != 0
-    assert "formed a second cluster" in log_of(first), first.last_words()
-    until("the old members serve", lambda: all(page(node, "/readyz")[0] == 200 for node in others))
+    assert first.process.wait(WAIT_SECONDS) != 0
+    assert "formed a second cluster" in first.log, first.log_tail()
+    eventually(lambda: all(page(node, "/readyz")[0] == 200 for node in others), what="the old members serve")
     assert cluster.weir("consume", "orders", "--from", "beginning") == RECORDS
-    again = subprocess.run(cluster.command(first), capture_output=True, text=True, timeout=STOP_LIMIT, check=False)
+    again = subprocess.run(cluster.command(first), capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert again.returncode != 0 and "formed a second cluster" in again.stderr and " is ready in " not in again.stderr, again
 
 
@@ -231,10 +204,9 @@ def seeds_second_cluster_secure(cluster, is_short):
     """An emptied first node with generated certificates logs that nodes of another cluster contact it."""
     first = cluster.nodes[0]
     cluster.begin()
-    until("three nodes vote", lambda: len(voters(cluster)) == 3)
     cluster.lose(first)
     cluster.start(first)
-    until("the node reports the other cluster", lambda: "is a node of another cluster" in log_of(first))
+    eventually(lambda: "is a node of another cluster" in first.log, what="the node reports the other cluster")
 
 
 def run_dedicated(cluster):
@@ -256,9 +228,9 @@ def run_dedicated(cluster):
 def seeds_dedicated_controllers(cluster, is_short):
     """Dedicated controllers vote, fail over and report their health, and only the brokers have partitions."""
     run_dedicated(cluster)
-    assert all(page(node, "/readyz")[0] == 200 for node in cluster.seeds)
+    eventually(lambda: [page(node, "/readyz")[0] for node in cluster.seeds], [200] * 3)
     active = "\nkafka_controller_kafkacontroller_activecontrollercount 1"
-    assert sum(active in page(node, "/metrics")[1] for node in cluster.nodes) == 1
+    eventually(lambda: sum(active in page(node, "/metrics")[1] for node in cluster.nodes), 1, what="one active controller")
     assert page(cluster.seeds[0], "/")[0] == 404
     stop_all(cluster)
 

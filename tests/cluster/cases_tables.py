@@ -5,6 +5,7 @@ import os
 import random
 import threading
 import time
+from functools import partial
 
 import load
 import wire
@@ -12,6 +13,7 @@ from cases import case
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 from nodes import WeirCluster
+from support.waiting import WAIT_SECONDS, eventually
 
 KEYS = 300
 PAUSE = 0.002  # between two records, so that three nodes on one machine keep up
@@ -36,10 +38,16 @@ class Writer(threading.Thread):
         super().__init__(daemon=True)
         self.producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, **load.RECONNECT})
         self.last, self.wrong, self.stopping = {}, [], threading.Event()
+        self.acknowledged = 0
 
     def heard(self, error, _message):
         if error is not None:
             self.wrong.append(str(error))
+        self.acknowledged += 1
+
+    def await_progress(self, count):
+        wanted = self.acknowledged + count
+        eventually(lambda: self.acknowledged >= wanted, what=f"{count} more records")
 
     def run(self):
         number, chance = 0, random.Random(1)
@@ -56,7 +64,7 @@ class Writer(threading.Thread):
         """The expected table."""
         self.stopping.set()
         self.join()
-        assert self.producer.flush(load.DELIVERY_LIMIT) == 0 and not self.wrong, self.wrong[:3]
+        assert self.producer.flush(WAIT_SECONDS) == 0 and not self.wrong, self.wrong[:3]
         return standing(self.last.items())
 
 
@@ -68,12 +76,10 @@ def standing(rows):
 def as_consumed(bootstrap):
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", "enable.partition.eof": True, **load.RECONNECT})
     consumer.assign([TopicPartition("table", 0, OFFSET_BEGINNING)])
-    rows, until = [], time.monotonic() + load.READ_LIMIT
+    rows = []
     while True:
-        assert time.monotonic() < until, "the table cannot be read to its end"
-        message = consumer.poll(1)
-        if message is None:
-            continue
+        message = consumer.poll(WAIT_SECONDS)
+        assert message is not None, "the table cannot be read to its end"
         if message.error():
             consumer.close()
             return standing(rows)
@@ -82,6 +88,19 @@ def as_consumed(bootstrap):
 
 def segments(node, kind):
     return sorted(glob.glob(os.path.join(node.data, "**", "table-0", f"*.{kind}"), recursive=True))
+
+
+def unfinished(node):
+    return segments(node, "cleaned") + segments(node, "swap")
+
+
+def pause_if_compacting(node):
+    if unfinished(node):
+        node.pause()
+        if unfinished(node):
+            return True
+        node.resume()
+    return False
 
 
 def as_stored(node):
@@ -103,15 +122,13 @@ def leader_killed_while_compacting(cluster, _is_short):
     writer.start()
     for _ in range(3):
         load.await_copies(bootstrap, "table")
-        found = AdminClient({"bootstrap.servers": bootstrap, **load.RECONNECT}).list_topics("table", timeout=30)
+        found = AdminClient({"bootstrap.servers": bootstrap, **load.RECONNECT}).list_topics("table", timeout=WAIT_SECONDS)
         leader = next(node for node in cluster.nodes if node.id == found.topics["table"].partitions[0].leader)
-        until = time.monotonic() + load.READ_LIMIT
-        while not segments(leader, "cleaned") + segments(leader, "swap"):
-            assert time.monotonic() < until, f"the leader did not compact: {leader.last_words()}"
+        eventually(partial(pause_if_compacting, leader), what="the leader compacts")
         cluster.kill(leader)
-        left = len(segments(leader, "cleaned") + segments(leader, "swap"))
+        left = len(unfinished(leader))
         print(f"    node {leader.number} killed with {left} unfinished files")
-        time.sleep(1)
+        writer.await_progress(500)
         cluster.start(leader)
     load.await_copies(bootstrap, "table")
     wanted = writer.finish()

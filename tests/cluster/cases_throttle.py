@@ -5,12 +5,11 @@ import os
 import time
 
 import load
-import wire
 from cases import case
 from confluent_kafka import Producer
-from harness import definitions
+from support.waiting import WAIT_SECONDS, eventually
 
-from tools import tool, until
+from tools import tool
 
 MIB = 1 << 20
 SIZE = 200 * MIB  # of the reassigned partition
@@ -46,7 +45,7 @@ def copies_are_throttled(cluster, _):
 
 def code_at(node):
     asked = [{"PartitionIndex": 0, "CurrentLeaderEpoch": -1, "Timestamp": -1}]
-    with wire.Connection(definitions(), node.host, node.port) as connection:
+    with node.connect() as connection:
         answer = connection.call("ListOffsets", 7, {"ReplicaId": -1, "Topics": [{"Name": "large", "Partitions": asked}]})
     return answer["Topics"][0]["Partitions"][0]["ErrorCode"]
 
@@ -57,7 +56,7 @@ def fill(bootstrap, topic, size):
     for _ in range(size // BATCH + 1):
         producer.produce(topic, record, partition=0)
         producer.poll(0)
-    assert producer.flush(load.DELIVERY_LIMIT) == 0, f"{topic} did not accept {size} bytes"
+    assert producer.flush(WAIT_SECONDS) == 0, f"{topic} did not accept {size} bytes"
 
 
 def move(cluster, at, target, rate):
@@ -68,7 +67,7 @@ def move(cluster, at, target, rate):
     about = [*at, "--reassignment-json-file", file]
     began = time.monotonic()
     tool("ReassignPartitionsCommand", *about, "--execute", *(["--throttle", rate] if rate else []))
-    until("the partition has moved", lambda: "No partition" in tool("ReassignPartitionsCommand", *at, "--list"))
+    eventually(lambda: "No partition" in tool("ReassignPartitionsCommand", *at, "--list"), what="the partition has moved")
     took = time.monotonic() - began
     assert "is completed" in tool("ReassignPartitionsCommand", *about, "--verify")
     return took

@@ -5,19 +5,20 @@ import os
 
 import load
 from cases import case
+from support.waiting import eventually
 
-from tools import partitions, roles, tool, until
+from tools import partitions, roles, tool
 
 COPIES = 3
 
 
-@case()
+@case(seconds=60)
 def kafka_tools(cluster, is_short):
     """Kafka's tools create topics, show a failed node, reassign partitions, elect leaders and change the voters."""
     cluster.start()
     at = ["--bootstrap-server", cluster.bootstrap()]
-    load.make_topic(cluster.bootstrap(), "before", 1)  # succeeds once three brokers are registered
     tool("TopicCommand", *at, "--create", "--topic", "orders", "--partitions", 3, "--replication-factor", COPIES)
+    load.await_copies(cluster.bootstrap(), "orders")
     see_a_dead_node(cluster, at)
     lead_as_preferred(at)
     move(cluster, at, is_short)
@@ -42,17 +43,18 @@ def see_a_dead_node(cluster, at):
     def lacking():
         return partitions(tool("TopicCommand", *at, "--describe", "--topic", "orders", "--under-replicated-partitions"))
 
-    found = until("three partitions are under-replicated", lambda: len(now := lacking()) == 3 and now)
+    found = eventually(lambda: len(now := lacking()) == 3 and now, what="three partitions are under-replicated")
     assert all(dead.id not in in_sync and leader != dead.id for leader, _, in_sync in found.values()), found
     cluster.start(dead)
     load.await_copies(cluster.bootstrap(), "orders")
-    assert not lacking()
+    eventually(lacking, {}, what="no partition is under-replicated")
 
 
 def lead_as_preferred(at):
     tool("LeaderElectionCommand", *at, "--election-type", "preferred", "--all-topic-partitions")
-    found = orders(at)
-    assert all(leader == replicas[0] for leader, replicas, _ in found.values()), found
+    eventually(
+        lambda: all(leader == replicas[0] for leader, replicas, _ in orders(at).values()), what="the preferred replicas lead"
+    )
 
 
 def move(cluster, at, is_short):
@@ -77,11 +79,9 @@ def move(cluster, at, is_short):
         said = tool("ReassignPartitionsCommand", *at, "--verify", "--reassignment-json-file", file)
         return said.count("is completed") == len(plan["partitions"])
 
-    until("the reassignment is complete", verified)
-    found = orders(at)
-    for one in plan["partitions"]:
-        _, replicas, in_sync = found["orders", one["partition"]]
-        assert replicas == one["replicas"] and in_sync == sorted(replicas), (one, found)
+    eventually(verified, what="the reassignment is complete")
+    planned = {("orders", one["partition"]): (one["replicas"], sorted(one["replicas"])) for one in plan["partitions"]}
+    eventually(lambda: {key: row[1:] for key, row in orders(at).items() if key in planned}, planned, what="the planned replicas")
 
 
 def write(cluster, name, value):
@@ -117,7 +117,9 @@ def configure(cluster, at):
     broker = ["--entity-type", "brokers", "--entity-name", node.id]
     configs(*controller, "--alter", *broker, "--add-config", "log.cleaner.threads=2")
     for where in at, controller:
-        until("the option is visible", lambda shown: "log.cleaner.threads=2" in configs(*shown), [*where, "--describe", *broker])
+        eventually(
+            lambda where=where: "log.cleaner.threads=2" in configs(*where, "--describe", *broker), what="the option is visible"
+        )
     orders_topic = ["--entity-type", "topics", "--entity-name", "orders"]
     configs(*at, "--alter", *orders_topic, "--add-config", "retention.ms=86400000")
     assert "retention.ms=86400000" in tool("TopicCommand", *at, "--describe", "--topic", "orders")

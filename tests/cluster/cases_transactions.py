@@ -10,13 +10,12 @@ import cases_suite
 import load
 from cases import case
 from confluent_kafka import OFFSET_BEGINNING, Consumer, TopicPartition
-from harness import PEER, Context
+from harness import CASE_SECONDS, PEER, Context
 from programs import Clients
+from support.waiting import eventually
 
 COUNT = {True: 3000, False: 12000}  # in the short and the long run
 STEP = 300  # records that must be copied with one node down, and again with all up
-STEP_LIMIT = 120  # seconds
-SUITE_LIMIT = 300
 
 
 class Copier:
@@ -37,13 +36,16 @@ class Copier:
         self.reader.assign([TopicPartition(target, partition, OFFSET_BEGINNING) for partition in range(partitions)])
 
     def await_seen(self, count):
-        until = time.monotonic() + STEP_LIMIT
-        while len(self.seen) < count:
-            assert time.monotonic() < until, f"{len(self.seen)} records after {STEP_LIMIT} s, not {count}; see {self.log}"
+        def read_more():
             if self.process is None or self.process.poll() is not None:
                 with open(self.log, "ab") as log:
                     self.process = subprocess.Popen(self.line, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             self.seen += [(one.partition(), int(one.value())) for one in self.reader.consume(1000, 0.2) if one.error() is None]
+            return len(self.seen)
+
+        while len(self.seen) < count:
+            before = len(self.seen)
+            eventually(lambda before=before: read_more() > before, what=f"more than {before} of {count} records; see {self.log}")
 
     def end(self):
         self.reader.close()
@@ -60,7 +62,7 @@ class Copier:
         assert len(self.seen) == count, f"{len(self.seen)} records, not {count}"
 
 
-@case()
+@case(seconds=65)
 def transactions_over_deaths(cluster, is_short):
     """Kafka's TransactionalMessageCopier while each node is killed in turn: each record is committed once and in order."""
     cluster.start()
@@ -69,12 +71,21 @@ def transactions_over_deaths(cluster, is_short):
         load.make_topic(bootstrap, topic, 1, **{"min.insync.replicas": "2"})
     load.write(bootstrap, "here", count)
     copier = Copier(cluster, "here", "there")
+
+    def copy_more():
+        """The copier also runs while a node restarts, and must not run out of input however long that takes."""
+        nonlocal count
+        if count < len(copier.seen) + 2 * STEP:
+            load.write(bootstrap, "here", 3 * STEP, first=count)
+            count += 3 * STEP
+        copier.await_seen(len(copier.seen) + STEP)
+
     try:
         for node in cluster.nodes:
-            copier.await_seen(len(copier.seen) + STEP)
+            copy_more()
             cluster.kill(node)
             began = time.monotonic()
-            copier.await_seen(len(copier.seen) + STEP)
+            copy_more()
             print(f"    node {node.number} killed: {STEP} more records after {time.monotonic() - began:.1f} s", flush=True)
             cluster.start(node)
             for topic in "there", "__transaction_state", "__consumer_offsets":
@@ -94,7 +105,7 @@ def librdkafka_transactions(cluster, _):
     cluster.start()
     load.make_topic(cluster.bootstrap(), "ready", 1)
     side = types.SimpleNamespace(name="cluster", port=cluster.nodes[0].port)
-    t = Context(side, None, clients, "librdkafka_transactions", SUITE_LIMIT, cluster.folder)
+    t = Context(side, None, clients, "librdkafka_transactions", CASE_SECONDS, cluster.folder)
     t.bootstrap = cluster.bootstrap()
     code, text = cases_suite.run_suite(t, row)
     cases_suite.judge(row, code, text)

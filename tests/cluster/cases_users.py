@@ -5,18 +5,19 @@ import os
 import re
 import subprocess
 import threading
+from functools import partial
 
 import load
 from cases import case
 from confluent_kafka.admin import AdminClient, NewTopic
-from harness import weir_program
 from secure import SecureCluster
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
-from tools import tool, until
+from tools import tool
 
 PARTITIONS = 6
 PASSWORD = "of the user"
-COMMAND_LIMIT = 60  # seconds
 SECRET = ("--override", "delegation.token.secret.key=of the cluster")
 SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 
@@ -38,7 +39,7 @@ class UserCluster(SecureCluster):
     def ask(self, node, who, *words):
         """Runs a command against one node as the user in that file, and returns its output or error."""
         line = [weir_program(), *words, "--bootstrap-server", node.address, "--command-config", who]
-        done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+        done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
         return done.stdout if done.returncode == 0 else done.stderr
 
     def query(self, node, user, sql):
@@ -47,7 +48,7 @@ class UserCluster(SecureCluster):
         options |= {"sslmode": "verify-full", "sslrootcert": self.access(self.nodes[0], "ca.pem")}
         line = ["psql", "-XAt", "-d", " ".join(f"{name}={value}" for name, value in options.items()), "-c", sql]
         environment = {**os.environ, "PGPASSWORD": PASSWORD}
-        done = subprocess.run(line, env=environment, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+        done = subprocess.run(line, env=environment, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
         return done.stdout.strip() if done.returncode == 0 else done.stderr.strip()
 
 
@@ -79,7 +80,7 @@ def tokens_everywhere(cluster, _):
         return "numbers" in cluster.ask(node, with_token, "topic", "list")
 
     for node in cluster.nodes:
-        until(f"node {node.number} accepts the token", sees_topic, node)
+        eventually(partial(sees_topic, node), what=f"node {node.number} accepts the token")
     load.write(cluster.bootstrap(), "numbers", 1)
     line = [weir_program(), "consume", "numbers", "--from", "beginning", "--follow"]
     line += ["--bootstrap-server", second.address, "--command-config", with_token]
@@ -88,8 +89,8 @@ def tokens_everywhere(cluster, _):
             assert reading.stdout.readline().strip() == "0"
             tokens(third, "--expire", "--expiry-time-period", -1, "--hmac", hmac)
             for node in cluster.nodes:
-                until(f"node {node.number} rejects the token", lambda at=node: not sees_topic(at))
-            until("the consumer that uses it exits", lambda: reading.poll() is not None)
+                eventually(lambda at=node: not sees_topic(at), what=f"node {node.number} rejects the token")
+            eventually(lambda: reading.poll() is not None, what="the consumer that uses it exits")
         finally:
             reading.kill()
     assert "numbers" in cluster.ask(second, alice, "topic", "list"), "its owner can still authenticate"
@@ -110,12 +111,12 @@ def sql_rights_anywhere(cluster, _):
         return cluster.query(node, "alice", f'SELECT count(*) FROM topics."{topic}"')
 
     for node in cluster.nodes:
-        until(f"node {node.number} counts", lambda at=node: count(at, "numbers") == total)
+        eventually(lambda at=node: count(at, "numbers") == total, what=f"node {node.number} counts")
         hidden, absent = count(node, "secrets"), count(node, "absence")
         assert "ERROR" in hidden and hidden.replace("secrets", "absence") == absent, (hidden, absent)
     cluster.weir("acl", "remove", "alice", "read", "topic", "numbers")
     for node in cluster.nodes:
-        until(f"node {node.number} refuses", lambda at=node: "ERROR" in count(at, "numbers"))
+        eventually(lambda at=node: "ERROR" in count(at, "numbers"), what=f"node {node.number} refuses")
 
 
 @case(made=UserCluster, smoke=False)
@@ -126,11 +127,15 @@ def sql_state_is_reserved(cluster, _):
     alice = cluster.add_user("alice")
     for rule in (("all", "topic", "*"), ("all", "group", "*"), ("create", "cluster")):
         cluster.weir("acl", "allow", "alice", *rule)
-    until("the table exists", lambda: "ERROR" not in cluster.query(first, "alice", "CREATE TABLE IF NOT EXISTS t (n bigint)"))
+    eventually(
+        lambda: "ERROR" not in cluster.query(first, "alice", "CREATE TABLE IF NOT EXISTS t (n bigint)"), what="the table exists"
+    )
     cluster.query(first, "alice", "CREATE MATERIALIZED VIEW v AS SELECT sum(n) FROM t")
     cluster.query(first, "alice", "INSERT INTO t VALUES (7)")
     for node in cluster.nodes:
-        until(f"node {node.number} reads the view", lambda at=node: cluster.query(at, "alice", "SELECT * FROM v") == "7")
+        eventually(
+            lambda at=node: cluster.query(at, "alice", "SELECT * FROM v") == "7", what=f"node {node.number} reads the view"
+        )
     catalog = "__weir_sql_catalog"
     for words in (
         ("consume", catalog, "--max", "1"),
@@ -170,7 +175,7 @@ class Changes(threading.Thread):
 
     def await_progress(self):
         before = len(self.made)
-        until("changes continue", lambda: len(self.made) > before + 3)
+        eventually(lambda: len(self.made) > before + 3, what="changes continue")
 
     def stop(self):
         self.stopping.set()
@@ -186,7 +191,7 @@ def audit_of_three(cluster, is_short):
     """Nodes are killed while users make changes. The audit log verifies and has every acknowledged change."""
     cluster.begin()
     load.make_topic(cluster.bootstrap(), "numbers", PARTITIONS)
-    until("the audit log has three replicas", lambda: not cluster.picture()["topics_with_fewer"])
+    eventually(lambda: not cluster.picture()["topics_with_fewer"], what="the audit log has three replicas")
     cluster.weir("cluster", "wait")
     changing = Changes(cluster)
     changing.start()

@@ -10,10 +10,11 @@ import load
 from cases import case
 from confluent_kafka import Producer
 from nodes import WeirCluster
+from support.waiting import WAIT_SECONDS, eventually
 
 PARTITIONS = 6
-ANSWER_LIMIT = 60  # seconds
-QUIET = 1.0  # seconds of writing before and after each node failure
+PAUSE = 0.02  # seconds between two rows of a partition
+OUTAGE_ROWS = 50 * PARTITIONS  # processed while a node is down
 
 
 class Rows(threading.Thread):
@@ -34,7 +35,7 @@ class Rows(threading.Thread):
                 self.producer.produce(self.topic, row, partition=part, on_delivery=self.heard)
             self.written += 1
             self.producer.poll(0)
-            time.sleep(load.PAUSE_BETWEEN_ROUNDS)
+            time.sleep(PAUSE)
 
     def heard(self, error, _message):
         if error is not None:
@@ -44,7 +45,7 @@ class Rows(threading.Thread):
         """Returns the number of rows in each partition."""
         self.stopping.set()
         self.join()
-        left = self.producer.flush(load.DELIVERY_LIMIT)
+        left = self.producer.flush(WAIT_SECONDS)
         assert not left and not self.lost, f"{left} rows were not acknowledged, {len(self.lost)} failed: {self.lost[:1]}"
         return self.written
 
@@ -52,15 +53,19 @@ class Rows(threading.Thread):
 def ask(cluster, node, sql):
     """The machine-readable output of `weir sql`, or its error."""
     line = [cluster.command(node)[0], "sql", "--server", f"localhost:{node.port + 3}", "-c", sql]
-    done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=ANSWER_LIMIT, check=False)
+    done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     return done.stdout.strip() if done.returncode == 0 else done.stderr.strip()
 
 
 def await_answer(cluster, node, sql, is_right):
-    until = time.monotonic() + ANSWER_LIMIT
-    while not is_right(answer := ask(cluster, node, sql)):
-        assert time.monotonic() < until, f"node {node.number} still returns after {ANSWER_LIMIT} s: {sql}: {answer}"
-        time.sleep(0.1)
+    answer = None
+
+    def has_answer():
+        nonlocal answer
+        answer = ask(cluster, node, sql)
+        return is_right(answer)
+
+    eventually(has_answer, what=lambda: f"another result of {sql} on node {node.number} than: {answer}")
     return answer
 
 
@@ -77,11 +82,11 @@ def make_objects(cluster, home):
     assert not made, made
 
 
-def await_progress(cluster, home):
-    """Waits until the view has counted more rows than have been written so far."""
+def await_progress(cluster, home, count=PARTITIONS):
+    """Waits until the view has counted more than `count` further rows."""
     counted = "SELECT sum(rows) FROM sums"
     before = int(await_answer(cluster, home, counted, str.isdigit))
-    await_answer(cluster, home, counted, lambda answer: answer.isdigit() and int(answer) > before + PARTITIONS)
+    await_answer(cluster, home, counted, lambda answer: answer.isdigit() and int(answer) > before + count)
 
 
 def await_standby(cluster, node):
@@ -97,7 +102,7 @@ def check_others(cluster, others):
             assert expected in answer and "does not exist" not in answer, f"{sql}: {answer}"
         answer = ask(cluster, node, "CREATE TABLE sums (n int)")
         assert "already exists" in answer, answer
-        with urllib.request.urlopen(f"http://localhost:{node.port + 2}/views/sums", timeout=ANSWER_LIMIT) as page:
+        with urllib.request.urlopen(f"http://localhost:{node.port + 2}/views/sums", timeout=WAIT_SECONDS) as page:
             assert json.load(page)["view"] == "sums"
 
 
@@ -115,7 +120,7 @@ def check_tables(cluster, nodes):
         assert answer == ["2 new", "3 new", "11 old", "12 old", "13 old"], f"node {node.number}: {answer}"
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=25)
 def views_outlive_nodes(cluster, is_short):
     """A view, a sink and an alert process each row once, whichever node fails. Every node answers for them."""
     cluster.start()
@@ -136,10 +141,8 @@ def views_outlive_nodes(cluster, is_short):
         await_standby(cluster, home)
         await_progress(cluster, home)
         cluster.kill(node)
-        await_progress(cluster, others[1] if node is home else home)
-        time.sleep(QUIET)
-        cluster.launch(node)
-        cluster.await_port(node)
+        await_progress(cluster, others[1] if node is home else home, OUTAGE_ROWS)
+        cluster.start(node)
         await_progress(cluster, home)
         print(f"    node {node.number} killed: the view continues", flush=True)
     count = rows.stop()
@@ -150,9 +153,12 @@ def views_outlive_nodes(cluster, is_short):
     once = f"{count * PARTITIONS}\t{count * PARTITIONS}"
     copies = "SELECT count(*), count(DISTINCT part * 10000000 + n) FROM topics.copies"
     await_answer(cluster, others[1], copies, lambda answer: answer == once)
-    with urllib.request.urlopen(f"http://localhost:{home.port + 2}/api/firings?alert=tenth", timeout=ANSWER_LIMIT) as page:
-        fired = page.read().decode()
-    assert fired.count('"alert":"tenth"') == PARTITIONS, fired
+
+    def firings():
+        with urllib.request.urlopen(f"http://localhost:{home.port + 2}/api/firings?alert=tenth", timeout=WAIT_SECONDS) as page:
+            return page.read().decode().count('"alert":"tenth"')
+
+    eventually(firings, PARTITIONS, what="one firing for each partition")
     print(f"    {count * PARTITIONS} rows: each counted and copied once", flush=True)
 
     check_others(cluster, others)

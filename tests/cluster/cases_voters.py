@@ -9,15 +9,13 @@ import load
 from cases import case
 from confluent_kafka import Consumer, ElectionType, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
-from harness import weir_program
-from nodes import COMMAND_LIMIT, WeirCluster
+from nodes import WeirCluster
 from secure import SecureCluster
-
-from tools import until
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
 PARTITIONS = 3
 RECORDS = 100
-CLIENT_LIMIT = 60  # seconds
 
 
 def voters(cluster):
@@ -31,7 +29,7 @@ def await_nodes(cluster):
         picture = cluster.picture()
         return len(picture["voters"]) == 3 and sum(not broker["fenced"] for broker in picture["brokers"]) == len(cluster.nodes)
 
-    until("all nodes serve", is_complete)
+    eventually(is_complete, what="all nodes serve")
 
 
 def admin_of(cluster):
@@ -40,13 +38,13 @@ def admin_of(cluster):
 
 def make_single_replica_topic(cluster, name, node):
     admin = admin_of(cluster)
-    admin.create_topics([NewTopic(name, 1, replica_assignment=[[node.id]])])[name].result(CLIENT_LIMIT)
+    admin.create_topics([NewTopic(name, 1, replica_assignment=[[node.id]])])[name].result(WAIT_SECONDS)
     load.write(cluster.bootstrap(), name, RECORDS)
 
 
 def await_exit(node, message):
-    until(f"node {node.number} exits", lambda: not node.is_alive())
-    assert node.process.returncode != 0 and message in node.last_words(), node.last_words()
+    eventually(lambda: not node.is_alive(), what=f"node {node.number} exits")
+    assert node.process.returncode != 0 and message in node.log_tail(), node.log_tail()
 
 
 def replace_disk(cluster, node):
@@ -58,22 +56,22 @@ def replace_disk(cluster, node):
     cluster.command = lambda one: [*plain(one), *(["--override", f"node.id={node_id}"] if one is node else [])]
     cluster.lose(node)
     cluster.start(node)
-    cluster.weir("cluster", "wait", "--timeout", "90s")
+    cluster.weir("cluster", "wait")
 
     def leads_again():
         admin = admin_of(cluster)
-        admin.elect_leaders(ElectionType.PREFERRED).result(CLIENT_LIMIT)
+        admin.elect_leaders(ElectionType.PREFERRED).result(WAIT_SECONDS)
         return any(broker["id"] == node_id and broker["leads"] for broker in cluster.picture()["brokers"])
 
-    until("the node leads its partitions", leads_again)
+    eventually(leads_again, what="the node leads its partitions")
     cluster.kill(next(other for other in cluster.nodes if other is not node))
     writing.await_progress()
-    until("the quorum accepts changes", lambda: node_id in voters(cluster))
+    eventually(lambda: node_id in voters(cluster), what="the quorum accepts changes")
     cluster.weir("topic", "create", "later", "--replicas", 2)
     writing.finish()
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=10)
 def a_new_disk_under_the_same_id(cluster, is_short):
     """A node with a new disk catches up, leads and votes again, so the cluster survives the next failure."""
     cluster.start()
@@ -91,7 +89,6 @@ def a_new_disk_in_a_secure_cluster(cluster, is_short):
 def copies_of_running_nodes(cluster, is_short):
     """Old copies of a follower's and of the active controller's disk exit with an explanation, and no record is lost."""
     cluster.start()
-    await_nodes(cluster)
     copies = {}
     for node in list(cluster.nodes):
         make_single_replica_topic(cluster, f"single{node.id}", node)
@@ -105,12 +102,12 @@ def copies_of_running_nodes(cluster, is_short):
     originals = list(cluster.nodes)
     cluster.nodes += copies.values()
     for copy in copies.values():
-        cluster.launch(copy)
+        copy.launch()
     for node_id, copy in copies.items():
         await_exit(copy, f"node {node_id} is already running")
     cluster.nodes = originals
     for node in originals:
-        assert node.is_alive(), node.last_words()
+        assert node.is_alive(), node.log_tail()
         assert load.end_of(cluster.bootstrap(), f"single{node.id}") == 2 * RECORDS
 
 
@@ -131,18 +128,19 @@ def voters_follow_the_racks(cluster, is_short):
         return node
 
     cluster.start()
-    await_nodes(cluster)
     fourth = join()
-    until("each rack has one voter", lambda: racks_of_voters() == ["a", "b", "c"])
+    eventually(lambda: racks_of_voters() == ["a", "b", "c"], what="each rack has one voter")
     join()
     sixth = join()
     cluster.weir("cluster", "remove", fourth.id, "--yes")
-    until("the successor is in the same rack", lambda: racks_of_voters() == ["a", "b", "c"] and sixth.id in voters(cluster))
+    eventually(
+        lambda: racks_of_voters() == ["a", "b", "c"] and sixth.id in voters(cluster), what="the successor is in the same rack"
+    )
 
 
 def recover(node, *words, exit_code=0):
     line = [weir_program(), "cluster", "recover", "--data-dir", node.data, *words]
-    done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+    done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
     assert done.returncode == exit_code, f"{' '.join(line[1:])} exited {done.returncode}: {done.stdout}{done.stderr}"
     return done.stdout + done.stderr
 
@@ -155,21 +153,21 @@ def commit_in_transaction(cluster, offset):
     def committed():
         """Right after __consumer_offsets is created, its leader may not know that it is the coordinator."""
         try:
-            return consumer.committed([TopicPartition("orders", 0)], CLIENT_LIMIT)
+            return consumer.committed([TopicPartition("orders", 0)], WAIT_SECONDS)
         except KafkaException as error:
             if error.args[0].code() != KafkaError.NOT_COORDINATOR:
                 raise
             return None
 
-    until("the group has a coordinator", committed)
+    eventually(committed, what="the group has a coordinator")
     before = committed()[0].offset
     producer = Producer({**settings, "transactional.id": "billing"})
-    producer.init_transactions(CLIENT_LIMIT)
+    producer.init_transactions(WAIT_SECONDS)
     producer.begin_transaction()
     producer.produce("orders", b"0", partition=1)
-    producer.send_offsets_to_transaction([TopicPartition("orders", 0, offset)], consumer.consumer_group_metadata(), CLIENT_LIMIT)
-    producer.commit_transaction(CLIENT_LIMIT)
-    assert consumer.committed([TopicPartition("orders", 0)], CLIENT_LIMIT)[0].offset == offset
+    producer.send_offsets_to_transaction([TopicPartition("orders", 0, offset)], consumer.consumer_group_metadata(), WAIT_SECONDS)
+    producer.commit_transaction(WAIT_SECONDS)
+    assert consumer.committed([TopicPartition("orders", 0)], WAIT_SECONDS)[0].offset == offset
     consumer.close()
     return before
 
@@ -189,11 +187,10 @@ def lose_two_of_three(cluster, survivor, lost):
         cluster.nodes.remove(node)
 
 
-@case(made=WeirCluster)
+@case(made=WeirCluster, seconds=10)
 def two_of_three_nodes_are_lost(cluster, is_short):
     """The survivor becomes a working cluster that can grow, and the lost nodes cannot rejoin or split it."""
     cluster.start()
-    await_nodes(cluster)
     lost, survivor = cluster.nodes[:2], cluster.nodes[2]
     lose_two_of_three(cluster, survivor, lost)
     assert "single-0" in recover(survivor, "--dry-run")
@@ -209,7 +206,7 @@ def two_of_three_nodes_are_lost(cluster, is_short):
     assert commit_in_transaction(cluster, 8) == 7
     cluster.nodes += lost
     for node in lost:
-        cluster.launch(node)
+        node.launch()
     for node in lost:
         await_exit(node, "the cluster was recovered")
     cluster.nodes = [survivor]
@@ -230,7 +227,6 @@ def two_of_three_nodes_are_lost(cluster, is_short):
 def recovery_keeps_other_brokers(cluster, is_short):
     """A broker that survives beside the recovered node rejoins with its records."""
     cluster.start()
-    await_nodes(cluster)
     lost, survivor, kept = cluster.nodes[1:], cluster.nodes[0], cluster.add()
     cluster.start(kept)
     await_nodes(cluster)

@@ -3,6 +3,8 @@
 import os
 import subprocess
 
+from support.waiting import WAIT_SECONDS
+
 
 def make_certificates(folder):
     """Writes node.key, a key and certificate for all nodes, and returns the path of the CA certificate."""
@@ -10,7 +12,7 @@ def make_certificates(folder):
     authority_key, authority, key, request, certificate, for_whom = (os.path.join(folder, name) for name in names)
 
     def openssl(*words):
-        subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=30)
+        subprocess.run(["openssl", *words], check=True, capture_output=True, timeout=WAIT_SECONDS)
 
     curve = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
     openssl("req", "-x509", *curve, "-keyout", authority_key, "-out", authority, "-subj", "/CN=authority", "-days", "30")

@@ -13,11 +13,10 @@ import shutil
 import socket
 import subprocess
 import threading
-import time
 
-from harness import weir_program
 from machines import NETWORK, MachinesCluster, ip
-from nodes import COMMAND_LIMIT, START_LIMIT
+from support.server import weir_program
+from support.waiting import WAIT_SECONDS
 
 PACKAGING = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "packaging")
 IMAGE_USER = 100  # any system user
@@ -55,20 +54,6 @@ class Image:
         self.healthcheck = json.loads(instructions["HEALTHCHECK"].split("CMD", 1)[1])
         self.exposed = [int(port) for port in instructions["EXPOSE"].split()]
         self.volume = instructions["VOLUME"]
-
-
-def eventually(what, attempt):
-    """Returns the first result of `attempt` that is true and not an error."""
-    until = time.monotonic() + START_LIMIT
-    while True:
-        try:
-            result = attempt()
-            if result:
-                return result
-        except (OSError, AssertionError) as error:
-            result = error
-        assert time.monotonic() < until, f"{what}: not within {START_LIMIT} s: {result}"
-        time.sleep(0.2)
 
 
 def copy_stream(source, target):
@@ -137,7 +122,7 @@ class ContainerCluster(MachinesCluster):
 
     def inside(self, node, line):
         namespaces = ["nsenter", "--target", str(self.holders[node].pid), "--net", "unshare", "--mount"]
-        mounts = ["sh", "-ec", MOUNTS, "sh", self.folder, node.data, self.image.volume, os.path.abspath(weir_program())]
+        mounts = ["sh", "-ec", MOUNTS, "sh", self.folder, node.data, self.image.volume, weir_program()]
         user = ["setpriv", "--reuid", str(node.user), "--regid", str(node.user), "--clear-groups", "--no-new-privs"]
         return [*namespaces, *mounts, *user, "env", "-i", *(f"{name}={value}" for name, value in node.environment.items()), *line]
 
@@ -147,7 +132,7 @@ class ContainerCluster(MachinesCluster):
     def execute(self, node, *line, text=""):
         """Runs a command like `docker exec`, and returns its output."""
         done = subprocess.run(
-            self.inside(node, line), input=text, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False
+            self.inside(node, line), input=text, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False
         )
         assert done.returncode == 0, f"{' '.join(line)} in {node.name} exited {done.returncode}: {done.stdout}{done.stderr}"
         return done.stdout

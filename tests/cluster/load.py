@@ -6,59 +6,58 @@ Each partition receives 0, 1, 2, ... Every acknowledged record must be read exac
 import threading
 import time
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
+from support.waiting import WAIT_SECONDS, eventually
 
 PAUSE_BETWEEN_ROUNDS = 0.004  # a round writes one record to every partition
-DELIVERY_LIMIT = 120  # seconds that a record may wait for its acknowledgement
-READ_LIMIT = 120
+# The load is high around the steps of a case, and low while the case waits.
+BURST_ROUNDS = 150
+IDLE_PAUSE = 0.04
 # By default librdkafka waits up to 10 s before it reconnects. Its log messages about failed nodes are expected here.
 RECONNECT = {"reconnect.backoff.ms": 50, "reconnect.backoff.max.ms": 1000, "log_level": 0}
 
 
 def make_topic(bootstrap, name, partitions, **configs):
     """Waits until the cluster has enough nodes for three replicas."""
-    until = time.monotonic() + READ_LIMIT
-    while True:
-        admin = AdminClient({"bootstrap.servers": bootstrap, **RECONNECT})
-        made = admin.create_topics([NewTopic(name, partitions, 3, config=configs)])[name]
-        try:
-            made.result(30)
-            return
-        except Exception as error:  # pylint: disable=broad-except  # KafkaException, or a timeout
-            assert time.monotonic() < until, f"cannot create {name}: {error}"
-            time.sleep(0.5)
+    admin = AdminClient({"bootstrap.servers": bootstrap, **RECONNECT})
+
+    def create():
+        error = admin.create_topics([NewTopic(name, partitions, 3, config=configs)])[name].exception(WAIT_SECONDS)
+        # An attempt that timed out may have succeeded.
+        return error if error and error.args[0].code() != KafkaError.TOPIC_ALREADY_EXISTS else None
+
+    eventually(create, None, what=f"{name} is created")
 
 
 def await_copies(bootstrap, topic, copies=3):
     """Waits until every partition has a leader and a full ISR."""
-    until = time.monotonic() + READ_LIMIT
     admin = AdminClient({"bootstrap.servers": bootstrap, **RECONNECT})
-    while True:
-        try:
-            found = admin.list_topics(topic, timeout=5).topics[topic].partitions
-            short = [number for number, one in found.items() if one.leader < 0 or len(one.isrs) < copies]
-        except Exception as error:  # pylint: disable=broad-except
-            found, short = {}, [error]
-        if found and not short:
-            return
-        assert time.monotonic() < until, f"not all replicas in sync after {READ_LIMIT} s: {short}"
-        time.sleep(0.2)
+
+    def under_replicated():
+        found = admin.list_topics(topic, timeout=5).topics[topic].partitions
+        return [number for number, one in found.items() if one.leader < 0 or len(one.isrs) < copies] if found else None
+
+    eventually(under_replicated, [], what=f"no partition of {topic} is under-replicated", ignoring=(KafkaException, KeyError))
 
 
-def write(bootstrap, topic, count, partitions=1):
-    """Writes `count` numbers to each partition and waits for the acknowledgements."""
-    producer = Producer({"bootstrap.servers": bootstrap, **RECONNECT})
-    for number in range(count):
+def write(bootstrap, topic, count, partitions=1, first=0):
+    """Writes `count` numbers from `first` to each partition and waits for the acknowledgements."""
+    producer = Producer({"bootstrap.servers": bootstrap, "enable.idempotence": True, **RECONNECT})
+    for number in range(first, first + count):
         for partition in range(partitions):
             producer.produce(topic, str(number).encode(), partition=partition)
-    assert producer.flush(DELIVERY_LIMIT) == 0, f"{topic} did not accept {count} records"
+    assert producer.flush(WAIT_SECONDS) == 0, f"{topic} did not accept {count} records"
 
 
 def end_of(bootstrap, topic):
     """The next offset of partition 0."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", **RECONNECT})
-    end = consumer.get_watermark_offsets(TopicPartition(topic, 0), READ_LIMIT)[1]
+    _, end = eventually(
+        lambda: consumer.get_watermark_offsets(TopicPartition(topic, 0), WAIT_SECONDS),
+        what=f"the leader of {topic} responds",
+        ignoring=KafkaException,
+    )
     consumer.close()
     return end
 
@@ -73,7 +72,7 @@ class Load(threading.Thread):
                 "bootstrap.servers": bootstrap,
                 "enable.idempotence": True,
                 "linger.ms": 5,
-                "message.timeout.ms": DELIVERY_LIMIT * 1000,
+                "message.timeout.ms": WAIT_SECONDS * 1000,
                 **RECONNECT,
                 **options,
             }
@@ -83,6 +82,7 @@ class Load(threading.Thread):
         self.early = [set() for _ in range(partitions)]  # acknowledged before a lower number
         self.last = [time.monotonic()] * partitions
         self.longest = [0.0] * partitions  # pause between two acknowledgements
+        self.burst_end = 0  # a record number
         self.wrong = []
         self.stopping = threading.Event()
 
@@ -112,10 +112,11 @@ class Load(threading.Thread):
                 except BufferError:  # the queue fills while no broker responds
                     break
             self.producer.poll(0)
-            time.sleep(PAUSE_BETWEEN_ROUNDS)
+            time.sleep(PAUSE_BETWEEN_ROUNDS if self.sent[0] < self.burst_end else IDLE_PAUSE)
 
     def begin_pause(self):
-        """Resets `longest_pause`."""
+        """Raises the load before a fault, and resets `longest_pause`."""
+        self.await_progress()
         self.longest = [0.0] * len(self.longest)
 
     def longest_pause(self):
@@ -125,21 +126,24 @@ class Load(threading.Thread):
     def report(self, what):
         """Prints the longest pause since begin_pause(), and resets it."""
         print(f"    {what}: longest acknowledgement pause {self.longest_pause():.1f} s", flush=True)
-        self.begin_pause()
+        self.longest = [0.0] * len(self.longest)
 
-    def await_progress(self):
-        """Waits until each partition acknowledges a record sent after this call."""
-        until = time.monotonic() + DELIVERY_LIMIT
-        sent = list(self.sent)
-        while any(acknowledged <= before for acknowledged, before in zip(self.acknowledged, sent, strict=True)):
-            assert time.monotonic() < until, f"a partition was not acknowledged for {DELIVERY_LIMIT} s"
+    def await_progress(self, count=1):
+        """Waits until each partition acknowledges `count` records sent after this call."""
+        wanted = [sent + count for sent in self.sent]
+        self.burst_end = wanted[0] + BURST_ROUNDS
+
+        def behind():
             assert not self.wrong, self.wrong[0]
-            time.sleep(0.02)
+            return [partition for partition, number in enumerate(wanted) if self.acknowledged[partition] < number]
+
+        eventually(behind, [], what="each partition acknowledges new records")
+        self.burst_end = self.sent[0] + BURST_ROUNDS
 
     def stop(self):
         self.stopping.set()
         self.join()
-        left = self.producer.flush(DELIVERY_LIMIT)
+        left = self.producer.flush(WAIT_SECONDS)
         if left:
             self.wrong.append(f"{left} records were never acknowledged")
 
@@ -166,9 +170,9 @@ def read_back(bootstrap, load):
     consumer.assign([TopicPartition(load.topic, partition, OFFSET_BEGINNING) for partition in range(len(load.sent))])
     expected = [0] * len(load.sent)
     wrong, ended = [], set()
-    until = time.monotonic() + READ_LIMIT
-    while len(ended) < len(load.sent) and time.monotonic() < until:
-        for message in consumer.consume(10_000, 0.5):
+
+    def read_more():
+        for message in consumer.consume(100_000, 0.1):
             if message.error() is not None:
                 if message.error().code() == KafkaError._PARTITION_EOF:  # pylint: disable=protected-access
                     ended.add(message.partition())
@@ -180,9 +184,10 @@ def read_back(bootstrap, load):
                     f"partition {partition}, offset {message.offset()}: record {number}, expected {expected[partition]}: {kind}"
                 )
             expected[partition] = max(expected[partition], number + 1)
+        return len(ended)
+
+    eventually(read_more, len(load.sent), what="all partitions are read to their end")
     consumer.close()
-    if len(ended) < len(load.sent):
-        wrong.append(f"{len(load.sent) - len(ended)} partitions could not be read to their end in {READ_LIMIT} s")
     for partition, (found, acknowledged) in enumerate(zip(expected, load.acknowledged, strict=True)):
         if found < acknowledged:
             wrong.append(f"partition {partition} ends with record {found - 1}; {acknowledged} were acknowledged")

@@ -28,6 +28,8 @@ def ip(words, inside=None):
 class MachinesCluster(WeirCluster):
     """Three simulated machines. This thread is attached to their switch."""
 
+    service_host = None
+
     def __init__(self, folder, is_short):
         self.home = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
         self.holders = {}
@@ -41,7 +43,9 @@ class MachinesCluster(WeirCluster):
     def add(self):
         node = super().add()
         node.host, node.port = f"{NETWORK}.{node.number}", PORT
-        holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec sleep infinity"], stdout=subprocess.PIPE)
+        holder = subprocess.Popen(
+            ["unshare", "--net", "sh", "-c", "echo; exec cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        )
         self.holders[node] = holder
         holder.stdout.readline()  # it is in its own namespace now
         ip(f"link add cable{node.number} type veth peer name net0 netns {holder.pid}")

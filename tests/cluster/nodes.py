@@ -1,32 +1,36 @@
 """Nodes on this machine, each a process that can be killed and restarted."""
 
+import functools
 import glob
 import json
 import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
-import time
 
-from harness import free_ports, weir_program
+import harness
+import wire
+from support.ports import free_ports, is_listening
+from support.server import PORTS_PER_NODE, Server, serve_command, weir_program
+from support.waiting import WAIT_SECONDS, eventually
 
-START_LIMIT = 120  # seconds, on a busy machine
-STOP_LIMIT = 60
-COMMAND_LIMIT = 180
 FIRST_NODES = 3
 NODES_MAX = 7
-PORTS = 4  # per node: clients, controller, HTTP, SQL
+NO_RETENTION = "log.retention.ms=-1"
+
+definitions = functools.cache(harness.definitions)
 
 
-class Node:
-    def __init__(self, number, port, folder):
-        self.number, self.port, self.folder = number, port, os.path.join(folder, f"node{number}")
-        self.host = "127.0.0.1"
+class Node(Server):
+    def __init__(self, cluster, number, port):
+        self.cluster, self.number, self.host, self.port = cluster, number, "127.0.0.1", port
+        self.folder = os.path.join(cluster.folder, f"node{number}")
         self.data = os.path.join(self.folder, "data")
-        self.process = None
+        self.is_weir = True
+        self.log_start = 0  # of the current process
         os.makedirs(self.folder)
+        super().__init__(os.path.join(self.folder, "log"))
 
     @property
     def id(self):
@@ -39,29 +43,43 @@ class Node:
     def address(self):
         return f"{self.host}:{self.port}"
 
-    def is_alive(self):
-        return self.process is not None and self.process.poll() is None
+    def command_line(self):
+        return self.cluster.command(self)
 
-    def last_words(self):
-        with open(os.path.join(self.folder, "log"), encoding="utf-8", errors="replace") as log:
-            return log.read()[-1500:]
+    def launch(self, *arguments):
+        self.log_start = len(self.log)
+        return super().launch(*arguments)
+
+    def is_ready(self):
+        """Weir listens before it is ready."""
+        return " is ready in " in self.log[self.log_start :] if self.is_weir else is_listening(self.port, self.host)
+
+    def connect(self):
+        return wire.Connection(definitions(), self.host, self.port)
+
+    def call(self, api, version, request):
+        with self.connect() as connection:
+            return connection.call(api, version, request)
 
 
 class Cluster:
     """The base class for Weir and Kafka clusters. A subclass's `command` starts a node."""
 
+    starts_kafka = False
+
     def __init__(self, folder, is_short):
         self.folder, self.is_short = folder, is_short
-        self.first_port, self.made = free_ports(NODES_MAX * PORTS), 0
+        self.first_port, self.made = free_ports(NODES_MAX * PORTS_PER_NODE), []  # also the nodes that were removed
         self.nodes = []
         for _ in range(FIRST_NODES):
             self.add()
 
     def add(self):
         """Adds a node without starting it."""
-        self.nodes.append(Node(self.made + 1, self.first_port + PORTS * self.made, self.folder))
-        self.made += 1
-        return self.nodes[-1]
+        node = Node(self, len(self.made) + 1, self.first_port + PORTS_PER_NODE * len(self.made))
+        self.made.append(node)
+        self.nodes.append(node)
+        return node
 
     def brokers(self):
         return self.nodes
@@ -72,53 +90,63 @@ class Cluster:
     def command(self, node):
         raise NotImplementedError
 
-    def launch(self, node):
-        with open(os.path.join(node.folder, "log"), "ab") as log:
-            node.process = subprocess.Popen(
-                self.command(node), stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
+    def start(self, *nodes):
+        """Starts the nodes, by default all, simultaneously. Returns when the brokers among them are unfenced."""
+        nodes = nodes or self.nodes
+        for node in nodes:
+            node.launch()
+        for node in nodes:
+            node.wait_until_ready()
+        if brokers := [node for node in nodes if node in self.brokers()]:
+            ids = {node.id for node in brokers}
+            eventually(
+                lambda: ids - self.unfenced(brokers),
+                set(),
+                what="no broker is fenced",
+                ignoring=(OSError, wire.Closed, AssertionError),
             )
 
-    def await_port(self, node):
-        until = time.monotonic() + START_LIMIT
-        while True:
-            try:
-                socket.create_connection((node.host, node.port), 1).close()
-                return
-            except OSError:
-                pass
-            assert node.process.poll() is None, f"node {node.number} exited during startup: {node.last_words()}"
-            assert time.monotonic() < until, f"node {node.number} is not listening after {START_LIMIT} s: {node.last_words()}"
-            time.sleep(0.02)
-
-    def start(self, *nodes):
-        """Kills the nodes simultaneously."""
-        for node in nodes or self.nodes:
-            self.launch(node)
-        for node in nodes or self.nodes:
-            self.await_port(node)
+    def unfenced(self, _started):
+        """The IDs of the brokers that are unfenced in the metadata of every running broker."""
+        views = [node.call("Metadata", 1, {"Topics": []})["Brokers"] for node in self.brokers() if node.is_alive()]
+        return set.intersection(*({broker["NodeId"] for broker in view} for view in views))
 
     def kill(self, node):
-        node.process.kill()
-        node.process.wait()
+        node.stop(signal.SIGKILL)
 
     def stop(self, node):
-        """Shuts the node down cleanly."""
-        node.process.send_signal(signal.SIGTERM)
-        node.process.wait(STOP_LIMIT)
+        """Shuts the node down cleanly, and returns its exit status."""
+        return node.stop()
 
     def end(self):
-        for node in self.nodes:
-            if node.is_alive():
-                self.kill(node)
+        for node in self.made:
+            self.kill(node)
 
 
 class WeirCluster(Cluster):
     """A cluster started as a user would: one node, then others that join it."""
 
     options = ()  # extra arguments for each node
+    authenticates = False  # if true, commands run as the owner of a node
+    service_host = "127.0.0.1"  # of the HTTP and SQL listeners; with None, the node derives them
+
+    def start(self, *nodes):
+        """A start of all nodes also waits for the voters, without which no node may fail."""
+        super().start(*nodes)
+        if not nodes:
+            self.await_voters()
+
+    def await_voters(self):
+        eventually(lambda: len(self.picture()["voters"]) >= FIRST_NODES, what="three voters", ignoring=AssertionError)
+
+    def unfenced(self, started):
+        if not self.authenticates:
+            return super().unfenced(started)
+        views = [self.picture(node)["brokers"] for node in started]
+        return set.intersection(*({broker["id"] for broker in view if not broker["fenced"]} for view in views))
 
     def command(self, node):
-        line = [os.path.abspath(weir_program()), "serve", "--port", str(node.port), "--data-dir", node.data, *self.options]
+        line = [*serve_command(node.port, data=node.data, overrides=[NO_RETENTION], host=self.service_host), *self.options]
         if node is not self.nodes[0]:
             line += ["--join", ",".join(other.address for other in self.nodes if other is not node)]
         return line
@@ -140,16 +168,19 @@ class WeirCluster(Cluster):
             )
         return path
 
-    def way(self):
-        """The bootstrap addresses of the running nodes."""
-        return ["--bootstrap-server", ",".join(node.address for node in self.brokers() if node.is_alive())]
+    def way(self, node=None):
+        """The options that connect a command to `node`, by default to the running nodes."""
+        nodes = [node] if node else [one for one in self.brokers() if one.is_alive()]
+        if self.authenticates:
+            return ["--data-dir", nodes[0].data]
+        return ["--bootstrap-server", ",".join(one.address for one in nodes)]
 
-    def weir(self, *words):
-        """Runs a weir command against the running nodes and returns its output."""
-        line = [weir_program(), *map(str, words), *self.way()]
-        done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=COMMAND_LIMIT, check=False)
+    def weir(self, *words, node=None):
+        """Runs a weir command and returns its output."""
+        line = [weir_program(), *map(str, words), *self.way(node)]
+        done = subprocess.run(line, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=WAIT_SECONDS, check=False)
         assert done.returncode == 0, f"weir {' '.join(map(str, words))} exited {done.returncode}: {done.stdout}{done.stderr}"
         return done.stdout
 
-    def picture(self):
-        return json.loads(self.weir("cluster", "--json"))
+    def picture(self, node=None):
+        return json.loads(self.weir("cluster", "--json", node=node))

@@ -3,9 +3,12 @@
 import base64
 import http.client
 import json
+import re
 import ssl
+import urllib.request
 
-LIMIT = 60  # seconds, on a busy machine
+from support.waiting import WAIT_SECONDS
+
 PORT = 2  # offset from the client port
 
 
@@ -17,9 +20,11 @@ def ask(node, login, verb, path, body=None, trusted=None):
     """Returns (status, JSON). Uses HTTPS if `trusted` names a CA certificate."""
     port = node.port + PORT
     if trusted:
-        way = http.client.HTTPSConnection(node.host, port, timeout=LIMIT, context=ssl.create_default_context(cafile=trusted))
+        way = http.client.HTTPSConnection(
+            node.host, port, timeout=WAIT_SECONDS, context=ssl.create_default_context(cafile=trusted)
+        )
     else:
-        way = http.client.HTTPConnection(node.host, port, timeout=LIMIT)
+        way = http.client.HTTPConnection(node.host, port, timeout=WAIT_SECONDS)
     try:
         fields = {"Content-Type": "application/json"} if body else {}
         way.request(verb, path, body, fields | ({"Authorization": login} if login else {}))
@@ -29,6 +34,11 @@ def ask(node, login, verb, path, body=None, trusted=None):
         return answer.status, json.loads(answer.read() or b"null")
     finally:
         way.close()
+
+
+def metric(node, name):
+    with urllib.request.urlopen(f"http://{node.host}:{node.port + PORT}/metrics", timeout=WAIT_SECONDS) as page:
+        return int(re.search(rf"^{re.escape(name)} (\d+)$", page.read().decode(), re.MULTILINE)[1])
 
 
 def store_and_read(asked, topic, first, partitions):

@@ -1,13 +1,10 @@
 """Nodes whose disks lose unsynced data in a power failure."""
 
 import os
-import sys
 
-from nodes import WeirCluster
-
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "crash"))
 import machine
 from harness import Skip
+from nodes import WeirCluster
 
 DISK_MIB = 512
 

@@ -20,6 +20,10 @@ class SecureCluster(MachinesCluster):
         self.files = {}  # for nodes started with a server.properties: its path and extra arguments
         self.plain = dict(load.RECONNECT)
 
+    @property
+    def authenticates(self):
+        return not self.is_insecure
+
     def command(self, node):
         line = super().command(node)
         if node in self.files:
@@ -44,6 +48,7 @@ class SecureCluster(MachinesCluster):
         self.invite()
         self.log_in()
         self.start(*self.nodes[1:])
+        self.await_voters()
 
     def log_in(self):
         password = os.path.join(self.folder, "password")
@@ -67,10 +72,6 @@ class SecureCluster(MachinesCluster):
 
     def access(self, node, name):
         return os.path.join(node.data, "state", "access", name)
-
-    def way(self):
-        """Runs a command as the owner of the first running node."""
-        return ["--data-dir", next(node for node in self.nodes if node.is_alive()).data]
 
     def end(self):
         load.RECONNECT.clear()

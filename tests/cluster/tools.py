@@ -2,12 +2,9 @@
 
 import re
 import subprocess
-import time
 
 from harness import PEER
-
-TOOL_LIMIT = 120  # seconds
-UNTIL_LIMIT = 60
+from support.waiting import WAIT_SECONDS
 
 
 def tool(name, *words):
@@ -19,20 +16,11 @@ def tool(name, *words):
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
-        timeout=TOOL_LIMIT,
+        timeout=WAIT_SECONDS,
         check=False,
     )
     assert done.returncode == 0, f"{name} {' '.join(line[3:])} exited {done.returncode}: {done.stdout[-1500:]}"
     return done.stdout
-
-
-def until(what, condition, *about):
-    """Polls `condition` with `about` until it returns a true value, and returns that value."""
-    limit = time.monotonic() + UNTIL_LIMIT
-    while not (found := condition(*about)):
-        assert time.monotonic() < limit, f"{what}: timed out after {UNTIL_LIMIT} s"
-        time.sleep(0.2)
-    return found
 
 
 def partitions(described):

@@ -13,27 +13,20 @@ import time
 import load
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from harness import PEER
+from support.waiting import WAIT_SECONDS, eventually
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PRODUCERS = 6  # of each client
 ABORT_EVERY = 5  # transactions
 PAUSE_MS = 10  # between transactions
 MEMBERS = 2
-LIMIT = 120  # seconds
 ATTEMPTS = 3  # of a call that times out
-
-
-def wait_for(what, condition):
-    until = time.monotonic() + LIMIT
-    while not condition():
-        assert time.monotonic() < until, f"{what}: timed out after {LIMIT} s"
-        time.sleep(0.02)
 
 
 def retry(call):
     for attempt in range(1, ATTEMPTS + 1):
         try:
-            call(LIMIT / ATTEMPTS)
+            call(WAIT_SECONDS / ATTEMPTS)
             return
         except KafkaException as error:
             if attempt == ATTEMPTS or not error.args[0].retriable():
@@ -91,7 +84,7 @@ class Producers:
             if number % ABORT_EVERY != ABORT_EVERY - 1:
                 retry(producer.commit_transaction)
                 return "committed", None
-            producer.flush(LIMIT)
+            producer.flush(WAIT_SECONDS)
         except KafkaException as error:
             reason = error
         retry(producer.abort_transaction)
@@ -105,15 +98,15 @@ class Producers:
             assert self.java.poll() is None, f"the Java producers exited; see {self.log}"
             return all(len(self.outcomes[name]["committed"]) > count + 1 for name, count in before.items())
 
-        wait_for("each transactional producer commits", has_progressed)
+        eventually(has_progressed, what="each transactional producer commits")
 
     def stop(self):
         self.stopping.set()
         self.java.stdin.close()
         for thread in self.threads:
-            thread.join(LIMIT)
-            assert not thread.is_alive(), f"a transactional producer has not stopped after {LIMIT} s"
-        assert self.java.wait(LIMIT) == 0, f"the Java producers failed; see {self.log}"
+            thread.join(WAIT_SECONDS)
+            assert not thread.is_alive(), f"a transactional producer has not stopped after {WAIT_SECONDS} s"
+        assert self.java.wait(WAIT_SECONDS) == 0, f"the Java producers failed; see {self.log}"
 
     def kill(self):
         self.stopping.set()
@@ -154,7 +147,7 @@ class Group:
         self.wrong = []
         self.stopping = threading.Event()
         self.observer = Consumer(self.options)
-        wait_for("the initial offsets are committed", self.commit_zeros)
+        eventually(self.commit_zeros, what="the initial offsets are committed")
         self.threads = [threading.Thread(target=self.run_member, daemon=True) for _ in range(MEMBERS)]
         for thread in self.threads:
             thread.start()
@@ -184,15 +177,15 @@ class Group:
 
     def await_progress(self):
         before = {key: len(records) for key, records in self.records.items()}
-        wait_for("the group reads on", lambda: self.wrong or all(len(self.records[key]) > n for key, n in before.items()))
+        eventually(lambda: self.wrong or all(len(self.records[key]) > n for key, n in before.items()), what="the group reads on")
         assert not self.wrong, self.wrong[0]
 
     def finish(self):
         """Reads to the end of each partition. The producers must have stopped."""
-        wait_for("the group reaches the end of each partition", lambda: self.wrong or self.is_at_end())
+        eventually(lambda: self.wrong or self.is_at_end(), what="the group reaches the end of each partition")
         self.stopping.set()
         for thread in self.threads:
-            thread.join(LIMIT)
+            thread.join(WAIT_SECONDS)
         self.observer.close()
         assert not self.wrong, self.wrong[0]
 
@@ -200,7 +193,9 @@ class Group:
         """Compares with the high watermark, so that a transaction that never ends is noticed."""
         uncommitted = Consumer({**self.options, "isolation.level": "read_uncommitted"})
         try:
-            return all(uncommitted.get_watermark_offsets(TopicPartition(*key), LIMIT)[1] == end for key, end in self.ends.items())
+            return all(
+                uncommitted.get_watermark_offsets(TopicPartition(*key), WAIT_SECONDS)[1] == end for key, end in self.ends.items()
+            )
         except KafkaException:  # a leader is moving
             return False
         finally:
