@@ -1,0 +1,114 @@
+"""Nodes and the systems around them, with the clock, ports and paths of the archives (see preload.c)."""
+
+import contextlib
+import http.server
+import json
+import os
+import signal
+import struct
+import subprocess
+import threading
+import time
+from pathlib import Path
+
+from database import Database
+from support.cluster import Cluster, ClusterNode
+from support.node import NO_COMPACTION, temporary_directory
+from support.ports import free_ports
+from support.waiting import Failure
+
+HERE = Path(__file__).resolve().parent
+FIRST_STORED_PORT = 19000  # the client and controller ports of three nodes, PostgreSQL, and the webhook receiver
+NODES_MAX = 3
+UNCONFIGURED_STATUS = 97
+OPTIONS = (
+    NO_COMPACTION,
+    "weir.sql.memory.max=4000000",
+    "weir.journal.bytes=1048576",
+    "offsets.topic.num.partitions=2",
+    "transaction.state.log.num.partitions=2",
+)
+
+
+class WebhookSession(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        defers = self.server.defers
+        if not defers:
+            self.server.messages.append(f"{self.path} {self.headers['X-Plant']} {body['status']} {body['row']}")
+        self.send_response(503 if defers else 204)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class RelocatedNode(ClusterNode):
+    def __init__(self, deployment, name):
+        super().__init__(deployment, name)
+        self.stored_port = FIRST_STORED_PORT + 2 * (int(name) - 1)
+        self.mqtt_port = free_ports(1)
+        self.overrides.append(f"weir.mqtt.listener=127.0.0.1:{self.mqtt_port}")
+        self.popen_options["cwd"] = deployment.work
+
+    @property
+    def bootstrap(self):
+        return f"127.0.0.1:{self.stored_port}"
+
+    def command_line(self):
+        words = super().command_line()
+        words[words.index("--port") + 1] = str(self.stored_port)
+        words[words.index("--data-dir") + 1] = f"/proc/self/cwd/{self.name}/data"
+        return words
+
+
+class Deployment(Cluster):
+    """A context manager. The database is running, and the nodes have not been started."""
+
+    member_class = RelocatedNode
+
+    def __init__(self, node_count, weir=None):
+        super().__init__(OPTIONS, weir)
+        for _ in range(node_count):
+            self.add()
+        self.earlier_messages = []
+
+    def __enter__(self):
+        with contextlib.ExitStack() as stack:
+            self.database = Database(stack.enter_context(temporary_directory()))
+            stack.callback(self.database.stop, signal.SIGQUIT)
+            self.database.create()
+            self.webhook = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", free_ports(1)), WebhookSession))
+            self.webhook.defers, self.webhook.messages = False, []
+            threading.Thread(target=self.webhook.serve_forever, args=(0.05,), daemon=True).start()
+            stack.callback(self.webhook.shutdown)
+            self.clock = stack.enter_context((self.work / "clock").open("wb"))
+            self.preload()
+            self.resources = stack.pop_all()
+        return self
+
+    def __exit__(self, *error):
+        with self.resources:
+            super().__exit__(*error)
+
+    def preload(self):
+        library = self.work / "preload.so"
+        subprocess.run(["clang-19", "-shared", "-fPIC", "-o", library, HERE / "preload.c"], check=True)
+        variables = {"LD_PRELOAD": str(library)}
+        probe = subprocess.run([self[0].weir, "--version"], env=self[0].environment | variables, capture_output=True)
+        if probe.returncode != UNCONFIGURED_STATUS:
+            raise Failure(f"{self[0].weir} does not load {library}, and would use ports that are not reserved: {probe.stderr}")
+        firsts = [node.port for node in self.members] + [free_ports(2) for _ in range(NODES_MAX - len(self.members))]
+        ports = [*(first + i for first in firsts for i in (0, 1)), self.database.port, self.webhook.server_port]
+        variables |= {"FIXTURE_CLOCK": str(self.work / "clock"), "FIXTURE_PORTS": " ".join(map(str, ports))}
+        for node in self.members:
+            node.environment |= variables
+            node.server_environment |= variables
+
+    def set_clock(self, moment):
+        """The wall clock of all nodes and commands continues from `moment`."""
+        os.pwrite(self.clock.fileno(), struct.pack("q", int(moment.timestamp() - time.time()) + 1), 0)
+
+    def messages(self):
+        mails = [f"{mail['To']} {mail['Subject']}" for mail in self.mail.messages]
+        return sorted(self.earlier_messages + mails + self.webhook.messages)
