@@ -11,7 +11,7 @@ echo wrong >wrong.password
 says "a wrong password" 1 "$name:$port: " -- "$weir" login "$name:$port" --user alice --password-file wrong.password --fingerprint "$fingerprint"
 says "a server without TLS" 1 "does not use TLS" -- "$weir" login "localhost:$((port + 2))" --user alice --password-file alice.password
 holds "a failed login saves nothing" test ! -e config/weir/client.properties
-holds "a login at a terminal" timeout 60 python3 "$here/login_terminal.py" "$weir" "$name:$port" "$fingerprint" alice "$(<alice.password)"
+holds "a login at a terminal" python3 "$here/login_terminal.py" "$weir" "$name:$port" "$fingerprint" alice "$(<alice.password)"
 says "logout" 0 "logged out" -- "$weir" logout
 says "a login" 0 "logged in to $name:$port as alice" -- "${login[@]}" --fingerprint "$fingerprint"
 holds "the saved login is private" bash -c '[[ $(stat -c %a config/weir/client.properties) == 600 ]]'
@@ -52,7 +52,7 @@ says "import for another host" 2 "is valid for elsewhere.corp, but clients conne
 holds "a certificate for this host" corporate "$name"
 says "a certificate without its key" 2 "contains no private key" -- "$weir" cert import ca.crt "${owner[@]}"
 says "an import" 0 "within 10 seconds" -- "$weir" cert import "$name.pem" "${owner[@]}"
-stop TERM  # restart instead of waiting 10 seconds for the reload
+stop_node TERM  # restart instead of waiting 10 seconds for the reload
 if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
   says "clients receive the imported certificate" 0 "Corporate authority" -- "$weir" cert show "$name:$port"
   says "trusted.pem contains both CAs" 0 "logged in" -- "${login[@]}" --ca keys/access/trusted.pem

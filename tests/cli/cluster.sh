@@ -5,7 +5,7 @@ clustered() {  # --bootstrap-server ADDRESS
   local at=("$@")
   says "cluster" 0 "NODE" "localhost:$port" "broker, active controller" -- "$weir" cluster "${at[@]}"
   says "cluster as JSON" 0 '"not_in_sync":[]' '"topics_with_fewer":[]' '"leader":true' -- "$weir" cluster --json "${at[@]}"
-  says "cluster wait" 0 "all replicas are in sync" -- "$weir" cluster wait --timeout 20s "${at[@]}"
+  says "cluster wait" 0 "all replicas are in sync" -- "$weir" cluster wait --timeout "${wait_seconds}s" "${at[@]}"
   says "cluster balance" 0 "nothing to do" -- "$weir" cluster balance "${at[@]}"
   says "cluster balance with too few brokers" 2 "--replicas 3 exceeds the number of available brokers (1)" -- "$weir" cluster balance --replicas 3 "${at[@]}"
   says "cluster balance with a throttle and no moves" 0 "nothing to do" -- "$weir" cluster balance --throttle 50m "${at[@]}"

@@ -13,5 +13,5 @@ features() {
   says "adopt with an unsupported level" 1 "transaction.version 9" "newer version" -- "$weir" adopt --check kafka/log
   cp "$here/golden/kafka-bootstrap.checkpoint" kafka/log/bootstrap.checkpoint
   says "adopt of a default Kafka directory" 0 "share.version 1" "Weir can open this data" -- "$weir" adopt --check kafka/log
-  if start kafka.log --data-dir kafka; then stop TERM; fi
+  if start kafka.log --data-dir kafka; then stop_node TERM; fi
 }

@@ -2,27 +2,23 @@
 # Sourced by tests/cli/secure_node.sh.
 printf 'canary-of-alice\n' >alice.password
 printf 'canary-of-mail\n' >mail.password
-cat >secrets.properties <<'P'
+cat >secrets.properties <<P
 listeners=SASL_PLAINTEXT://localhost:0,CONTROLLER://localhost:0
 sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
 sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_tool="canary-of-tool";
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:tool
 delegation.token.secret.key=canary-of-tokens
-weir.smtp.url=smtp://localhost:1
+weir.smtp.url=smtp://localhost:$other_port
 weir.smtp.user=shop
 weir.smtp.from=shop@localhost
 weir.smtp.password.file=mail.password
 P
 # Succeeds if a file contains the word. A check below confirms that the search works.
 has_canary() { grep -rlI canary "$@" >out 2>/dev/null; }
-get_as() {  # USER:PASSWORD PATH
-  exec 3<>"/dev/tcp/127.0.0.1/$((port + 2))"
-  printf 'GET %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Basic %s\r\nConnection: close\r\n\r\n' "$2" "$(printf %s "$1" | base64)" >&3
-  cat <&3
-  exec 3>&-
-}
-if find_port && start secrets.log secrets.properties --data-dir secrets; then
+# get_as USER:PASSWORD PATH
+get_as() { http_get "$2" "Authorization: Basic $(printf %s "$1" | base64)"; }
+if start secrets.log secrets.properties --data-dir secrets; then
   owner=(--data-dir secrets)
   holds "a user with a chosen password" "$weir" user add alice --read '*' --password-file alice.password "${owner[@]}"
   sed 's/canary-of-alice/canary-typed-wrong/' out >wrong.properties
@@ -30,7 +26,7 @@ if find_port && start secrets.log secrets.properties --data-dir secrets; then
   sed 's/username="alice"/username="canary-typed-as-a-user"/' wrong.properties >name.properties
   says "a password typed as a name" 1 -- "$weir" topic list --command-config name.properties
   says "an alert with a key" 0 -- "$weir" sql "${owner[@]}" -c "CREATE TABLE goods (id int PRIMARY KEY, price int)" \
-    -c "CREATE ALERT dear AS SELECT id, price FROM goods WHERE price > 100 NOTIFY webhook(url => 'http://localhost:1/canary-in-a-path', header_x_api_key => 'canary-of-a-hook')"
+    -c "CREATE ALERT dear AS SELECT id, price FROM goods WHERE price > 100 NOTIFY webhook(url => 'http://localhost:$other_port/canary-in-a-path', header_x_api_key => 'canary-of-a-hook')"
   mkdir said
   tr '\0' '\n' <"/proc/$broker/cmdline" >said/cmdline
   "$weir" config get broker 1 --all "${owner[@]}" >said/options 2>&1
@@ -45,7 +41,7 @@ if find_port && start secrets.log secrets.properties --data-dir secrets; then
   sed 's/canary-typed-wrong/canary-of-alice/' wrong.properties >alice.properties
   "$weir" acl allow alice describe-configs topic '*' "${owner[@]}" >out 2>&1
   says "a backup by another user" 0 "only a super user" -- "$weir" backup --to alice-backup --no-groups --command-config alice.properties
-  stop TERM
+  stop_node TERM
   cp secrets.log said/
   holds "the search finds a known secret" has_canary alice.password secrets.properties
   holds "the alert is listed" grep -q dear said/views

@@ -1,8 +1,9 @@
 # A node started with --host: its owner, users and permissions. Sourced by tests/cli/run.
 mkdir keys
 echo "another's" | tee keys/ca.pem keys/server.pem >keys/owner.sock
-name=$(hostname)
-if find_port && start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
+# Weir takes this for a host name, and the C library resolves it to 127.0.0.1. The machine's own name may need a network.
+name=0x7f000001
+if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
   owner=(--data-dir keys)
   "$weir" user add alice --read 'orders*' --write orders "${owner[@]}" >alice.properties 2>out || failed "a user"
   alice=(--command-config alice.properties)
@@ -22,26 +23,20 @@ if find_port && start host.log --host "$name" --data-dir secure --override "weir
   says "acl list" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
   says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
   says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"
-  kill -9 "$broker"
-  wait "$broker" 2>/dev/null
+  stop_node KILL
   if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
     says "the owner can connect after a crash" 0 alice -- "$weir" user list "${owner[@]}"
     says "the user can connect with the same file" 0 one -- "$weir" consume orders --max 2 "${alice[@]}"
     # shellcheck source=tests/cli/certificates.sh
     . "$here/certificates.sh"
-    stop TERM
+    stop_node TERM
   fi
 fi
 # With --port 0, clients are given the port that was actually bound.
-"$weir" serve --host "$name" --port 0 --data-dir any >any.log 2>&1 &
-broker=$!
-for ((i = 0; i < 3000; ++i)); do
-  grep -q 'is ready' any.log && break
-  sleep 0.02
-done
+port=0 start any.log --host "$name" --data-dir any
 "$weir" user add bob --data-dir any >bob.properties 2>out || failed "a user of a node with any port"
 says "the file of a user names the real port" 0 TOPIC -- "$weir" topic list --command-config bob.properties
-stop TERM
+stop_node TERM
 holds "unrelated files are unchanged" bash -c 'for f in keys/{ca.pem,server.pem,owner.sock}; do [[ $(<"$f") == "another'"'"'s" ]] || exit 1; done'
 # shellcheck source=tests/cli/secrets.sh
 . "$here/secrets.sh"

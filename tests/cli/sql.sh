@@ -26,9 +26,7 @@ asked() {  # LOG: the log of a running broker
   says "Kafka's port" 1 "localhost:$port did not respond" "--server HOST:PORT" -- "$weir" sql --server "localhost:$port" -c "SELECT 1"
   full "${sql[@]}" -c "SELECT 1"
   holds "a closed pipe" bash -o pipefail -c "seq -f 'SELECT %g;' 1000 | '$weir' sql --server $server | head -1"
-  if command -v python3 >/dev/null; then
-    mkdir -p person
-    holds "at a terminal" python3 "$here/terminal.py" "$weir" "$server" "$dir/person"
-  fi
+  mkdir -p person
+  holds "at a terminal" python3 "$here/terminal.py" "$weir" "$server" "$dir/person"
   "${sql[@]}" -c "DROP SOURCE typed_events CASCADE" >out
 }

@@ -18,6 +18,7 @@ typed() {  # OPTIONS...: the broker's address
   says "an object with an unknown field" 2 'line 2 of sensors.jsonl: unknown field "sensor" in a record' "use --input lines" "1 record before it was stored" \
     -- "$weir" produce typed sensors.jsonl --input json "${at[@]}"
   printf '{"value":1,"timestamp":1764000000}\n{"value":2,"timestamp":1764000000}\n' >seconds.jsonl
+  "$weir" config set topic typed retention.ms=604800000 "${at[@]}" >out
   says "seconds for milliseconds" 0 "warning: line 1 of seconds.jsonl: its timestamp 1764000000 is 1970-01-21" "retention is 7 days" "did you mean 1764000000000" \
     -- "$weir" produce typed seconds.jsonl --input json "${at[@]}"
   cp out warned
