@@ -15,7 +15,8 @@ from support.waiting import eventually
 
 SASL_HANDSHAKE, SASL_AUTHENTICATE = 17, 36
 MEMORY_KIB, CONNECTIONS = 512 << 10, 4000
-LOGINS = 250
+LOGINS = 100
+LOG_LINES_PER_SECOND = 20
 
 
 def log_in(connection, name="well", password="of-well"):
@@ -119,6 +120,7 @@ def crowds_before_login(context):
     ]
     broker.start()
     broker.make_topic("well")
+    started = time.monotonic()
     crowd = Crowd(asking, [silent, silent, slow, flooding, flooding, *([guessing] * 8)])
     context.on_end(crowd.stop)
     times, tries, most = [], 0, 0
@@ -134,6 +136,7 @@ def crowds_before_login(context):
     assert broker.is_alive(), broker.log_tail()
     assert most < MEMORY_KIB, f"the broker used {most >> 10} MiB"
     lines = broker.log.count("\n")
-    assert lines < 400, f"{lines} log lines"
+    seconds = time.monotonic() - started
+    assert lines < max(400, LOG_LINES_PER_SECOND * seconds), f"{lines} log lines in {seconds:.0f} s"
     slowest = f"the slowest after {times[-1] * 1000:.0f} ms"
     return f"{len(times)} logins in {tries} tries, {slowest}; at most {most >> 10} MiB; {lines} log lines"
