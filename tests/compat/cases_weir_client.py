@@ -230,6 +230,8 @@ def weir_client_static_member(t):
     second = weir_member(t, group, name, "--instance", "one")
     fill(t, name, 0, 10, 2)
     t.until(lambda: len(second.lines) == 10)
+    # with offsets left to commit, either a commit or a heartbeat would report the fencing
+    t.until(lambda: [row["committed"] for row in group_json(t, group)["partitions"]], [5, 5])
     third = weir_member(t, group, name, "--instance", "one")
     fenced = second.process.wait(t.left())
     said = second.process.stderr.read().decode()
