@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page } from './check_page.mjs';
-import { Fixture, text, until } from './fixture.mjs';
+import { text, texts, until } from './fixture.mjs';
+import { open_shop } from './shop.mjs';
+import { eventually } from './waiting.mjs';
 
 const kFirstScreenMax = 350 * 1024; // bytes transferred
 const kPages = {
@@ -15,7 +17,7 @@ const kPages = {
 
 describe('access', () => {
   let fixture;
-  before(async () => (fixture = await Fixture.open()));
+  before(async () => (fixture = await open_shop()));
   afterEach(() => fixture.close_pages());
   after(() => fixture.close());
 
@@ -30,9 +32,7 @@ describe('access', () => {
 
   // Fails if a font, library or image exceeds the size budget. The event stream is excluded, because it never ends.
   test('the first page load is small', async () => {
-    const context = await fixture.browser.createBrowserContext();
-    fixture.contexts.push(context);
-    const page = await context.newPage();
+    const page = await fixture.tab();
     const wire = await page.createCDPSession();
     await wire.send('Network.enable');
     let bytes = 0;
@@ -60,11 +60,26 @@ describe('access', () => {
       () => location.pathname === '/alerts' && document.querySelector('.duo [aria-current]'),
       'g a opens the alerts',
     );
-    await page.focus('.duo [aria-current]');
-    const first = await text(page, '.why h2');
+    // New firings can push the focused row off the list. Fewer are sent than are waiting.
+    await page.select('[aria-label="State of the firings"]', 'sent');
+    await eventually(async () => {
+      const states = await texts(page, '.duo .pick .out');
+      return states.length > 1 && states.every((state) => /emailed/.test(state));
+    }, 'only sent firings are listed');
+    const opened = () => page.evaluate(() => location.pathname.split('/')[2]);
+    await page.$eval('.duo .pick button', (button) => button.focus());
+    await page.keyboard.press('Enter');
+    const first = await eventually(opened, 'Enter opens the newest firing');
     await page.keyboard.press('ArrowDown');
-    await until(page, (then) => document.querySelector('.why h2').innerText !== then, 'the arrow opens the next firing', first);
     assert.ok(await page.evaluate(() => document.activeElement.matches('.duo [aria-current]')), 'the focus followed');
+    await eventually(async () => (await opened()) !== first, 'the arrow opens the next firing');
+    const { row } = await fixture.ask(`/api/firings/${await opened()}`);
+    await until(
+      page,
+      (title) => document.querySelector('.why h2').innerText === title,
+      'it is shown',
+      `Why user_id ${row.user_id}?`,
+    );
     await page.keyboard.type('gd');
     await until(page, () => document.querySelector('.dashboards a'), 'g d opens the dashboards');
     await page.focus('.dashboards a');

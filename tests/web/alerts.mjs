@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows, submit } from './check_page.mjs';
-import { eventually, text, texts, until } from './fixture.mjs';
+import { text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 describe('alerts and inbox', () => {
   const node = new RealNode();

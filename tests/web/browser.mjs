@@ -1,20 +1,23 @@
 // The record browser: listing, searching, opening and following the records of a topic.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Fixture, number, text, until } from './fixture.mjs';
+import { element, number, text, until } from './fixture.mjs';
+import { open_shop } from './shop.mjs';
 
 const kTopic = 'shop.events';
 const ask_for = async (page, where) => {
-  await page.$eval('.where input', (input) => (input.value = ''));
+  await (await element(page, '.where input')).evaluate((input) => (input.value = ''));
   await page.type('.where input', where);
   await page.keyboard.press('Enter');
 };
 const places = (page) =>
-  page.$$eval('.duo .pick', (rows) => rows.map((row) => row.cells[1].innerText.replaceAll(',', '').replace(' : ', ':')));
+  page.evaluate(() =>
+    [...document.querySelectorAll('.duo .pick')].map((row) => row.cells[1].innerText.replaceAll(',', '').replace(' : ', ':')),
+  );
 
 describe('records', () => {
   let fixture;
-  before(async () => (fixture = await Fixture.open()));
+  before(async () => (fixture = await open_shop()));
   afterEach(() => fixture.close_pages());
   after(() => fixture.close());
 
@@ -27,16 +30,15 @@ describe('records', () => {
     await until(page, () => /record=/.test(location.hash), 'the URL names it');
     const place = new URLSearchParams(await page.evaluate(() => location.hash.slice(1))).get('record');
     const record = await fixture.ask(`/api/topics/${kTopic}/records/${place.replace(':', '/')}`);
+    const fields = Object.entries(JSON.parse(record.value)).filter(([, field]) => typeof field !== 'object');
+    // The previous record is shown until this one has loaded, and may have the same key.
     await until(
       page,
-      (key) => document.querySelector('.rec h3 + p')?.innerText === key,
-      'its key is shown',
-      record.key ?? 'null',
+      (lines) => lines.every((line) => document.querySelector('.rec .code').innerText.includes(line)),
+      `${record.value} is shown`,
+      fields.map(([name, field]) => `${name}: ${JSON.stringify(field)}`),
     );
-    const value = JSON.parse(record.value);
-    const shown = await text(page, '.rec .code');
-    for (const [name, field] of Object.entries(value))
-      if (typeof field !== 'object') assert.ok(shown.includes(`${name}: ${JSON.stringify(field)}`), `${name} in ${shown}`);
+    assert.equal(await text(page, '.rec h3 + p'), record.key ?? 'null');
     assert.deepEqual(page.problems, []);
   });
 
@@ -101,7 +103,7 @@ describe('records', () => {
       'new records appear at the top',
       first,
     );
-    await page.click('.duo .pick:nth-child(3)');
+    await page.$eval('.duo .rows', (list) => list.querySelector('.pick:nth-child(3)').click()); // one step: the rows keep changing
     const held = await places(page);
     await until(page, () => /newer/.test(document.querySelector('.newer')?.innerText), 'newer records are buffered');
     assert.deepEqual((await places(page)).slice(0, 5), held.slice(0, 5));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { axe_source, text, until } from './fixture.mjs';
+import { axe_source, until } from './fixture.mjs';
 
 const violations = async (page, rules) => {
   const options = { resultTypes: ['violations'], ...(rules ? { runOnly: rules } : {}) };
@@ -81,18 +81,15 @@ export const fill = (page, label, value) =>
     value,
   );
 
-// Waits for an element of the SQL editor, in the open dialog if there is one, and returns it. The editor is in a shadow root, whose
-// changes do not wake waitForSelector().
-export const in_editor = (page, selector = '.cm-content') =>
-  until(
-    page,
-    (selector) => {
-      const root = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document.querySelector('main');
-      return root.querySelector('.ed').shadowRoot.querySelector(selector);
-    },
-    `the editor has ${selector}`,
-    selector,
-  );
+// Waits for an element in the shadow root of the SQL editor, in the open dialog if there is one, and returns it.
+export const in_editor = async (page, selector = '.cm-content') => {
+  const find = (selector) => {
+    const root = [...document.querySelectorAll('dialog[open]')].at(-1) ?? document.querySelector('main');
+    return root.querySelector('.ed').shadowRoot.querySelector(selector);
+  };
+  await until(page, find, `the editor has ${selector}`, selector);
+  return page.evaluateHandle(find, selector);
+};
 
 // Waits until the text of the page's content matches.
 export const shows = (page, pattern) =>
@@ -106,9 +103,14 @@ export const shows = (page, pattern) =>
 
 // Submits the open action dialog and waits until it has closed. Returns the equivalent command that it showed.
 export const submit = async (page) => {
-  await until(page, () => document.querySelector('dialog[open] [type=submit]:enabled'), 'the form is complete');
-  const command = await text(page, 'dialog[open] .command');
-  await page.$eval('dialog[open] [type=submit]', (button) => button.click());
+  // One step, because a preview that reloads disables the button again.
+  const press = () => {
+    const button = document.querySelector('dialog[open] [type=submit]:enabled');
+    globalThis.submitted_command = document.querySelector('dialog[open] .command').innerText;
+    button?.click();
+    return button;
+  };
+  await until(page, press, 'the form is complete');
   await until(page, () => !document.querySelector('dialog[open]'), 'the dialog has closed');
-  return command;
+  return page.evaluate(() => globalThis.submitted_command);
 };

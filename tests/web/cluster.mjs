@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows, submit } from './check_page.mjs';
-import { eventually, text } from './fixture.mjs';
+import { text } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 describe('the cluster pages', () => {
   const kGroup = 'billing/eu #1';
@@ -38,7 +39,7 @@ describe('the cluster pages', () => {
 
   // Fails if the age of the first unread record of a group without members is missing, or differs between the console and the doctor.
   test('a stalled group', async () => {
-    for (const node of nodes.slice(1)) await node.start({ flags: ['--join', first.bootstrap] });
+    for (const node of nodes.slice(1)) await node.launch({ flags: ['--join', first.bootstrap] });
     await eventually(
       async () => (await fixture.ask('/api/nodes')).nodes.filter(({ voter }) => voter).length === 3,
       'three voters',

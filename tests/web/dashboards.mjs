@@ -2,9 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows } from './check_page.mjs';
-import { eventually, text, texts, until } from './fixture.mjs';
+import { text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 import { choose, panel, panel_shows, read_chart, saved, table_of } from './panels.mjs';
+import { eventually } from './waiting.mjs';
 
 const kStart = Date.UTC(2024, 2, 5, 10);
 const reading = (minute, room, celsius) => ({ at: new Date(kStart + minute * 60_000), room, celsius });

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, fill, in_editor, shows, submit } from './check_page.mjs';
-import { eventually, text, texts, until } from './fixture.mjs';
+import { element, text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 const type_query = async (page, sql) => {
   await (await in_editor(page)).focus();
@@ -70,7 +71,7 @@ describe('editor', () => {
   test('a dialog opens right after another has closed', async () => {
     const page = await fixture.page('/dashboards?edit');
     await click(page, 'Settings and variables');
-    await page.waitForSelector('dialog[open]');
+    await element(page, 'dialog[open]');
     const title = await page.evaluate(async () => {
       document.querySelector('dialog[open]').close();
       await Promise.resolve();
@@ -173,10 +174,10 @@ describe('editor', () => {
     const original = await definition();
     const page = await fixture.page(`/dashboards/${encodeURIComponent(name)}?edit`);
     await click(page, 'Export');
-    const exported = await (await page.waitForSelector('dialog .code')).evaluate((code) => code.textContent);
+    const exported = await (await element(page, 'dialog .code')).evaluate((code) => code.textContent);
     await click(page, 'Close');
     await click(page, 'Delete');
-    assert.equal(await (await page.waitForSelector('dialog [type=submit]')).evaluate((button) => button.disabled), true);
+    assert.equal(await (await element(page, 'dialog [type=submit]')).evaluate((button) => button.disabled), true);
     await fill(page, 'Type', name);
     await submit(page);
     await assert.rejects(stored(name), /404/);
@@ -204,7 +205,7 @@ describe('editor', () => {
 
     await load('Theirs');
     await click(page, 'Save');
-    await page.waitForSelector('dialog[open]');
+    await element(page, 'dialog[open]');
     await click(page, 'Save');
     await shows(page, /was changed after you opened the editor/);
     assert.equal((await stored('filed')).panels[0].title, 'Theirs');
@@ -321,7 +322,7 @@ describe('editor', () => {
     const page = await fixture.page('/sql#' + encodeURIComponent(sql));
     await shows(page, /2 rows in/);
     await click(page, 'Chart');
-    assert.equal(await (await page.waitForSelector('#p-chart select')).evaluate(({ value }) => value), 'bar');
+    assert.equal(await (await element(page, '#p-chart select')).evaluate(({ value }) => value), 'bar');
     await check_page(page, 'sql-chart');
     await fill(page, 'Kind of chart', 'funnel');
     await click(page, 'Add to dashboard');
@@ -346,9 +347,9 @@ describe('editor', () => {
     await click(page, 'Duplicate One');
     await node.kill();
     await click(page, 'Save');
-    await page.waitForSelector('dialog[open]');
+    await element(page, 'dialog[open]');
     await click(page, 'Save');
-    await page.waitForSelector('dialog .err');
+    await element(page, 'dialog .err');
     assert.match(await text(page, 'dialog .err'), /Cannot connect/);
     assert.equal((await texts(page, '.move')).length, 2);
     await node.restart();

@@ -1,14 +1,15 @@
 // Checks that the pages show what the node's API returns.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Fixture, number, text, texts, until } from './fixture.mjs';
+import { element, number, text, texts, until } from './fixture.mjs';
 import { panel, panel_shows, table_of } from './panels.mjs';
+import { open_shop } from './shop.mjs';
 
 const sum = (rows, column) => rows.reduce((total, row) => total + Number(row[column]), 0);
 
 describe('facts', () => {
   let fixture;
-  before(async () => (fixture = await Fixture.open()));
+  before(async () => (fixture = await open_shop()));
   afterEach(() => fixture.close_pages());
   after(() => fixture.close());
 
@@ -59,7 +60,7 @@ describe('facts', () => {
     const page = await fixture.page('/dashboards/shop');
     await until(page, () => document.querySelector('.firings a'), 'the alert has fired');
     await panel_shows(page, 'Viewed often, did not buy', /Shopper \d+ · .* Viewed \d+ times/);
-    await page.$$eval('.firings a', (all) => all.at(-1).click());
+    await page.evaluate(() => [...document.querySelectorAll('.firings a')].at(-1).click());
     const firing = await fixture.ask(`/api/firings/${await page.evaluate(() => location.pathname.split('/').at(-1))}`);
     await until(page, () => document.querySelector('.recs tbody tr'), 'there are records');
     assert.equal(await text(page, '.why h2'), `Why user_id ${firing.row.user_id}?`);
@@ -104,16 +105,16 @@ describe('facts', () => {
 
   // Fails if times are shown in the server's time zone or in UTC.
   test('times are in the zone of the browser', async () => {
-    const [here, there] = [
-      await fixture.page('/dashboards/shop', { zone: 'UTC' }),
-      await fixture.page('/dashboards/shop', { zone: 'Asia/Kolkata' }),
-    ];
-    const minutes = async (page) => {
-      await until(page, () => document.querySelector('.fresh time'), 'the freshness is shown');
-      const [h, m] = (await text(page, '.fresh time')).split(':').map(Number);
-      return h * 60 + m;
-    };
-    const apart = ((await minutes(there)) - (await minutes(here)) + 1440) % 1440;
-    assert.ok(apart >= 330 && apart <= 331, `${apart} minutes apart`);
+    const kDay = 86_400; // seconds
+    for (const [zone, offset] of [
+      ['UTC', 0],
+      ['Asia/Kolkata', 5.5 * 3600],
+    ]) {
+      const page = await fixture.page('/dashboards/shop', { zone });
+      await element(page, '.fresh time');
+      const [shown, instant] = await page.$eval('.fresh time', (time) => [time.innerText, time.title]);
+      const [hours, minutes] = shown.split(':').map(Number);
+      assert.equal(hours * 60 + minutes, Math.floor(((Date.parse(instant) / 1000 + offset) % kDay) / 60), `${shown} in ${zone}`);
+    }
   });
 });

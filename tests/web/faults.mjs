@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, in_editor, shows } from './check_page.mjs';
-import { eventually, until } from './fixture.mjs';
+import { until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 const kPages = [
   'overview',
@@ -68,11 +69,11 @@ describe('faults', () => {
       for (const arrives of [true, false]) {
         const page = await fixture.page(path);
         await page.setRequestInterception(true);
-        const download = new Promise((requested) =>
-          page.on('request', (request) => (/\/editor-[^/]*\.js$/.test(request.url()) ? requested(request) : request.continue())),
-        );
+        let download;
+        page.on('request', (request) => (/\/editor-[^/]*\.js$/.test(request.url()) ? (download = request) : request.continue()));
         await show_editor(page);
-        await (await download)[arrives ? 'continue' : 'abort']();
+        await eventually(() => download, 'the editor is requested');
+        await download[arrives ? 'continue' : 'abort']();
         await (arrives ? in_editor(page) : shows(page, /could not be loaded/));
       }
     }

@@ -1,17 +1,13 @@
 // The fixture for tests and screenshots: a browser and a node.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { start_shop } from './shop.mjs';
+import { eventually, kHangLimit } from './waiting.mjs';
 
 const require = createRequire(import.meta.url); // honors NODE_PATH, unlike import
 const puppeteer = require('puppeteer-core');
 export const axe_source = require('axe-core').source;
-
-export const program = process.env.WEIR_WEB_PROGRAM;
-const kTimeout = 60_000; // ms
 
 // Pins the fonts, so that text renders as on a typical machine wherever the test runs.
 const fonts = `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
@@ -19,23 +15,11 @@ const fonts = `<?xml version="1.0"?><!DOCTYPE fontconfig SYSTEM "fonts.dtd">
 <match target="pattern"><test name="family"><string>system-ui</string></test>
 <edit name="family" mode="prepend" binding="strong"><string>Inter</string></edit></match></fontconfig>`;
 
-const is_free = (port) =>
-  new Promise((done) => {
-    const probe = createServer().once('error', () => done(false));
-    probe.listen(port, () => probe.close(() => done(true)));
-  });
-// Returns the first of four consecutive free ports, for Kafka, the controller, HTTP and SQL.
-export const free_port = async () => {
-  for (;;) {
-    const first = 20_000 + Math.floor(Math.random() * 10_000);
-    const free = await Promise.all([0, 1, 2, 3].map((next) => is_free(first + next)));
-    if (free.every(Boolean)) return String(first);
-  }
-};
-
 export const launch = (args = [], env = {}) =>
   puppeteer.launch({
-    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium-headless-shell',
+    headless: 'shell',
+    pipe: true, // the browser exits with this process
     args: [
       '--disable-gpu',
       '--disable-quic',
@@ -44,7 +28,8 @@ export const launch = (args = [], env = {}) =>
       ...args,
     ],
     env: { ...process.env, ...env },
-    timeout: 4 * kTimeout,
+    timeout: kHangLimit,
+    protocolTimeout: kHangLimit,
   });
 
 export class Fixture {
@@ -52,7 +37,6 @@ export class Fixture {
 
   static #browser;
   static #dir;
-  static #shop;
 
   // All tests share one browser, which takes seconds to start.
   static async #start() {
@@ -62,24 +46,13 @@ export class Fixture {
   }
   static async end() {
     await (await Fixture.#browser)?.close();
-    await Fixture.stop_shop();
     if (Fixture.#dir) rmSync(Fixture.#dir, { recursive: true, force: true });
   }
 
-  // The shop uses CPU time, so stop it after the last suite that needs it.
-  static async stop_shop() {
-    await (await Fixture.#shop)?.stop();
-    Fixture.#shop = undefined;
-  }
-
-  // Uses the node at `url` or --url, or else a node with the demo shop.
-  static async open({ url = process.env.WEIR_WEB_URL, browser } = {}) {
+  static async open({ url, browser }) {
     const fixture = new Fixture();
     fixture.browser = browser ?? (await (Fixture.#browser ??= Fixture.#start()));
-    fixture.url = (url || (await (Fixture.#shop ??= start_shop(program, await free_port()))).url).replace(/\/$/, '');
-    // The demo begins with half an hour of earlier events.
-    const has_caught_up = async () => Date.parse((await fixture.ask('/views/flow?limit=1')).watermark) > Date.now() - 20_000;
-    if (!url) await eventually(has_caught_up, 'the shop has caught up');
+    fixture.url = url.replace(/\/$/, '');
     return fixture;
   }
 
@@ -92,12 +65,12 @@ export class Fixture {
     await this.close_pages();
   }
 
-  // Opens a page in its own profile. `problems` collects what only the developer console would show: errors, blocked content and
-  // requests to other hosts.
-  async page(path, { width = 1280, height = 900, theme = 'light', zone, still = false } = {}) {
-    const context = await this.browser.createBrowserContext();
-    this.contexts.push(context);
+  // Opens an empty tab, by default in its own profile. `problems` collects what only the developer console would show: errors, blocked
+  // content and requests to other hosts.
+  async tab(context) {
+    if (!context) this.contexts.push((context = await this.browser.createBrowserContext()));
     const page = await context.newPage();
+    page.setDefaultTimeout(kHangLimit);
     page.problems = [];
     page.on('console', (message) => ['error', 'warn'].includes(message.type()) && page.problems.push(message.text()));
     page.on('pageerror', (error) => page.problems.push(error.message));
@@ -105,6 +78,12 @@ export class Fixture {
       if (!request.url().startsWith(this.url) && !/^(data|blob):/.test(request.url()))
         page.problems.push(`requests ${request.url()}`);
     });
+    return page;
+  }
+
+  // Opens a page in its own profile, and waits until it has rendered.
+  async page(path, { width = 1280, height = 900, theme = 'light', zone, still = false } = {}) {
+    const page = await this.tab();
     await page.setViewport({ width, height });
     if (zone) await page.emulateTimezone(zone);
     await page.emulateMediaFeatures([
@@ -124,28 +103,20 @@ export class Fixture {
   }
 }
 
-// Waits until `holds` is true in the page. It may throw, for example while an element does not exist yet; puppeteer on its own
-// would stop polling after that.
-export const until = (page, holds, what, ...args) => {
-  const asked = `(() => { try { return (${holds})(...${JSON.stringify(args)}); } catch { return false; } })()`;
-  return page.waitForFunction(asked, { timeout: kTimeout, polling: 100 }).catch(async () => {
+// Waits until `holds` is true in the page. It may throw, for example while an element does not exist yet.
+export const until = async (page, holds, what, ...args) => {
+  try {
+    await eventually(() => page.evaluate(`Boolean((${holds})(...${JSON.stringify(args)}))`), what);
+  } catch ({ message, cause }) {
     const text = await page.evaluate(() => (document.querySelector('dialog[open]') ?? document.body).innerText.slice(0, 1500));
-    throw new Error(`timed out waiting until ${what}; page text:\n${text}\n${page.problems.join('\n')}`);
-  });
+    throw new Error(`${message}; page text:\n${text}\n${page.problems.join('\n')}`, { cause });
+  }
 };
 
-// Calls `holds` until it resolves to a true value, and returns that. It may throw meanwhile.
-export const eventually = async (holds, what) => {
-  const deadline = Date.now() + kTimeout;
-  for (let cause; ; await new Promise((done) => setTimeout(done, 100))) {
-    try {
-      const value = await holds();
-      if (value) return value;
-    } catch (error) {
-      cause = error;
-    }
-    if (Date.now() > deadline) throw new Error(`timed out waiting until ${what}`, { cause });
-  }
+// Waits for an element, and returns it.
+export const element = async (page, selector) => {
+  await until(page, (selector) => document.querySelector(selector), `the page has ${selector}`, selector);
+  return page.$(selector);
 };
 
 export const log_in = async (page, user, password) => {
@@ -156,7 +127,9 @@ export const log_in = async (page, user, password) => {
   await page.keyboard.press('Enter');
 };
 
-export const text = (page, selector) => page.$eval(selector, (element) => element.innerText);
-export const texts = (page, selector) => page.$$eval(selector, (elements) => elements.map((element) => element.innerText));
+// These find and read in one step. With $eval() and $$eval(), a live page can replace an element in between.
+export const text = (page, selector) => page.evaluate((selector) => document.querySelector(selector).innerText, selector);
+export const texts = (page, selector) =>
+  page.evaluate((selector) => [...document.querySelectorAll(selector)].map((one) => one.innerText), selector);
 // Parses a displayed number such as "12,480".
 export const number = (written) => Number(written.replace(/[^\d.-]/g, ''));

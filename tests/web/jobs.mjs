@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { check_page, click, shows, submit } from './check_page.mjs';
-import { eventually } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 describe('the jobs of a cluster', () => {
   const [first, second] = [new RealNode(), new RealNode()];

@@ -5,8 +5,9 @@
 import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Fixture, eventually, until } from './fixture.mjs';
+import { Fixture, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 const kRate = Number(process.env.WEIR_LATENCY_RATE ?? 10_000);
 const kDuration = 1000 * Number(process.env.WEIR_LATENCY_SECONDS ?? 20); // ms

@@ -1,40 +1,26 @@
 // Login, against a dedicated node that requires authentication and serves HTTPS with a self-signed certificate.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { Fixture, free_port, launch, log_in, text, texts, until } from './fixture.mjs';
+import { Fixture, launch, log_in, text, texts, until } from './fixture.mjs';
+import { RealNode } from './node.mjs';
 
-const program = process.env.WEIR_WEB_PROGRAM;
 const kHost = 'weir.test';
 
-describe('login', { skip: program ? false : 'weir is not built' }, () => {
-  const home = mkdtempSync(join(tmpdir(), 'weir-login-'));
-  const data = join(home, 'data');
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('WEIR_'))); // the node would read them as options
-  const weir = (args, input = '') => execFileSync(program, [...args, '--data-dir', data], { input, env, encoding: 'utf8' });
-  let node;
+describe('login', () => {
+  const node = new RealNode();
+  const { home, data } = node;
   let fixture;
 
   before(async () => {
-    const options = ['--host', kHost, '--port', await free_port(), '--data-dir', data];
-    node = spawn(program, ['serve', ...options], { env, stdio: ['ignore', 'ignore', 'pipe'] });
-    const said = [];
-    let url;
-    for await (const line of createInterface({ input: node.stderr })) {
-      said.push(line);
-      url = /https:\/\/[^,\s]+/.exec(line)?.[0];
-      if (url) break;
-    }
-    assert.ok(url, said.join('\n'));
-    node.stderr.resume();
-    for (const topic of ['orders.new', 'orders.paid', 'salaries']) weir(['topic', 'create', topic]);
-    weir(['produce', 'orders.new'], '{"order":17}\n');
-    weir(['user', 'add', 'alice', '--read', 'orders.*', '--password-file', '-'], 'secret of alice\n');
-    weir(['user', 'add', 'admin', '--password-file', '-'], 'secret of admin\n');
+    await node.launch({ flags: ['--host', kHost], overrides: { 'weir.http.listener': null } }); // derived from --host and --port
+    const [url] = /https:\/\/[^,\s]+/.exec(node.log);
+    for (const topic of ['orders.new', 'orders.paid', 'salaries']) await node.weir(['topic', 'create', topic]);
+    await node.weir(['produce', 'orders.new'], '{"order":17}\n');
+    await node.weir(['user', 'add', 'alice', '--read', 'orders.*', '--password-file', '-'], 'secret of alice\n');
+    await node.weir(['user', 'add', 'admin', '--password-file', '-'], 'secret of admin\n');
     // Adds the node's CA to the browser's trust store, as an organization would.
     const trusted = join(home, '.pki/nssdb');
     mkdirSync(trusted, { recursive: true });
@@ -46,9 +32,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
   afterEach(() => fixture?.close_pages());
   after(async () => {
     await fixture?.browser.close();
-    const ended = new Promise((done) => node.on('exit', done));
-    if (node.kill()) await ended;
-    rmSync(home, { recursive: true, force: true });
+    await node.stop();
   });
 
   // Fails if a wrong password grants access, the requested page is lost during login, or a session survives logout.
@@ -64,7 +48,7 @@ describe('login', { skip: program ? false : 'weir is not built' }, () => {
     assert.match(await text(page, '.reader'), /alice/);
     assert.deepEqual(await texts(page, 'main tbody td:first-child'), ['orders.new', 'orders.paid']);
 
-    const other = await page.browserContext().newPage();
+    const other = await fixture.tab(page.browserContext());
     await other.goto(fixture.url + '/topics/orders.new');
     await until(
       other,

@@ -1,53 +1,70 @@
 // A real node. It requires authentication only if it is started with the flag --host.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Fixture, eventually, free_port, program } from './fixture.mjs';
+import { Fixture } from './fixture.mjs';
+import { reserve_ports, Server } from './server.mjs';
+import { kHangLimit } from './waiting.mjs';
+
+export const program = process.env.WEIR_WEB_PROGRAM;
+// Omits the user's profiles and options. A node reads every WEIR_* variable as an option.
+const kEnvironment = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(WEIR_(?!SHARDS)|XDG_)/.test(name)));
 
 export class RealNode {
   home = mkdtempSync(join(tmpdir(), 'weir-node-'));
   data = join(this.home, 'data');
-  #arguments;
-  #process;
+  env = { ...kEnvironment, HOME: this.home };
+  port = reserve_ports(4); // Kafka, the controller, HTTP and SQL
+  url = `http://127.0.0.1:${this.port + 2}`;
+  bootstrap = `127.0.0.1:${this.port}`;
+  #arguments = [];
+  #server;
 
-  // `overrides` are options of the node, and `flags` more arguments of `weir serve`. Returns the fixture for the node's pages.
-  async start({ overrides = {}, flags = [] } = {}) {
-    this.port = Number(await free_port());
-    this.url = `http://127.0.0.1:${this.port + 2}`;
-    this.bootstrap = `127.0.0.1:${this.port}`;
-    const listeners = {
-      'weir.http.listener': this.url,
-      'weir.postgres.listener': `127.0.0.1:${this.port + 3}`,
-    };
-    const options = Object.entries({ ...listeners, ...overrides }).flatMap(([name, value]) => ['--override', `${name}=${value}`]);
-    this.#arguments = ['serve', '--data-dir', this.data, '--port', String(this.port), ...options, ...flags];
+  // `overrides` are options of the node; null keeps the default. `flags` are more arguments of `weir serve`, or of `weir sql run`
+  // if `sql_file` is given.
+  async launch({ overrides = {}, flags = [], sql_file } = {}) {
+    const command = sql_file
+      ? ['sql', 'run', sql_file, '--http', `127.0.0.1:${this.port + 2}`]
+      : ['serve', '--data-dir', this.data, '--port', this.port];
+    const of_broker = { 'weir.http.listener': this.url, 'log.retention.ms': -1, 'group.initial.rebalance.delay.ms': 0 };
+    const options = { ...(sql_file ? {} : of_broker), 'weir.postgres.listener': `127.0.0.1:${this.port + 3}`, ...overrides };
+    const words = Object.entries(options).flatMap(([name, value]) => (value == null ? [] : ['--override', `${name}=${value}`]));
+    this.#arguments = [...command, ...words, ...flags];
     await this.restart();
+  }
+
+  // Like launch(), and returns the fixture for the node's pages.
+  async start(options) {
+    await this.launch(options);
     return Fixture.open({ url: this.url });
   }
 
-  // Starts the node with the same options and data, and waits until it accepts SQL.
+  // Starts the node with the same options and data, and waits until it is ready.
   async restart() {
     await this.kill();
-    const started = spawn(program, this.#arguments, { env: { HOME: this.home }, stdio: ['ignore', 'ignore', 'pipe'] });
-    this.#process = started;
-    this.log = '';
-    started.stderr.on('data', (text) => (this.log += text));
-    const probe = this.url + (this.#arguments.includes('--host') ? '/readyz' : '/views');
-    await eventually(async () => started.exitCode != null || (await fetch(probe)).ok, 'the node is ready');
-    assert.equal(started.exitCode, null, this.log);
+    this.#server = new Server(program, this.#arguments, { cwd: this.home, env: this.env });
+    const responds = async (path) => (await fetch(this.url + path)).ok;
+    await this.#server.wait_until_ready(async () =>
+      this.#is_secure ? / is ready in .*\n/.test(this.log) : (await responds('/readyz')) && responds('/views'),
+    );
+  }
+
+  get #is_secure() {
+    return this.#arguments.includes('--host');
   }
 
   get pid() {
-    return this.#process.pid;
+    return this.#server.process.pid;
   }
 
-  async kill(signal = 'SIGKILL') {
-    const running = this.#process;
-    this.#process = undefined;
-    if (running?.kill(signal)) await once(running, 'exit');
+  get log() {
+    return this.#server.log;
+  }
+
+  async kill() {
+    await this.#server?.kill();
   }
 
   async stop() {
@@ -74,11 +91,8 @@ export class RealNode {
 
   // Runs a client command, such as ['topic', 'create', 'a'], and returns its output.
   weir(words, input = '') {
-    return this.#run(
-      program,
-      [...words, ...(words[0] === 'sql' ? ['--data-dir', this.data] : ['--bootstrap-server', this.bootstrap])],
-      input,
-    );
+    const as_owner = this.#is_secure || words[0] === 'sql';
+    return this.#run(program, [...words, ...(as_owner ? ['--data-dir', this.data] : ['-b', this.bootstrap])], input);
   }
 
   // Runs a command line that a page shows, and returns its output.
@@ -88,8 +102,8 @@ export class RealNode {
 
   #run(file, words, input) {
     return new Promise((done, fail) => {
-      const env = { HOME: this.home, PATH: process.env.PATH, PROGRAM: program };
-      const child = execFile(file, words, { env, maxBuffer: 1 << 28 }, (error, output) => (error ? fail(error) : done(output)));
+      const options = { env: { ...this.env, PROGRAM: program }, maxBuffer: 1 << 28, timeout: kHangLimit };
+      const child = execFile(file, words, options, (error, output) => (error ? fail(error) : done(output)));
       child.stdin.on('error', () => {}).end(input); // a command may exit without reading
     });
   }

@@ -1,5 +1,5 @@
 // Reads and operates the panels of a dashboard, which are found by their titles.
-import { until } from './fixture.mjs';
+import { element, until } from './fixture.mjs';
 
 export const panel = (title) => `.panel:has(h2[title="${title}"])`;
 
@@ -14,13 +14,15 @@ export const panel_shows = (page, title, pattern) =>
   );
 
 export const table_of = (page, selector) =>
-  page.$$eval(`${selector} tbody tr`, (rows) =>
-    rows.map((row) => [...row.cells].map((cell) => cell.innerText.replace(/\s+/g, ' ').trim())),
+  page.evaluate(
+    (rows) =>
+      [...document.querySelectorAll(rows)].map((row) => [...row.cells].map((cell) => cell.innerText.replace(/\s+/g, ' ').trim())),
+    `${selector} tbody tr`,
   );
 
 // Presses keys in the first chart of a panel, and returns the lines at the cursor.
 export const read_chart = async (page, title, ...keys) => {
-  await page.waitForSelector(`${panel(title)} .chart`);
+  await element(page, `${panel(title)} .chart`);
   await page.focus(`${panel(title)} .chart`);
   for (const key of keys) await page.keyboard.press(key);
   return page.$$eval(`${panel(title)} .reading p`, (lines) => lines.map((line) => line.innerText.replace(/\s+/g, ' ')));

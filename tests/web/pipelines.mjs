@@ -4,8 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows, submit } from './check_page.mjs';
-import { eventually, texts, until } from './fixture.mjs';
+import { texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 const kOddName = 'Peak <b>/"#1"?';
 const graph_names = async (page) => (await texts(page, '.graph .name')).sort();

@@ -1,27 +1,22 @@
 // The console and the HTTP API behind nginx, with the sample configuration: another host name, HTTPS and a sub-path.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { request } from 'node:https';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { Fixture, free_port, launch, log_in, until } from './fixture.mjs';
+import { Fixture, launch, log_in, until } from './fixture.mjs';
+import { RealNode } from './node.mjs';
+import { reserve_ports, Server } from './server.mjs';
 
-const program = process.env.WEIR_WEB_PROGRAM;
 const kHost = 'tools.example.com';
 const kUrl = `https://${kHost}/weir`;
-const kStartTimeout = 60_000; // ms
 
-describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => {
-  const home = mkdtempSync(join(tmpdir(), 'weir-proxy-'));
-  const data = join(home, 'data');
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('WEIR_'))); // the node would read them as options
-  const weir = (args, input = '') => execFileSync(program, [...args, '--data-dir', data], { input, env, encoding: 'utf8' });
-  const children = [];
+describe('behind nginx', () => {
+  const node = new RealNode();
+  const { home } = node;
+  let nginx;
   let nginx_port;
   let fixture;
 
@@ -46,14 +41,14 @@ describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => 
     });
 
   before(async () => {
-    const port = Number(await free_port());
-    nginx_port = Number(await free_port());
-    const sample = readFileSync(new URL('../../packaging/nginx/weir.conf', import.meta.url), 'utf8')
-      .replaceAll('127.0.0.1:8080', `127.0.0.1:${port + 2}`)
+    const template = readFileSync(new URL('../../packaging/nginx/weir.conf', import.meta.url), 'utf8');
+    nginx_port = reserve_ports(1);
+    const sample = template
+      .replaceAll('127.0.0.1:8080', `127.0.0.1:${node.port + 2}`)
       .replace('listen 443', `listen 127.0.0.1:${nginx_port}`)
       .replace(`/etc/ssl/certs/${kHost}.pem`, join(home, 'cert.pem'))
       .replace(`/etc/ssl/private/${kHost}.key`, join(home, 'key.pem'));
-    const properties = [...sample.matchAll(/^# +(weir\.\S+)$/gm)].flatMap(([, line]) => ['--override', line]);
+    const overrides = Object.fromEntries([...sample.matchAll(/^# +(weir\.\S+?)=(\S+)$/gm)].map((match) => match.slice(1)));
     const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${home}/${kind};`);
     const main = `daemon off; master_process off; pid ${home}/nginx.pid; events {}`;
     writeFileSync(join(home, 'nginx.conf'), `${main}\nhttp { access_log off; ${temporary.join(' ')}\n${sample}}\n`);
@@ -61,22 +56,14 @@ describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => 
     const names = ['-subj', `/CN=${kHost}`, '-addext', `subjectAltName=DNS:${kHost}`];
     execFileSync('openssl', [...certificate.split(' '), ...names], { cwd: home, stdio: 'ignore' });
 
-    let log = '';
-    const start = (command, args) => {
-      const child = spawn(command, args, { env: { ...env, PATH: `${env.PATH}:/usr/sbin` }, stdio: ['ignore', 'ignore', 'pipe'] });
-      child.stderr.on('data', (text) => (log += text));
-      children.push(child);
-    };
-    start(program, ['serve', '--host', 'weir.test', '--port', String(port), '--data-dir', data, ...properties]);
-    start('nginx', ['-e', 'stderr', '-c', join(home, 'nginx.conf')]);
-    const deadline = Date.now() + kStartTimeout;
-    while ((await ask('/weir/readyz').catch(() => null))?.status !== 200) {
-      assert.ok(Date.now() < deadline && children.every((child) => child.exitCode === null), log);
-      await sleep(100);
-    }
-    for (const topic of ['orders', 'bulk']) weir(['topic', 'create', topic]);
-    weir(['produce', 'orders'], '{"order":17}\n');
-    weir(['user', 'add', 'admin', '--password-file', '-'], 'secret\n');
+    await node.launch({ flags: ['--host', 'weir.test'], overrides });
+    nginx = new Server('nginx', ['-e', 'stderr', '-c', join(home, 'nginx.conf')], {
+      env: { PATH: `${process.env.PATH}:/usr/sbin` },
+    });
+    await nginx.wait_until_ready(async () => (await ask('/weir/readyz')).status === 200);
+    for (const topic of ['orders', 'bulk']) await node.weir(['topic', 'create', topic]);
+    await node.weir(['produce', 'orders'], '{"order":17}\n');
+    await node.weir(['user', 'add', 'admin', '--password-file', '-'], 'secret\n');
     const rules = `--host-resolver-rules=MAP ${kHost}:443 127.0.0.1:${nginx_port}, MAP * ~NOTFOUND`;
     fixture = await Fixture.open({
       url: kUrl,
@@ -86,8 +73,8 @@ describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => 
   afterEach(() => fixture?.close_pages());
   after(async () => {
     await fixture?.browser.close();
-    for (const child of children) if (child.kill()) await once(child, 'exit');
-    rmSync(home, { recursive: true, force: true });
+    await nginx?.kill();
+    await node.stop();
   });
 
   // Fails if a script, link, request or cookie leaves the sub-path, or nginx holds back live updates.
@@ -107,7 +94,7 @@ describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => 
       assert.deepEqual(outside, []);
     }
     await until(page, () => document.querySelector('main a[href="/weir/topics/orders"]'), 'the topics are listed');
-    weir(['topic', 'create', 'refunds']);
+    await node.weir(['topic', 'create', 'refunds']);
     await until(page, () => document.querySelector('main a[href="/weir/topics/refunds"]'), 'a new topic appears');
 
     await page.goto(`${kUrl}/sql#${encodeURIComponent('SELECT 6 * 7')}`);
@@ -134,8 +121,8 @@ describe('behind nginx', { skip: program ? false : 'weir is not built' }, () => 
 
   // Fails if ACLs see the proxy's address, or an address that the client claims.
   test('ACLs apply to the address of the client', async () => {
-    weir(['user', 'add', 'alice', '--password-file', '-'], 'secret\n');
-    weir(['acl', 'allow', 'alice', 'read', 'topic', 'orders', '--host', '127.0.0.9']);
+    await node.weir(['user', 'add', 'alice', '--password-file', '-'], 'secret\n');
+    await node.weir(['acl', 'allow', 'alice', 'read', 'topic', 'orders', '--host', '127.0.0.9']);
     const status = async (options) => (await ask('/weir/api/topics/orders/records', { auth: 'alice:secret', ...options })).status;
     assert.equal(await status({ from: '127.0.0.9' }), 200);
     assert.ok([403, 404].includes(await status({ from: '127.0.0.8', headers: { 'x-forwarded-for': '127.0.0.9' } })));

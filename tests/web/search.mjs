@@ -22,7 +22,7 @@ describe('search', () => {
   const node = new RealNode();
   let fixture;
   before(async () => {
-    fixture = await node.start({ overrides: { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.num.partitions': 1 } });
+    fixture = await node.start({ overrides: { 'offsets.topic.num.partitions': 1 } });
     await node.produce('plant.boiler', [{ celsius: 80 }]);
     await node.weir(['consume', 'plant.boiler', '--group', kGroup, '--max', '1']);
     await node.sql(`CREATE SOURCE boiler (celsius int) WITH (topic = 'plant.boiler', format = 'json');

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows, submit } from './check_page.mjs';
-import { eventually, log_in, until } from './fixture.mjs';
+import { log_in, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 const kPassword = 'correct horse';
 const kAcl = 'permission=allow&principal=User:carol&operation=Read&type=Topic&name=made';

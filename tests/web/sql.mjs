@@ -1,21 +1,25 @@
 // The SQL page: editing, running and exporting.
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { click, in_editor } from './check_page.mjs';
-import { eventually, Fixture, number, text, texts, until } from './fixture.mjs';
+import { number, text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { open_shop, stop_shop } from './shop.mjs';
+import { eventually } from './waiting.mjs';
 
 const kSource = 'topics.shop.events';
+const kCompletionDelay = 80; // ms; the editor ignores a key that comes sooner after the completion list has opened
 
 const type = async (page, sql) => {
   await (await in_editor(page)).click();
   await page.keyboard.down('Control');
   await page.keyboard.press('a');
   await page.keyboard.up('Control');
-  await page.keyboard.type(sql);
+  await page.keyboard.sendCharacter(sql); // all at once, like an input method
 };
 const run = async (page) => {
   await page.keyboard.press('Escape'); // closes the completion list, if it is open
@@ -29,15 +33,15 @@ const editor_text = (page) => page.$$eval('.ed >>> .cm-line', (lines) => lines.m
 
 describe('sql', () => {
   let fixture;
-  before(async () => (fixture = await Fixture.open()));
+  before(async () => (fixture = await open_shop()));
   afterEach(() => fixture.close_pages());
-  after(() => Fixture.stop_shop()); // no later suite uses it
+  after(() => stop_shop()); // no later suite uses it
 
   // Fails if rows are missing, altered or ordered differently from the node's response.
   test('rows match the API', async () => {
     const { rows } = await fixture.ask('/views/conversion?order=window_start&limit=2');
     const page = await fixture.page('/sql');
-    await type(page, 'SELECT window_start, views FROM conversion ORDER BY window_start LIMIT 2');
+    await type(page, `SELECT window_start, views FROM conversion ORDER BY window_start LIMIT ${rows.length}`);
     await run(page);
     await ended(page);
     const shown = await page.$$eval('.rows .pick', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
@@ -81,21 +85,17 @@ describe('sql', () => {
     assert.equal(await editor_text(page), `SELECT ${name} FROM ${kSource} LIMIT 3`);
   });
 
-  // Fails if names are not completed. The editor ignores keys for 75 ms after the completion list opens.
+  // Fails if names are not completed.
   test('names are completed', async () => {
     const page = await fixture.page('/sql');
     const options = () => page.$$eval('.ed >>> .cm-completionLabel', (all) => all.map((one) => one.textContent));
-    const offers = async (name) => {
-      for (let left = 100; left > 0; --left) {
-        const offered = (await options()).includes(name);
-        await new Promise((done) => setTimeout(done, 100));
-        if (offered) return;
-      }
-      assert.fail(`${name} is not offered, but ${await options()}`);
-    };
+    const offers = (name) => eventually(async () => (await options()).includes(name), `${name} is offered`);
     await until(page, () => document.querySelectorAll('.names .l').length > 5, 'the relations are known');
-    await type(page, 'SELECT * FROM views_');
+    await type(page, 'SELECT * FROM ');
+    await page.keyboard.type('views_');
     await offers('views_per_user');
+    await in_editor(page, '.cm-tooltip-autocomplete:not(.cm-tooltip-autocomplete-disabled)');
+    await sleep(kCompletionDelay);
     await page.keyboard.press('Enter');
     assert.equal(await editor_text(page), 'SELECT * FROM views_per_user');
     await page.keyboard.type(' WHERE use');
@@ -150,8 +150,7 @@ describe('sql', () => {
     await wire.send('Page.setDownloadBehavior', { behavior: 'allow', downloadPath: files });
     await page.$$eval('.out-h button', (all) => all.find((button) => button.innerText === 'Save').click());
     const file = join(files, 'rows.json');
-    for (let left = 300; left > 0 && !existsSync(file); --left) await new Promise((done) => setTimeout(done, 100));
-    assert.deepEqual(JSON.parse(readFileSync(file, 'utf8')), json);
+    assert.deepEqual(await eventually(() => JSON.parse(readFileSync(file, 'utf8')), 'the file is saved'), json);
     rmSync(files, { recursive: true });
   });
 });

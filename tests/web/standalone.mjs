@@ -1,13 +1,12 @@
 // The console of `weir sql run`. Its cluster is a Weir node, or the one at $KAFKA_BOOTSTRAP, such as Apache Kafka.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { shows } from './check_page.mjs';
-import { eventually, Fixture, free_port, program, until } from './fixture.mjs';
+import { until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 const kSql = `CREATE SOURCE levels (tank text, liters int) WITH (topic = 'tank.levels', format = 'json');
 CREATE MATERIALIZED VIEW peaks AS SELECT tank, max(liters) AS liters FROM levels GROUP BY tank;
@@ -18,25 +17,21 @@ CREATE ALERT overflow AS SELECT tank FROM peaks WHERE liters > 900 NOTIFY email(
 
 describe('weir sql run', () => {
   const node = new RealNode();
-  let process_of_sql;
+  const runner = new RealNode();
   let fixture;
   before(async () => {
     if (process.env.KAFKA_BOOTSTRAP) node.bootstrap = process.env.KAFKA_BOOTSTRAP;
-    else await node.start({ overrides: { 'group.initial.rebalance.delay.ms': 0, 'offsets.topic.num.partitions': 1 } });
+    else await node.start({ overrides: { 'offsets.topic.num.partitions': 1 } });
     await node.weir(['topic', 'create', 'tank.levels', '--partitions', '1']);
     await node.weir(['produce', 'tank.levels'], '{"tank":"north","liters":417}\n{"tank":"south","liters":950}\n');
     await node.weir(['consume', 'tank.levels', '--group', 'billing', '--max', '1']);
     const file = join(node.home, 'tanks.sql');
     writeFileSync(file, kSql);
-    const address = `127.0.0.1:${await free_port()}`;
-    const words = ['sql', 'run', file, '-b', node.bootstrap, '--http', address, '--override', 'weir.postgres.listener='];
-    process_of_sql = spawn(program, words, { cwd: node.home, env: { HOME: node.home }, stdio: 'ignore' });
-    await eventually(async () => (await fetch(`http://${address}/readyz`)).ok, 'it is ready');
-    fixture = await Fixture.open({ url: `http://${address}` });
+    fixture = await runner.start({ sql_file: file, flags: ['-b', node.bootstrap], overrides: { 'weir.postgres.listener': '' } });
   });
   after(async () => {
     await fixture?.close();
-    if (process_of_sql?.kill()) await once(process_of_sql, 'exit');
+    await runner.stop();
     await node.stop();
   });
 

@@ -1,25 +1,47 @@
-// Runs all console tests. The first files use the demo shop, or the node at --url; the others start their own nodes.
+// Runs the console tests, or the part of them that WEIR_WEB_SLICE=K/N selects.
 import { after } from 'node:test';
 import { Fixture } from './fixture.mjs';
-import './browser.mjs';
-import './facts.mjs';
-import './access.mjs';
-import './sql.mjs';
-import './login.mjs';
-import './proxy.mjs';
-import './links.mjs';
-import './connectors.mjs';
-import './faults.mjs';
-import './search.mjs';
-import './standalone.mjs';
-import './pipelines.mjs';
-import './editor.mjs';
-import './cluster.mjs';
-import './jobs.mjs';
-import './dashboards.mjs';
-import './alerts.mjs';
-import './topics.mjs';
-import './schemas.mjs';
-import './security.mjs';
+import { stop_shop } from './shop.mjs';
 
-after(() => Fixture.end());
+// Each entry has its approximate CPU seconds, and files that run together. The first files share the demo shop, or the node
+// at --url; the others start their own nodes.
+const kGroups = [
+  [90, 'browser', 'facts', 'access', 'sql'],
+  [7, 'login'],
+  [9, 'proxy'],
+  [17, 'links'],
+  [3, 'connectors'],
+  [21, 'faults'],
+  [8, 'search'],
+  [6, 'standalone'],
+  [30, 'pipelines'],
+  [43, 'editor'],
+  [22, 'cluster'],
+  [5, 'jobs'],
+  [40, 'dashboards'],
+  [23, 'alerts'],
+  [27, 'topics'],
+  [10, 'schemas'],
+  [17, 'security'],
+];
+
+// Assigns the longest remaining group to the shortest slice.
+const split = (count) => {
+  const slices = Array.from({ length: count }, () => ({ seconds: 0, files: [] }));
+  for (const [seconds, ...files] of [...kGroups].sort(([a], [b]) => b - a)) {
+    const shortest = slices.reduce((a, b) => (b.seconds < a.seconds ? b : a));
+    shortest.seconds += seconds;
+    shortest.files.push(...files);
+  }
+  return slices;
+};
+
+const [slice, count] = process.env.WEIR_WEB_SLICE.split('/').map(Number);
+// One module imports all files, so that every suite is declared before the first one runs.
+const imports = split(count)[slice - 1].files.map((name) => `import "${new URL(`${name}.mjs`, import.meta.url)}";`);
+await import(`data:text/javascript,${encodeURIComponent(imports.join(''))}`);
+
+after(async () => {
+  await Fixture.end();
+  await stop_shop();
+});

@@ -4,8 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows, submit } from './check_page.mjs';
-import { eventually, text, until } from './fixture.mjs';
+import { element, text, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
 
 describe('topics', () => {
   const node = new RealNode();
@@ -20,7 +21,7 @@ describe('topics', () => {
   const partitions = async (topic) => (await fixture.ask(`/api/topics/${topic}/partitions`)).partitions;
   const choose_file = async (page, name, content) => {
     writeFileSync(join(node.home, name), content);
-    await (await page.waitForSelector('dialog[open] [type=file]')).uploadFile(join(node.home, name));
+    await (await element(page, 'dialog[open] [type=file]')).uploadFile(join(node.home, name));
   };
 
   // Fails if a file's rows, options or errors are lost, or the result does not lead to the chart.
