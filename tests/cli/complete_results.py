@@ -6,13 +6,13 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from with_node import NodeTest, main
+from with_node import CommandTest, main
 
 RELEASED = Path(__file__).resolve().parent.parent / "released" / "sql"
 LONG_RETENTION = [f"log.retention.ms={100 * 365 * 24 * 3600 * 1000}"]
 
 
-class Warnings(NodeTest):
+class Warnings(CommandTest):
     def setUp(self):
         super().setUp()
         self.node.command("topic", "create", "sales", "--partitions", "1")
@@ -30,11 +30,11 @@ class Warnings(NodeTest):
 
     def test_every_reader_is_warned_also_after_a_restart(self):
         self.sell((4, 2), (6, "many"), (5, 0))
-        self.wait_for(lambda: self.node.rows("revenue"), ["[15]"])
+        self.eventually(lambda: self.node.rows("revenue"), ["[15]"])
         self.node.stop(signal.SIGTERM)
         self.node.start()
-        self.wait_for(lambda: len(self.warnings("prices")), 2)
-        self.wait_for(lambda: self.warnings("revenue"), [])
+        self.eventually(lambda: len(self.warnings("prices")), 2)
+        self.eventually(lambda: self.warnings("revenue"), [])
         skipped, failed = self.warnings("prices")
         self.assertRegex(skipped, r'skipped 1 record.*"many".*topic "sales", partition 0, offset 1')
         self.assertRegex(failed, r"1 row .*division by zero.*offset 2")
@@ -56,17 +56,17 @@ class Warnings(NodeTest):
     def test_a_view_of_another_job_inherits_warnings(self):
         self.sell(("two", 1), (3, 1))
         self.node.sql("CREATE MATERIALIZED VIEW doubled AS SELECT 2 * total AS total FROM revenue")
-        self.wait_for(lambda: self.node.rows("doubled"), ["[6]"])
+        self.eventually(lambda: self.node.rows("doubled"), ["[6]"])
         inherited = 'reads view "revenue", which skipped 1 record'
-        self.wait_for(lambda: [inherited in line for line in self.warnings("doubled")], [True])
+        self.eventually(lambda: [inherited in line for line in self.warnings("doubled")], [True])
 
     def test_a_paused_view_warns(self):
         self.node.sql("ALTER MATERIALIZED VIEW revenue PAUSE")
         self.assertIn('"revenue" is paused', self.node.sql("SELECT * FROM revenue")["warning"])
-        self.wait_for(lambda: self.warnings("prices"), [])
+        self.eventually(lambda: self.warnings("prices"), [])
 
 
-class TableRetention(NodeTest):
+class TableRetention(CommandTest):
     def keeps_everything(self, topic):
         options = self.node.command("config", "get", "topic", topic)
         return ["retention.ms", "-1"] in [line.split()[:2] for line in options.splitlines()]
@@ -90,7 +90,7 @@ class TableRetention(NodeTest):
         with tarfile.open(RELEASED / "fb91cb7-clean.tar.gz") as archive:
             archive.extractall(self.node.work / "data")
         self.restart_with_retention()
-        self.wait_for(lambda: self.keeps_everything("notes"), True)
+        self.eventually(lambda: self.keeps_everything("notes"), True)
         self.assertFalse(self.keeps_everything("orders"))
 
 

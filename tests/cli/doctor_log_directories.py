@@ -4,10 +4,10 @@ import json
 import shutil
 import signal
 
-from with_node import NodeTest, main
+from with_node import CommandTest, main
 
 
-class DoctorLogDirectories(NodeTest):
+class DoctorLogDirectories(CommandTest):
     def findings_about(self, text):
         findings = map(json.loads, self.node.command("doctor", "--json").splitlines())
         return [finding for finding in findings if text in finding["what"].replace(str(self.folder), "")]

@@ -3,13 +3,13 @@
 import json
 import re
 
-from with_node import NodeTest, main
+from with_node import CommandTest, main
 
 WORD = "mark\x1b]0;title\x07\x9b2J\x7f\rend"
 CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|\r(?!\n)")
 
 
-class RecordText(NodeTest):
+class RecordText(CommandTest):
     def setUp(self):
         super().setUp()
         self.node.produce("words", [{"key": WORD, "value": {"word": WORD}, "headers": {WORD: WORD}}])
@@ -48,7 +48,7 @@ class RecordText(NodeTest):
 
     def test_firings(self):
         self.node.sql("CREATE SOURCE words (word text) WITH (topic = 'words'); CREATE ALERT seen AS SELECT word FROM words")
-        self.wait_for(lambda: len(self.node.firings("seen")), 1)
+        self.eventually(lambda: len(self.node.firings("seen")), 1)
         firing = json.loads(self.node.firings("seen")[0])[0]
         for words in (["list"], ["list", "--json"], ["show", firing], ["show", firing, "--json"]):
             self.shown("alert", *words, "--url", self.node.url)

@@ -4,8 +4,11 @@ import errno
 import os
 import pty
 import select
+import sys
+from pathlib import Path
 
-LIMIT = 30  # timeout in seconds
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from support.waiting import WAIT_SECONDS, Failure
 
 
 class Screen:
@@ -22,9 +25,9 @@ class Screen:
         return piece.decode("utf-8", "replace")
 
     def read(self):
-        ready, _, _ = select.select([self.screen], [], [], LIMIT)
+        ready, _, _ = select.select([self.screen], [], [], WAIT_SECONDS)
         if not ready:
-            return False
+            raise Failure(f"the program printed nothing for {WAIT_SECONDS} s after {self.seen!r}")
         try:
             piece = os.read(self.screen, 65536)
         except OSError as error:
@@ -38,7 +41,7 @@ class Screen:
         """Reads until `text` appears, consumes it, and returns the output before it."""
         while text not in self.seen:
             if not self.read():
-                raise SystemExit(f"terminal: expected {text!r}, got {self.seen!r}")
+                raise Failure(f"terminal: expected {text!r}, got {self.seen!r}")
         before, self.seen = self.seen.split(text, 1)
         return before
 

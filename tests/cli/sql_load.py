@@ -2,7 +2,7 @@
 
 import json
 
-from with_node import NodeTest, main
+from with_node import CommandTest, main
 
 
 def views(topic, *names, total="sum(n)"):
@@ -10,7 +10,7 @@ def views(topic, *names, total="sum(n)"):
     return source + "".join(f"CREATE MATERIALIZED VIEW {name} AS SELECT {total} AS total FROM {topic};\n" for name in names)
 
 
-class SqlLoad(NodeTest):
+class SqlLoad(CommandTest):
     def file(self, name, text):
         path = self.folder / name
         path.parent.mkdir(exist_ok=True)
@@ -28,7 +28,7 @@ class SqlLoad(NodeTest):
         """`total` is 10, and the topic has records for 4. Returns a version of the file that rebuilds it."""
         self.node.produce("shop", [{"value": {"n": 1}}] * 10)
         self.load("shop.sql", views("shop", "total"))
-        self.wait_for(lambda: self.node.rows("total"), ["[10]"])
+        self.eventually(lambda: self.node.rows("total"), ["[10]"])
         self.node.command("topic", "delete-records", "shop", "--before", "6")
         return self.file("shop.sql", views("shop", "total", total="count(*)"))
 
@@ -70,7 +70,7 @@ class SqlLoad(NodeTest):
             self.assertIn("total", screen.awaits("[y/N]"))
             screen.types(answer + "\n")
             self.assertEqual(screen.ends(), status, screen.seen)
-            self.wait_for(lambda: self.node.rows("total"), rows)
+            self.eventually(lambda: self.node.rows("total"), rows)
         # There is no prompt for a query, or if no records are lost.
         for words in ([changed], ["-e", "SELECT 1"]):
             self.assertEqual(self.on_terminal("sql", "load", *words, "--url", self.node.url).ends(), 0)
@@ -79,7 +79,7 @@ class SqlLoad(NodeTest):
         screen = self.on_terminal("sql", "load", self.load_and_lose_records(), "--yes", "--url", self.node.url)
         self.assertEqual(screen.ends(), 0, screen.seen)
         self.assertRegex(screen.seen, "warning: .*total")
-        self.wait_for(lambda: self.node.rows("total"), ["[4]"])
+        self.eventually(lambda: self.node.rows("total"), ["[4]"])
 
     def test_a_script_gets_a_warning_and_no_prompt(self):
         done = self.node.run("sql", "load", self.load_and_lose_records())

@@ -15,8 +15,11 @@ import subprocess
 import sys
 import termios
 import threading
+from pathlib import Path
 
-from screen import LIMIT, Screen
+sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
+from screen import Screen
+from support.waiting import WAIT_SECONDS
 
 CONTROLS = re.compile(r"\x1b\[[0-9;?]*[@-~]|\x1b[()][0-9A-B]|\x1b[=>]|[\x07\x08\r]")
 UP = "\x1b[A"
@@ -74,16 +77,16 @@ def cancels_a_query(weir, home):
     for _ in range(2):  # the connection stays usable
         slow.asked.clear()
         one.types("SELECT slow;\r")
-        assert slow.asked.wait(LIMIT)
+        assert slow.asked.wait(WAIT_SECONDS)
         one.types("\x03", "stopped as you wish", "weir=> ")
     one.types("\x04")
     assert one.ends() == 0
 
     slow = SlowServer()
     script = subprocess.Popen([weir, "sql", "--server", slow.address, "-c", "SELECT slow; SELECT 1"])
-    assert slow.asked.wait(LIMIT)
+    assert slow.asked.wait(WAIT_SECONDS)
     script.send_signal(signal.SIGINT)
-    assert script.wait(LIMIT) == 130
+    assert script.wait(WAIT_SECONDS) == 130
 
 
 def main():

@@ -31,8 +31,7 @@ class Postgres:
     def ask(self, queries: list[str]) -> list[str]:
         """The rows of each query, one per line, or "error: " and its message."""
         after = f"\n\\if :ERROR\n\\echo 'error: ' :LAST_ERROR_MESSAGE\n\\endif\n\\echo '{END}'\n"
-        limit = "SET statement_timeout = '10s';\n"
-        answers = psql(self.database, limit + "".join(query + after for query in queries)).split(END + "\n")[:-1]
+        answers = psql(self.database, "".join(query + after for query in queries)).split(END + "\n")[:-1]
         return [answer.replace("error:  ", "error: ", 1) for answer in answers]
 
     def close(self) -> None:

@@ -1,5 +1,6 @@
 """Runs the steps of a scenario on PostgreSQL and on a new Weir node, and reports where they disagree."""
 
+import contextlib
 import signal
 import time
 from collections import Counter
@@ -9,6 +10,8 @@ from pathlib import Path
 
 from scenario import Kind, Step
 from servers import Weir
+from support import waiting
+from support.node import temporary_directory
 from verdict import documented, same_rows
 from wire import Connection, ConnectionLostError, Outcome
 
@@ -36,7 +39,8 @@ class Trial:
     def __init__(self, postgres: Connection, program: Path, patience_s: float, settings: tuple[str, ...]) -> None:
         """`patience_s` is how long views may take to catch up."""
         self.postgres = postgres
-        self.weir = Weir(program, settings)
+        self.program = program
+        self.settings = settings
         self.patience_s = patience_s
         self.views: list[Step] = []
         self.counts: Counter[str] = Counter()
@@ -45,24 +49,23 @@ class Trial:
     def __enter__(self) -> "Trial":
         """Starts with both databases empty."""
         self.postgres.run("DROP SCHEMA public CASCADE; CREATE SCHEMA public")
-        try:
+        with contextlib.ExitStack() as stack:
+            self.weir = stack.enter_context(Weir(self.program, stack.enter_context(temporary_directory()), self.settings))
             self.weir.start()
-        except ConnectionLostError:
-            log = self.weir.log_end()
-            self.weir.remove()
-            raise SystemExit(f"differential: the node failed to start\n{log}") from None
+            self.cleanup = stack.pop_all()
         return self
 
-    def __exit__(self, *_: object) -> None:
-        """Stops the node."""
-        self.weir.remove()
+    def __exit__(self, *error: object) -> None:
+        """Stops the node and deletes its directory."""
+        self.cleanup.__exit__(*error)
 
     def ask(self, sql: str) -> Outcome:
         """Weir's outcome. After a crash, the node is started again if it can be."""
         try:
             return self.weir.session.run(sql)
         except ConnectionLostError as error:
-            time.sleep(0.5)  # for the backtrace
+            with contextlib.suppress(waiting.Failure):  # a node that hangs is killed
+                self.weir.stop()  # afterwards the log has the whole backtrace
             crash = Outcome(state=CRASH, message=f"{error}\n{self.weir.log_end()}")
         self.restart(signal.SIGKILL)
         return crash
@@ -72,8 +75,8 @@ class Trial:
         code = self.weir.stop(how)
         try:
             self.weir.start()
-        except ConnectionLostError as error:
-            return Outcome(state=CRASH, message=f"the node failed to start: {error}\n{self.weir.log_end()}")
+        except waiting.Failure as error:
+            return Outcome(state=CRASH, message=str(error))
         is_expected = code == (-how if how == signal.SIGKILL else 0)
         return Outcome() if is_expected else Outcome(state=CRASH, message=f"exit code {code}\n{self.weir.log_end()}")
 
@@ -106,7 +109,7 @@ class Trial:
             return None
         if step.kind == Kind.RECORDS:
             for (envelopes,) in theirs.rows:
-                self.weir.produce(step.name, str(envelopes))
+                self.weir.request(f"/topics/{step.name}?envelope=true", str(envelopes))
             return None
         ours = self.ask(step.text())
         self.counts["writes"] += 1
@@ -126,15 +129,25 @@ class Trial:
         self.postgres.run(f"DROP VIEW {step.name}")
         return self.judge(step, theirs, ours)
 
+    def read_view(self, query: str, theirs: Outcome, deadline: float) -> Outcome:
+        """Views follow their topics with a delay, so this returns the first outcome that agrees, or else the last one."""
+        ours = Outcome()
+
+        def is_final() -> bool:
+            nonlocal ours
+            ours = self.ask(query)
+            return bool(theirs.state) or ours.state == CRASH or same_rows(theirs, ours) or time.monotonic() > deadline
+
+        waiting.eventually(is_final, what=query)
+        return ours
+
     def check_views(self) -> Iterator[Failure]:
-        """Views follow their topics with a delay, so each is read until it agrees."""
+        """Compares the rows of every view."""
         deadline = time.monotonic() + self.patience_s
         for view in list(self.views):
             query = f"SELECT * FROM {view.name}"
-            theirs, ours = self.postgres.run(query), self.ask(query)
-            while not theirs.state and ours.state != CRASH and not same_rows(theirs, ours) and time.monotonic() < deadline:
-                time.sleep(0.02)
-                ours = self.ask(query)
+            theirs = self.postgres.run(query)
+            ours = self.read_view(query, theirs, deadline)
             if failure := self.judge(view, theirs, ours):
                 self.views.remove(view)
                 yield failure

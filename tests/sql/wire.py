@@ -4,8 +4,9 @@ import socket
 import struct
 from dataclasses import dataclass, field
 
+from support.waiting import WAIT_SECONDS
+
 PROTOCOL_3_0 = 196608
-TIMEOUT_S = 60
 
 Row = tuple[str | None, ...]
 
@@ -61,13 +62,13 @@ def row_of(body: bytes) -> Row:
 class Connection:
     """A session with a server that requires no password."""
 
-    def __init__(self, address: str | tuple[str, int], user: str, database: str) -> None:
-        """`address` is the path of a Unix socket, or a host and a port."""
-        self.socket = socket.socket(socket.AF_UNIX if isinstance(address, str) else socket.AF_INET)
-        self.socket.settimeout(TIMEOUT_S)
+    def __init__(self, port: int, user: str, database: str) -> None:
+        """Connects to a loopback port."""
+        self.socket = socket.socket()
+        self.socket.settimeout(WAIT_SECONDS)
         self.reader = self.socket.makefile("rb")
         try:
-            self.socket.connect(address)
+            self.socket.connect(("127.0.0.1", port))
             self.exchange(b"", struct.pack("!I", PROTOCOL_3_0) + f"user\0{user}\0database\0{database}\0\0".encode())
         except (OSError, ConnectionLostError) as error:
             self.close()
