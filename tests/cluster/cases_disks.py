@@ -16,7 +16,8 @@ class TwoDirectories(PoweredCluster):
     def command(self, node):
         line = super().command(node)
         if node is self.nodes[2]:
-            line += ["--override", f"log.dirs={os.path.join(node.folder, 'first')},{node.data}"]
+            at = line.index("--data-dir")  # it would take precedence over log.dirs
+            line[at : at + 2] = ["--override", f"log.dirs={os.path.join(node.folder, 'first')},{node.data}"]
         return line
 
 
