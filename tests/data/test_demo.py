@@ -1,4 +1,4 @@
-"""weir demo run --postgres, with a real PostgreSQL."""
+"""weir demo run, alone and with a real PostgreSQL."""
 
 import subprocess
 import unittest
@@ -15,19 +15,26 @@ LEFTOVERS = (
 )
 
 
-def run_demo(url):
-    options = ["--seconds", "4", "--rate", "50", "--port", str(free_ports(PORTS_PER_NODE)), "--postgres", url]
+def run_demo(*arguments):
+    options = ["--seconds", "4", "--rate", "50", "--port", str(free_ports(PORTS_PER_NODE)), *arguments]
     with temporary_directory() as home:
         command = [weir_program(), "demo", "run", *options]
         return subprocess.run(command, capture_output=True, text=True, env=private_environment(home), timeout=2 * WAIT_SECONDS)
 
 
 class DemoTest(PostgresTest):
+    # Property: the demo of the README kills its node and ends with exact views. Fails if a slow start makes it omit the kill.
+    def test_the_shop_is_exact(self):
+        done = run_demo()
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertIn("killed with SIGKILL", done.stdout)
+        self.assertRegex(done.stdout, r"exact: [1-9][\d,]* events")
+
     # Property: the warehouse table equals PostgreSQL's own result after a kill of the node, and the demo leaves nothing behind.
     # Fails if an order is lost or counted twice, or if the replication slot remains.
     def test_orders_reach_the_warehouse(self):
         postgres = self.start_postgres()
-        done = run_demo(postgres.url())
+        done = run_demo("--postgres", postgres.url())
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("killed with SIGKILL", done.stdout)
         self.assertRegex(done.stdout, r"compared: the warehouse table with [1-9][\d,]* orders")
@@ -37,7 +44,7 @@ class DemoTest(PostgresTest):
     def test_an_existing_schema_is_kept(self):
         postgres = self.start_postgres()
         postgres.query("CREATE SCHEMA weir_demo", "CREATE TABLE weir_demo.mine (id int)")
-        done = run_demo(postgres.url())
+        done = run_demo("--postgres", postgres.url())
         self.assertEqual(done.returncode, 1)
         self.assertIn("the schema weir_demo already exists", done.stderr)
         self.assertEqual(postgres.query(LEFTOVERS), ["mine"])

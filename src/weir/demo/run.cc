@@ -119,7 +119,7 @@ class LiveDemo {
     const Duration kill_after = length ? std::min<Duration>(kKillAfter, Duration(*length * 500'000)) : kKillAfter;
     MonoTime next_mail_poll = executor_.now();
     bool has_killed = args_.no_kill;
-    while (!stop_.stop_requested() && (!length || executor_.now() - began_ < Duration(*length * 1'000'000))) {
+    while (!stop_.stop_requested() && (!length || !has_killed || executor_.now() - began_ < Duration(*length * 1'000'000))) {
       WEIR_CO_CHECK(co_await send_due(producer));
       if (!has_killed && executor_.now() - began_ >= kill_after) {
         has_killed = true;
