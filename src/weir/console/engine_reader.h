@@ -14,6 +14,7 @@
 #include "weir/engine/dashboard_query.h"
 #include "weir/engine/engine.h"
 #include "weir/engine/job_summary.h"
+#include "weir/engine/object_status.h"
 
 namespace weir::console {
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "weir/engine/engine.h"
+#include "weir/engine/object_status.h"
 
 namespace weir::console {
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "weir/engine/engine.h"
+#include "weir/engine/statement_result.h"
 #include "weir/http/message.h"
 
 namespace weir::console {

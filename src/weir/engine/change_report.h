@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "weir/engine/change_plan.h"
-#include "weir/engine/engine.h"
+#include "weir/engine/statement_result.h"
 
 namespace weir::engine {
 

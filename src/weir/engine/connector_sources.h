@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/connect/status.h"
 #include "weir/engine/object_store.h"
 #include "weir/sql/resolution.h"
 

@@ -20,6 +20,7 @@
 #include "weir/engine/job_listing.h"
 #include "weir/engine/job_statements.h"
 #include "weir/engine/object_flow.h"
+#include "weir/engine/object_status.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/query_service.h"
 #include "weir/engine/registry_client.h"

@@ -25,13 +25,10 @@
 
 #include "weir/alert/firing.h"
 #include "weir/alert/firing_filter.h"
-#include "weir/alert/silence.h"
 #include "weir/client/cluster.h"
-#include "weir/connect/status.h"
 #include "weir/engine/engine_options.h"
-#include "weir/engine/object_change.h"
 #include "weir/engine/result_chunk.h"
-#include "weir/streams/job/job_status.h"
+#include "weir/engine/statement_result.h"
 #include "weir/streams/memory_budget.h"
 
 namespace weir::sql {
@@ -45,89 +42,7 @@ using runtime::Task;
 struct DashboardQuery;  // dashboard_query.h
 struct DashboardRows;
 struct JobSummaries;  // job_summary.h
-struct Request;       // request.h
-
-struct ViewRows {
-  columnar::Schema schema;
-  std::vector<size_t> key;
-  std::vector<std::vector<columnar::Value>> rows;
-  streams::Frontier frontier;
-  std::string warning = {};                 // why the result is incomplete; one warning per line
-  std::shared_ptr<const void> memory = {};  // charges the rows to the memory budget until it is released
-};
-
-struct ExecuteOptions {
-  std::string unit = {};                  // the text replaces the caller's objects of this unit; empty for no unit
-  std::string origin = {};                // the path of the unit's file on the client; empty if unknown
-  bool dry_run = false;                   // report what DDL would change, and change nothing
-  std::shared_ptr<Request> request = {};  // null if the statement has no session, as in Engine's methods
-  bool skips_known_version = false;       // do nothing if the shared catalog has, or has had, this text as a unit
-};
-
-struct StatementResult {
-  std::string tag;                    // "CREATE MATERIALIZED VIEW", "SELECT 3"
-  std::string text;                   // the output of EXPLAIN or SHOW
-  std::optional<ViewRows> rows = {};  // the result of SELECT
-  std::string warning = {};           // set only for a statement that returns no rows
-  // Set in the last result of a DDL script. A script that has no statements but drops objects has one result, with an empty tag.
-  std::vector<ObjectChange> changes = {};
-  std::string unit = {};
-  std::string notice = {};  // remarks that need no action, one per line
-};
-
-// The schema for the text of EXPLAIN or SHOW, for clients that expect rows: one column, with one row per line.
-columnar::Schema text_columns(std::string_view tag);
-
-struct StatementDescription {
-  std::optional<columnar::Schema> columns;  // nullopt if the statement returns no rows
-  std::vector<columnar::Type> parameters;
-};
-
-// The place of an object in the flow of data.
-struct ObjectFlow {
-  std::vector<std::string> inputs = {};  // the relations that it reads, including "topics.NAME" and system views
-  std::string topic = {};                // that a source or a table reads, or a sink writes
-  std::string dead_letter_topic = {};
-  bool is_paused = false;
-  // Of its own dataflow, which ObjectStatus::job does not tell apart; -1 if it has none.
-  int64_t input_rows = -1;  // since its job was opened
-  int64_t memory_bytes = -1;
-  int64_t spilled_bytes = -1;
-};
-
-struct ObjectStatus {
-  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "index", "dashboard"
-  std::string name;
-  std::string unit;
-  std::string sql;
-  std::string owner = {};  // "User:alice", whose permissions apply; empty if unrestricted
-  uint64_t rows = 0;       // the row count of a view
-  uint64_t unsent = 0;     // an alert's firings with an unsent message, or a sink's unsent records
-  streams::JobStatus job;
-  std::vector<std::string> warnings = {};         // why the result is incomplete, worded for the caller (view_warnings.h)
-  std::optional<connect::Status> connector = {};  // of a source or a sink that has one
-  std::optional<uint64_t> dead_letters = {};      // since startup; nullopt if the object has no dead-letter topic or connector
-  ObjectFlow flow = {};
-  bool is_paused = false;                     // by ALTER ... PAUSE
-  std::vector<alert::Silence> silences = {};  // of an alert: those that have not expired
-  // As in JobSummary; empty if the object has no job, or the job has no owner.
-  std::string job_name = {};
-  std::string job_owner = {};
-  bool is_remote = false;  // it has a job that this process does not own
-
-  // Redacts the status for a user who may not see the object's inputs.
-  void redact_sources() {
-    job.last_bad_record.clear();
-    job.failed_topic.clear();
-    job.frontier.positions.clear();
-    job.issues.clear();
-    if (connector) connector->last_error.clear();
-    if (connector) connector->warnings.clear();
-    if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");
-  }
-  // Sources, tables and plain views have no state to maintain.
-  bool has_job() const { return kind == "materialized view" || kind == "alert" || kind == "sink"; }
-};
+struct ObjectStatus;  // object_status.h
 
 class Engine {
  public:

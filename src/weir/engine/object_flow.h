@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "weir/engine/engine.h"
+#include "weir/engine/object_status.h"
 #include "weir/streams/step_statistics.h"
 
 namespace weir::sql {

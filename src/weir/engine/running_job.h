@@ -14,6 +14,7 @@
 #include "weir/alert/alert_dataflow.h"
 #include "weir/alert/dispatcher.h"
 #include "weir/base/callback.h"
+#include "weir/connect/status.h"
 #include "weir/engine/context.h"
 #include "weir/engine/job_layout.h"
 #include "weir/runtime/task_group.h"

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/connect/status.h"
 #include "weir/engine/context.h"
 #include "weir/engine/objects.h"
 #include "weir/runtime/task_group.h"

@@ -12,7 +12,7 @@
 
 #include "weir/columnar/expression/collection.h"
 #include "weir/columnar/expression/expression.h"
-#include "weir/columnar/json/json_reader.h"
+#include "weir/columnar/time/epoch_unit.h"
 #include "weir/streams/frontier.h"
 
 namespace weir::streams {

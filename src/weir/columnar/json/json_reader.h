@@ -23,10 +23,9 @@
 
 #include "weir/base/error.h"
 #include "weir/columnar/batch.h"
+#include "weir/columnar/time/epoch_unit.h"
 
 namespace weir::columnar {
-
-enum class EpochUnit : uint8_t { kNone, kSeconds, kMilliseconds, kMicroseconds };
 
 // A field whose value does not fit the type of its column.
 struct FieldError {

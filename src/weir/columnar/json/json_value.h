@@ -3,8 +3,10 @@
 
 #include <string_view>
 
+#include "weir/base/error.h"
+#include "weir/columnar/batch.h"
 #include "weir/columnar/column.h"
-#include "weir/columnar/json/json_reader.h"
+#include "weir/columnar/time/epoch_unit.h"
 
 namespace weir::columnar::detail {
 

@@ -13,7 +13,7 @@
 #include "weir/admin/record_times.h"
 #include "weir/client/cluster.h"
 #include "weir/client/partition_key.h"
-#include "weir/engine/engine.h"
+#include "weir/engine/statement_result.h"
 
 namespace weir::console {
 

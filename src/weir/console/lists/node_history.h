@@ -6,7 +6,7 @@
 #include <deque>
 
 #include "weir/console/node_info.h"
-#include "weir/engine/engine.h"
+#include "weir/engine/statement_result.h"
 #include "weir/runtime/disk.h"
 
 namespace weir::console {

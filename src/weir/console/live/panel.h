@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "weir/engine/engine.h"
+#include "weir/engine/statement_result.h"
 
 namespace weir::console {
 

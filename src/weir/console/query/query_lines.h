@@ -11,7 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "weir/engine/engine.h"
+#include "weir/base/error.h"
+#include "weir/engine/result_chunk.h"
+#include "weir/engine/statement_result.h"
 
 namespace weir::console {
 

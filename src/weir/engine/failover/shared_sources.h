@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 
+#include "weir/connect/status.h"
 #include "weir/engine/context.h"
 #include "weir/runtime/task_group.h"
 

@@ -1,6 +1,6 @@
 #include "weir/engine/system/object_samples.h"
 
-#include "weir/engine/engine.h"
+#include "weir/engine/object_status.h"
 
 namespace weir::engine {
 namespace {

@@ -13,6 +13,7 @@
 
 #include "weir/engine/dashboard_query.h"
 #include "weir/engine/engine.h"
+#include "weir/engine/object_status.h"
 #include "weir/http/message.h"
 #include "weir/node/options.h"
 #include "weir/node/sql/codec.h"

@@ -5,8 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/engine.h"
 #include "weir/engine/job_summary.h"
+#include "weir/engine/object_status.h"
+#include "weir/runtime/task.h"
 #include "weir/streams/memory_budget.h"
 
 namespace weir::node {

@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/engine/engine.h"
+#include "weir/engine/object_status.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir {

@@ -9,8 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include "weir/base/error.h"
+#include "weir/columnar/batch.h"
 #include "weir/columnar/column.h"
-#include "weir/columnar/json/json_reader.h"
+#include "weir/columnar/time/epoch_unit.h"
 
 namespace weir::schema {
 struct AvroType;

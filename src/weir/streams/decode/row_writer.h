@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/columnar/json/json_reader.h"
 #include "weir/streams/decode/field_values.h"
 #include "weir/streams/plan.h"
 

@@ -1,0 +1,53 @@
+// The options and results of a statement.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/columnar/batch.h"
+#include "weir/engine/object_change.h"
+#include "weir/streams/frontier.h"
+
+namespace weir::engine {
+
+struct Request;  // request.h
+
+struct ViewRows {
+  columnar::Schema schema;
+  std::vector<size_t> key;
+  std::vector<std::vector<columnar::Value>> rows;
+  streams::Frontier frontier;
+  std::string warning = {};                 // why the result is incomplete; one warning per line
+  std::shared_ptr<const void> memory = {};  // charges the rows to the memory budget until it is released
+};
+
+struct ExecuteOptions {
+  std::string unit = {};                  // the text replaces the caller's objects of this unit; empty for no unit
+  std::string origin = {};                // the path of the unit's file on the client; empty if unknown
+  bool dry_run = false;                   // report what DDL would change, and change nothing
+  std::shared_ptr<Request> request = {};  // null if the statement has no session, as in Engine's methods
+  bool skips_known_version = false;       // do nothing if the shared catalog has, or has had, this text as a unit
+};
+
+struct StatementResult {
+  std::string tag;                    // "CREATE MATERIALIZED VIEW", "SELECT 3"
+  std::string text;                   // the output of EXPLAIN or SHOW
+  std::optional<ViewRows> rows = {};  // the result of SELECT
+  std::string warning = {};           // set only for a statement that returns no rows
+  // Set in the last result of a DDL script. A script that has no statements but drops objects has one result, with an empty tag.
+  std::vector<ObjectChange> changes = {};
+  std::string unit = {};
+  std::string notice = {};  // remarks that need no action, one per line
+};
+
+// The schema for the text of EXPLAIN or SHOW, for clients that expect rows: one column, with one row per line.
+columnar::Schema text_columns(std::string_view tag);
+
+struct StatementDescription {
+  std::optional<columnar::Schema> columns;  // nullopt if the statement returns no rows
+  std::vector<columnar::Type> parameters;
+};
+
+}  // namespace weir::engine
