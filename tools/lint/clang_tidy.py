@@ -1,29 +1,29 @@
-"""Runs clang-tidy over the C++ files that exempt.txt does not name.
+"""Runs clang-tidy over the C++ files that differ from the commit in checked-commit.txt, except those in exempt.txt.
 
-usage: clang_tidy.py BUILD_FOLDER
+usage: clang_tidy.py BUILD_FOLDER [--all]
 
 Most of clang-tidy's time goes into headers, so the files that the build compiles in unity batches are checked in still larger
-units: up to FILES_PER_UNIT of one target, without the exempt files. Names in anonymous namespaces are unique within a module.
+units: up to FILES_PER_UNIT of one target. A header is checked through one source file that includes it.
 
-A unit without findings is not checked again until its preprocessed text changes. Fingerprints are stored in
-~/.cache/weir/clang-tidy.
+Outside CI, a run that passes without uncommitted C++ changes writes the current commit to checked-commit.txt.
 """
 
-import hashlib
+import functools
 import json
 import os
 import re
 import shlex
 import subprocess
 import sys
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[2]
-CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "weir/clang-tidy"
-RETENTION_SECONDS = 30 * 24 * 3600
+CHECKED_COMMIT = "tools/lint/checked-commit.txt"
+EXEMPT = "tools/lint/exempt.txt"
+RULES = ".clang-tidy"
+CPP_FILES = ("*.cc", "*.h")
 FILES_PER_UNIT = 64
 # In a combined unit, this check compares declarations of files that never include each other.
 SKIPPED_CHECKS = "--checks=-bugprone-forward-declaration-namespace"
@@ -35,10 +35,56 @@ class Unit(NamedTuple):
     flags: list[str]
 
 
-def linted_files() -> set[str]:
-    tracked = subprocess.run(["git", "ls-files", "*.cc", "*.h"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
-    exempt = set((ROOT / "tools/lint/exempt.txt").read_text().splitlines())
-    return set(tracked.splitlines()) - exempt
+def git(*words: str) -> set[str]:
+    return set(subprocess.check_output(["git", *words], cwd=ROOT, text=True).splitlines())
+
+
+def changed_since(commit: str) -> set[str]:
+    untracked = git("ls-files", "--others", "--exclude-standard", *CPP_FILES)
+    return untracked | git("diff", "--name-only", commit, "--", RULES, *CPP_FILES)
+
+
+def files_to_check(everything: bool) -> set[str]:
+    files = git("ls-files", "--cached", "--others", "--exclude-standard", *CPP_FILES) - git("ls-files", "--deleted")
+    files -= set((ROOT / EXEMPT).read_text().splitlines())
+    commit = (ROOT / CHECKED_COMMIT).read_text().strip()
+    if subprocess.run(["git", "cat-file", "-e", commit], cwd=ROOT, check=False).returncode != 0:
+        print(f"clang-tidy: this clone lacks the commit in {CHECKED_COMMIT}, so every file is checked")
+        return files
+    changed = changed_since(commit) | git("show", f"{commit}:{EXEMPT}")
+    return files if everything or RULES in changed else files & changed
+
+
+@functools.cache
+def direct_includes(name: str) -> set[str]:
+    path = ROOT / name
+    folders = (ROOT / "src", path.parent, path.parent.parent)
+    found = [folder / header for header in re.findall(r'^#include "(.+?)"', path.read_text(), re.MULTILINE) for folder in folders]
+    return {os.path.relpath(header, ROOT) for header in found if header.is_file()}
+
+
+@functools.cache
+def reached_from(source: str) -> set[str]:
+    """The file and all files of the repository that it includes."""
+    reached, pending = {source}, [source]
+    while pending:
+        added = direct_includes(pending.pop()) - reached
+        reached |= added
+        pending += added
+    return reached
+
+
+def sources_for(files: set[str], compiled: set[str]) -> set[str]:
+    """The compiled sources among `files`, and the nearest one for each header that those do not include."""
+    sources = files & compiled
+    for header in sorted(name for name in files if name.endswith(".h")):
+        if not any(header in reached_from(source) for source in sources):
+            users = [(len(os.path.commonprefix([header, name])), name) for name in compiled if header in reached_from(name)]
+            if users:
+                sources.add(max(users)[1])
+            else:
+                print(f"clang-tidy: {header} is not checked, because no compiled file includes it")
+    return sources
 
 
 def sources_of(unit: Path) -> list[str]:
@@ -59,13 +105,15 @@ def unit_of(entry: dict[str, str]) -> tuple[str, Unit]:
     )
 
 
-def write_units(build: Path, linted: set[str]) -> list[Unit]:
+def write_units(build: Path, files: set[str]) -> list[Unit]:
     """The units to check, largest first. Those that combine several files are written to the build folder."""
     units: list[tuple[int, Unit]] = []
     batched: dict[str, tuple[Unit, list[str]]] = {}
-    for entry in json.loads((build / "compile_commands.json").read_text()):
-        target, unit = unit_of(entry)
-        sources = sorted(linted.intersection(sources_of(unit.file))) if unit.file.exists() else []
+    commands = [unit_of(entry) for entry in json.loads((build / "compile_commands.json").read_text())]
+    compiled = {name for _, unit in commands for name in sources_of(unit.file) if not (ROOT / name).is_relative_to(build)}
+    wanted = sources_for(files, compiled)
+    for target, unit in commands:
+        sources = sorted(wanted.intersection(sources_of(unit.file)))
         if sources and unit.file.suffix == ".cc":
             units.append((1, unit))
         elif sources:
@@ -81,43 +129,31 @@ def write_units(build: Path, linted: set[str]) -> list[Unit]:
     return [unit for _, unit in sorted(units, reverse=True)]
 
 
-def check(build: Path, unit: Unit, linted: set[str], rules: str) -> str:
-    """The findings of a unit, or the errors of the preprocessor."""
-    command = [unit.compiler, *unit.flags, str(unit.file), "-E", "-CC"]
-    read = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
-    if read.returncode != 0:
-        return read.stderr
-    text = read.stdout.replace(f"{ROOT}/", "")  # a clone elsewhere has the same files
-    named = sorted(linted.intersection(map(os.path.normpath, re.findall(r'^# \d+ "([^"]+)"', text, re.MULTILINE))))
-    passed = CACHE / hashlib.sha256("\n".join([rules, *named, text]).encode()).hexdigest()
-    if not passed.exists():
-        # Headers are checked where a source of their module is. A list of all files would exceed the limit of an argument.
-        lines = json.dumps([{"name": name} for name in named])
-        command = ["clang-tidy-19", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
-        done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
-        if done.returncode != 0:
-            return done.stdout + done.stderr
-    passed.touch()
-    return ""
-
-
-def remove_expired() -> None:
-    for one in CACHE.iterdir():
-        if time.time() - one.stat().st_mtime > RETENTION_SECONDS:
-            one.unlink(missing_ok=True)
+def check(build: Path, unit: Unit, files: set[str]) -> str:
+    """The findings of a unit in `files`."""
+    # A list of all files would exceed the limit of an argument.
+    lines = json.dumps([{"name": name} for name in sorted(files & reached_from(os.path.relpath(unit.file, ROOT)))])
+    command = ["clang-tidy-19", "--quiet", SKIPPED_CHECKS, f"--line-filter={lines}", str(unit.file), "--", *unit.flags]
+    done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
+    return f"{unit.file}:\n{done.stdout}{done.stderr}" if done.returncode != 0 else ""
 
 
 def main() -> int:
     build = Path(sys.argv[1]).resolve()
-    linted = linted_files()
-    version = subprocess.run(["clang-tidy-19", "--version"], capture_output=True, text=True, check=True).stdout
-    rules = version + (ROOT / ".clang-tidy").read_text()
-    CACHE.mkdir(parents=True, exist_ok=True)
-    remove_expired()
+    (head,) = git("rev-parse", "HEAD")
+    is_committed = not changed_since(head)
+    files = files_to_check("--all" in sys.argv)
+    units = write_units(build, files)
+    print(f"clang-tidy: {len(files)} files in {len(units)} units", flush=True)
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        checks = pool.map(lambda unit: check(build, unit, linted, rules), write_units(build, linted))
-        findings = [text for text in checks if text]
-    print("\n".join(findings), end="")
+        findings = "".join(pool.map(lambda unit: check(build, unit, files), units))
+    print(findings, end="")
+    if files and not findings and os.environ.get("CI") != "true":
+        if is_committed and not changed_since(head):
+            (ROOT / CHECKED_COMMIT).write_text(head + "\n")
+            print(f"clang-tidy: commit {CHECKED_COMMIT}, so that these files are not checked again")
+        else:
+            print(f"clang-tidy: {CHECKED_COMMIT} is unchanged, because C++ files have uncommitted changes")
     return 1 if findings else 0
 
 
