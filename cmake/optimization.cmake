@@ -1,11 +1,9 @@
-# The optimization levels of the release build (docs/decisions/0042-optimization-levels.md). A module that is not listed here has
-# the level of the preset.
+# The files that are optimized less, to shorten the build (docs/decisions/0042-optimization-levels.md). A level applies only if the
+# preset has it in WEIR_REDUCED_LEVELS. All other files have the level of the preset.
 #
 # weir_optimize(<module> <level> [<other level> <regex>]): the files whose paths match the regex have the other level.
 macro(weir_optimize module)
-  if(WEIR_LEVELS_BY_MODULE)
-    set(WEIR_LEVELS_${module} ${ARGN})
-  endif()
+  set(WEIR_LEVELS_${module} ${ARGN})
 endmacro()
 
 weir_optimize(protocol -Oz -O2 "src/weir/protocol/|/(produce|fetch|request_header|response_header|registry)\\.cc$")
@@ -22,9 +20,21 @@ weir_optimize(admin -Oz)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
 weir_optimize(console -Oz -O0 "console/admin/")
-foreach(module backup chain coordinator metadata placement raft registry s3 schema shell sql)
+foreach(module backup chain coordinator demo metadata placement raft registry s3 schema shell sql)
   weir_optimize(${module} -Oz)
 endforeach()
+
+function(weir_set_level target level)
+  if(level AND level IN_LIST WEIR_REDUCED_LEVELS)
+    target_compile_options(${target} PRIVATE ${level})
+  else()
+    set(level -O2)
+  endif()
+  if(WEIR_FUZZ)
+    target_compile_options(${target} PRIVATE -fsanitize=fuzzer-no-link)
+  endif()
+  set_property(GLOBAL APPEND PROPERTY WEIR_OBJECTS${level} $<TARGET_OBJECTS:${target}>)
+endfunction()
 
 # In the list `sources_name`, replaces the files that have the module's other level by an object library.
 function(weir_split_by_level module sources_name)
@@ -42,40 +52,15 @@ function(weir_split_by_level module sources_name)
   add_library(${target} OBJECT ${matching})
   target_include_directories(${target} PRIVATE $<TARGET_PROPERTY:weir_${module},INCLUDE_DIRECTORIES>)
   target_compile_definitions(${target} PRIVATE $<TARGET_PROPERTY:weir_${module},COMPILE_DEFINITIONS>)
-  target_compile_options(${target} PRIVATE ${level})
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ${WEIR_UNITY} UNITY_BUILD_BATCH_SIZE ${WEIR_UNITY_FILES})
+  weir_set_level(${target} ${level})
+  weir_compile_in_batches(${target})
   add_dependencies(${target} weir_wire_sources)
-  set_property(GLOBAL APPEND PROPERTY WEIR_OBJECTS${level} $<TARGET_OBJECTS:${target}>)
   set(${sources_name} ${remaining} $<TARGET_OBJECTS:${target}> PARENT_SCOPE)
-endfunction()
-
-function(weir_set_level module)
-  set(level -O2)
-  if(WEIR_LEVELS_${module})
-    list(GET WEIR_LEVELS_${module} 0 level)
-    target_compile_options(weir_${module} PRIVATE ${level})
-  endif()
-  set_property(GLOBAL APPEND PROPERTY WEIR_OBJECTS${level} $<TARGET_OBJECTS:weir_${module}>)
 endfunction()
 
 # The linker keeps the first copy of each inline function and template instance, so the fastest copies must come first.
 function(weir_link_optimized_first program)
-  if(WEIR_LEVELS_BY_MODULE)
-    get_property(fast GLOBAL PROPERTY WEIR_OBJECTS-O2)
-    get_property(small GLOBAL PROPERTY WEIR_OBJECTS-Oz)
-    target_sources(${program} PRIVATE ${fast} ${small})
-  endif()
-endfunction()
-
-# Places the functions that every broker runs side by side, so that fewer pages of the program become resident
-# (docs/decisions/0061-function-order.md).
-if(WEIR_LEVELS_BY_MODULE AND LLD)
-  add_compile_options(-ffunction-sections)
-endif()
-function(weir_order_functions program)
-  if(WEIR_LEVELS_BY_MODULE AND LLD)
-    set(order ${CMAKE_SOURCE_DIR}/cmake/function_order.txt)
-    target_link_options(${program} PRIVATE LINKER:--symbol-ordering-file=${order},--no-warn-symbol-ordering)
-    set_property(TARGET ${program} APPEND PROPERTY LINK_DEPENDS ${order})
-  endif()
+  get_property(fast GLOBAL PROPERTY WEIR_OBJECTS-O2)
+  get_property(small GLOBAL PROPERTY WEIR_OBJECTS-Oz)
+  target_sources(${program} PRIVATE ${fast} ${small})
 endfunction()

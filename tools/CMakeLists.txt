@@ -1,4 +1,5 @@
 # Host tools that the build itself runs.
+add_compile_options(-O0)
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/wiregen/CMakeLists.txt)
   add_subdirectory(wiregen)
 endif()
@@ -8,3 +9,5 @@ endif()
 if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/kips/CMakeLists.txt)
   add_subdirectory(kips)
 endif()
+weir_add_python_tests(test ci lint FOLDER test)
+weir_add_python_tests(lint ci lint FOLDER lint)

@@ -10,11 +10,15 @@ find_library(DEFLATE_LIBRARY deflate REQUIRED)
 find_library(SIMDJSON_LIBRARY simdjson REQUIRED)
 find_library(CCTZ_LIBRARY NAMES libcctz.a cctz REQUIRED)
 find_library(RE2_LIBRARY NAMES libre2.a re2 REQUIRED)  # the archive: one library fewer to load at a start
+pkg_check_modules(RE2 REQUIRED re2)
+list(FILTER RE2_LINK_LIBRARIES INCLUDE REGEX absl)  # newer versions need Abseil
+list(REMOVE_DUPLICATES RE2_LINK_LIBRARIES)
+list(APPEND RE2_LIBRARY ${RE2_LINK_LIBRARIES})
 find_library(UTF8PROC_LIBRARY NAMES libutf8proc.a REQUIRED)  # the archive: the Unicode version is fixed by the build
 find_library(PROTOBUF_LIBRARY NAMES libprotobuf.a REQUIRED)  # the archive: only the parts in use are linked
 find_file(PROTOBUF_PARSER_HEADER google/protobuf/compiler/parser.h REQUIRED)  # Debian has it in libprotoc-dev
 find_package(ZLIB REQUIRED)
-find_package(Boost 1.81 REQUIRED)
+find_package(Boost 1.81 REQUIRED CONFIG)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-cpp)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 
@@ -33,6 +37,9 @@ weir_module_libraries(columnar ${SIMDJSON_LIBRARY} ${CCTZ_LIBRARY} ${RE2_LIBRARY
 
 # PostgreSQL's own parser: the oracle of ours, in tests only.
 set(WEIR_TEST_LIBRARIES_sql pg_query)
+# These tests need Kafka's jars, so the suite `peers` runs them.
+set(WEIR_TEST_ARGUMENTS_protocol --gtest_filter=-Definitions.*)
+set(WEIR_TEST_ARGUMENTS_security --gtest_filter=-AclPeer.*)
 
 include(protocol/generate.cmake)
 include(${CMAKE_SOURCE_DIR}/cmake/web.cmake)
@@ -66,7 +73,6 @@ if(WEIR_MAIN)
   weir_link_optimized_first(weir)
   # Dropping unused code and grouping the static initializers reduces the pages that a start touches.
   target_link_options(weir PRIVATE LINKER:--gc-sections $<$<BOOL:${LLD}>:LINKER:-z,keep-text-section-prefix>)
-  weir_order_functions(weir)
   if(WEIR_JEMALLOC)
     pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
     target_link_libraries(weir PRIVATE PkgConfig::JEMALLOC)

@@ -10,10 +10,11 @@ endforeach()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/fuzzers.inc CONTENT "${rows}" @ONLY)
 
 add_executable(weir_fuzz_replay replay.cc ${fuzzers})
+target_compile_options(weir_fuzz_replay PRIVATE -O0)
 target_include_directories(weir_fuzz_replay PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(weir_fuzz_replay PRIVATE weir_node)
 if(WEIR_FUZZ)  # the modules are built for libFuzzer there; only packing and unpacking are wanted
   target_link_options(weir_fuzz_replay PRIVATE -fsanitize=fuzzer-no-link)
 else()
-  add_test(NAME fuzz_corpora COMMAND weir_fuzz_replay ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
+  weir_add_test(fuzz_corpora ci fuzz COMMAND weir_fuzz_replay ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
 endif()

@@ -1,11 +1,8 @@
 # Data that earlier releases stored can be opened without loss.
-add_test(NAME released_directories COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run $<TARGET_FILE:weir>)
-set_tests_properties(released_directories PROPERTIES TIMEOUT 180)
-
-find_program(PYTHON3 python3 REQUIRED)
+set(here ${CMAKE_CURRENT_SOURCE_DIR})
+weir_add_test(released_directories quick released COMMAND ${here}/run ${WEIR_PROGRAM})
 foreach(variant clean unclean edited joined)
-  add_test(NAME released_sql_${variant} COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sql/run $<TARGET_FILE:weir> ${variant})
-  set_tests_properties(released_sql_${variant} PROPERTIES TIMEOUT 400)
+  weir_add_test(released_sql_${variant} quick released COMMAND ${PYTHON3} ${here}/sql/run ${WEIR_PROGRAM} ${variant})
 endforeach()
-add_test(NAME released_sql_plans COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/sql/plans $<TARGET_FILE:weir>)
-set_tests_properties(released_sql_plans PROPERTIES TIMEOUT 240)
+weir_add_test(released_sql_plans quick released COMMAND ${PYTHON3} ${here}/sql/plans ${WEIR_PROGRAM})
+weir_add_python_tests(released_a1ebaf20 quick released FOLDER a1ebaf20)

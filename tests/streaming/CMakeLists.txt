@@ -1,12 +1,11 @@
 # Incremental views: scripts in one process, and Python tests of the real program. See README.md.
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
-add_executable(weir_replay ${sources})
+weir_add_test_program(weir_replay ${sources})
 target_link_libraries(weir_replay PRIVATE weir_sql)
-set_target_properties(weir_replay PROPERTIES UNITY_BUILD ${WEIR_UNITY})
-target_compile_options(weir_replay PRIVATE -O0)
 
 file(GLOB scripts CONFIGURE_DEPENDS scripts/*.test)
-add_test(NAME streaming_scripts COMMAND weir_replay --seeds 3 ${scripts})
-set_tests_properties(streaming_scripts PROPERTIES TIMEOUT 600)
+weir_add_test(streaming_scripts quick streaming COMMAND weir_replay --seeds 3 ${scripts})
 
-weir_add_python_tests(streaming)
+weir_add_python_tests(streaming ci streaming QUICK alert_examples)
+set_tests_properties(streaming_sensors_demo PROPERTIES RESOURCE_LOCK demo_ports)
+weir_add_test(tpch ci streaming SLOTS 3 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tpch)

@@ -8,5 +8,5 @@ set_target_properties(weir_kips PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINA
 add_executable(weir_kips_test kips_test.cc)
 target_link_libraries(weir_kips_test PRIVATE weir_kips_core GTest::gmock GTest::gtest_main)
 
-add_test(NAME kips_rules COMMAND weir_kips_test)
-add_test(NAME kips COMMAND weir_kips --check ${CMAKE_SOURCE_DIR})
+weir_add_test(kips_rules quick unit COMMAND weir_kips_test)
+weir_add_test(kips quick unit COMMAND weir_kips --check ${CMAKE_SOURCE_DIR})

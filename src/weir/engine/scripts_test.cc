@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/engine/local_queries_test.h"
 
 namespace weir::engine {
@@ -39,7 +40,7 @@ std::vector<Script> scripts_of(const std::filesystem::path& file) {
 // Property: each query of tests/sql returns the rows or the error listed after it. Where PostgreSQL supports the query, the
 // expected rows are PostgreSQL's: tests/sql/compare verifies that.
 TEST(SqlScripts, return_the_expected_rows) {
-  const std::filesystem::path dir = std::filesystem::path(WEIR_SOURCE_DIR) / "tests" / "sql";
+  const std::filesystem::path dir = source_path("tests/sql");
   LocalQueries queries(dir / "tables.sql");
   std::vector<std::filesystem::path> files;
   for (const auto& entry : std::filesystem::directory_iterator(dir)) {

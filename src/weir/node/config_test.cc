@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/node/config_page.h"
 #include "weir/node/listeners.h"
 #include "weir/security/authorizer.h"
@@ -476,14 +477,14 @@ TEST(Config, meant_values) {
 
 // Property: the page is what the table says. Fails when an option changed and the page was not made again.
 TEST(Config, configuration_page_is_current) {
-  std::ifstream in(WEIR_SOURCE_DIR "/docs/configuration.md", std::ios::binary);
+  std::ifstream in(source_path("docs/configuration.md"), std::ios::binary);
   const std::string page{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   EXPECT_TRUE(page == configuration_page()) << "run: build/release/weir doc configuration > docs/configuration.md";
 }
 
 // Property: the packaged file is good and silent. Fails when it names an option we do not know or opens the node.
 TEST(Config, packaged_file_is_good) {
-  std::ifstream in(WEIR_SOURCE_DIR "/packaging/server.properties", std::ios::binary);
+  std::ifstream in(source_path("packaging/server.properties"), std::ios::binary);
   ConfigInput input = input_of("");
   input.file = ConfigFile{"server.properties", {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()}};
   const Configuration chosen = good(input);

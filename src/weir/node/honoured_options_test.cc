@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/metadata/config_table.h"
 
 namespace weir::node {
@@ -16,7 +17,7 @@ using metadata::ConfigScope;
 
 std::string all_sources() {
   std::string text;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(WEIR_SOURCE_DIR "/src/weir")) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(source_path("src/weir"))) {
     const std::string name = entry.path().filename().string();
     const bool is_code = name.ends_with(".cc") || name.ends_with(".h");
     if (!is_code || name.starts_with("config_rows") || name == "config_table.cc" || name.ends_with("_test.cc") || name.ends_with("_test.h")) continue;

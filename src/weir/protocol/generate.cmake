@@ -29,10 +29,8 @@ add_custom_command(
 add_custom_target(weir_wire_sources DEPENDS ${WEIR_PROTOCOL_OUT}/wiregen.stamp)
 set(WEIR_GENERATED_protocol ${sources} ${headers})
 
-# Call after weir_read_floors(). The generated sources are tables without helpers, so batches suit every preset.
+# Call after weir_read_floors().
 macro(weir_finish_protocol)
   add_dependencies(weir_protocol weir_wire_sources)
   target_include_directories(weir_protocol PUBLIC ${WEIR_PROTOCOL_OUT})
-  set_target_properties(weir_protocol PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 56)
-  target_compile_definitions(weir_protocol_test PRIVATE WEIR_GENERATED_DIR="${WEIR_PROTOCOL_OUT}")
 endmacro()

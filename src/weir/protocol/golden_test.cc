@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/protocol/describe.h"
 #include "weir/protocol/frame.h"
 #include "weir/protocol/internal/control_record_type.h"
@@ -36,7 +37,7 @@ Bytes from_hex(const std::string& digits) {
 std::vector<GoldenPair> golden_pairs() {
   std::vector<GoldenPair> pairs;
   for (const char* client : {"java", "librdkafka", "franz-go"}) {
-    std::ifstream in(std::string(WEIR_SOURCE_DIR "/tests/golden/") + client + ".frames");
+    std::ifstream in(source_path("tests/golden/") + client + ".frames");
     EXPECT_TRUE(in.is_open()) << client;
     std::string row;
     for (int line = 1; std::getline(in, row); ++line) {
@@ -152,7 +153,7 @@ void expect_same_metadata(ByteView value, const std::string& where) {
 
 // Property: what real Kafka writes into its own topics is read to the end and written again byte for byte.
 TEST(Golden, real_records_are_read_and_written_byte_for_byte) {
-  std::ifstream in(WEIR_SOURCE_DIR "/tests/golden/kafka.records");
+  std::ifstream in(source_path("tests/golden/kafka.records"));
   ASSERT_TRUE(in.is_open());
   std::string row;
   int line = 0;

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/sql/prepare.h"
 
@@ -16,7 +17,7 @@ namespace weir::sql {
 namespace {
 
 std::vector<std::string> manual() {
-  std::ifstream file(WEIR_SOURCE_DIR "/docs/sql.md");
+  std::ifstream file(source_path("docs/sql.md"));
   std::vector<std::string> lines;
   for (std::string line; std::getline(file, line);) lines.push_back(line);
   return lines;

@@ -10,6 +10,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/paths_test.h"
+
 namespace weir::sql {
 namespace {
 
@@ -17,7 +19,7 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
 std::string shop_file() {
-  std::ifstream file(WEIR_SOURCE_DIR "/demo/shop.sql");
+  std::ifstream file(source_path("demo/shop.sql"));
   std::stringstream text;
   text << file.rdbuf();
   return text.str();

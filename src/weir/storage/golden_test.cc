@@ -6,6 +6,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "weir/base/paths_test.h"
 #include "weir/storage/checkpoint_file.h"
 #include "weir/storage/clean_shutdown.h"
 #include "weir/storage/leader_epoch_cache.h"
@@ -23,7 +24,7 @@ using namespace testing;
 using runtime::SimWorld;
 
 Bytes golden(const std::string& name) {
-  std::ifstream file(std::string(WEIR_SOURCE_DIR) + "/tests/golden/storage/" + name, std::ios::binary);
+  std::ifstream file(source_path("tests/golden/storage/") + name, std::ios::binary);
   EXPECT_TRUE(file) << name;
   const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   return to_bytes(text);

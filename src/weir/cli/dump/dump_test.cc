@@ -4,12 +4,13 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/cli/dump/files.h"
 
 namespace weir::cli {
 namespace {
 
-constexpr std::string_view kSource = WEIR_SOURCE_DIR "/";
+const std::string kSource = source_path("");
 
 std::string whole(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
@@ -26,7 +27,7 @@ std::string dumped(const std::vector<std::string>& names, bool json, uint64_t& p
   std::string text;
   DumpOutput output(json, &append, &text);
   for (const std::string& name : names) {
-    EXPECT_TRUE(dump_file(std::string(kSource) + "tests/golden/storage/golden-0/" + name, {.records = true}, output)) << name;
+    EXPECT_TRUE(dump_file(kSource + "tests/golden/storage/golden-0/" + name, {.records = true}, output)) << name;
   }
   problems = output.problems();
   for (size_t at = text.find(kSource); at != std::string::npos; at = text.find(kSource, at)) text.erase(at, kSource.size());
@@ -42,7 +43,7 @@ const std::vector<std::string> kFiles = {"00000000000000000021.index",     "0000
 // Fails when a field, a column or a name changes: look at the difference, then take the new text over.
 TEST(LogDump, golden_text_and_json) {
   for (const bool json : {false, true}) {
-    const std::string path = std::string(kSource) + "tests/cli/golden/" + (json ? "dump.json" : "dump.txt");
+    const std::string path = kSource + "tests/cli/golden/" + (json ? "dump.json" : "dump.txt");
     uint64_t problems = 0;
     const std::string text = dumped(kFiles, json, problems);
     EXPECT_EQ(problems, 0u);

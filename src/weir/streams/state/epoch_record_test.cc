@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/streams/state/replay.h"
 
 namespace weir::streams {
@@ -41,7 +42,7 @@ Bytes example_log() {
 
 // The bytes of the example in the format document: the hexadecimal pairs at the start of each line.
 std::string documented_example() {
-  std::ifstream page(std::string(WEIR_SOURCE_DIR) + "/docs/formats/epoch-log.md");
+  std::ifstream page(source_path("docs/formats/epoch-log.md"));
   std::stringstream text;
   text << page.rdbuf();
   const std::string all = text.str();
