@@ -238,7 +238,11 @@ TEST(RealLoop, reports_stalls) {
   EXPECT_GE(loop.counters().longest_turn, Duration(12ms));
   ASSERT_GE(sink.lines.size(), 1u);
   EXPECT_LE(static_cast<int64_t>(sink.lines.size()), 1 + (loop.now() - start) / Duration(1s));
-  EXPECT_THAT(sink.lines[0], HasSubstr("stalled for 11"));
+  constexpr std::string_view kPrefix = "stalled for ";
+  ASSERT_THAT(sink.lines[0], HasSubstr(kPrefix));
+  const std::chrono::milliseconds reported(std::stol(sink.lines[0].substr(sink.lines[0].find(kPrefix) + kPrefix.size())));
+  EXPECT_GE(reported, 100ms);  // shorter turns are only counted
+  EXPECT_LE(reported, loop.counters().longest_turn);
 }
 
 // Property: a loop that ends with messages undelivered tells each of them.
