@@ -18,7 +18,6 @@ ALREADY_TOLD = {
     "min.insync.replicas": "eligible leader replicas forbid it for one broker, until that feature is finalized here",
 }
 OF_THE_AUTHORIZER = ("allow.everyone.if.no.acl.found", "super.users")  # Kafka lists them only where they are set
-INTERNAL = ("log.initial.task.delay.ms",)  # Kafka lists it only because session.py sets it
 ALREADY_TOLD |= dict.fromkeys(
     ("ssl.cipher.suites", "ssl.client.auth", "ssl.enabled.protocols", "ssl.endpoint.identification.algorithm")
     + ("ssl.key.password", "ssl.keystore.certificate.chain", "ssl.keystore.key", "ssl.keystore.location")
@@ -42,7 +41,7 @@ ALREADY_TOLD |= dict.fromkeys(
 def config_which_change_while_running(t):
     """Every broker option, tried for one broker and for all with validate_only: which may change, and with which error not."""
     _, configs = describe(t, 4, "1")
-    names = sorted(name for name in configs if not name.startswith("weir.") and name not in OF_THE_AUTHORIZER + INTERNAL)
+    names = sorted(name for name in configs if not name.startswith("weir.") and name not in OF_THE_AUTHORIZER)
     t.note("names", names)
     for where, broker in (("one broker", "1"), ("all brokers", "")):
         outcome = {}

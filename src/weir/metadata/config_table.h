@@ -83,7 +83,7 @@ struct ConfigOption {
   ConfigUpdate update;
   ConfigEffect effect;
   std::string_view doc;
-  bool internal = false;  // understood, never described
+  bool internal = false;  // described only where it is set
   bool required = false;
   bool only_dynamic = false;  // cannot stand in a configuration file (replication throttles)
 

@@ -180,6 +180,24 @@ TEST(BrokerConfigs, set_to_the_default_is_set) {
   EXPECT_EQ(broker_number_set(context, kName), 2);
 }
 
+// Property: as in Kafka, an internal option is described only where it is set. Fails if a setting that has an effect is hidden.
+TEST(DescribeConfigs, internal_options_appear_when_they_are_set) {
+  const MetadataImage image;
+  const auto value_of = [](const std::vector<DescribedConfig>& rows, std::string_view name) {
+    const auto row = std::ranges::find(rows, name, &DescribedConfig::name);
+    return row == rows.end() ? "not described" : row->value.value_or("null");
+  };
+  StaticConfig fixed;
+  ConfigMap overrides;
+  const ConfigContext context{image, fixed, BrokerId(1)};
+  EXPECT_EQ(value_of(describe_broker_config(context), "log.initial.task.delay.ms"), "not described");
+  EXPECT_EQ(value_of(describe_topic_config(context, overrides), "internal.segment.bytes"), "not described");
+  fixed["log.initial.task.delay.ms"] = "5";
+  overrides.set("internal.segment.bytes", "1024");
+  EXPECT_EQ(value_of(describe_broker_config(context), "log.initial.task.delay.ms"), "5");
+  EXPECT_EQ(value_of(describe_topic_config(context, overrides), "internal.segment.bytes"), "1024");
+}
+
 // Property: no secret leaves in a description, and what needs a restart is called read-only.
 TEST(DescribeConfigs, broker_secrets_are_hidden_and_restart_options_are_read_only) {
   const MetadataImage image;

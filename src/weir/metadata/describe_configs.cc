@@ -101,7 +101,7 @@ DescribedConfig unknown_row(std::string_view name, ConfigSource source) {
 std::vector<DescribedConfig> describe_topic_config(const ConfigContext& context, const ConfigMap& overrides) {
   std::vector<DescribedConfig> rows;
   for (const ConfigOption& option : options_of(ConfigScope::kTopic)) {
-    if (option.internal) continue;
+    if (option.internal && overrides.find(option.name) == nullptr) continue;
     DescribedConfig row = row_of(option);
     row.value = effective_topic_value(context, overrides, option);
     if (const std::string* value = overrides.find(option.name)) {
@@ -118,11 +118,10 @@ std::vector<DescribedConfig> describe_topic_config(const ConfigContext& context,
 std::vector<DescribedConfig> describe_broker_config(const ConfigContext& context) {
   std::vector<DescribedConfig> rows;
   for (const ConfigOption& option : options_of(ConfigScope::kBroker)) {
-    if (option.internal) continue;
     DescribedConfig row = row_of(option);
     row.synonyms = places_from({option.name}, broker_places(context, broker_names(option.name)));
     row.source = strongest(row.synonyms);
-    if (option.only_dynamic && row.source == ConfigSource::kDefault) continue;
+    if ((option.internal || option.only_dynamic) && row.source == ConfigSource::kDefault) continue;
     row.read_only = option.update == ConfigUpdate::kRestart;
     const auto value = effective_broker_value(context, option.name);
     if (value) row.value = shown(&option, *value);

@@ -41,7 +41,7 @@ struct DescribedConfig {
   std::string_view doc;
 };
 
-// Sorted by name; internal options are left out.
+// Sorted by name; internal options are left out unless they are set.
 std::vector<DescribedConfig> describe_topic_config(const ConfigContext& context, const ConfigMap& overrides);
 // Of context.broker: options of the table, and dynamic values under other names (listener.name.x...).
 std::vector<DescribedConfig> describe_broker_config(const ConfigContext& context);
