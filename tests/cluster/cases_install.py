@@ -148,6 +148,7 @@ class StatefulSet:
 
     def recreate(self, pod, keeps_volume=True):
         self.run_pre_stop_hook(pod)
+        assert self.pod["terminationGracePeriodSeconds"] >= WAIT_SECONDS, "Kubernetes would not wait as long as stop()"
         assert pod.stop() == 0 and "controlled shutdown failed" not in pod.log, pod.log_tail()
         if not keeps_volume:
             self.cluster.new_volume(pod)

@@ -26,6 +26,8 @@ CLIENTS = {
 }
 # libraries whose program looks after groups
 GROUP_ADMINS = ("go", "aiokafka", "sarama", "rust", *(name for name in CLIENTS if name.startswith("java")))
+# libraries that send a batch uncompressed if it would not shrink; their timing can split off a batch of up to three records
+COMPRESS_IF_SMALLER = ("go", "librdkafka", "purepython", "aiokafka", "rust")
 # libraries that write fewer batches than records in the idempotent case
 IDEMPOTENT_RECORDS = {"node": 20}
 
@@ -68,8 +70,8 @@ def make(name, smoke=False):
             t.note("rows", rows)
             t.note("extra", result)
             stored = wire.batches(t.fetch_one(topic)["Records"])
-            # a client may split off a few records, and does not compress a batch that would not shrink
-            assert {one.codec for one in stored if one.codec or one.count > 3} == {CODECS.index(codec)}, [one.codec for one in stored]
+            codecs = {one.codec for one in stored if one.codec or one.count > 3 or name not in COMPRESS_IF_SMALLER}
+            assert codecs == {CODECS.index(codec)}, [(one.codec, one.count) for one in stored]
         body.__name__ = f"{name}_roundtrip_{codec}"
         body.__doc__ = f"{title}: produce and consume an assigned partition with {codec}; keys, headers, nulls."
         case(smoke=smoke and codec in ("none", "snappy", "zstd"), needs=needs)(body)

@@ -108,7 +108,10 @@ def write_one(port):
 
 @case()
 def crowds_before_login(context):
-    """With idle, slow, flooding and guessing clients, memory stays below 512 MiB and others log in and write."""
+    """With idle, slow, flooding and guessing clients, memory stays below 512 MiB and others log in and write.
+
+    The unit test Logins.a_crowd_does_not_delay_a_valid_login bounds the time of a login, in simulation.
+    """
     broker = context.broker(os.path.join(context.folder, "data"))
     port, asking = broker.port, broker.spare_port
     broker.settings += [
@@ -120,7 +123,7 @@ def crowds_before_login(context):
     ]
     broker.start()
     broker.make_topic("well")
-    started = time.monotonic()
+    started, earlier_lines = time.monotonic(), broker.log.count("\n")
     crowd = Crowd(asking, [silent, silent, slow, flooding, flooding, *([guessing] * 8)])
     context.on_end(crowd.stop)
     times, tries, most = [], 0, 0
@@ -135,8 +138,8 @@ def crowds_before_login(context):
     times.sort()
     assert broker.is_alive(), broker.log_tail()
     assert most < MEMORY_KIB, f"the broker used {most >> 10} MiB"
-    lines = broker.log.count("\n")
+    lines = broker.log.count("\n") - earlier_lines
     seconds = time.monotonic() - started
-    assert lines < max(400, LOG_LINES_PER_SECOND * seconds), f"{lines} log lines in {seconds:.0f} s"
+    assert lines < LOG_LINES_PER_SECOND * seconds, f"{lines} log lines in {seconds:.0f} s"
     slowest = f"the slowest after {times[-1] * 1000:.0f} ms"
     return f"{len(times)} logins in {tries} tries, {slowest}; at most {most >> 10} MiB; {lines} log lines"

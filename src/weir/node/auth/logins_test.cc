@@ -134,6 +134,34 @@ TEST(Logins, unauthenticated_connections_are_evicted) {
   EXPECT_EQ(silent.back().receive(1s).error().code(), ErrorCode::kDeadlineExceeded);
 }
 
+// Property: beside idle, slow and guessing clients at the same address, every valid login ends within a second of simulated time.
+// Fails if it waits for their frames, or for the delays of their failures.
+TEST(Logins, a_crowd_does_not_delay_a_valid_login) {
+  SaslBroker broker(0ms, 200);
+  ASSERT_TRUE(broker.start());
+  ASSERT_EQ(broker.set_password("alice", "secret"), ErrorCode::kNone);
+  const Bytes incomplete_frame = {std::byte{0}, std::byte{0}, std::byte{1}, std::byte{0}, std::byte{0}, std::byte{18}};
+  std::vector<Wire> crowd;
+  for (int round = 0; round < 10; ++round) {
+    for (int i = 0; i < 12; ++i) {
+      crowd.push_back(broker.connect());
+      crowd.push_back(broker.connect());
+      ASSERT_TRUE(crowd.back().send(incomplete_frame).has_value());
+      crowd.push_back(broker.connect());
+      crowd.back().ask(choose("PLAIN"), 1);
+      crowd.back().ask(plain("admin", "guessed"), 2);
+    }
+    const MonoTime began = broker.visitor.executor().now();
+    Wire alice = broker.connect();
+    const auto response = log_in(alice, "alice", "secret");
+    ASSERT_TRUE(response.has_value()) << response.error().describe();
+    EXPECT_EQ(response->error_code, ErrorCode::kNone);
+    EXPECT_TRUE(is_served(alice));
+    EXPECT_LT(broker.visitor.executor().now() - began, 1s) << "round " << round;
+    alice.close();
+  }
+}
+
 // Property: a login that began with the old password fails after a password change. Fails if a client with the old password can
 // log in during the change and stay connected.
 TEST(Logins, a_password_change_fails_a_login_in_progress) {
