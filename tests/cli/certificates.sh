@@ -16,9 +16,14 @@ says "logout" 0 "logged out" -- "$weir" logout
 says "a login" 0 "logged in to $name:$port as alice" -- "${login[@]}" --fingerprint "$fingerprint"
 holds "the saved login is private" bash -c '[[ $(stat -c %a config/weir/client.properties) == 600 ]]'
 says "commands use the login for its broker" 0 orders -- "$weir" topic list -b "$name:$port"
-((++checks))  # without -b, a local node takes precedence
-"$weir" topic list >out 2>&1 </dev/null
-grep -q "$name:$port\|orders" out && failed "the saved login overrode a local node"
+private_network=(unshare --net)
+((EUID == 0)) || private_network+=(--map-root-user)
+if "${private_network[@]}" true 2>/dev/null; then
+  says "without -b, a local node takes precedence" 0 on_default_port -- "${private_network[@]}" "$here/default_port" "$weir"
+else
+  echo "skipped: the check of the default port needs a network namespace"
+  [[ "${CI:-}" != true ]] || failed "a skipped check fails in CI"
+fi
 if ((EUID == 0)) && command -v setpriv >/dev/null; then  # other users cannot see the node
   install -m 755 "$weir" "$dir/weir"
   cp -r config kept && chown -R 65534:65534 kept && chmod 755 "$dir"

@@ -16,6 +16,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/real/address.h"
 #include "weir/runtime/real/listener.h"
@@ -92,7 +93,7 @@ using testing::HasSubstr;
 
 struct BadDay : testing::Test {
   BadDay() {
-    dir = testing::TempDir() + "weir-bad-day-XXXXXX";
+    dir = build_path("weir-bad-day-XXXXXX");  // /tmp may be a tmpfs, where sendfile is not used
     EXPECT_NE(::mkdtemp(dir.data()), nullptr);
   }
   ~BadDay() override {

@@ -10,6 +10,8 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/paths_test.h"
+
 namespace weir::runtime {
 namespace {
 
@@ -20,7 +22,7 @@ constexpr size_t kHoleBytes = 4 << 10;   // smaller than the steps of a look at 
 class PageCache : public testing::Test {
  protected:
   void SetUp() override {
-    std::string name = testing::TempDir() + "page_cache.XXXXXX";
+    std::string name = build_path("page_cache.XXXXXX");  // /tmp may be a tmpfs
     fd_ = ::mkstemp(name.data());
     ASSERT_GE(fd_, 0);
     ::unlink(name.c_str());
@@ -33,7 +35,7 @@ class PageCache : public testing::Test {
     std::byte one;
     const iovec into{&one, 1};
     if (::preadv2(fd_, &into, 1, 0, RWF_NOWAIT) < 0 && errno == EOPNOTSUPP) {
-      GTEST_SKIP() << "the file system of " << testing::TempDir() << " cannot be asked what is in the page cache";
+      GTEST_SKIP() << "the file system of " << name << " cannot be asked what is in the page cache";
     }
   }
   void TearDown() override { ::close(fd_); }
