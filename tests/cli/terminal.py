@@ -31,6 +31,7 @@ class Terminal(Screen):
 
     def __init__(self, weir, server, home):
         environment = {"HOME": home, "TERM": "xterm", "PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
+        environment |= {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
         self.decoder = codecs.getincrementaldecoder("utf-8")("replace")  # a chunk may end inside a character
         super().__init__([weir, "sql", "--server", server], environment)
         fcntl.ioctl(self.screen, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))

@@ -103,6 +103,7 @@ Result<When> parse_when(std::string_view option, std::string_view text, Timestam
 }
 
 std::optional<TimestampMs> time_meant(int64_t number, TimestampMs now) {
+  if (number <= 0) return std::nullopt;
   constexpr TimestampMs kYearMs = 365 * kDayMs;
   const TimestampMs from = now - 30 * kYearMs;
   const TimestampMs until = now + 10 * kYearMs;

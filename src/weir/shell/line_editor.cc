@@ -148,9 +148,10 @@ LineEditor::LineEditor(std::string history_file, Completer complete) : library_(
   el_set(line, EL_EDITOR, "emacs");
   el_set(line, EL_HIST, history, library.history);
   el_set(line, EL_SETTY, "-d", "-isig", nullptr);
-  el_set(line, EL_ADDFN, "weir-complete", "complete the word", &Library::tab);
-  el_set(line, EL_ADDFN, "weir-interrupt", "discard the line", &Library::interrupt);
-  el_set(line, EL_ADDFN, "weir-suspend", "suspend the shell", &Library::suspend);
+  // el_set would leak a copy of each text.
+  el_wset(line, EL_ADDFN, L"weir-complete", L"complete the word", &Library::tab);
+  el_wset(line, EL_ADDFN, L"weir-interrupt", L"discard the line", &Library::interrupt);
+  el_wset(line, EL_ADDFN, L"weir-suspend", L"suspend the shell", &Library::suspend);
   el_set(line, EL_BIND, "^R", "em-inc-search-prev", nullptr);
   el_set(line, EL_BIND, "\\e[1;5C", "em-next-word", nullptr);
   el_set(line, EL_BIND, "\\e[1;5D", "ed-prev-word", nullptr);
