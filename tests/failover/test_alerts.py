@@ -14,6 +14,7 @@ from support.waiting import Failure
 
 IN_DOUBT_MAX = 8
 BURST = 12
+OWNERSHIP_LEASE_SECONDS = 2
 
 
 class GatedSession(socketserver.StreamRequestHandler):
@@ -150,7 +151,9 @@ class AlertFailoverTest(ClusterTest):
         released = self.fire_and_hold("recipient", IN_DOUBT_MAX)
         stale = self.cluster.owner("ordered")
         stale.pause()
+        lease_end = time.monotonic() + OWNERSHIP_LEASE_SECONDS  # the takeover can be faster
         self.assertTrue(self.settle())
+        retry(lambda: time.monotonic() > lease_end)
         count, calls = len(self.mail.messages), len(self.receiver.requests)
         released.set()
         stale.resume()
