@@ -18,7 +18,7 @@ constexpr size_t kNpos = std::string_view::npos;
 // Values are never truncated below this length, so that numbers and timestamps stay intact.
 constexpr size_t kValueBytesMin = 64;
 
-std::string quoted(std::string_view text) { return json_of(Value{Type{TypeKind::kText}, std::string(text)}); }
+std::string json_text(std::string_view text) { return json_of(Value{Type{TypeKind::kText}, std::string(text)}); }
 
 std::string percent_encoded(std::string_view text) {
   std::string result;
@@ -70,8 +70,8 @@ std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, si
     case EscapeMode::kMarkup: return markup_escaped(text);
     case EscapeMode::kJson: break;
   }
-  if (!is_quoted) return is_long ? quoted(text) : json_of(value);
-  text = quoted(text);
+  if (!is_quoted) return is_long ? json_text(text) : json_of(value);
+  text = json_text(text);
   return text.substr(1, text.size() - 2);
 }
 

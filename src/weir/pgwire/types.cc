@@ -340,7 +340,7 @@ Result<std::string> literal_of(Oid type, Format format, std::optional<ByteView> 
   }
   if (text.contains('\0')) return fail(SqlState::kCharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
   // The leading space separates the literal from a word directly before the parameter.
-  return " " + quoted(text) + cast;
+  return " " + pgwire::quoted(text) + cast;
 }
 
 }  // namespace weir::pgwire

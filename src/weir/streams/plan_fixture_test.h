@@ -27,7 +27,8 @@ inline ExpressionPtr column(const PlanPtr& of, size_t index) {
 }
 inline ExpressionPtr column(const PlanPtr& of, std::string_view name) { return column(of, *of->schema->find(name)); }
 inline ExpressionPtr integer(int64_t value) { return columnar::make_literal({{TypeKind::kInteger}, value}); }
-inline ExpressionPtr quoted(std::string text) { return columnar::make_literal({{TypeKind::kUnknown}, std::move(text)}); }
+// Not a function, because argument-dependent lookup would prefer std::quoted.
+inline constexpr auto quoted = [](std::string text) { return columnar::make_literal({{TypeKind::kUnknown}, std::move(text)}); };
 inline ExpressionPtr call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   auto made = columnar::make_call(name, std::move(arguments));
   EXPECT_TRUE(made.has_value()) << name << ": " << made.error().message();

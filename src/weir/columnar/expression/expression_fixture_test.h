@@ -13,7 +13,8 @@
 namespace weir::columnar::testing {
 
 // An untyped literal, like 'text' in a query.
-inline ExpressionPtr quoted(std::string text) { return make_literal({{TypeKind::kUnknown}, std::move(text)}); }
+// Not a function, because argument-dependent lookup would prefer std::quoted.
+inline constexpr auto quoted = [](std::string text) { return make_literal({{TypeKind::kUnknown}, std::move(text)}); };
 inline ExpressionPtr null() { return make_literal({}); }
 inline ExpressionPtr integer(int64_t value) { return make_literal({{TypeKind::kInteger}, value}); }
 inline ExpressionPtr decimal(std::string_view digits) { return make_literal({{TypeKind::kNumeric}, *parse_numeric(digits)}); }

@@ -14,6 +14,6 @@ Result<IdPattern> IdPattern::compile(const std::string& expression) {
               fmt::format("Transaction ID pattern `{}` is not a valid regular expression: {}.", expression, compiled->error()));
 }
 
-bool IdPattern::matches(std::string_view id) const { return re2::RE2::FullMatch(id, *compiled_); }
+bool IdPattern::matches(std::string_view id) const { return re2::RE2::FullMatch({id.data(), id.size()}, *compiled_); }
 
 }  // namespace weir::coordinator::txn
