@@ -75,8 +75,8 @@ inline constexpr ConfigOption kTopicRows[] = {
      kHonoured, "Maximum age of a segment before it rolls."},
     {"unclean.leader.election.enable", kBoolean, "false", any(), kClusterWide,
      kHonoured, "Allow a replica outside the ISR to become leader as a last resort, which can lose data."},
-    {"weir.flush.on.ack", kString, "auto", one_of("auto,true,false"), kClusterWide,
-     kHonoured, "Flush to disk before acknowledging acks=all; auto does so while fewer than three replicas are in sync."},
+    {"weir.flush.on.ack", kString, "true", one_of("auto,true,false"), kClusterWide,
+     kHonoured, "Flush to disk before acknowledging acks=all; auto does so for transactions, for SQL's output, and while fewer than three replicas are in sync."},
 };
 // clang-format on
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/base/weir_topics.h"
 
 namespace weir::metadata {
 namespace {
@@ -73,6 +74,11 @@ class TopicReader {
   const ConfigContext& context_;
   const ConfigMap& overrides_;
 };
+
+FlushOnAck flush_setting(const TopicReader& read) {
+  const std::optional<std::string> value = read.parsed<std::string>("weir.flush.on.ack");
+  return value == "auto" ? FlushOnAck::kAuto : value == "false" ? FlushOnAck::kNever : FlushOnAck::kAlways;
+}
 
 }  // namespace
 
@@ -149,10 +155,15 @@ TopicConfig effective_topic_config(const ConfigContext& context, const ConfigMap
   read.number("segment.jitter.ms", config.segment_jitter_ms);
   read.number("segment.ms", config.segment_ms);
   read.flag("unclean.leader.election.enable", config.unclean_leader_election);
-  if (const auto flush = read.parsed<std::string>("weir.flush.on.ack")) {
-    config.flush_on_ack = *flush == "true" ? FlushOnAck::kAlways : *flush == "false" ? FlushOnAck::kNever : FlushOnAck::kAuto;
-  }
+  config.flush_on_ack = flush_setting(read);
   return config;
+}
+
+FlushOnAck flush_policy(const ConfigContext& context, const Topic& topic) {
+  const ConfigMap& overrides = context.image.topic_config(topic.name);
+  const FlushOnAck setting = flush_setting(TopicReader(context, overrides));
+  const bool is_disabled_for_topic = setting == FlushOnAck::kNever && overrides.find("weir.flush.on.ack") != nullptr;
+  return has_managed_replicas(topic.name) && !is_disabled_for_topic ? FlushOnAck::kAlways : setting;
 }
 
 }  // namespace weir::metadata

@@ -53,7 +53,7 @@ struct TopicConfig {
   int64_t segment_jitter_ms = 0;
   int64_t segment_ms = 604'800'000;
   bool unclean_leader_election = false;
-  FlushOnAck flush_on_ack = FlushOnAck::kAuto;
+  FlushOnAck flush_on_ack = FlushOnAck::kAlways;
 
   friend bool operator==(const TopicConfig&, const TopicConfig&) = default;
 };
@@ -61,6 +61,10 @@ struct TopicConfig {
 // The typed configuration of a topic with these overrides (image.topic_config(name)). Values that do not parse (written by
 // another version) count as not set.
 TopicConfig effective_topic_config(const ConfigContext& context, const ConfigMap& overrides);
+
+// The effective weir.flush.on.ack. Internal topics (has_managed_replicas) are always flushed, unless the topic itself sets the
+// option to false.
+FlushOnAck flush_policy(const ConfigContext& context, const Topic& topic);
 
 // One value as text: of a topic option, and of a broker option. Nothing: null.
 std::optional<std::string> effective_topic_value(const ConfigContext& context, const ConfigMap& overrides,

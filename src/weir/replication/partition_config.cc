@@ -56,7 +56,7 @@ PartitionConfig partition_config(const metadata::ConfigContext& context, const m
                      .lag_ms_max = config.max_compaction_lag_ms,
                      .delete_retention_ms = config.delete_retention_ms};
   result.min_insync_replicas = config.min_insync_replicas;
-  result.flush_on_ack = config.flush_on_ack;
+  result.flush_on_ack = flush_policy(context, topic);
   result.lag_max = storage::duration_of_ms(effective_broker_number(context, "replica.lag.time.max.ms"));
   return result;
 }
