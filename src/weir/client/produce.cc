@@ -39,11 +39,12 @@ Task<std::optional<size_t>> batch_bytes_max(Cluster& cluster, std::string topic,
 }
 
 Task<Result<std::vector<ProducedPartition>>> produce(ConnectionPtr leader, TopicPtr topic, std::vector<ReadyBatch> batches, int16_t acks,
-                                                     Patience patience) {
+                                                     Patience patience, bool must_flush) {
   const int16_t version_max = topic->id.is_zero() ? kProduceTopicIdVersion - 1 : INT16_MAX;
   WEIR_CO_TRY(const int16_t version, leader->version_of(protocol::ApiKey::kProduce, version_max));
   protocol::ProduceRequest request;
   request.acks = acks;
+  request.weir_flush = must_flush;
   request.timeout_ms = 30'000;
   auto& of = request.topic_data.emplace_back();
   if (version >= kProduceTopicIdVersion) of.topic_id = topic->id;

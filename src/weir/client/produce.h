@@ -35,9 +35,9 @@ using ProducedPartition = protocol::ProduceResponse::PartitionProduceResponse;
 
 // One request to `leader`, which leads the partitions of `topic` that `batches` are for, each named once. Returns the
 // broker's word on each batch, in their order: kUnknownTopicOrPartition when it has none, kNone at once with acks 0.
-// Errors: those of rpc::Connection.
+// For `must_flush`, see ProducerOptions. Errors: those of rpc::Connection.
 Task<Result<std::vector<ProducedPartition>>> produce(ConnectionPtr leader, TopicPtr topic, std::vector<ReadyBatch> batches, int16_t acks,
-                                                     Patience patience);
+                                                     Patience patience, bool must_flush = false);
 
 // Asks the brokers to create `topic` if it is missing, which they do with auto.create.topics.enable, and returns its metadata.
 Task<Result<TopicPtr>> auto_create_topic(Cluster& cluster, std::string topic, Patience patience);

@@ -55,6 +55,8 @@ struct ProducerOptions {
   } on_deleted_topic = OnDeletedTopic::kWait;
   // Transaction sets it. Wants idempotent and ends_at_failure.
   std::string transactional_id;
+  // Asks Weir's brokers to fsync the records before the acknowledgement, even with weir.flush.on.ack=auto.
+  bool must_flush = false;
 };
 
 // Views must live until the send is over.

@@ -241,6 +241,7 @@ Task<void> Producer::send_request(Producer* self, BrokerId leader, std::vector<S
     protocol::ProduceRequest request;
     if (self->is_transactional()) request.transactional_id = self->options_.transactional_id;
     request.acks = self->options_.acks;
+    request.weir_flush = self->options_.must_flush;
     request.timeout_ms = static_cast<int32_t>(self->cluster_.options().request_timeout / 1ms);
     OutTopic* last = nullptr;
     for (const Sent& sent : batches) {  // grouped by topic already

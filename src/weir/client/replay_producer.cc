@@ -91,7 +91,7 @@ Task<void> ReplayProducer::send_to(ReplayProducer* self, SendState* state, Broke
   std::vector<ReadyBatch> batches;
   for (const size_t i : indexes) batches.push_back(state->batches[i]);
   const Result<std::vector<ProducedPartition>> produced =
-      co_await produce(*connection, state->topic, std::move(batches), -1, once);
+      co_await produce(*connection, state->topic, std::move(batches), -1, once, /*must_flush=*/true);
   if (!produced) co_return fail_all(produced.error());
   for (size_t i = 0; i < indexes.size(); ++i) {
     const ProducedPartition& result = (*produced)[i];

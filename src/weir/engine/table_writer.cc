@@ -21,7 +21,8 @@ Task<Result<void>> TableWriter::write_records(std::string topic, std::vector<Row
         context_.cluster, client::ProducerOptions{.linger = 0ms,
                                                   .batch_bytes = kInsertBatchBytes,
                                                   .delivery_timeout = kStoreTimeMax,
-                                                  .on_deleted_topic = client::ProducerOptions::OnDeletedTopic::kFail});
+                                                  .on_deleted_topic = client::ProducerOptions::OnDeletedTopic::kFail,
+                                                  .must_flush = true});
   }
   const client::Patience patience = context_.patience(2 * kStoreTimeMax);
   if (const auto largest = std::ranges::max_element(records, {}, &RowRecord::batch_bytes); largest != records.end()) {

@@ -54,6 +54,26 @@ TEST(ConfigTable, broker_synonyms_agree_with_the_topic_option) {
   EXPECT_EQ(effective_topic_config(context, {}), TopicConfig{});
 }
 
+// Property: the broker's flush policy does not apply to internal topics. Fails if a power failure can undo a producer epoch or a
+// schema ID because the users' records need no fsync.
+TEST(ConfigTable, internal_topics_are_always_flushed) {
+  const MetadataImage image;
+  const auto policy = [&](const StaticConfig& fixed, const char* name) {
+    Topic topic;
+    topic.name = name;
+    return flush_policy({image, fixed, BrokerId(1)}, topic);
+  };
+  EXPECT_EQ(policy({}, "orders"), FlushOnAck::kAlways);
+  for (const auto& [value, expected] : {std::pair("auto", FlushOnAck::kAuto), std::pair("false", FlushOnAck::kNever)}) {
+    const StaticConfig fixed{{"weir.flush.on.ack", value}};
+    EXPECT_EQ(policy(fixed, "orders"), expected);
+    for (const char* name : {"__consumer_offsets", "__transaction_state", "__share_group_state", "__weir_audit", "_schemas",
+                             "__weir_source.shop", "__weir_sql_catalog"}) {
+      EXPECT_EQ(policy(fixed, name), FlushOnAck::kAlways) << name;
+    }
+  }
+}
+
 // Property: no option of Kafka 4.3.1 is missing, and samples change the way they do there.
 TEST(ConfigTable, has_all_options_of_kafka_and_knows_how_they_change) {
   const auto kafkas = [](ConfigScope scope) {

@@ -24,7 +24,8 @@ LeaderResponse response_of(FetchResponse::PartitionData data) {
                         .diverging = {},
                         .records = std::move(data.records),
                         .log_start = data.log_start_offset,
-                        .high_watermark = data.high_watermark};
+                        .high_watermark = data.high_watermark,
+                        .flush_offset = data.weir_flush_offset};
   if (data.diverging_epoch.end_offset != kNoOffset) {
     result.diverging = storage::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
   }

@@ -29,6 +29,7 @@ struct LeaderResponse {
   Offset log_start = kNoOffset;
   Offset log_end = kNoOffset;
   Offset high_watermark = kNoOffset;
+  Offset flush_offset{0};  // see Partition::flush_offset()
 };
 
 struct LogUpdate {

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/record/batch.h"
 #include "weir/record/gap.h"
 #include "weir/replication/follower_state.h"
 
@@ -18,6 +19,7 @@ Partition::Partition(runtime::Environment& environment, storage::TopicPartition 
       topic_id_(topic_id),
       log_(log),
       saved_start_offset_(log.start_offset()),
+      flush_offset_(log.end_offset()),
       proposer_(proposer) {
   log_.observe(this);
 }
@@ -48,6 +50,7 @@ void Partition::apply(const metadata::Partition& state, BrokerId self) {
   if (has_new_role) {
     leader_state_.reset();
     follower_state_.reset();
+    flush_offset_ = std::min(flush_offset_, log_.end_offset());
   }
   // Restore the high watermark that was checkpointed before the last shutdown.
   high_watermark_ = std::max(high_watermark_, std::min(log_.noted_high_watermark(), log_.written_end()));
@@ -69,7 +72,7 @@ void Partition::configure(const PartitionConfig& config) {
   storage::LogOptions options = config.log;
   options.flush_on_ack = log_.options().flush_on_ack;
   log_.set_options(options);
-  commit_rules_.flush_on_ack = config.flush_on_ack;
+  flush_setting_ = config.flush_on_ack;
   rules_ = config.rules;
   commit_rules_.min_insync_replicas = config.min_insync_replicas;
   commit_rules_.lag_max = config.lag_max;
@@ -81,6 +84,9 @@ void Partition::configure(const PartitionConfig& config) {
 
 // The log flushes after every write for as long as this replica counts only its durable records.
 void Partition::update_flush_mode() {
+  // A leader also waits for the fsyncs of its followers.
+  const Offset flushed = is_leader() ? high_watermark_ : log_.durable_end();
+  commit_rules_.flush_on_ack = flushed < flush_offset() ? metadata::FlushOnAck::kAlways : flush_setting_;
   const bool is_needed = leader_state_ ? leader_state_->requires_sync() : requires_sync(commit_rules_.flush_on_ack, isr_size_);
   if (log_.options().flush_on_ack == is_needed) return;
   storage::LogOptions options = log_.options();
@@ -125,7 +131,7 @@ bool Partition::meets_min_isr() const {
   return isr_size_ >= std::min(static_cast<size_t>(std::max(commit_rules_.min_insync_replicas, 1)), replica_count_);
 }
 
-Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage::AppendInfo& info, int acks) {
+Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage::AppendInfo& info, int acks, bool must_flush) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
   if (acks == -1 && !meets_min_isr()) {
     return fail(ErrorCode::kNotEnoughReplicas, fmt::format("only {} of {} replicas are in sync, but min.insync.replicas is {}",
@@ -133,7 +139,14 @@ Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage
   }
   storage::AppendInfo stamped = info;
   stamped.leader_epoch = leader_epoch_;
-  return log_.append(std::move(batch), stamped);
+  // A commit marker that survives a power failure without the records of its transaction would break atomicity.
+  must_flush = must_flush || record::BatchHeader::unchecked(batch).is_transactional();
+  WEIR_TRY(const storage::AppendResult appended, log_.append(std::move(batch), stamped));
+  if (must_flush) {
+    flush_offset_ = std::max(flush_offset_, appended.last_offset.next());
+    update_flush_mode();
+  }
+  return appended;
 }
 
 Result<void> Partition::check_leader_in_epoch(LeaderEpoch epoch) const {
@@ -265,9 +278,13 @@ void Partition::on_failed(const Error& error) {
 
 void Partition::advance_high_watermark() {
   if (!is_leader()) return;
-  if (leader_state_) return raise_high_watermark(leader_state_->high_watermark(high_watermark_));
   // A sole replica commits everything that it has stored.
-  raise_high_watermark(log_.options().flush_on_ack ? log_.durable_end() : log_.written_end());
+  const Offset stored = log_.options().flush_on_ack ? log_.durable_end() : log_.written_end();
+  raise_high_watermark(leader_state_ ? leader_state_->high_watermark(high_watermark_) : stored);
+  if (commit_rules_.flush_on_ack == flush_setting_ || high_watermark_ < flush_offset()) return;
+  // The records after flush_offset() need no fsync, and the followers may have fetched them already.
+  update_flush_mode();
+  if (leader_state_) raise_high_watermark(leader_state_->high_watermark(high_watermark_));
 }
 
 void Partition::raise_high_watermark(Offset offset) {

@@ -158,7 +158,11 @@ class Partition final : private storage::LogObserver {
   Result<void> check_leader(LeaderEpoch expected) const;
 
   // Queues one validated batch (see storage::Log::append). With acks = -1, fails with kNotEnoughReplicas if the ISR is too small.
-  Result<storage::AppendResult> append(SharedBytes batch, const storage::AppendInfo& info, int acks);
+  // `must_flush`, or a transactional batch, advances flush_offset().
+  Result<storage::AppendResult> append(SharedBytes batch, const storage::AppendInfo& info, int acks, bool must_flush = false);
+  // With weir.flush.on.ack=auto, the records below this offset are committed only when every in-sync replica has fsynced them.
+  // The leader passes it to its followers. It is 0 with the other settings.
+  Offset flush_offset() const { return flush_setting_ == metadata::FlushOnAck::kAuto ? flush_offset_ : Offset(0); }
   // Waits until `last`, which was appended in leader epoch `epoch`, is below the high watermark.
   //
   // Errors: kRequestTimedOut; kNotLeaderOrFollower (even if this broker leads again in a later epoch, because another record may
@@ -282,10 +286,12 @@ class Partition final : private storage::LogObserver {
   size_t replica_count_ = 1;
   size_t adding_replica_count_ = 0;  // replicas that a reassignment is adding
   size_t isr_size_ = 1;
-  CommitRules commit_rules_;
+  CommitRules commit_rules_;  // its flush_on_ack is kAlways until flush_offset() is reached, and otherwise flush_setting_
+  metadata::FlushOnAck flush_setting_ = metadata::FlushOnAck::kAuto;
   record::ValidationRules rules_;
   Offset high_watermark_{0};
   Offset saved_start_offset_;
+  Offset flush_offset_;  // starts at the log end, because it is not stored
   InitialCopy initial_copy_;
   IsrProposer* proposer_;
   std::unique_ptr<LeaderState> leader_state_;

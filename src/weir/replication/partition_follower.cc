@@ -54,6 +54,8 @@ MonoTime Partition::next_fetch_time() const {
 
 Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse response) {
   if (follower_state_ == nullptr || truncating_ || !check_usable()) co_return;
+  flush_offset_ = std::max(flush_offset_, response.flush_offset);
+  update_flush_mode();
   LogUpdate update = follower_state_->handle_response(requested, response, high_watermark_);
   const LeaderEpoch epoch = leader_epoch_;
   const BrokerId leader = leader_;

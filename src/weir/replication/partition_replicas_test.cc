@@ -197,6 +197,51 @@ TEST(PartitionReplicas, demoted_leader_follows) {
   });
 }
 
+// Property: with auto and three in-sync replicas, a leader commits a record that must be flushed only after its fsync, and later
+// records without one. Fails if the request is ignored, or if the partition keeps flushing.
+TEST(PartitionReplicas, leader_flushes_on_request) {
+  with_copies([](runtime::Environment& env) -> Task<void> {
+    CopiesKit kit(env);
+    co_await kit.open(led_by(kUs, 5, {1, 2, 3}, 1));
+    EXPECT_TRUE(kit.partition->append(make_batch({}), client(), -1, true));
+    EXPECT_EQ(kit.partition->flush_offset(), Offset(1));
+    EXPECT_TRUE(co_await kit.log->written(Offset(1), Deadline::never()));
+    for (const BrokerId follower : {kSecond, kThird}) kit.fetch(follower, 1);
+    EXPECT_EQ(kit.partition->high_watermark(), Offset(0));
+    EXPECT_TRUE(co_await kit.partition->wait_committed(Offset(0), LeaderEpoch(5), Deadline::never()));
+    EXPECT_EQ(kit.log->durable_end(), Offset(1));
+
+    (void)co_await kit.append();
+    for (const BrokerId follower : {kSecond, kThird}) kit.fetch(follower, 2);
+    EXPECT_EQ(kit.partition->high_watermark(), Offset(2));
+    EXPECT_EQ(kit.log->durable_end(), Offset(1));
+    co_await kit.close();
+  });
+}
+
+// Property: a follower fsyncs the records below the leader's flush offset before it acknowledges them, and no others.
+TEST(PartitionReplicas, follower_flushes_on_request) {
+  with_copies([](runtime::Environment& env) -> Task<void> {
+    CopiesKit kit(env);
+    co_await kit.open(led_by(kSecond, 6, {1, 2, 3}, 1));
+    Partition& partition = *kit.partition;
+    co_await partition.begin_following();
+    for (const int64_t offset : {0, 1}) {
+      const std::optional<FetchPosition> position = partition.next_fetch();
+      EXPECT_TRUE(position);
+      if (!position) co_return;
+      co_await partition.apply_response(*position, {.records = protocol::Records(theirs(offset, 6)),
+                                                    .log_start = Offset(0),
+                                                    .high_watermark = Offset(offset),
+                                                    .flush_offset = Offset(1)});
+      EXPECT_TRUE(co_await partition.wait_persisted(Deadline::never()));
+      EXPECT_EQ(kit.log->written_end(), Offset(offset + 1));
+      EXPECT_EQ(kit.log->durable_end(), Offset(1));
+    }
+    co_await kit.close();
+  });
+}
+
 // Property: the leader waits for a proposed replica while a timed-out request might still add it. Fails if a late acceptance adds
 // a replica that lacks committed records to the ISR.
 TEST(PartitionReplicas, rejection_after_a_lost_response_is_not_final) {

@@ -205,11 +205,13 @@ Task<Result<FetchPartitionData>> FetchPass::read(replication::Partition& partiti
   }
   if (is_held_back(partition)) co_return watermarks_of(partition, index);
   const size_t limit = std::min(room, static_cast<size_t>(std::max(wish.bytes_max, 0)));
-  const bool is_at_records = wish.fetch_offset < end_for_reader(partition);
+  const Offset from = wish.fetch_offset;
+  const bool is_at_records = from < end_for_reader(partition);
   Task<Result<replication::FetchedRecords>> reading = replica_ ? partition.fetch_for_follower(wish.fetch_offset, limit, bytes_ == 0)
                                                                : partition.fetch(wish.fetch_offset, isolation_, limit, bytes_ == 0, true);
   WEIR_CO_TRY(replication::FetchedRecords fetched, co_await std::move(reading));
   FetchPartitionData data = data_of(std::move(fetched), index);
+  if (replica_ && !data.records.empty() && from < partition.flush_offset()) data.weir_flush_offset = partition.flush_offset();
   // As Kafka says it: no list, rather than an empty one, where the first batch is larger than the room.
   if (is_at_records && data.records.empty() && limit > 0) data.aborted_transactions.reset();
   co_return data;

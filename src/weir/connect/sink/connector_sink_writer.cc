@@ -168,6 +168,7 @@ Task<Result<void>> ConnectorSinkWriter::send_dead_letters(const columnar::Batch*
   const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkDeadLetterTimeout), stop};
   client::ProducerOptions options;
   options.request_bytes_max = streams::kDeadLetterTopicMessageBytes;
+  options.must_flush = true;
   client::Producer producer(cluster_, std::move(options));
   std::vector<client::Delivery> deliveries;
   Result<void> sent;

@@ -121,7 +121,8 @@ class BatchValidator {
 
 // Validates and queues one partition's batch; plain, so that requests reach the log in the order in which they came.
 std::optional<Pending> append(HandlerContext& context, BatchValidator& validator, const replication::PartitionRef& partition,
-                              const protocol::Records& records, int16_t acks, const Leave& leave, PartitionResponse& response) {
+                              const protocol::Records& records, const ProduceRequest& request, const Leave& leave,
+                              PartitionResponse& response) {
   if (leave.error != ErrorCode::kNone) {
     refuse(response, Error(leave.error, "the partition could not be added to the transaction"));
     return std::nullopt;
@@ -144,7 +145,7 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
   const size_t bytes = validated->bytes.size();
   const auto record_count = static_cast<uint64_t>(validated->view().record_count());
   const storage::AppendInfo info{.now = now, .origin = storage::AppendOrigin::kClient, .guard = leave.guard};
-  const Result<storage::AppendResult> appended = partition->append(std::move(validated->bytes), info, acks);
+  const Result<storage::AppendResult> appended = partition->append(std::move(validated->bytes), info, request.acks, request.weir_flush);
   if (!appended) {
     refuse(response, unless_stale(context, *partition, appended.error()));
     tell_log_start(*partition, response);
@@ -279,7 +280,7 @@ std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& r
         refuse(answer, partition.error());
         continue;
       }
-      std::optional<Pending> queued = append(context, validator, *partition, wanted.records, request.acks,
+      std::optional<Pending> queued = append(context, validator, *partition, wanted.records, request,
                                              leave == leaves.end() ? Leave() : leave->second, answer);
       if (queued) {
         pending.push_back(std::move(*queued));
