@@ -34,6 +34,7 @@ weir_add_scenario(chains 40 6 --reach)
 weir_add_scenario(views 60 15 --reach)
 weir_add_scenario(topic_log 16 4 --reach)
 weir_add_scenario(takeovers 15 15 --reach)
+weir_add_scenario(power 12 4 --reach)
 
 # weir_add_planted_bugs(<scenario> <seeds> <bug>...): one of the seeds must find each bug.
 function(weir_add_planted_bugs name seeds)
@@ -52,3 +53,4 @@ weir_add_planted_bugs(chains 500 zombie_epoch stable_too_high late_end_hits_next
 weir_add_planted_bugs(views 200 position_before_state send_before_sync resend_blindly)
 weir_add_planted_bugs(topic_log 200 count_every_link trust_acknowledgement apply_partial_frame trust_log_start trim_before_naming)
 weir_add_planted_bugs(takeovers 200 send_before_sync)
+weir_add_planted_bugs(power 50 unflushed_sink unflushed_transactions)

@@ -15,14 +15,15 @@ constexpr std::string_view kNodeStateDir = "/state";
 
 }  // namespace
 
-ClusterNode::ClusterNode(runtime::SimWorld& world, int id)
-    : world_(world), id_(id), machine_(world.add_node(fmt::format("n{}", id))) {}
+ClusterNode::ClusterNode(runtime::SimWorld& world, int id, metadata::StaticConfig config)
+    : world_(world), id_(id), config_(std::move(config)), machine_(world.add_node(fmt::format("n{}", id))) {}
 
 runtime::Endpoint ClusterNode::endpoint() const { return {machine_.name(), kNodeBrokerPort}; }
 
 void ClusterNode::boot() {
   stop_ = std::make_unique<runtime::StopSource>();
   node::NodeOptions options = node::node_options({"/data"}, BrokerId(id_), endpoint(), {machine_.name(), kNodeControllerPort});
+  for (const auto& [name, value] : config_) options.static_config[name] = value;
   options.has_node_id = true;
   options.quorum.wants_vote = true;
   if (id_ != 1) options.join = {{"n1", secret_.empty() ? kNodeBrokerPort : kNodeControllerPort}};

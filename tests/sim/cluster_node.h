@@ -12,7 +12,7 @@ namespace weir::sim {
 
 class ClusterNode {
  public:
-  ClusterNode(runtime::SimWorld& world, int id);
+  ClusterNode(runtime::SimWorld& world, int id, metadata::StaticConfig config = {});
 
   runtime::Endpoint endpoint() const;
   runtime::SimNode& machine() { return machine_; }
@@ -36,6 +36,7 @@ class ClusterNode {
 
   runtime::SimWorld& world_;
   int id_;
+  metadata::StaticConfig config_;
   runtime::SimNode& machine_;
   std::unique_ptr<runtime::StopSource> stop_;
   auth::Secret secret_;  // empty: nodes use plaintext

@@ -201,20 +201,11 @@ class ClusterRun {
       member->lose(LoseUnsynced::kAll, 1s);
       world_.run_for(kDownMax);
       for (const auto& topic : topics_) {
-        const auto left = world_.try_run(machine, read_patiently(machine.environment(), topic.get()), kWait);
+        const auto left = world_.try_run(machine, read_from_leader(machine.environment(), topic.get()), kWait);
         if (!left) return violate("a log cannot be read within three minutes of the last restart");
         topic->partitions[0]->final_read(left->start, left->records);
         if (violation() != nullptr) return;
       }
-    }
-  }
-
-  // Leaders may move while it reads.
-  static Task<LogContent> read_patiently(Environment env, Topic* topic) {
-    for (;;) {
-      Result<LogContent> all = co_await read_partition(env, topic, PartitionIndex(0));
-      if (all) co_return std::move(*all);
-      (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 100ms);
     }
   }
 

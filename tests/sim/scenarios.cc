@@ -3,6 +3,7 @@
 #include "cluster_scenario.h"
 #include "group_scenario.h"
 #include "journal_scenario.h"
+#include "power_scenario.h"
 #include "scenario.h"
 #include "topic_log_scenario.h"
 #include "views_scenario.h"
@@ -27,6 +28,8 @@ constexpr Scenario kScenarios[] = {
      kTopicLogBugs, kTopicLogPoints, &run_topic_log},
     {"takeovers", "like views, with the state in a topic, while two processes take the job from each other", kTakeoverBugs,
      kTakeoverPoints, &run_takeovers_scenario},
+    {"power", "transactions, a view, its notifications and a sink stay exact when all three nodes lose power at once", kPowerBugs,
+     kPowerPoints, &run_power},
 };
 }  // namespace
 

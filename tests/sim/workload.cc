@@ -163,6 +163,14 @@ Task<void> create_topic(Environment env, Topic* topic) {
   }
 }
 
+Task<LogContent> read_from_leader(Environment env, Topic* topic) {
+  for (;;) {
+    Result<LogContent> all = co_await read_partition(env, topic, PartitionIndex(0));
+    if (all) co_return std::move(*all);
+    (void)co_await runtime::sleep_until(env.executor, env.executor.now() + 100ms);
+  }
+}
+
 std::vector<std::unique_ptr<Writer>> start_producers(runtime::SimWorld& world, Topic& topic, const Writer& like,
                                                      std::vector<runtime::SimNode*>& machines) {
   runtime::SimNode& admin = world.add_node("admin");

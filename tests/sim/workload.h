@@ -76,5 +76,7 @@ struct LogContent {
   std::vector<Placed> records;
 };
 runtime::Task<Result<LogContent>> read_partition(runtime::Environment env, Topic* topic, PartitionIndex partition);
+// The same for a topic of a cluster; it retries while the leader moves.
+runtime::Task<LogContent> read_from_leader(runtime::Environment env, Topic* topic);
 
 }  // namespace weir::sim
