@@ -26,7 +26,7 @@ def ask(node, login, verb, path, body=None, trusted=None):
     else:
         way = http.client.HTTPConnection(node.host, port, timeout=WAIT_SECONDS)
     try:
-        fields = {"Content-Type": "application/json"} if body else {}
+        fields = {"Content-Type": "application/sql" if path == "/sql" else "application/json"} if body else {}
         way.request(verb, path, body, fields | ({"Authorization": login} if login else {}))
         answer = way.getresponse()
         if answer.status == 503:  # a node that is still starting responds in plain text

@@ -5,6 +5,8 @@ import os
 import machine
 from harness import Skip
 from nodes import WeirCluster
+from support.mail import MailServer
+from support.ports import free_ports
 
 DISK_MIB = 512
 
@@ -39,3 +41,28 @@ class PoweredCluster(WeirCluster):
         super().end()
         for disk in self.disks.values():
             disk.destroy()
+
+
+class PipelineCluster(PoweredCluster):
+    """The nodes also accept MQTT and send e-mail."""
+
+    def __init__(self, folder, is_short):
+        super().__init__(folder, is_short)
+        self.mail = MailServer()
+
+    def add(self):
+        node = super().add()
+        node.mqtt_port = free_ports(1)
+        return node
+
+    def command(self, node):
+        overrides = (
+            f"weir.mqtt.listener={node.host}:{node.mqtt_port}",
+            f"weir.smtp.url=smtp://127.0.0.1:{self.mail.server_address[1]}",
+            "weir.smtp.from=weir@plant.example",
+        )
+        return super().command(node) + [word for override in overrides for word in ("--override", override)]
+
+    def end(self):
+        super().end()
+        self.mail.server_close()

@@ -34,9 +34,9 @@ def retry(call):
 
 
 class Producers:
-    def __init__(self, cluster, topic, partitions):
+    def __init__(self, cluster, topic, partitions, count=PRODUCERS):
         self.bootstrap, self.topic, self.partitions = cluster.bootstrap(), topic, partitions
-        java, librdkafka = ([f"{client}-{n}" for n in range(PRODUCERS)] for client in ("java", "librdkafka"))
+        java, librdkafka = ([f"{client}-{n}" for n in range(count)] for client in ("java", "librdkafka"))
         self.outcomes = {name: {"committed": [], "aborted": [], "fatal": []} for name in java + librdkafka}
         self.errors = {"aborted": [], "fatal": []}
         self.stopping = threading.Event()
