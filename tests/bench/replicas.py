@@ -3,6 +3,8 @@
 
   tests/bench/replicas.py [--runs N] [--scale X] [--only PATTERN] [--sides weir,kafka]
 
+The sides have their default options; the side `auto` is Weir with weir.flush.on.ack=auto. Of two sides, the ratio is printed.
+
 Each node leads a topic of four partitions and has a load generator of its own. CPU time is the total of the three nodes. The
 end-to-end latency lasts from the time at which a batch of 100 records is due until a consumer has received it. The clusters take
 turns, and each figure is the median of the runs. Before them, each cluster repeats the workload until JIT compilation takes less
@@ -13,6 +15,8 @@ weir is build/release/weir, or $WEIR.
 
 import argparse
 import contextlib
+import functools
+import operator
 import re
 import signal
 import statistics
@@ -34,9 +38,10 @@ COMPILER_SHARE_MAX = 0.1
 CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
 
 
-def start_weir(folder, nodes):
+def start_weir(folder, nodes, flush="true"):
     for node in NODES:
-        broker = lab.harness.Weir(lab.harness.require_weir(), f"{folder}/weir-{node}", [f"node.id={node}", lab.QUICK_DELETE])
+        overrides = [f"node.id={node}", f"weir.flush.on.ack={flush}", lab.QUICK_DELETE]
+        broker = lab.harness.Weir(lab.harness.require_weir(), f"{folder}/weir-{flush}-{node}", overrides)
         if nodes:
             broker.arguments = ("--join", f"localhost:{nodes[0].port}")
         nodes.append(broker)
@@ -58,6 +63,9 @@ def start_kafka(folder, nodes):
         subprocess.run(formatting, check=True, stdout=subprocess.DEVNULL)
         broker.process = broker.launch()
         broker.pid = broker.process.pid
+
+
+SIDES = {"weir": start_weir, "auto": functools.partial(start_weir, flush="auto"), "kafka": start_kafka}
 
 
 def wait_for_cluster(bench, nodes):
@@ -110,6 +118,11 @@ def latency_ms(bench, nodes):
     return max(one["p99_us"] for one in done) / 1000, cpu
 
 
+def steady_cpu(bench, nodes):
+    cpu = run_load(bench, nodes, "follow", count=670, records=100, bytes=100, rate=67)[1]
+    return cpu / (10 * bench.scale) * 100, cpu
+
+
 def compiler_seconds(nodes):
     """The CPU time of the JVMs' compiler threads."""
     seconds = 0
@@ -134,6 +147,7 @@ def warm_up(bench, nodes, workload):
 WORKLOADS = {
     "produce, 128 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=2000, records=125),
     "produce, 16 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=8000, records=15),
+    "20,000 records per second, % of a core": steady_cpu,
     "end-to-end p99 at 100,000 records per second, ms": latency_ms,
 }
 
@@ -152,7 +166,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="weir-bench-") as folder:
         try:
             for name, nodes in clusters.items():
-                {"weir": start_weir, "kafka": start_kafka}[name](folder, nodes)
+                SIDES[name](folder, nodes)
                 wait_for_cluster(bench, nodes)
             for title, workload in WORKLOADS.items():
                 if not re.search(options.only, title):
@@ -164,7 +178,7 @@ def main():
                     for name in list(clusters)[:: 1 if turn % 2 == 0 else -1]:
                         figures[name].append(workload(bench, clusters[name])[0])
                 medians = {name: statistics.median(runs) for name, runs in figures.items()}
-                ratio = f", ratio {medians['weir'] / medians['kafka']:.2f}" if len(medians) == 2 else ""
+                ratio = f", ratio {operator.truediv(*medians.values()):.2f}" if len(medians) == 2 else ""
                 print(f"{title}: {', '.join(f'{name} {value:.2f}' for name, value in medians.items())}{ratio}", flush=True)
         finally:
             for nodes in clusters.values():
