@@ -29,6 +29,15 @@ class DoctorLogDirectories(CommandTest):
         (log_dir / "weir-journal.corrupt").unlink()
         self.assertEqual(self.findings_about("journal"), [])
 
+    def test_deleted_journal(self):
+        for number in range(5):
+            self.node.produce("readings", [{"value": number}])
+        self.node.stop(signal.SIGKILL)
+        (self.folder / "data" / "log" / "weir-journal").unlink()
+        self.node.start()
+        self.assertEqual(len(self.findings_about("journal")), 1)
+        self.assertEqual(len(self.findings_about("could not be fully recovered")), 1)
+
     def stop_and_delete_a_log(self):
         for topic in ("readings", "alarms"):
             self.node.command("topic", "create", topic, "--partitions", "1")

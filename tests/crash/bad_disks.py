@@ -1,5 +1,6 @@
 """Disks that are full, or fail."""
 
+import glob
 import os
 import random
 import signal
@@ -154,6 +155,34 @@ def disk_without_a_byte(context):
     return (f"{times} times full, {load.book.total()} acknowledged, {count} read back, refusals by error code {load.book.refusals}, "
             f"slowest resumption {slowest:.1f} s, nothing lost after a power cut behind it")
 
+
+@case(smoke=1)
+def journal_replay_on_a_full_disk(context):
+    """After a power cut, another program fills the disk: the node replays its journal, starts, and has every acknowledged record."""
+    disk = context.disk(512)
+    broker = context.broker(os.path.join(disk.place, "data"))
+    broker.start()
+    broker.make_topic("events", 4)
+    broker.make_topic("obsolete", 1)
+    eventually(lambda: glob.glob(os.path.join(broker.data, "**", "weir-spare"), recursive=True) != [], what="space is reserved")
+    values = [random.Random(number).randbytes(50_000) for number in range(20)]  # one fetch returns them all
+    connection = Connection(broker.port)
+    for value in values:
+        for part in range(4):
+            assert connection.produce("events", [(part, protocol.batch([value]))])[0][1] == 0
+    broker.kill()
+    disk.cut_power()
+    disk.restart()
+    disk.fill(leave=100_000)
+    broker.start()
+    broker.await_topic("events", 4)
+    connection = Connection(broker.port)
+    assert connection.delete_topic("obsolete") == 0, "DeleteTopics on the full disk"
+    for part in range(4):
+        data = connection.fetch("events", {part: 0})[part][2]
+        assert all(value in data for value in values), f"partition {part} has lost records"
+    assert "may be missing" not in broker.log, "the journal was reported as damaged"
+    return f"{4 * len(values)} records of 50 KB read back"
 
 
 @case(smoke=None)

@@ -1,6 +1,7 @@
 #include "weir/storage/journal.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
@@ -13,7 +14,7 @@ namespace {
 
 // The file grows by zeros in steps, because an fsync that changes no size or extent needs no commit of the file system.
 constexpr uint64_t kJournalGrowthBytes = 256 << 10;
-// The fields of an entry with the longest name of a log, and the zeros after it.
+// The fields of an entry with the longest name of a log, a commit record, and the zeros after it.
 constexpr size_t kJournalEntryOverheadMax = kJournalEntryBytesMax - Journal::kWriteBytesMax;
 constexpr size_t kCommitBytesKeptMax = 1 << 20;
 constexpr Duration kJournalRetry = 100ms;
@@ -34,7 +35,7 @@ Journal::Journal(runtime::Environment& environment, LogDirectory& directory, run
       generation_(environment.random.word()),
       tasks_(environment.executor) {}
 
-std::string Journal::path() const { return fmt::format("{}/{}", directory_.path(), kJournalFile); }
+std::string Journal::path(std::string_view name) const { return fmt::format("{}/{}", directory_.path(), name); }
 
 bool Journal::add(JournalUser& user, OffsetRange offsets, const SegmentPosition& at, std::span<const ByteView> batches) {
   size_t bytes = 0;
@@ -51,6 +52,7 @@ bool Journal::add(JournalUser& user, OffsetRange offsets, const SegmentPosition&
     known->second = at.base_offset;
   } else {
     segments_.emplace(at.log, at.base_offset);
+    logs_max_ = std::max(logs_max_, segments_.size());
   }
   append_journal_entry(next_.bytes, generation_, at, batches);
   next_.users.emplace_back(&user, offsets);
@@ -108,23 +110,41 @@ runtime::Task<void> Journal::run(Journal* self) {
 }
 
 runtime::Task<Result<void>> Journal::write_commit() {
+  append_commit_record(writing_.bytes, generation_, end_);
   const uint64_t position = std::exchange(end_, end_ + writing_.bytes.size());
-  const bool is_new = file_bytes_ == 0;
-  if (file_ == nullptr) {
-    WEIR_CO_TRY(file_, co_await environment_.disk.open(path(), runtime::OpenMode::kCreate));
+  if (end_ + kJournalSlackBytes > file_bytes_) {
+    const uint64_t size = std::max(end_, std::min(end_ + kJournalGrowthBytes, capacity_)) + kJournalSlackBytes;
+    if (file_bytes_ == 0) {
+      WEIR_CO_CHECK(co_await create_file(size));
+    } else {
+      WEIR_CO_CHECK(co_await grow_file(size));
+    }
+    file_bytes_ = size;
   }
-  const uint64_t needed = end_ + kJournalEndBytes;
-  const uint64_t size = needed <= file_bytes_ ? file_bytes_ : std::max(needed, std::min(end_ + kJournalGrowthBytes, capacity_));
-  const Bytes header = is_new ? journal_header(generation_) : Bytes();
-  const Bytes zeros(size > file_bytes_ ? size - end_ : kJournalEndBytes);
-  const ByteView parts[] = {header, writing_.bytes, zeros};
-  WEIR_CO_CHECK(co_await file_->write_at(position - header.size(), parts));
+  static constexpr std::array<std::byte, kJournalEndBytes> kZeros{};
+  const ByteView parts[] = {writing_.bytes, kZeros};
+  WEIR_CO_CHECK(co_await file_->write_at(position, parts));
   WEIR_CO_CHECK(as_final_sync_result(co_await file_->sync_data()));
-  if (is_new) WEIR_CO_CHECK(as_final_sync_result(co_await environment_.disk.sync_directory(directory_.path())));
-  file_bytes_ = size;
   ++counts_.commits;
   counts_.writes += writing_.users.size();
   co_return Result<void>();
+}
+
+runtime::Task<Result<void>> Journal::create_file(uint64_t size) {
+  runtime::Disk& disk = environment_.disk;
+  Bytes content = journal_header(generation_);
+  content.resize(size);
+  WEIR_CO_CHECK(co_await runtime::write_file_atomically(disk, path(), std::move(content)));
+  WEIR_CO_CHECK(co_await disk.open(path(kJournalMarkerFile), runtime::OpenMode::kCreate));
+  WEIR_CO_TRY(file_, co_await disk.open(path(), runtime::OpenMode::kReadWrite));
+  co_return as_final_sync_result(co_await disk.sync_directory(directory_.path()));
+}
+
+runtime::Task<Result<void>> Journal::grow_file(uint64_t size) {
+  const Bytes zeros(size - file_bytes_);
+  const ByteView part(zeros);
+  WEIR_CO_CHECK(co_await file_->write_at(file_bytes_, {&part, 1}));
+  co_return as_final_sync_result(co_await file_->sync_data());
 }
 
 void Journal::report(Commit& commit, bool is_durable) {
@@ -168,6 +188,8 @@ runtime::Task<Result<void>> Journal::void_entries() {
 runtime::Task<Result<void>> Journal::remove_file() {
   file_.reset();
   file_bytes_ = 0;
+  WEIR_CO_CHECK(co_await environment_.disk.remove(path(kJournalMarkerFile)));
+  WEIR_CO_CHECK(as_final_sync_result(co_await environment_.disk.sync_directory(directory_.path())));
   WEIR_CO_CHECK(co_await environment_.disk.remove(path()));
   co_return as_final_sync_result(co_await environment_.disk.sync_directory(directory_.path()));
 }

@@ -11,6 +11,7 @@
 // Invariants:
 // - An entry repeats bytes that have already been written to the active segment of a log.
 // - Those bytes do not change, and the log keeps its directory, until the entry's generation has ended.
+// - The marker file exists only while a complete journal does, and before any entry is reported as durable.
 // - Entries are reported to their users in the order in which they were added.
 #pragma once
 
@@ -66,6 +67,8 @@ class Journal final : private runtime::TurnHook, private runtime::Timer {
   // Ends the background work. With `is_obsolete`, which says that all logs have been fsynced, also removes the file.
   runtime::Task<Result<void>> close(bool is_obsolete);
   const JournalCounts& counts() const { return counts_; }
+  // The largest number of logs that have had entries at the same time.
+  size_t logs_max() const { return logs_max_; }
 
  private:
   struct Commit {
@@ -73,12 +76,14 @@ class Journal final : private runtime::TurnHook, private runtime::Timer {
     std::vector<std::pair<JournalUser*, OffsetRange>> users;
   };
 
-  std::string path() const;
+  std::string path(std::string_view name = kJournalFile) const;
   void on_turn_end() override;
   void on_fire() override { start_checkpoint(); }
   void start_checkpoint();
   static runtime::Task<void> run(Journal* self);
   runtime::Task<Result<void>> write_commit();
+  runtime::Task<Result<void>> create_file(uint64_t size);
+  runtime::Task<Result<void>> grow_file(uint64_t size);
   void report(Commit& commit, bool is_durable);
   runtime::Task<Result<void>> checkpoint();
   runtime::Task<Result<void>> void_entries();
@@ -93,6 +98,7 @@ class Journal final : private runtime::TurnHook, private runtime::Timer {
   uint64_t end_ = kJournalHeaderBytes;                   // of the entries of this generation, without those of next_
   uint64_t file_bytes_ = 0;                              // 0 until the header and the name of the file are durable
   std::map<std::string, Offset, std::less<>> segments_;  // the newest segment with entries, by log
+  size_t logs_max_ = 0;
   Commit next_;
   Commit writing_;
   JournalCounts counts_;

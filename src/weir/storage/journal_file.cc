@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -16,6 +17,9 @@ namespace {
 constexpr std::string_view kJournalMagic = "WEIRJRNL";
 constexpr int16_t kJournalVersion = 1;
 constexpr size_t kLogNameBytesMax = 255;
+constexpr uint32_t kHasCommitRecords = 1;  // a flag of the header
+// Not the name of a log, so release 0.3.0 skips these entries.
+constexpr std::string_view kCommitRecordName = "commit-end";
 
 // The generation is part of the checksum, so the entries of earlier generations need not be erased.
 uint32_t journal_entry_crc(uint64_t generation, ByteView body) {
@@ -58,19 +62,28 @@ std::optional<uint32_t> plausible_entry_length(ByteView bytes) {
   return length;
 }
 
-// Tries every position, because the length of a corrupt entry cannot be trusted.
-bool contains_journal_entry(ByteView bytes, uint64_t generation) {
+// Whether a valid entry after position `end` shows that the bytes there had been fsynced. A commit begins only after the fsync of
+// the previous one, so an entry of a later commit does. Tries every position, because the length of a corrupt entry cannot be
+// trusted.
+bool has_journal_gap(ByteView file, size_t end, uint64_t generation, bool has_commit_records) {
+  const ByteView bytes = file.subspan(end);
+  bool is_in_later_commit = !has_commit_records;
   // Records can resemble entries, so the bytes to checksum are limited.
   const size_t checked_max = 16 * bytes.size();
   size_t checked = 0;
   const std::string_view text = as_text(bytes);
   // The first byte of a length is zero.
-  for (size_t at = text.find('\0'); at != std::string_view::npos && checked <= checked_max; at = text.find('\0', at + 1)) {
+  for (size_t at = text.find('\0'); at != std::string_view::npos; at = text.find('\0', at + 1)) {
     const std::optional<uint32_t> length = plausible_entry_length(bytes.subspan(at));
     if (!length) continue;
     checked += *length;
+    if (checked > checked_max) return true;  // a loss cannot be ruled out
     Reader reader(bytes.subspan(at));
-    if (read_journal_entry(reader, generation)) return true;
+    const std::optional<JournalEntry> entry = read_journal_entry(reader, generation);
+    if (!entry) continue;
+    const bool is_commit_record = entry->at.log == kCommitRecordName;
+    if (is_in_later_commit || (is_commit_record && std::cmp_greater(entry->at.position, end))) return true;
+    is_in_later_commit = is_commit_record;
   }
   return false;
 }
@@ -90,6 +103,8 @@ Bytes journal_header(uint64_t generation) {
   writer.i16(kJournalVersion);
   writer.integer(generation);
   writer.u32(crc32c(writer.view()));
+  writer.u32(kHasCommitRecords);
+  writer.u32(crc32c(writer.view()));
   Bytes header = std::move(writer).take();
   header.resize(kJournalHeaderBytes);
   return header;
@@ -108,11 +123,18 @@ void append_journal_entry(Bytes& out, uint64_t generation, const SegmentPosition
   store_be(out.data() + head + sizeof(uint32_t), journal_entry_crc(generation, ByteView(out).subspan(body)));
 }
 
+void append_commit_record(Bytes& out, uint64_t generation, uint64_t start) {
+  append_journal_entry(out, generation, {kCommitRecordName, Offset(0), static_cast<int64_t>(start)}, {});
+}
+
+bool is_blank_journal(ByteView file) {
+  return std::ranges::all_of(file, [](std::byte byte) { return byte == std::byte{0}; });
+}
+
 Result<JournalContents> parse_journal(ByteView file) {
   JournalContents contents;
   const ByteView head = file.first(std::min(file.size(), kJournalHeaderBytes));
-  // A crash during the creation of the file leaves nothing, or zeros.
-  if (std::ranges::all_of(file, [](std::byte byte) { return byte == std::byte{0}; })) return contents;
+  if (is_blank_journal(file)) return contents;
   Reader header(head);
   const std::string_view magic = as_text(header.bytes(kJournalMagic.size()));
   const int16_t version = header.i16();
@@ -124,13 +146,16 @@ Result<JournalContents> parse_journal(ByteView file) {
     return fail(ErrorCode::kMalformedFile,
                 fmt::format("it has format version {}; start the release that wrote it, and stop that cleanly", version));
   }
+  const uint32_t flags = header.u32();
+  const uint32_t flags_crc = crc32c(head.first(header.position()));
+  const bool has_commit_records = header.u32() == flags_crc && (flags & kHasCommitRecords) != 0;
   Reader reader(file.subspan(head.size()));
   size_t end = head.size();
   while (const std::optional<JournalEntry> entry = read_journal_entry(reader, generation)) {
-    contents.entries.push_back(*entry);
+    if (entry->at.log != kCommitRecordName) contents.entries.push_back(*entry);
     end = head.size() + reader.position();
   }
-  contents.has_gap = contains_journal_entry(file.subspan(end), generation);
+  contents.has_gap = has_journal_gap(file, end, generation, has_commit_records);
   contents.is_truncated = is_truncated_entry(file.subspan(end));
   return contents;
 }

@@ -32,6 +32,7 @@ WrittenJournal write_journal(ByteView input) {
     const std::array batch{input.subspan(at, std::min(kFuzzedBatchBytes, input.size() - at))};
     journal.last_entry = journal.file.size();
     append_journal_entry(journal.file, kFuzzedGeneration, {"topic-0", Offset(0), static_cast<int64_t>(at)}, batch);
+    append_commit_record(journal.file, kFuzzedGeneration, journal.last_entry);
     journal.batches.push_back(batch[0]);
   }
   journal.file.resize(journal.file.size() + kJournalEndBytes);
@@ -67,8 +68,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     case 2: {
       journal.file[position] ^= std::byte{0x55};
       const JournalContents contents = parse_as_prefix(journal);
-      // The search for later entries gives up if many records resemble an entry, whose log name contains a hyphen.
-      if (position < journal.last_entry && std::ranges::count(input, std::byte{'-'}) < 2) WEIR_ASSERT(contents.has_gap, position);
+      if (position < journal.last_entry) WEIR_ASSERT(contents.has_gap, position);
       break;
     }
     default: {

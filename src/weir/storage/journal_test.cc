@@ -14,6 +14,7 @@ namespace {
 using runtime::LoseUnsynced;
 
 constexpr size_t kJournaledLogs = 6;
+constexpr ptrdiff_t kFlagsPosition = 22;  // in the header
 const std::string kJournalPath = "/d/weir-journal";
 const std::string kFirstJournaledSegment = "/d/t-0/00000000000000000000.log";
 
@@ -108,6 +109,7 @@ class JournalTest : public ::testing::Test {
     return is_intact;
   }
   bool has_journal() { return run(disk_->stat(kJournalPath)).has_value(); }
+  bool has_lost_records() { return manager_->directories().front().has_lost_records; }
   std::string metrics() {
     std::string text;
     run(add_journal_metrics(text, *disk_, *manager_));
@@ -178,6 +180,43 @@ TEST_F(JournalTest, records_are_lost_without_it) {
   ASSERT_TRUE(run(disk_->sync_directory("/d")));
   restart(LoseUnsynced::kAll);
   EXPECT_FALSE(is_intact());
+  EXPECT_TRUE(has_lost_records());
+  EXPECT_TRUE(metrics().contains("weir_journal_corrupt{dir=\"/d\"} 1\n"));
+}
+
+// Property: a loss is reported at every start until a registered broker has shut down cleanly. Fails if a second crash, before
+// the controller has heard of the first, hides it.
+TEST_F(JournalTest, a_loss_is_remembered) {
+  ASSERT_TRUE(start());
+  append_to_all(20);
+  ASSERT_TRUE(run(disk_->remove(kJournalPath)));
+  restart(LoseUnsynced::kNothing);
+  restart(LoseUnsynced::kAll);
+  EXPECT_TRUE(has_lost_records());
+  EXPECT_TRUE(run(manager_->close(BrokerEpoch(1))));
+  restart(LoseUnsynced::kAll);
+  EXPECT_FALSE(has_lost_records());
+}
+
+// Property: a replay that must shorten the journal to get space loses nothing, whenever the power fails during it.
+TEST_F(JournalTest, is_replayed_in_steps_on_a_full_disk) {
+  int shortened = 0;
+  for (uint64_t seed = 0; seed < 30; ++seed) {
+    reset(seed);
+    ASSERT_TRUE(start());
+    append_to_all(20);
+    world_->power_cycle(*node_, LoseUnsynced::kAll);
+    const uint64_t size = run(disk_->stat(kJournalPath)).value().size;
+    disk_->usable_bytes = 60'000;
+    node_->spawn(&serve, this);
+    world_->run_for(Duration(static_cast<int64_t>(seed) * 3'000'000));
+    world_->power_cycle(*node_, LoseUnsynced::kBySeed);
+    const Result<runtime::DirEntry> left = run(disk_->stat(kJournalPath));
+    if (left && left->size < size) ++shortened;
+    ASSERT_TRUE(start()) << failure_;
+    ASSERT_TRUE(is_intact()) << seed;
+  }
+  EXPECT_GT(shortened, 0);
 }
 
 // Property: a replay after a crash of the process fsyncs the segments before it removes the journal. Fails if it skips those that
@@ -257,6 +296,8 @@ TEST_F(JournalTest, a_corrupt_file_is_kept) {
       {"a bit of a record", [](Bytes& file) { file[kFirst + 100] ^= std::byte{1}; }},
       {"a bit of a length", [](Bytes& file) { file[kFirst + 3] ^= std::byte{1}; }},
       {"a zeroed sector", [](Bytes& file) { std::fill_n(file.begin() + kFirst + 1024, 512, std::byte{0}); }},
+      {"an empty file", [](Bytes& file) { file.clear(); }},
+      {"only zeros", [](Bytes& file) { std::ranges::fill(file, std::byte{0}); }},
       {"truncation in the header", [](Bytes& file) { file.resize(100); }},
       {"truncation before an entry", [](Bytes& file) { file.resize(kFirst); }},
       {"truncation in an entry", [](Bytes& file) { file.resize(kFirst + 1000); }},
@@ -271,6 +312,7 @@ TEST_F(JournalTest, a_corrupt_file_is_kept) {
     ASSERT_TRUE(run(runtime::write_file_atomically(*disk_, kJournalPath, journal)));
     restart(LoseUnsynced::kAll);
     EXPECT_FALSE(has_journal());
+    EXPECT_TRUE(has_lost_records());
     EXPECT_TRUE(equal(run(runtime::read_file(*disk_, kJournalPath + ".corrupt", kJournalBytesMax)).value_or(Bytes()), journal));
     EXPECT_TRUE(metrics().contains("weir_journal_corrupt{dir=\"/d\"} 1\n"));
     ASSERT_TRUE(run(disk_->remove(kJournalPath + ".corrupt")));
@@ -339,8 +381,8 @@ TEST_F(JournalTest, a_failed_sync_takes_the_directory_offline) {
   EXPECT_TRUE(is_intact());
 }
 
-// Property: nothing acknowledged is lost and nothing removed returns, with rolls, checkpoints, truncations and deletions,
-// whenever the node crashes, also during a replay, and whatever the disk loses.
+// Property: nothing acknowledged is lost, no loss is reported, and nothing removed returns, with rolls, checkpoints, truncations
+// and deletions, whenever the node crashes, also during a replay, and whatever the disk loses.
 TEST_F(JournalTest, survives_crashes_at_any_time) {
   options_.defaults.segment_bytes = 150'000;
   options_.recovery_point_checkpoint_ms = 30;
@@ -358,6 +400,7 @@ TEST_F(JournalTest, survives_crashes_at_any_time) {
       world_->run_for(Duration(prng.below(8'000'000)));
       restart(LoseUnsynced::kBySeed);
       ASSERT_TRUE(is_intact()) << "seed " << seed << ", life " << life;
+      ASSERT_FALSE(has_lost_records()) << "seed " << seed << ", life " << life;
     }
   }
 }
@@ -367,6 +410,7 @@ TEST_F(JournalTest, survives_crashes_at_any_time) {
 TEST(JournalFile, yields_only_intact_entries) {
   Bytes file = journal_header(7);
   const ByteView parts[] = {as_bytes("first"), as_bytes("second")};
+  std::fill(file.begin() + kFlagsPosition, file.end(), std::byte{0});  // as release 0.3.0 writes it, without commit records
   for (int64_t i = 0; i < 3; ++i) append_journal_entry(file, 7, {"t-0", Offset(9), 11 * i}, parts);
   const size_t entry_bytes = (file.size() - kJournalHeaderBytes) / 3;
   append_journal_entry(file, 6, {"t-0", Offset(9), 33}, parts);
@@ -388,6 +432,27 @@ TEST(JournalFile, yields_only_intact_entries) {
   }
   file[12] ^= std::byte{4};
   EXPECT_EQ(parse_journal(file).error().code(), ErrorCode::kCorruptMessage);
+}
+
+// Property: damage is reported unless it is confined to the last commit, which a power failure can tear.
+TEST(JournalFile, distinguishes_damage_from_a_torn_commit) {
+  Bytes file = journal_header(7);
+  const ByteView parts[] = {as_bytes("batch")};
+  size_t last_commit = 0;
+  for (int commit = 0; commit < 3; ++commit) {
+    last_commit = file.size();
+    for (int i = 0; i < 3; ++i) append_journal_entry(file, 7, {"t-0", Offset(9), i}, parts);
+    append_commit_record(file, 7, last_commit);
+  }
+  const size_t end = file.size();
+  file.resize(end + kJournalSlackBytes);
+  EXPECT_EQ(parse_journal(file).value().entries.size(), 9U);
+  for (size_t at = kJournalHeaderBytes; at < end; ++at) {
+    Bytes damaged = file;
+    damaged[at] ^= std::byte{4};
+    const JournalContents contents = parse_journal(damaged).value();
+    EXPECT_EQ(contents.has_gap || contents.is_truncated, at < last_commit) << at;
+  }
 }
 
 }  // namespace

@@ -80,6 +80,10 @@ Task<Result<void>> ManagedDirectory::open() {
   WEIR_CO_TRY(previous_shutdown_, co_await take_clean_shutdown(disk, path()));
   if (!was_clean() && !missing_.empty()) environment_.log.info("{} was not shut down cleanly; recovering its logs", path());
   WEIR_CO_CHECK(co_await replay_journal(environment_, *volume_, path(), was_clean()));
+  // The loss counts at every start until the controller has heard of it, which a clean shutdown with a broker epoch proves.
+  if (previous_shutdown_.broker_epoch < 0) {
+    WEIR_CO_TRY(has_lost_records_, co_await has_corrupt_journal(disk, path()));
+  }
   if (options_.journal_bytes > 0) journal_ = std::make_unique<Journal>(environment_, health_, *volume_);
   health_.journal = journal_.get();
   co_await measure_space();
@@ -167,6 +171,10 @@ Task<Result<std::string>> ManagedDirectory::rename_for_removal(std::string from,
     co_return fail(health_.offline_error());
   }
   co_return to;
+}
+
+Task<void> ManagedDirectory::resize_spare_file(int64_t usable_bytes, size_t log_count) {
+  return spare_.maybe_grow(usable_bytes, log_count, journal_ == nullptr ? 0 : journal_->logs_max());
 }
 
 Task<int64_t> ManagedDirectory::measure_space() {

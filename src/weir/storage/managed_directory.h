@@ -91,7 +91,7 @@ class ManagedDirectory final : private RecoveryPointWriter {
   Task<Result<std::string>> rename_for_removal(std::string from, const TopicPartition& partition, DirectoryKind kind);
   // Measures free space, and starts or stops rejecting client writes. Returns the usable bytes, or 0 if they are unknown.
   Task<int64_t> measure_space();
-  Task<void> resize_spare_file(int64_t usable_bytes, size_t log_count) { return spare_.maybe_grow(usable_bytes, log_count); }
+  Task<void> resize_spare_file(int64_t usable_bytes, size_t log_count);
 
  private:
   runtime::Environment& environment_;

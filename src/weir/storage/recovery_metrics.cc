@@ -15,7 +15,7 @@ void add_recovery_metrics(std::string& text, const LogManager& logs) {
   family("kafka_log_logmanager_remaininglogstorecover", "Logs remaining to be recovered after an unclean shutdown.", [](Left l) { return l.logs; });
   family("kafka_log_logmanager_remainingsegmentstorecover", "Segments remaining to be recovered.", [](Left l) { return l.segments; });
   family("weir_log_remaining_bytes_to_recover", "Bytes remaining to be recovered.", [](Left l) { return l.bytes; });
-  MetricRows lost(text, "weir_log_records_lost", "gauge", "1 if a log was missing at startup, or ended below its high watermark.");
+  MetricRows lost(text, "weir_log_records_lost", "gauge", "1 if, at startup, a log was missing or ended below its high watermark, or the journal was corrupt.");
   for (const DirectoryInfo& directory : directories)
     lost.add(fmt::format("dir=\"{}\"", escaped_label(directory.path)), directory.has_lost_records ? 1 : 0);
 }

@@ -27,8 +27,9 @@ runtime::Task<void> SpareFile::open() {
   if (removed) bytes_ = 0;
 }
 
-runtime::Task<void> SpareFile::maybe_grow(int64_t usable_bytes, size_t logs) {
-  const int64_t needed = kSpareBytes + kSpareBytesPerLog * static_cast<int64_t>(logs);
+runtime::Task<void> SpareFile::maybe_grow(int64_t usable_bytes, size_t logs, size_t journaled_logs) {
+  const int64_t needed = kSpareBytes + kSpareBytesPerLog * static_cast<int64_t>(logs) +
+                         kSpareBytesPerJournaledLog * static_cast<int64_t>(journaled_logs);
   const int64_t most = (usable_bytes + bytes_) / 4 * 3;
   const int64_t wanted = std::min(needed, most) / kSpareStepBytes * kSpareStepBytes;
   if (wanted <= bytes_) co_return;

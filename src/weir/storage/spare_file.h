@@ -19,6 +19,8 @@ inline constexpr std::string_view kSpareFile = "weir-spare";
 // Startup writes additional data for each log: checkpoint entries, a metadata record and a small file.
 inline constexpr int64_t kSpareBytes = 256 << 10;
 inline constexpr int64_t kSpareBytesPerLog = 512;
+// The replay of a journal entry can take a new block of its segment, however few bytes of the journal it frees.
+inline constexpr int64_t kSpareBytesPerJournaledLog = 4 << 10;
 
 class SpareFile {
  public:
@@ -28,7 +30,7 @@ class SpareFile {
   runtime::Task<void> open();
   // Call periodically. Grows the file to the size required for `logs` logs, but to at most 3/4 of the available space, so that
   // space remains for later starts.
-  runtime::Task<void> maybe_grow(int64_t usable_bytes, size_t logs);
+  runtime::Task<void> maybe_grow(int64_t usable_bytes, size_t logs, size_t journaled_logs = 0);
 
  private:
   std::string path() const;

@@ -36,9 +36,10 @@ void check_log_directories(const std::string& subject, const Result<std::string>
                         "see \"The journal is corrupt\" in docs/runbooks.md"});
   }
   for (const std::string& dir : directories_with("weir_log_records_lost", *metrics)) {
-    findings.push_back({Severity::kWarning, subject,
-                        fmt::format("at startup, a log in {} was missing or ended below its high watermark", dir),
-                        "the broker's log names the partition; if it has no other replica, restore it with weir restore"});
+    findings.push_back(
+        {Severity::kWarning, subject,
+         fmt::format("at startup, a log in {} was missing, ended below its high watermark or could not be fully recovered", dir),
+         "the broker's log names the partition; if it has no other replica, restore it with weir restore"});
   }
 }
 

@@ -29,6 +29,7 @@ class FaultyDisk final : public runtime::Disk {
   explicit FaultyDisk(runtime::Disk& below) : below_(below) {}
 
   std::optional<DiskFault> fault;
+  std::optional<uint64_t> usable_bytes;   // what space() reports, if set
   int times = 0;   // that it happened
   // Removals of files marked as deleted take so long, on this executor, when it is set.
   runtime::Executor* executor = nullptr;
@@ -82,7 +83,11 @@ class FaultyDisk final : public runtime::Disk {
   Task<Result<void>> remove_all(std::string dir) override { return below_.remove_all(std::move(dir)); }
   Task<Result<std::unique_ptr<runtime::Volume>>> volume(std::string dir) override { return below_.volume(std::move(dir)); }
   Task<Result<runtime::DirEntry>> stat(std::string path) override { return below_.stat(std::move(path)); }
-  Task<Result<runtime::DiskSpace>> space(std::string path) override { return below_.space(std::move(path)); }
+  Task<Result<runtime::DiskSpace>> space(std::string path) override {
+    WEIR_CO_TRY(runtime::DiskSpace space, co_await below_.space(std::move(path)));
+    space.usable_bytes = usable_bytes.value_or(space.usable_bytes);
+    co_return space;
+  }
   Task<Result<std::unique_ptr<runtime::FileLock>>> lock(std::string path) override { return below_.lock(std::move(path)); }
 
  private:
