@@ -181,6 +181,8 @@ Task<Result<void>> LogFlusher::sync_files(Offset target) {
   }
   WEIR_CO_CHECK(co_await context_.files.sync_changes());
   advance_durable(target);
+  // The list must have a segment before the recovery point passes it.
+  WEIR_CO_CHECK(co_await segments_.save_txn_index_list());
   for (const auto& segment : segments) {
     if (!segment->awaits_index_sync() || segment->base_offset() >= writing->base_offset()) continue;
     WEIR_CO_CHECK(co_await segment->sync_indexes());

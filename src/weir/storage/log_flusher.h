@@ -32,7 +32,7 @@ namespace weir::storage {
 
 class LogFlusher final : public Flushable, private runtime::Timer, private JournalUser {
  public:
-  LogFlusher(LogContext& context, const SegmentList& segments, ProducerSnapshots& snapshots, LogEpochs& epochs)
+  LogFlusher(LogContext& context, SegmentList& segments, ProducerSnapshots& snapshots, LogEpochs& epochs)
       : context_(context), segments_(segments), snapshots_(snapshots), epochs_(epochs) {}
   LogFlusher(const LogFlusher&) = delete;
   LogFlusher& operator=(const LogFlusher&) = delete;
@@ -81,7 +81,7 @@ class LogFlusher final : public Flushable, private runtime::Timer, private Journ
   bool needs_flush() const { return context_.offsets.written > std::max(context_.offsets.durable, journaled_end_); }
 
   LogContext& context_;
-  const SegmentList& segments_;
+  SegmentList& segments_;
   ProducerSnapshots& snapshots_;
   LogEpochs& epochs_;
   Offset awaited_end_{0};    // the highest offset that a caller has waited for

@@ -60,6 +60,13 @@ Task<Result<LoadedLog>> load_segments(LogContext& context, LogContents contents,
   const SegmentList& segments = contents.segments;
   LogOffsets& offsets = context.offsets;
   offsets.start = std::max(offsets.start, segments.first_base_offset());
+  const Offset recovery_point = recovery.clean ? segments.active().base_offset() : recovery.recovery_point;
+  if (const std::optional<Offset> missing = segments.first_missing_txn_index()) {
+    // After a crash, the files of the segments that recovery reads may not have been durable.
+    if (recovery.clean || segments.index_of(*missing) < segments.index_of(recovery_point))
+      context.logger().warning("log {}: the transaction index of segment {} is missing; rebuilding it", context.path(), *missing);
+    co_return co_await recover_log(context, contents, std::min(*missing, recovery_point));
+  }
   bool trusted = recovery.clean;
   for (size_t i = 0; trusted && i < segments.size(); ++i) {
     WEIR_CO_TRY(trusted, co_await segments[i]->check_indexes_after_clean_stop(i + 1 == segments.size()));
@@ -70,9 +77,7 @@ Task<Result<LoadedLog>> load_segments(LogContext& context, LogContents contents,
     trusted = found.has_value() && !segments.active().indexes_damaged();
     if (trusted) offsets.end = *found;
   }
-  if (!trusted) {
-    co_return co_await recover_log(context, contents, recovery.clean ? segments.active().base_offset() : recovery.recovery_point);
-  }
+  if (!trusted) co_return co_await recover_log(context, contents, recovery_point);
   WEIR_CO_CHECK(co_await contents.snapshots.restore(contents.producers, offsets.end));
   co_return LoadedLog{};
 }
@@ -96,6 +101,8 @@ Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogR
   }
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> files, co_await clear_leftovers(context, std::move(*listing)));
   WEIR_CO_CHECK(co_await find_segments(context, contents, files));
+  if (std::ranges::find(files, kTxnIndexListFile, &runtime::DirEntry::name) != files.end())
+    WEIR_CO_CHECK(co_await contents.segments.load_txn_index_list());
   WEIR_CO_CHECK(co_await contents.epochs.load(context.files));
   context.offsets.start = recovery.log_start;
   LoadedLog loaded;
@@ -105,6 +112,7 @@ Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogR
     WEIR_CO_TRY(loaded, co_await load_segments(context, contents, recovery));
   }
   WEIR_CO_CHECK(co_await contents.snapshots.delete_above(context.offsets.end));
+  WEIR_CO_CHECK(co_await contents.segments.save_txn_index_list());
   WEIR_ASSERT(!contents.segments.empty());
   co_return loaded;
 }

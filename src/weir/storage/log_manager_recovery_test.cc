@@ -200,5 +200,52 @@ TEST(LogManagerRecovery, rebuilds_deleted_transaction_indexes) {
   world.run(node, load_without_txn_indexes(&environment, false));
 }
 
+Task<std::vector<std::string>> list_txn_indexes(runtime::Environment* env) {
+  const auto files = co_await env->disk.list("/d/orders-0");
+  std::vector<std::string> paths;
+  for (const runtime::DirEntry& file : *files) {
+    if (file.name.ends_with(".txnindex")) paths.push_back("/d/orders-0/" + file.name);
+  }
+  co_return paths;
+}
+
+Task<void> load_without_one_txn_index(runtime::Environment* env, std::string path, bool is_clean, bool is_running) {
+  if (!is_clean) EXPECT_TRUE(co_await env->disk.remove("/d/.kafka_cleanshutdown"));
+  LogManagerOptions options = patient();
+  options.serve_while_recovering = false;
+  if (is_running) {
+    auto manager = co_await LogManager::open(*env, options);
+    EXPECT_TRUE(co_await (*manager)->load());
+    EXPECT_TRUE(co_await env->disk.remove(path));
+    Log* log = (*manager)->find("orders", kRecovered);
+    EXPECT_FALSE(co_await log->aborted_transactions(Offset(0), log->end_offset()));
+    (void)co_await (*manager)->close(BrokerEpoch(3));
+  }
+  EXPECT_TRUE(co_await env->disk.remove(path));
+  auto manager = co_await LogManager::open(*env, options);
+  EXPECT_TRUE(co_await (*manager)->load());
+  Log* log = (*manager)->find("orders", kRecovered);
+  const auto aborted = co_await log->aborted_transactions(Offset(0), log->end_offset());
+  EXPECT_EQ(aborted->size(), kAborted) << path;
+  EXPECT_TRUE(co_await (*manager)->close(BrokerEpoch(3)));
+}
+
+// Property: any single transaction index is rebuilt, also in a directory that got its list only at a later start, and a read fails
+// while one is missing. Fails if an aborted transaction is missing from a result.
+TEST(LogManagerRecovery, rebuilds_a_later_transaction_index) {
+  SimWorld world(1);
+  runtime::SimNode& node = world.add_node("broker");
+  runtime::Environment environment = node.environment();
+  world.run(node, abort_transactions(&environment));
+  const std::vector<std::string> paths = world.run(node, list_txn_indexes(&environment));
+  ASSERT_GT(paths.size(), 2U);
+  for (const std::string& path : paths) {
+    world.run(node, load_without_one_txn_index(&environment, path, true, false));
+    world.run(node, load_without_one_txn_index(&environment, path, false, false));
+    ASSERT_TRUE(world.run(node, environment.disk.remove("/d/orders-0/weir-txnindexes")));
+    world.run(node, load_without_one_txn_index(&environment, path, true, true));
+  }
+}
+
 }  // namespace
 }  // namespace weir::storage

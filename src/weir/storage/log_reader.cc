@@ -235,7 +235,15 @@ Task<Result<std::optional<TimestampOffset>>> LogReader::find_max_timestamp(codec
 }
 
 Task<Result<std::vector<AbortedTransaction>>> LogReader::aborted_transactions(Offset from, Offset below) {
-  co_return co_await retry_until_stable([&] { return find_aborted(from, below); });
+  const auto lookup = [&] { return find_aborted(from, below); };
+  Result<std::vector<AbortedTransaction>> found = co_await retry_until_stable(lookup);
+  if (found || found.error().code() != ErrorCode::kNotFound) co_return found;
+  co_await wait_for_maintenance();  // a truncation may have been in progress
+  found = co_await retry_until_stable(lookup);
+  if (found || found.error().code() != ErrorCode::kNotFound) co_return found;
+  context_.status.on_io_error(found.error().within("a transaction index is missing; restart the node to rebuild it"));
+  WEIR_CO_CHECK(context_.status.check_open());
+  co_return found;
 }
 
 Task<Result<std::vector<AbortedTransaction>>> LogReader::find_aborted(Offset from, Offset below) {
@@ -243,9 +251,12 @@ Task<Result<std::vector<AbortedTransaction>>> LogReader::find_aborted(Offset fro
   std::vector<AbortedTransaction> found;
   const SegmentList::Segments segments = segments_.all();
   for (size_t i = segments_.index_of(from); i < segments.size(); ++i) {
-    WEIR_CO_TRY(const std::vector<AbortedTransaction> entries, co_await segments[i]->load_aborted());
+    const Result<std::vector<AbortedTransaction>> entries = co_await segments[i]->load_aborted();
+    const bool is_expired = i + 1 < segments.size() && segments[i + 1]->base_offset() <= context_.offsets.start;
+    if (!entries && is_expired && entries.error().code() == ErrorCode::kNotFound) continue;
+    if (!entries) co_return fail(entries.error());
     bool complete = false;
-    for (const AbortedTransaction& entry : entries) {
+    for (const AbortedTransaction& entry : *entries) {
       if (entry.last_offset >= from && entry.first_offset < below) found.push_back(entry);
       // No transaction that ended later can start below `below`.
       if (entry.last_stable_offset >= below) complete = true;

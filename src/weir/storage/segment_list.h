@@ -13,12 +13,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "weir/base/error.h"
 #include "weir/base/ids.h"
 #include "weir/storage/log_context.h"
 #include "weir/storage/segment.h"
+#include "weir/storage/txn_index_list.h"
 
 namespace weir::storage {
 
@@ -58,6 +60,10 @@ class SegmentList {
   int64_t size_bytes() const;
   // Returns the base offset of the first segment that has a transaction index file, or kNoOffset.
   Offset first_with_txn_index() const;
+  // See TxnIndexList. Saving requires the maintenance lock, except during loading.
+  Task<Result<void>> load_txn_index_list() { return txn_index_list_.load(context_.files); }
+  Task<Result<void>> save_txn_index_list() { return txn_index_list_.save(context_.files, segments_); }
+  std::optional<Offset> first_missing_txn_index() const { return txn_index_list_.first_missing(segments_); }
 
   // Creates a segment without adding it to the list or creating its files.
   std::shared_ptr<Segment> make_segment(Offset base) const;
@@ -93,6 +99,7 @@ class SegmentList {
   const LogContext& context_;
   Segments segments_;
   std::shared_ptr<Segment> writing_;
+  TxnIndexList txn_index_list_;
   uint64_t generation_ = 0;
   bool truncating_ = false;
   bool renaming_ = false;

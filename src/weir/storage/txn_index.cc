@@ -48,8 +48,9 @@ runtime::Task<Result<std::vector<AbortedTransaction>>> TxnIndex::load(runtime::D
   const std::vector<AbortedTransaction> in_memory = unwritten_;
   std::vector<AbortedTransaction> all;
   if (in_file_.value_or(true)) {
+    const bool must_exist = has_file();
     const Result<Bytes> content = co_await runtime::read_file(disk, std::move(path), kTxnIndexBytesMax);
-    if (!content && content.error().code() != ErrorCode::kNotFound) co_return fail(content.error());
+    if (!content && (must_exist || content.error().code() != ErrorCode::kNotFound)) co_return fail(content.error());
     if (!in_file_) in_file_ = content.has_value();
     if (content) {
       // The last entry may be half written; it is in memory too.
@@ -66,7 +67,9 @@ runtime::Task<Result<void>> TxnIndex::write(runtime::Disk& disk, std::string pat
   if (unwritten_.empty()) co_return Result<void>();
   const size_t count = unwritten_.size();
   const Bytes bytes = encode_txn_entries(unwritten_);
-  WEIR_CO_TRY(const auto file, co_await disk.open(std::move(path), runtime::OpenMode::kCreate));
+  // A deleted file must not be created again with only the newer entries.
+  const runtime::OpenMode mode = has_file() ? runtime::OpenMode::kReadWrite : runtime::OpenMode::kCreate;
+  WEIR_CO_TRY(const auto file, co_await disk.open(std::move(path), mode));
   WEIR_CO_TRY(const uint64_t size, file->size());
   const ByteView part(bytes);
   const uint64_t position = size - size % kTxnEntryBytes;

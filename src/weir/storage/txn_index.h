@@ -36,6 +36,7 @@ class TxnIndex {
     in_file_ = false;
   }
 
+  // Errors: kNotFound (the file has been removed or renamed).
   runtime::Task<Result<std::vector<AbortedTransaction>>> load(runtime::Disk& disk, std::string path);
   // Moves what is in memory to the file. One call at a time; entries appended meanwhile stay in memory.
   runtime::Task<Result<void>> write(runtime::Disk& disk, std::string path);

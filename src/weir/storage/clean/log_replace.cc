@@ -101,6 +101,7 @@ Task<Result<uint64_t>> CleanableLog::replace_segments(std::vector<std::shared_pt
   core_->segments().replace(old, cleaned);
   core_->reader().clear_cache();  // it can hold aborted records whose index entries will soon be removed
   Result<void> done = co_await finish_swap(old, *cleaned);
+  if (done) done = co_await core_->segments().save_txn_index_list();
   if (done) done = co_await core_->snapshots().delete_stray();
   if (!done && !is_passing(done.error())) context.status.on_io_error(done.error());
   if (const std::optional<Error>& failure = context.status.failure()) co_return fail(*failure);
