@@ -98,6 +98,11 @@ void Producer::expire(const QueuePtr& queue, MonoTime& look_again) {
       continue;
     }
     if (batch->base_sequence >= 0) queue->gap = true;
+    if (batch->refusal == ErrorCode::kKafkaStorageError && is_transactional() && !batch->refusal_message.empty()) {
+      // The caller decides whether to run the transaction again, which does not help on a full disk.
+      finish(*queue, batch, fail(batch->refusal, fmt::format("{}-{}: {}", queue->topic->name, queue->index, batch->refusal_message)));
+      continue;
+    }
     const std::string why = batch->refusal == ErrorCode::kNone ? "" : fmt::format(": {}", reason_of(batch->refusal));
     finish(*queue, batch, fail(ErrorCode::kDeadlineExceeded,
                               fmt::format("{}-{}: delivery timed out before the broker acknowledged the records{}", queue->topic->name, queue->index, why)));
@@ -294,6 +299,7 @@ void Producer::settle_failure(const Sent& sent, ErrorCode code, std::string mess
   PartitionQueue& queue = *sent.queue;
   const BatchPtr& batch = sent.batch;
   batch->refusal = code;
+  batch->refusal_message = message;
   const auto fail_for_good = [&] {
     if (batch->base_sequence >= 0) queue.gap = true;
     const std::string what = message.empty() ? reason_of(code) : message;

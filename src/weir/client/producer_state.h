@@ -19,6 +19,7 @@ struct OutBatch {
   bool in_flight = false;
   int32_t base_sequence = -1;  // once stamped: it may be in the broker's log
   ErrorCode refusal = ErrorCode::kNone;         // why it must go again
+  std::string refusal_message;                  // the broker's, if any
   std::optional<Result<Offset>> outcome;
   std::vector<std::shared_ptr<OutBatch>> parts;  // it was too large: these stand for it, in order
   runtime::WaitQueue waiters;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/client/reaction.h"
 #include "weir/client/transaction.h"
 #include "weir/http/text.h"
 #include "weir/registry/call.h"
@@ -13,6 +14,8 @@ namespace {
 
 constexpr Duration kRequestTimeout = 25s;  // less than the default of Confluent's clients
 constexpr Duration kTransactionTimeout = 10s;
+// Shorter, so that the broker's reason for rejecting a record is not hidden by the timeout of the transaction.
+constexpr Duration kSchemaDeliveryTimeout = 7s;
 constexpr std::string_view kTransactionalId = "__weir_schema_registry";
 
 class CallerPermissions final : public Permissions {
@@ -53,6 +56,12 @@ bool is_write_conflict(ErrorCode code) {
          code == kInvalidProducerIdMapping || code == kConcurrentTransactions;
 }
 
+// The errors of a record that a failover may have delayed. A full disk is reported instead.
+bool is_transient_delivery_error(ErrorCode code) {
+  return code == ErrorCode::kDeadlineExceeded ||
+         (code != ErrorCode::kKafkaStorageError && client::reaction_to(code) != client::Reaction::kFail);
+}
+
 }  // namespace
 
 // Evaluates calls against the topic. The outer Result has the errors of the topic, the inner one those of the call.
@@ -83,11 +92,15 @@ class Registry::Store {
     const runtime::HeldPermit held(write_lock_);
     WEIR_CO_CHECK(co_await prepare_topic(patience));
     for (int attempt = 0;; ++attempt) {
-      client::Transaction transaction(cluster_,
-                                      {.id = std::string(kTransactionalId), .timeout = kTransactionTimeout, .producer = {}});
+      client::TransactionOptions options{.id = std::string(kTransactionalId), .timeout = kTransactionTimeout, .producer = {}};
+      options.producer.delivery_timeout = kSchemaDeliveryTimeout;
+      client::Transaction transaction(cluster_, std::move(options));
       Result<ApiResult<Reply>> outcome = co_await change_once(call, &transaction, patience);
+      const bool is_aborted = transaction.state() == client::TransactionState::kFailed;
       co_await transaction.close();
-      if (outcome || !is_write_conflict(outcome.error().code())) co_return outcome;
+      if (outcome) co_return outcome;
+      const ErrorCode code = outcome.error().code();
+      if (!is_write_conflict(code) && !(is_aborted && is_transient_delivery_error(code))) co_return outcome;
       WEIR_CO_CHECK(co_await cluster_.back_off(attempt, outcome.error(), patience));
     }
   }
