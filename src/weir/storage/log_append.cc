@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/weir_topics.h"
 #include "weir/record/control.h"
 #include "weir/storage/log_core.h"
 #include "weir/storage/producer_replay.h"
@@ -12,9 +13,14 @@ namespace weir::storage {
 namespace {
 
 constexpr size_t kQueuedBatchesMax = 1 << 20;  // per log; the server's request limits apply much earlier
+constexpr size_t kJobControlBatchBytesMax = 1 << 10;
+
+bool is_sql_control_topic(std::string_view topic) {
+  return topic == "__weir_sql_catalog" || topic == "__weir_sql_status" || topic == kSqlObjectsTopic;
+}
 
 Error reserve_reached_error(const LogDirectory& directory) {
-  return {ErrorCode::kKafkaStorageError, fmt::format("log directory {} is nearly full", directory.path())};
+  return {ErrorCode::kKafkaStorageError, fmt::format("the disk of log directory {} is nearly full", directory.path())};
 }
 
 }  // namespace
@@ -39,9 +45,16 @@ Result<void> Log::Core::check_appendable() const {
   return {};
 }
 
-Result<void> Log::Core::reserve_space(size_t bytes) {
+Result<void> Log::Core::reserve_space(size_t bytes, size_t largest_batch_bytes) {
   LogDirectory& directory = context_.services.directory;
   if (directory.take_room(bytes)) return {};
+  // DROP and PAUSE must work on a full disk. They write to the catalog and status topics, hand jobs over with small records, and
+  // may copy the state of a job.
+  const std::string_view name = context_.files.name();
+  const std::string_view topic = name.substr(0, name.rfind('-'));
+  if (is_sql_control_topic(topic)) return {};
+  if (is_sql_log_topic(topic) && (largest_batch_bytes <= kJobControlBatchBytesMax || directory.take_reserve_room(bytes)))
+    return {};
   return fail(reserve_reached_error(directory));
 }
 
@@ -104,7 +117,7 @@ Result<AppendResult> Log::Core::append(SharedBytes batch, const AppendInfo& info
   }
 
   // This check comes last, so that a rejected batch reserves no space.
-  if (from_client) WEIR_CHECK(reserve_space(batch.size()));
+  if (from_client) WEIR_CHECK(reserve_space(batch.size(), batch.size()));
 
   const Offset base = context_.offsets.end;
   const Offset last = base + header.last_offset_delta();

@@ -89,7 +89,7 @@ class Log::Core final {
   void release_resources();
 
   Result<void> check_appendable() const;
-  Result<void> reserve_space(size_t bytes);
+  Result<void> reserve_space(size_t bytes, size_t largest_batch_bytes);
   void enqueue(SharedBytes batch, const BatchInfo& info, TimestampMs now);
   // Starts a new segment in memory. Returns the producer snapshot that the writer must store with it.
   std::unique_ptr<Bytes> roll(Offset base, TimestampMs now);

@@ -18,6 +18,12 @@ bool LogDirectory::take_room(size_t bytes) {
   return true;
 }
 
+bool LogDirectory::take_reserve_room(size_t bytes) {
+  if (reserve_room_ < static_cast<int64_t>(bytes)) return false;
+  reserve_room_ -= static_cast<int64_t>(bytes);
+  return true;
+}
+
 void LogDirectory::note_stalled(const Error& cause) {
   if (stalled_++ > 0) return;
   log_.error("{}: writes are stalled and new records are rejected until disk space is available; no acknowledged record is lost: {}", path_,

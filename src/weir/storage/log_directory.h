@@ -70,6 +70,9 @@ class LogDirectory {
     room_ = bytes;
     refused_ = false;
   }
+  // The same for writers that may also use the first half of the reserve.
+  bool take_reserve_room(size_t bytes);
+  void set_reserve_room(int64_t bytes) { reserve_room_ = bytes; }
   // A client was refused since the last measurement.
   bool refused() const { return refused_; }
   // Clients are told that the disk is nearly full; for the log line and its end.
@@ -95,6 +98,7 @@ class LogDirectory {
   bool below_reserve_ = false;
   bool refused_ = false;
   int64_t room_ = INT64_MAX;
+  int64_t reserve_room_ = INT64_MAX;
   int stalled_ = 0;   // logs
   IntrusiveList<DirectoryUser> users_;
   FlushScheduler flushes_;

@@ -13,9 +13,10 @@ std::unexpected<Error> invalid_leader_batch(const record::AnyBatch& batch, std::
   return fail(ErrorCode::kCorruptMessage, fmt::format("the leader's batch with last offset {} {}", batch.last_offset(), what));
 }
 
-// Checks that `batches` are valid and can be appended at `end`.
-Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current) {
+// Checks that `batches` are valid and can be appended at `end`. Returns the size of the largest.
+Result<size_t> check_replicated(ByteView batches, Offset end, LeaderEpoch current) {
   record::Batches rest(batches);
+  size_t largest = 0;
   for (;;) {
     WEIR_TRY(const std::optional<record::AnyBatch> batch, rest.next());
     if (!batch) break;
@@ -23,9 +24,10 @@ Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current)
     if (batch->first_offset() < end) return invalid_leader_batch(*batch, fmt::format("starts before offset {}", end));
     if (batch->leader_epoch() > current) return invalid_leader_batch(*batch, fmt::format("has a leader epoch above {}", current));
     end = batch->next_offset();
+    largest = std::max(largest, batch->size_bytes());
   }
   if (rest.has_truncated_tail()) return fail(ErrorCode::kCorruptMessage, "the leader's last batch is truncated");
-  return {};
+  return largest;
 }
 
 }  // namespace
@@ -33,8 +35,8 @@ Result<void> check_replicated(ByteView batches, Offset end, LeaderEpoch current)
 Result<Offset> Log::Core::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve) {
   WEIR_CHECK(check_appendable());
   if (writer_.is_stalled()) return fail(writer_.stalled_error());
-  WEIR_CHECK(check_replicated(batches.view(), context_.offsets.end, current));
-  if (!may_use_reserve) WEIR_CHECK(reserve_space(batches.size()));
+  WEIR_TRY(const size_t largest, check_replicated(batches.view(), context_.offsets.end, current));
+  if (!may_use_reserve) WEIR_CHECK(reserve_space(batches.size(), largest));
   const TimestampMs now = context_.wall_ms();
   record::Batches rest(batches.view());
   for (;;) {

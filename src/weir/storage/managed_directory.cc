@@ -189,6 +189,7 @@ Task<int64_t> ManagedDirectory::measure_space() {
   const bool was_below = health_.below_reserve();
   const bool below = was_below ? room < std::min(reserve / 8, kResumeMarginMax) : room < 0 || health_.refused();
   health_.set_room(below ? 0 : room);
+  health_.set_reserve_room(room + (reserve / 2));
   if (below && !was_below) {
     environment_.log.warning("{} has {} bytes free and a reserve of {} bytes; rejecting writes from clients", path(),
                              space->usable_bytes, reserve);

@@ -1,13 +1,17 @@
 #include "weir/node/sql/state_disk.h"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "weir/storage/log_manager.h"
+#include "weir/streams/state/unfinished_copy.h"
 
 namespace weir::node {
 namespace {
 
 constexpr Duration kFreeSpaceAgeMax = 1s;
+constexpr int64_t kReserveShareLeftByCopies = 8;  // they leave this fraction of the default reserve
 
 }  // namespace
 
@@ -18,7 +22,11 @@ class StateDisk::LimitedFile final : public runtime::File {
   Task<Result<void>> write_at(uint64_t position, std::span<const ByteView> parts) override {
     int64_t bytes = 0;
     for (const ByteView part : parts) bytes += std::ssize(part);
-    WEIR_CO_CHECK(co_await disk_.admit_write(bytes));
+    if (path().ends_with(streams::kUnfinishedCopySuffix)) {
+      WEIR_CO_CHECK(co_await disk_.admit_copy(bytes));
+    } else {
+      WEIR_CO_CHECK(co_await disk_.admit_write(bytes));
+    }
     co_return co_await file_->write_at(position, parts);
   }
 
@@ -77,6 +85,17 @@ Result<int64_t> StateDisk::available_for(int64_t bytes, const runtime::DiskSpace
   if (bytes <= available) return available;
   return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has {} bytes free, and {} are reserved for topics", dir_,
                                                space.usable_bytes, reserved));
+}
+
+Task<Result<void>> StateDisk::admit_copy(int64_t bytes) {
+  const Result<runtime::DiskSpace> space = co_await underlying_.space(dir_);
+  if (!space) co_return Result<void>();  // the write will report the error
+  const int64_t reserve = storage::disk_reserve(static_cast<int64_t>(space->total_bytes));
+  const int64_t left = std::min(reserve, reserve_bytes_ >= 0 ? reserve_bytes_ : reserve) / kReserveShareLeftByCopies;
+  if (space->usable_bytes >= static_cast<uint64_t>(bytes + left)) co_return Result<void>();
+  co_return fail(ErrorCode::kNoSpace, fmt::format("the disk of {} has no space for a copy of the job's state; drop objects or "
+                                                  "delete topics first",
+                                                  dir_));
 }
 
 Task<Result<void>> StateDisk::admit_write(int64_t bytes) {

@@ -7,6 +7,7 @@
 //
 // Invariants:
 // - Files in subdirectories of `dir`, and temporary files, are written only while 1.5 times the broker's reserve remains free.
+// - The copy of a job's files, which PAUSE needs to split a job, may use most of the reserve.
 // - Files in `dir` itself are always written, so that DROP can free space.
 // - Every read of a job's file yields, so that heartbeats are served while a large state is recovered.
 #pragma once
@@ -49,6 +50,7 @@ class StateDisk final : public runtime::Disk, public runtime::TemporaryFileFacto
   class LimitedTemporaryFile;
   // Errors: kNoSpace.
   Task<Result<void>> admit_write(int64_t bytes);
+  Task<Result<void>> admit_copy(int64_t bytes);
   // The bytes that jobs may still write. Errors: kNoSpace if that is less than `bytes`.
   Result<int64_t> available_for(int64_t bytes, const runtime::DiskSpace& space) const;
 

@@ -7,6 +7,7 @@
 
 #include "weir/streams/state/epoch_record.h"
 #include "weir/streams/state/frame_reader.h"
+#include "weir/streams/state/unfinished_copy.h"
 
 namespace weir::streams {
 namespace {
@@ -79,14 +80,16 @@ runtime::Task<Result<void>> copy_renamed_catalogs(FileCopy* copy, const LogRenam
 }
 
 runtime::Task<Result<void>> copy_file(runtime::Disk* disk, std::string from, std::string to, const LogRenames* renames) {
+  const std::string unfinished = to + std::string(kUnfinishedCopySuffix);
   FileCopy copy;
   WEIR_CO_TRY(copy.from, co_await disk->open(std::move(from), runtime::OpenMode::kReadWrite));
   // After a power failure the copy must not be ahead of the original.
   WEIR_CO_CHECK(co_await copy.from->sync_data());
-  WEIR_CO_TRY(copy.to, co_await disk->open(std::move(to), runtime::OpenMode::kCreateNew));
+  WEIR_CO_TRY(copy.to, co_await disk->open(unfinished, runtime::OpenMode::kCreateNew));
   if (renames != nullptr) WEIR_CO_CHECK(co_await copy_renamed_catalogs(&copy, renames));
   WEIR_CO_CHECK(co_await copy_until(&copy, UINT64_MAX));
-  co_return co_await copy.to->sync_data();
+  WEIR_CO_CHECK(co_await copy.to->sync_data());
+  co_return co_await disk->rename(unfinished, std::move(to));
 }
 
 }  // namespace
