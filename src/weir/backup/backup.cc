@@ -11,6 +11,7 @@
 #include "weir/backup/manifest.h"
 #include "weir/backup/run.h"
 #include "weir/backup/sql_backup.h"
+#include "weir/backup/stall.h"
 #include "weir/backup/verify.h"
 #include "weir/base/crc32c.h"
 #include "weir/client/admin_groups.h"
@@ -93,6 +94,7 @@ class Backup {
     WEIR_CO_TRY(const auto known, co_await context_.cluster.all_topics(context_.patience()));
     manifest_.cluster = context_.cluster.cluster_id();
     manifest_.made = iso_text(context_.env.clock.wall_ms());
+    for (const client::TopicPtr& topic : known) report_missing_leader(*topic);
     if (!args_.no_groups) WEIR_CO_CHECK(co_await read_groups());
     // The position of a source with a connector must not be ahead of its records.
     const bool has_sql = args_.topics.empty() && !args_.no_sql;
@@ -105,14 +107,28 @@ class Backup {
     for (const std::string& name : args_.topics) {
       if (std::ranges::find(manifest_.topics, name, &BackupTopic::name) == manifest_.topics.end()) WEIR_CO_CHECK(co_await find_topic(context_, name));
     }
+    const MonoTime ends_read = context_.env.executor.now();
     if (has_sql) WEIR_CO_CHECK(co_await add_sql());
     if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
     keep_positions_of_topics();
     for (const auto& topic : manifest_.topics) for (const auto& one : topic.partitions) offsets_total_ += static_cast<uint64_t>(one.end - one.start);
     WEIR_CO_CHECK(co_await copy_records());
+    std::erase_if(unstable_, [&](const UnstablePartition& one) {  // the state of a SQL job may have raised the end
+      const auto topic = std::ranges::find(manifest_.topics, one.key.topic, &BackupTopic::name);
+      return topic->partitions[static_cast<size_t>(one.key.index.value())].end > one.stable_end.value();
+    });
+    WEIR_CO_TRY(const auto partial, co_await warn_about_open_transactions(&context_, std::move(unstable_), ends_read));
+    warnings_.insert(warnings_.end(), partial.begin(), partial.end());
     WEIR_CO_CHECK(co_await write_file_atomically(disk_, path(kManifestName), to_bytes(manifest_text(manifest_))));
     WEIR_CO_CHECK(co_await disk_.remove(path(kUnfinishedName)));
     co_return co_await disk_.sync_directory(args_.dir);
+  }
+
+  // The requests that follow wait for a leader.
+  void report_missing_leader(const client::Topic& topic) const {
+    if (!args_.topics.empty() && std::ranges::find(args_.topics, topic.name) == args_.topics.end()) return;
+    const auto found = std::ranges::find(topic.partitions, kNoBroker, &client::Partition::leader);
+    if (found != topic.partitions.end()) report("the backup may have to wait: " + no_leader_text({topic.name, found->index}));
   }
 
   Task<Result<void>> add_sql() {
@@ -137,6 +153,7 @@ class Backup {
     client::GroupAdmin groups(context_.cluster);
     WEIR_CO_TRY(const auto listed, co_await groups.list(context_.patience()));
     for (const client::ListedGroup& group : listed) {
+      if (is_group_of_sink(group.name)) continue;
       const auto offsets = co_await groups.offsets(group.name, context_.patience());
       if (!offsets) co_return fail(offsets.error().within(fmt::format("offsets of group \"{}\"", group.name)));
       if (offsets->empty()) continue;
@@ -149,7 +166,10 @@ class Backup {
 
   void keep_positions_of_topics() {
     for (BackupGroup& group : manifest_.groups) {
-      std::erase_if(group.positions, [&](const BackupPosition& one) { return std::ranges::find(manifest_.topics, one.topic, &BackupTopic::name) == manifest_.topics.end(); });
+      std::erase_if(group.positions, [&](const BackupPosition& one) {
+        const auto topic = std::ranges::find(manifest_.topics, one.topic, &BackupTopic::name);
+        return topic == manifest_.topics.end() || static_cast<size_t>(one.partition) >= topic->partitions.size() || one.offset < 0;
+      });
     }
     std::erase_if(manifest_.groups, [](const BackupGroup& group) { return group.positions.empty(); });
   }
@@ -161,13 +181,17 @@ class Backup {
     for (const client::Partition& one : topic->partitions) kept.replication_factor = std::max(kept.replication_factor, static_cast<int16_t>(one.replicas.size()));
     const auto configs = co_await context_.admin.describe_configs({client::ResourceType::kTopic, topic->name}, context_.patience());
     if (!configs) co_return fail(configs.error().within(fmt::format("configuration of topic \"{}\"", topic->name)));
+    SavedConfigs& inherited = kept.inherited_configs.emplace();
     for (const client::ConfigEntry& one : *configs) {
-      if (one.source == client::ConfigSource::kTopic && one.value) kept.configs.emplace_back(one.name, *one.value);
+      if (one.value) (one.source == client::ConfigSource::kTopic ? kept.configs : inherited).emplace_back(one.name, *one.value);
     }
+    const auto high = co_await context_.admin.list_offsets(topic->name, {}, client::kLatest, context_.patience());
+    if (!high) co_return fail(high.error().within(fmt::format("cannot back up topic \"{}\"", topic->name)));
     WEIR_CO_TRY(const auto ends, co_await context_.admin.list_offsets(topic->name, {}, client::kLatest, context_.patience(), client::Isolation::kReadCommitted));
     WEIR_CO_TRY(const auto starts, co_await context_.admin.list_offsets(topic->name, {}, client::kEarliest, context_.patience(), client::Isolation::kReadCommitted));
     for (size_t i = 0; i < ends.size() && i < starts.size(); ++i) {
       kept.partitions.push_back({.index = ends[i].partition.value(), .start = std::min(starts[i].offset, ends[i].offset).value(), .end = ends[i].offset.value()});
+      if (i < high->size() && ends[i].offset < (*high)[i].offset) unstable_.push_back({{topic->name, ends[i].partition}, ends[i].offset, (*high)[i].offset});
     }
     manifest_.topics.push_back(std::move(kept));
     co_return Result<void>();
@@ -197,9 +221,12 @@ class Backup {
       consumer->assign(key.topic, key.index, {client::Start::Kind::kOffset, one.partition->start});
       open.emplace(key, &one);
     }
-    while (!open.empty()) {
+    StallWatch stall(context_);
+    for (uint64_t last_sum = 0; !open.empty();) {
+      uint64_t sum = 0;  // of the positions, which also advance over aborted records
       for (auto at = open.begin(); at != open.end();) {
         const auto position = consumer->position(at->first.topic, at->first.index);
+        if (position) sum += static_cast<uint64_t>(position->value());
         if (!position || position->value() < at->second->partition->end) {
           ++at;
           continue;
@@ -210,6 +237,8 @@ class Backup {
       }
       show();
       if (open.empty()) break;
+      if (std::exchange(last_sum, sum) != sum) stall.note_progress();
+      else WEIR_CO_CHECK(co_await stall.check(consumer, open.begin()->first, open.begin()->second->partition->end));
       WEIR_CO_TRY(const auto batch, co_await consumer->poll({Deadline::at(context_.env.executor.now() + 200ms), context_.stop}));
       while (const std::optional<client::Gap> gap = consumer->take_gap()) pass(*gap, open);
       if (!batch) continue;
@@ -299,6 +328,7 @@ class Backup {
   runtime::Disk& disk_;
   Manifest manifest_;
   std::vector<std::string> warnings_;
+  std::vector<UnstablePartition> unstable_;
   Progress progress_;
   MonoTime began_;
   bool made_directory_ = false;

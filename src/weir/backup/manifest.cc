@@ -43,7 +43,7 @@ Result<BackupPartition> parse_partition(const JsonValue& from) {
   WEIR_TRY(const int64_t index, whole_of(from, "partition", INT32_MAX));
   to.index = static_cast<int32_t>(index);
   WEIR_TRY(to.file, text_of(from, "file"));
-  if (to.file.starts_with('/') || to.file.find("..") != std::string::npos) return wrong_manifest("a file path points outside the backup");
+  if (to.file.starts_with('/') || ("/" + to.file + "/").contains("/../")) return wrong_manifest("a file path points outside the backup");
   WEIR_TRY(to.start, whole_of(from, "start"));
   WEIR_TRY(to.end, whole_of(from, "end"));
   WEIR_TRY(const int64_t records, whole_of(from, "records"));
@@ -57,17 +57,32 @@ Result<BackupPartition> parse_partition(const JsonValue& from) {
   return to;
 }
 
+Result<SavedConfigs> parse_configs(const JsonValue& topic, std::string_view key, std::string_view name) {
+  const JsonValue* configs = topic.field(key);
+  if (configs == nullptr || configs->kind != JsonValue::Kind::kObject) return wrong_manifest(fmt::format("\"{}\" must be an object", key));
+  SavedConfigs to;
+  for (const JsonField& field : configs->fields) {
+    if (field.value.kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("option \"{}\" of topic {} must be a string", field.name, name));
+    to.emplace_back(field.name, field.value.text);
+  }
+  return to;
+}
+
+std::string configs_text(const SavedConfigs& configs) {
+  std::string text;
+  for (const auto& [name, value] : configs) text += fmt::format("{}{}: {}", text.empty() ? "" : ", ", json_string(name), json_string(value));
+  return "{" + text + "}";
+}
+
 Result<BackupTopic> parse_topic(const JsonValue& from) {
   BackupTopic to;
   WEIR_TRY(to.name, text_of(from, "name"));
   if (const JsonValue* id = from.field("id")) to.id = Uuid::parse(id->text).value_or(Uuid());
   WEIR_TRY(const int64_t replicas, whole_of(from, "replication_factor", INT16_MAX));
   to.replication_factor = static_cast<int16_t>(replicas);
-  const JsonValue* configs = from.field("configs");
-  if (configs == nullptr || configs->kind != JsonValue::Kind::kObject) return wrong_manifest("\"configs\" must be an object");
-  for (const JsonField& field : configs->fields) {
-    if (field.value.kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("option \"{}\" of topic {} must be a string", field.name, to.name));
-    to.configs.emplace_back(field.name, field.value.text);
+  WEIR_TRY(to.configs, parse_configs(from, "configs", to.name));
+  if (from.field("inherited_configs") != nullptr) {
+    WEIR_TRY(to.inherited_configs, parse_configs(from, "inherited_configs", to.name));
   }
   WEIR_TRY(const JsonValue* partitions, list_of(from, "partitions"));
   for (const JsonValue& one : partitions->items) {
@@ -143,9 +158,9 @@ std::string manifest_text(const Manifest& manifest) {
                                 json_string(manifest.cluster), json_string(manifest.made));
   const char* comma = "";
   for (const BackupTopic& topic : manifest.topics) {
-    std::string configs;
-    for (const auto& [name, value] : topic.configs) configs += fmt::format("{}{}: {}", configs.empty() ? "" : ", ", json_string(name), json_string(value));
-    out += fmt::format("{}\n    {{\"name\": {}, \"id\": \"{}\", \"replication_factor\": {}, \"configs\": {{{}}}, \"partitions\": [", std::exchange(comma, ","), json_string(topic.name),
+    std::string configs = configs_text(topic.configs);
+    if (topic.inherited_configs) configs += ", \"inherited_configs\": " + configs_text(*topic.inherited_configs);
+    out += fmt::format("{}\n    {{\"name\": {}, \"id\": \"{}\", \"replication_factor\": {}, \"configs\": {}, \"partitions\": [", std::exchange(comma, ","), json_string(topic.name),
                        topic.id.text(), topic.replication_factor, configs);
     const char* between = "";
     for (const BackupPartition& one : topic.partitions) {

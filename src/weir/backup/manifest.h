@@ -29,12 +29,15 @@ struct BackupPartition {
   uint32_t crc = 0;      // CRC-32C of the file
 };
 
+using SavedConfigs = std::vector<std::pair<std::string, std::string>>;
+
 struct BackupTopic {
   std::string name;
   int16_t replication_factor = 1;
-  std::vector<std::pair<std::string, std::string>> configs;
+  SavedConfigs configs;  // the overrides
   std::vector<BackupPartition> partitions;
   Uuid id = {};  // by which SQL state refers to it; zero in backups of earlier releases
+  std::optional<SavedConfigs> inherited_configs = {};  // all other options; absent in backups of earlier releases
 };
 
 struct BackupPosition {

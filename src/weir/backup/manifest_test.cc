@@ -9,11 +9,14 @@ namespace {
 TEST(BackupManifest, there_and_back) {
   Manifest manifest{"id", "2026-11-28T00:00:00.000Z", {}, {}};
   manifest.topics.push_back({"t\"", 3, {{"a", "b\n"}}, {{.index = 0, .file = "topics/t/0/x.log", .start = 1, .end = 5, .records = 4, .bytes = 99, .crc = 0xabc}}});
+  manifest.topics.push_back({.name = "a..b", .partitions = {{.file = backup_file_name("a..b", 0, 0)}}, .inherited_configs = SavedConfigs{{"c", "d"}}});
   manifest.groups.push_back({"g", {{"t", 0, 4, "m"}}});
   const std::string text = manifest_text(manifest);
   const auto back = parse_manifest(text);
   ASSERT_TRUE(back.has_value()) << back.error().describe();
   EXPECT_EQ(manifest_text(*back), text);
+  EXPECT_FALSE(back->topics[0].inherited_configs);
+  EXPECT_EQ(back->topics[1].inherited_configs, manifest.topics[1].inherited_configs);
   const auto with = [&](std::string_view old, std::string_view fresh) {
     std::string changed = text;
     changed.replace(changed.find(old), old.size(), fresh);

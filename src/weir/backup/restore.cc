@@ -15,10 +15,11 @@
 #include "weir/backup/batch_file.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
+#include "weir/backup/sql_backup.h"
 #include "weir/backup/sql_restore.h"
+#include "weir/backup/target_check.h"
 #include "weir/backup/verify.h"
 #include "weir/base/terminal_text.h"
-#include "weir/client/admin_cluster.h"
 #include "weir/client/admin_groups.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
@@ -43,9 +44,6 @@ constexpr size_t kPartitionsAtOnce = 8;
 constexpr size_t kRequestsAhead = 5;  // under way for a partition: of so many a broker knows whether it has them
 constexpr int kAttemptsMax = 10;      // without any progress
 
-// What would delete records or overwrite their times while they come in is set when all are there.
-constexpr std::string_view kSetAtTheEnd[] = {"cleanup.policy", "retention.ms", "retention.bytes", "message.timestamp.type"};
-
 struct Job {
   const BackupTopic* topic;
   const BackupPartition* partition;
@@ -63,37 +61,49 @@ class Restore {
     WEIR_CO_CHECK(choose_topics());
     WEIR_CO_CHECK(co_await sql_.prepare());
     WEIR_CO_CHECK(co_await check_target());
+    if (const Result<void> checked = co_await check_everything(); !checked) co_return fail(with_nothing_changed(checked.error()));
+    for (const std::string& warning : plan_.warnings) command::report_warning(warning);
     for (const BackupTopic& topic : manifest_.topics) {
       for (const BackupPartition& one : topic.partitions) jobs_.push_back({.topic = &topic, .partition = &one});
     }
     if (args_.dry_run) {
       fmt::print("would restore {}, {}, {}, offsets of {}{}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
                  bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"), sql_summary());
+      report_notes();
       report_sql();
       if (args_.overwrite && !existing_.empty()) fmt::print("would delete first: {}\n", existing_names());
       co_return Result<void>();
     }
-    if (args_.overwrite && !existing_.empty()) WEIR_CO_CHECK(co_await check_backup());
     began_ = context_.env.executor.now();
-    for (const BackupTopic& topic : manifest_.topics) WEIR_CO_CHECK(co_await make_topic(topic));
-    WEIR_CO_TRY(producer_, co_await client::new_producer_identity(context_.cluster, context_.patience()));
-    Result<void> done = co_await write_records();
-    progress_.finish();
+    Result<void> done;
+    for (size_t i = 0; i < manifest_.topics.size() && done; ++i) done = co_await make_topic(manifest_.topics[i]);
     if (!done) {
-      report(fmt::format("the restore is incomplete: {} of {} records were restored\nto continue, run: weir restore {} --resume", count_text(records_),
-                         count_text(manifest_.records()), args_.dir));
+      // --resume would take the topics that were not deleted yet for restored ones.
+      report(fmt::format("the restore is incomplete: not all topics were created\n{}", how_to_continue(args_.overwrite ? "--overwrite" : "--resume")));
       co_return done;
     }
-    for (const BackupTopic& topic : manifest_.topics) WEIR_CO_CHECK(co_await set_options_at_the_end(topic));
-    WEIR_CO_CHECK(co_await set_positions());
+    done = co_await write_records();
+    progress_.finish();
+    if (!done) {
+      report(fmt::format("the restore is incomplete: {} of {} records were restored\n{}", count_text(records_), count_text(manifest_.records()),
+                         how_to_continue("--resume")));
+      co_return done;
+    }
+    for (size_t i = 0; i < manifest_.topics.size() && done; ++i) done = co_await set_options_at_the_end(manifest_.topics[i]);
+    if (done) done = co_await set_positions();
+    if (!done) {
+      report(fmt::format("the restore is incomplete: the records were restored, but not all options and offsets\n{}", how_to_continue("--resume")));
+      co_return done;
+    }
     OffsetMaps offsets;
     for (const Job& job : jobs_) offsets[{job.topic->name, job.partition->index}] = job.map;
     done = co_await sql_.restore(std::move(offsets));
     if (!done) {
-      report(fmt::format("the restore is incomplete: the topics were restored, but not the SQL objects\nto continue, run: weir restore {} --resume", args_.dir));
+      report(fmt::format("the restore is incomplete: the topics were restored, but not the SQL objects\n{}", how_to_continue("--resume")));
       co_return done;
     }
     report_restored();
+    report_notes();
     report_sql();
     co_return Result<void>();
   }
@@ -109,7 +119,7 @@ class Restore {
     const auto is_chosen = [&](const std::string& name) { return args_.topics.empty() || std::ranges::find(args_.topics, name) != args_.topics.end(); };
     std::erase_if(manifest_.topics, [&](const BackupTopic& topic) { return !is_chosen(topic.name); });
     for (BackupGroup& group : manifest_.groups) std::erase_if(group.positions, [&](const BackupPosition& one) { return !is_chosen(one.topic); });
-    std::erase_if(manifest_.groups, [&](const BackupGroup& group) { return group.positions.empty() || args_.no_groups; });
+    std::erase_if(manifest_.groups, [&](const BackupGroup& group) { return group.positions.empty() || args_.no_groups || is_group_of_sink(group.name); });
     return {};
   }
 
@@ -136,30 +146,64 @@ class Restore {
     return names;
   }
 
-  // What is there is deleted for it: it must be whole.
-  Task<Result<void>> check_backup() {
-    const VerifyReport found = co_await verify_topics(context_.env, args_.dir, manifest_, progress_);
+  // All that can be known to fail, before a topic is deleted or created.
+  Task<Result<void>> check_everything() {
+    const VerifyReport found = co_await verify_topics(context_.env, args_.dir, manifest_, progress_, context_.stop);
     progress_.finish();
-    if (found.findings.empty()) co_return Result<void>();
-    co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt; nothing was changed\n{}\nweir backup --verify {} lists all problems",
-                                                           found.findings.front(), args_.dir));
+    if (context_.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    if (!found.findings.empty()) {
+      co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt\n{}\nweir backup --verify {} lists all problems", found.findings.front(), args_.dir));
+    }
+    WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_}));
+    for (const BackupTopic& topic : manifest_.topics) {
+      if (args_.resume && existing_.contains(topic.name)) WEIR_CO_CHECK(co_await check_resumable(topic));
+    }
+    WEIR_CO_TRY(producer_, co_await client::new_producer_identity(context_.cluster, context_.patience()));
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> check_resumable(const BackupTopic& topic) {
+    WEIR_CO_TRY(const auto ends, co_await context_.admin.list_offsets(topic.name, {}, client::kLatest, context_.patience()));
+    for (size_t i = 0; i < ends.size() && i < topic.partitions.size(); ++i) {
+      const auto end = static_cast<uint64_t>(ends[i].offset.value());
+      if (end < topic.partitions[i].records) incomplete_.insert(topic.name);
+      if (end <= topic.partitions[i].records || topic.partitions[i].file.empty()) continue;
+      co_return fail(ErrorCode::kInvalidRequest, fmt::format("cannot resume: {}-{} ends at offset {} in the cluster and at {} in the backup\n"
+                                                             "use --overwrite to start over", topic.name, i, end, topic.partitions[i].records));
+    }
+    co_return Result<void>();
+  }
+
+  static Error with_nothing_changed(const Error& error) {
+    if (error.code() == ErrorCode::kCancelled) return error;
+    std::string message = error.message().empty() ? error.describe() : error.message();
+    message.insert(std::min(message.find('\n'), message.size()), "; nothing was changed");
+    return Error(error.code(), std::move(message));
+  }
+
+  std::string how_to_continue(std::string_view mode) const {
+    const bool has_options = !args_.topics.empty() || !args_.configs.empty() || args_.replicas || args_.no_groups || args_.no_sql || args_.no_pause;
+    return fmt::format("to continue, run{}: weir restore {} {}", has_options ? " with the same options" : "", args_.dir, mode);
+  }
+
+  Task<Result<void>> set_options(std::string topic, TopicConfigs previous, TopicConfigs overrides) {
+    const Result<void> done = co_await replace_overrides(&context_, topic, std::move(previous), std::move(overrides), false);
+    if (!done) co_return fail(done.error().within(fmt::format("configuration of topic \"{}\"", topic)));
+    co_return Result<void>();
   }
 
   Task<Result<void>> make_topic(const BackupTopic& topic) {
+    const TopicPlan& plan = plan_.topics.at(topic.name);
     const auto existing = existing_.find(topic.name);
     const bool exists = existing != existing_.end();
-    if (exists && args_.resume) co_return Result<void>();
-    if (exists) WEIR_CO_CHECK(co_await context_.admin.delete_topic(topic.name, context_.patience()));
-    client::NewTopic wanted{.name = topic.name, .partitions = static_cast<int32_t>(topic.partitions.size())};
-    // Brokers that are down count, if the cluster can list them.
-    client::ClusterAdmin admin(context_.cluster);
-    const auto registered = co_await admin.brokers(context_.patience());
-    const auto brokers = static_cast<int16_t>(registered ? registered->size() : context_.cluster.brokers().size());
-    wanted.replication_factor = args_.replicas.value_or(std::min(topic.replication_factor, brokers));
-    wanted.configs = {{"retention.ms", "-1"}, {"retention.bytes", "-1"}};
-    for (const auto& pair : topic.configs) {
-      if (std::ranges::find(kSetAtTheEnd, pair.first) == std::end(kSetAtTheEnd)) wanted.configs.push_back(pair);
+    if (exists && args_.resume) {
+      // An earlier release may have begun the restore, with other options.
+      if (incomplete_.contains(topic.name)) co_return co_await set_options(topic.name, plan.restored, plan.loading);
+      co_return Result<void>();
     }
+    if (exists) WEIR_CO_CHECK(co_await context_.admin.delete_topic(topic.name, context_.patience()));
+    const client::NewTopic wanted{.name = topic.name, .partitions = static_cast<int32_t>(topic.partitions.size()), .replication_factor = plan.replicas,
+                                  .configs = {plan.loading.begin(), plan.loading.end()}};
     const client::Patience patience = context_.patience();
     for (int attempt = 0;; ++attempt) {
       const auto made = co_await context_.admin.create_topic(wanted, false, patience);
@@ -167,7 +211,11 @@ class Restore {
       if (made.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(made.error().within(fmt::format("topic \"{}\"", topic.name)));
       // The one that was deleted a moment ago is still in the way; or this is ours, and the answer that said so was lost.
       WEIR_CO_TRY(const auto found, co_await context_.cluster.refresh({topic.name}, patience));
-      if (!found.empty() && (!exists || found.front()->id != existing->second)) break;
+      if (!found.empty() && (!exists || found.front()->id != existing->second)) {
+        // Or a client has created it automatically, with the defaults.
+        if (found.front()->partitions.size() == topic.partitions.size()) co_return co_await set_options(topic.name, {}, plan.loading);
+        co_return fail(ErrorCode::kAlreadyExists, fmt::format("another client has created topic \"{}\"; stop its producers and consumers", topic.name));
+      }
       WEIR_CO_CHECK(co_await context_.cluster.back_off(attempt, made.error(), patience));
     }
     co_return Result<void>();
@@ -301,16 +349,8 @@ class Restore {
   }
 
   Task<Result<void>> set_options_at_the_end(const BackupTopic& topic) {
-    std::vector<client::ConfigChange> changes;
-    for (const std::string_view name : kSetAtTheEnd) {
-      const auto found = std::ranges::find(topic.configs, name, [](const auto& pair) { return std::string_view(pair.first); });
-      const bool was_set = name == "retention.ms" || name == "retention.bytes";
-      if (found != topic.configs.end()) changes.push_back({std::string(name), found->second});
-      else if (was_set) changes.push_back({std::string(name), std::nullopt});
-    }
-    const auto done = co_await context_.admin.alter_configs({client::ResourceType::kTopic, topic.name}, std::move(changes), context_.patience());
-    if (!done) co_return fail(done.error().within(fmt::format("configuration of topic \"{}\"", topic.name)));
-    co_return Result<void>();
+    const TopicPlan& plan = plan_.topics.at(topic.name);
+    co_return co_await set_options(topic.name, plan.loading, plan.restored);
   }
 
   int64_t translated(const BackupPosition& position) const {
@@ -335,6 +375,11 @@ class Restore {
 
   std::string sql_summary() const { return sql_.objects() == 0 ? "" : ", " + counted(sql_.objects(), "SQL object"); }
 
+  void report_notes() const {
+    if (args_.cluster.json) return;
+    for (const std::string& note : plan_.notes) fmt::print("{}\n", escape_controls(note));
+  }
+
   void report_sql() const {
     if (!sql_.paused().empty() && !args_.cluster.json) {
       fmt::print("objects that send messages or use other systems are restored paused, because the original cluster may still run them;\n"
@@ -350,10 +395,12 @@ class Restore {
     size_t moved = 0;
     for (const Job& job : jobs_) moved += job.map.is_identity() ? 0 : 1;
     if (args_.cluster.json) {
+      std::vector<std::string> warnings = plan_.warnings;
+      warnings.insert(warnings.end(), sql_.warnings().begin(), sql_.warnings().end());
       fmt::print("{{\"restored\":{},\"topics\":{},\"records\":{},\"groups\":{},\"partitions_with_moved_offsets\":{},\"seconds\":{:.2f},"
-                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{}}}\n", json_string(args_.dir),
+                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{}}}\n", json_string(args_.dir),
                  manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9, sql_.objects(),
-                 codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(sql_.warnings()).take());
+                 codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(warnings).take(), codec::JsonWriter().array(plan_.notes).take());
       return;
     }
     fmt::print("restored {}, {}, offsets of {}{}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
@@ -370,6 +417,8 @@ class Restore {
   Manifest manifest_;
   SqlRestore sql_{context_, args_, manifest_};
   std::map<std::string, Uuid> existing_;  // topics of the backup that were there already
+  std::set<std::string> incomplete_;      // those of them that lack records, with --resume
+  RestorePlan plan_;
   std::vector<Job> jobs_;
   size_t next_job_ = 0;
   client::ProducerIdentity producer_;

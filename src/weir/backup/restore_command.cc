@@ -21,7 +21,8 @@ usage: weir restore DIR [options]
   --no-sql                    omit the SQL objects and their state
   --no-pause                  start all SQL objects at once; use it only if the original cluster no longer runs
   --replicas N                replication factor (default: as in the backup, limited to the number of brokers)
-  --dry-run                   show what would be restored
+  --config KEY=VALUE          set an option of every restored topic, such as retention.ms=-1; repeatable
+  --dry-run                   make all checks, and show what would be restored
   --resume                    resume an interrupted restore
   --overwrite                 delete existing topics with the same names first
 
@@ -33,6 +34,9 @@ usage: weir restore DIR [options]
 By default, if any of the topics exists, nothing is changed. Timestamps, headers and compression are preserved.
 Offsets are preserved if the log started at 0 and had no gaps. Otherwise records are renumbered from 0, and committed
 offsets are adjusted so that each group resumes at the same record.
+
+The backup and the cluster are checked before anything is changed. Topics keep their retention, cleanup policy and
+limits, even if these were defaults of the original brokers. Options that the cluster rejects are skipped with a warning.
 
 SQL objects continue from their state. The cluster must have none yet, and only a super user can restore them. Alerts
 that send messages, and sources and sinks with a connector, are restored paused, because the original cluster may still
@@ -52,6 +56,7 @@ std::function<int()> declare_restore(OptionList& options) {
   const Option no_sql = options.flag("--no-sql", args->no_sql);
   options.flag("--no-pause", args->no_pause).excludes(no_sql);
   options.number("--replicas", args->replicas, 1, 32'767);
+  options.texts("--config", args->configs);
   const Option resume = options.flag("--resume", args->resume);
   options.flag("--overwrite", args->overwrite).excludes(resume);
   options.flag("--dry-run", args->dry_run);

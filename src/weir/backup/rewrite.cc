@@ -48,11 +48,15 @@ int64_t OffsetMap::to_new(int64_t old_offset) const {
   return run.new_first + std::min(old_offset - run.old_first, run.count);
 }
 
-Result<Rewritten> rewrite_batch(const record::BatchView& batch, int64_t first, int64_t next_new, client::ProducerIdentity producer,
-                                codec::Codecs& codecs, OffsetMap& map) {
+bool needs_rebuilding(const record::BatchView& batch, int64_t first) {
   const bool is_dense = batch.record_count() == batch.last_offset_delta() + 1;
   const bool is_create_time = batch.timestamp_type() == record::TimestampType::kCreateTime && !batch.has_delete_horizon();
-  if (is_dense && is_create_time && batch.base_offset().value() >= first) {
+  return !is_dense || !is_create_time || batch.base_offset().value() < first;
+}
+
+Result<Rewritten> rewrite_batch(const record::BatchView& batch, int64_t first, int64_t next_new, client::ProducerIdentity producer,
+                                codec::Codecs& codecs, OffsetMap& map) {
+  if (!needs_rebuilding(batch, first)) {
     map.add(batch.base_offset().value(), next_new, batch.record_count());
     return Rewritten{copy_for(batch, producer, sequence_at(next_new)), batch.record_count()};
   }

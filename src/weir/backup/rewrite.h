@@ -38,6 +38,9 @@ struct Rewritten {
   int32_t records = 0;
 };
 
+// Whether rewrite_batch() builds the batch again, which can change its size.
+bool needs_rebuilding(const record::BatchView& batch, int64_t first);
+
 // `first`: records below it are left out. `next_new` is the offset that the first record gets; what becomes of which goes to
 // `map`. Errors: kCorruptMessage and those of building.
 Result<Rewritten> rewrite_batch(const record::BatchView& batch, int64_t first, int64_t next_new, client::ProducerIdentity producer,

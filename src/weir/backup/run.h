@@ -34,6 +34,7 @@ struct RestoreArgs {
   bool resume = false;
   bool dry_run = false;
   std::optional<int16_t> replicas;
+  std::vector<std::string> configs;  // KEY=VALUE, for every topic
 };
 
 // Writes `args.dir`. Errors: kAlreadyExists (the directory is not empty), and those of cluster and disk. After an error nothing
@@ -42,8 +43,8 @@ Task<Result<void>> run_backup(ClientContext& context, BackupArgs args);
 // Reads a backup and says what is in it, or what is wrong with it. Returns the exit code.
 int verify_backup(const BackupArgs& args);
 
-// Errors: kAlreadyExists (nothing was changed), kInvalidRequest (somebody else writes to a topic), those of read_manifest, and
-// those of the cluster. After an error of the last kind --resume goes on with what is there.
+// Errors before anything is changed: kAlreadyExists, kCorruptMessage, and those of read_manifest() and plan_restore(). Later:
+// kInvalidRequest if another producer writes to a topic, and those of the cluster, after which --resume continues.
 Task<Result<void>> run_restore(ClientContext& context, RestoreArgs args);
 
 }  // namespace weir::backup

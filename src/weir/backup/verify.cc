@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/backup/batch_file.h"
+#include "weir/backup/rewrite.h"
 #include "weir/backup/sql_backup.h"
 #include "weir/base/text_file.h"
 #include "weir/record/record.h"
@@ -18,8 +19,19 @@ namespace {
 constexpr uint64_t kManifestBytesMax = 1 << 30;
 constexpr size_t kUnpackedMax = 512 << 20;
 
+// An upper bound for the size in which a restore sends the batch. Only a large one is built to find out.
+Result<uint64_t> restored_batch_bytes(const record::BatchView& batch, size_t unpacked_bytes, int64_t first, codec::Codecs& codecs) {
+  constexpr size_t kEstimatedBytesMax = 16 << 10;
+  if (!needs_rebuilding(batch, first)) return batch.size_bytes();
+  // The timestamp delta of a 7-byte record can grow by 9 bytes, and a codec adds its framing.
+  if (unpacked_bytes <= kEstimatedBytesMax) return 3 * unpacked_bytes + 1024;
+  OffsetMap unused;
+  WEIR_TRY(const Rewritten rewritten, rewrite_batch(batch, first, 0, {ProducerId(0), ProducerEpoch(0)}, codecs, unused));
+  return rewritten.bytes.size();
+}
+
 // What is wrong with the file of a partition; nothing when it is whole.
-Task<std::string> look_at_partition(runtime::Disk& disk, std::string dir, BackupPartition partition) {
+Task<std::string> look_at_partition(runtime::Disk& disk, std::string dir, BackupPartition partition, RecordSummary* summary, runtime::StopToken stop) {
   if (partition.file.empty()) co_return partition.records == 0 ? "" : "has records but no file";
   auto file = co_await BatchFile::open(disk, fmt::format("{}/{}", dir, partition.file));
   if (!file) co_return file.error().message();
@@ -28,11 +40,15 @@ Task<std::string> look_at_partition(runtime::Disk& disk, std::string dir, Backup
   uint64_t count = 0;
   int64_t next = partition.start;
   for (;;) {
+    if (stop.stop_requested()) co_return "";
     const auto batch = co_await file->next();
     if (!batch) co_return batch.error().message();
     if (!*batch) break;
     auto records = record::Records::open(**batch, codecs, kUnpackedMax, scratch);
     if (!records) co_return records.error().message();
+    const Result<uint64_t> bytes = restored_batch_bytes(**batch, records->body().size(), partition.start, codecs);
+    if (!bytes) co_return bytes.error().message();
+    summary->batch_bytes_max = std::max(summary->batch_bytes_max, *bytes);
     for (;;) {
       const auto one = records->next();
       if (!one) co_return one.error().message();
@@ -41,6 +57,8 @@ Task<std::string> look_at_partition(runtime::Disk& disk, std::string dir, Backup
       if ((*one)->offset.value() < next) co_return fmt::format("offset {} is out of order after offset {}", (*one)->offset, next - 1);
       next = (*one)->offset.value() + 1;
       ++count;
+      if (!(*one)->key) ++summary->without_key;
+      if ((*one)->timestamp >= 0) summary->oldest_timestamp = std::min<int64_t>(summary->oldest_timestamp, (*one)->timestamp);
     }
   }
   if (file->position() != partition.bytes) co_return fmt::format("has {} bytes, but backup.json records {}", file->position(), partition.bytes);
@@ -64,14 +82,15 @@ Task<Result<Manifest>> read_manifest(runtime::Disk& disk, std::string dir) {
   co_return parse_manifest(manifest);
 }
 
-Task<VerifyReport> verify_topics(runtime::Environment& env, std::string dir, const Manifest& manifest, Progress& progress) {
+Task<VerifyReport> verify_topics(runtime::Environment& env, std::string dir, const Manifest& manifest, Progress& progress, runtime::StopToken stop) {
   VerifyReport report;
   report.topics = manifest.topics.size();
   const uint64_t total = manifest.bytes();
   const MonoTime began = env.executor.now();
   for (const BackupTopic& topic : manifest.topics) {
+    RecordSummary& summary = report.summaries[topic.name];
     for (const BackupPartition& partition : topic.partitions) {
-      const std::string finding = co_await look_at_partition(env.disk, dir, partition);
+      const std::string finding = co_await look_at_partition(env.disk, dir, partition, &summary, stop);
       if (!finding.empty()) report.findings.push_back(fmt::format("{}-{}: {}", topic.name, partition.index, finding));
       report.records += partition.records;
       report.bytes += partition.bytes;

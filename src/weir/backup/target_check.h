@@ -1,0 +1,36 @@
+// Checks that a cluster can take the topics and groups of a backup, without changing either.
+//
+// What the cluster does not reveal to the user, such as the options and disks of its brokers, is not checked.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "weir/backup/run.h"
+#include "weir/backup/topic_plan.h"
+
+namespace weir::backup {
+
+struct RestorePlan {
+  std::map<std::string, TopicPlan> topics;
+  std::vector<std::string> notes;
+  std::vector<std::string> warnings;
+};
+
+struct RestoreInput {
+  const RestoreArgs& args;
+  const Manifest& manifest;
+  const std::map<std::string, RecordSummary>& records;  // by topic
+  const std::map<std::string, Uuid>& existing;          // the topics of the backup that the cluster has
+};
+
+// Errors: kInvalidArgument for a malformed --config; kPermissionDenied; kNonEmptyGroup; the error with which the cluster would
+// reject a part of the restore.
+Task<Result<RestorePlan>> plan_restore(ClientContext* context, RestoreInput input);
+
+// Sets `overrides`, and removes those of `previous` that it lacks. Retries if a connection fails.
+Task<Result<void>> replace_overrides(ClientContext* context, std::string topic, TopicConfigs previous, TopicConfigs overrides,
+                                     bool validate_only);
+
+}  // namespace weir::backup
