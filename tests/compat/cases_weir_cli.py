@@ -80,7 +80,15 @@ def weir_cli_backup_and_restore(t):
     t.run([weir_program(), "backup", "--verify", folder])
     assert t.weir("restore", folder, check=False).returncode == 1      # the topic is there
     assert records(t, name) == before
-    t.weir("restore", folder, "--overwrite")
+    with open(os.path.join(folder, "backup.json"), "r+") as file:
+        manifest = json.load(file)
+        manifest["topics"][0]["configs"] |= {"message.format.version": "3.0-IV1", "remote.storage.enable": "true"}
+        manifest["topics"][0]["inherited_configs"]["retention.ms"] = "123456789000"
+        file.seek(0)
+        json.dump(manifest, file, indent=2)
+    restored = json.loads(t.weir("restore", folder, "--overwrite", "--json").out)
+    assert len(restored["warnings"]) == 2 and len(restored["notes"]) == 1, restored
+    assert json.loads(t.weir("config", "get", "topic", name, "retention.ms", "--json").out)["value"] == "123456789000"
     after = records(t, name)
     moved = [(partition, offset - (10 if partition == 0 else 0), *rest) for partition, offset, *rest in before]
     assert [tuple(one) for one in after] == moved, (len(before), len(after))

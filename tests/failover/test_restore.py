@@ -51,7 +51,8 @@ def config_words(configs):
 
 def produce(node, topic, records, *options):
     command = [node.weir, "produce", topic, "--input", "json", "--bootstrap-server", node.bootstrap, *options]
-    done = subprocess.run(command, input="\n".join(map(json.dumps, records)), text=True, capture_output=True, env=node.environment)
+    lines = "\n".join(map(json.dumps, records))
+    done = subprocess.run(command, input=lines, text=True, capture_output=True, env=node.environment)
     if done.returncode != 0:
         raise Failure(done.stderr)
 
@@ -111,8 +112,8 @@ class Restore(ClusterTest):
         for batch in range(3):
             sizes = [rng.choice([5, 5, 300, 30_000]) for _ in range(8)] + [600_000] * (rng.random() < 0.3)
             records = [
-                {"key": rng.choice([None, "a", "b"]), "value": rng.randbytes(size).hex(), "timestamp": days_ago(rng.randint(-3, 30))}
-                for size in sizes
+                {"key": rng.choice([None, "a", "b"]), "value": rng.randbytes(n).hex(), "timestamp": days_ago(rng.randint(-3, 30))}
+                for n in sizes
             ]
             transaction = ["--transactional-id", f"{topic}-{batch}"] * (rng.random() < 0.3)
             produce(node, topic, records, "--compression", rng.choice(["none", *CODECS]), *transaction)
