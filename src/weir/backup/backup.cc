@@ -54,7 +54,7 @@ class Backup {
   Backup(ClientContext& context, BackupArgs args) : context_(context), args_(std::move(args)), disk_(context.env.disk) {}
 
   Task<Result<void>> run() {
-    WEIR_CO_CHECK(co_await prepare_directory());
+    if (const Result<void> prepared = co_await prepare_directory(); !prepared) co_return fail(with_disk_hint(prepared.error()));
     Result<void> done = co_await copy();
     progress_.finish();
     if (!done) {
@@ -66,7 +66,7 @@ class Backup {
         const auto left = co_await disk_.list(args_.dir);
         if (left && left->empty()) (void)co_await disk_.remove_all(args_.dir);
       }
-      co_return done;
+      co_return fail(with_disk_hint(done.error()));
     }
     report_done();
     co_return done;
@@ -74,6 +74,14 @@ class Backup {
 
  private:
   std::string path(std::string_view name) const { return fmt::format("{}/{}", args_.dir, name); }
+
+  // The general hints for these errors name --data-dir.
+  static Error with_disk_hint(const Error& error) {
+    const bool is_full = error.code() == ErrorCode::kNoSpace;
+    if (!is_full && error.code() != ErrorCode::kPermissionDenied) return error;
+    return Error(error.code(), fmt::format("{}\n{}, or choose another directory with --to", error.message(),
+                                           is_full ? "free some space on that disk" : "change the directory's permissions"));
+  }
 
   Task<Result<void>> prepare_directory() {
     const Result<runtime::DirEntry> there = co_await disk_.stat(args_.dir);

@@ -22,6 +22,7 @@ using runtime::Task;
 namespace {
 
 constexpr Duration kSettledCatalogTimeMax = 15s;
+constexpr Duration kExportReportDelay = 10s;
 constexpr size_t kLogWriteBytes = size_t{1} << 20;
 
 class SqlReader {
@@ -148,7 +149,12 @@ class SqlReader {
     std::vector<chain::NewFrame> frames(1, {.parts = {as_bytes(request)}, .begins_cycle = true, .completes_cycle = true});
     WEIR_CO_CHECK(co_await log_->append(std::move(frames), context_.patience()));
     for (;;) {
-      WEIR_CO_TRY(const std::optional<chain::Frame> frame, co_await log_->read(context_.patience()));
+      const client::Patience soon{Deadline::at(context_.env.executor.now() + kExportReportDelay), context_.stop};
+      WEIR_CO_TRY(std::optional<chain::Frame> frame, co_await log_->read(soon));
+      if (!frame) {
+        command::report("waiting for the node's SQL process to respond\nuse --no-sql to omit the SQL objects");
+        WEIR_CO_TRY(frame, co_await log_->read(context_.patience()));
+      }
       if (!frame || frame->body.size() == 0)
         co_return fail(ErrorCode::kDeadlineExceeded, "the node's SQL process has not responded; see the node's log");
       const std::string_view tagged = as_text(frame->body.view());
