@@ -102,14 +102,16 @@ Task<Result<streams::RegisteredSchema>> RegistryClient::fetch(const streams::Reg
     co_return fail(ErrorCode::kUnavailable, fmt::format("the response of {} has no schema", registry_name(*registry)));
   WEIR_CO_TRY(const registry::SchemaSource source, registry::read_source(reply));
   std::vector<schema::Reference> references;
+  size_t bytes = 0;
   for (std::vector<registry::SchemaReference> open = source.references;
-       !open.empty() && references.size() <= schema::kReferencesMax;) {
+       !open.empty() && references.size() <= schema::kReferencesMax && bytes <= schema::kReferenceBytesMax;) {
     const registry::SchemaReference next = std::move(open.back());
     open.pop_back();
     if (std::ranges::find(references, next.name, &schema::Reference::name) != references.end()) continue;
     std::string version = fmt::format("{}/{}?deleted=true", subject_versions_path(next.subject), next.version);
     WEIR_CO_TRY(const codec::JsonValue referenced, co_await call(registry, std::move(version), "", patience));
     WEIR_CO_TRY(registry::SchemaSource part, registry::read_source(referenced));
+    bytes += part.text.size();
     references.push_back({next.name, std::move(part.text)});
     open.insert(open.end(), part.references.begin(), part.references.end());
   }

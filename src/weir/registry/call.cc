@@ -9,6 +9,7 @@
 #include "weir/base/text.h"
 #include "weir/http/text.h"
 #include "weir/registry/operations.h"
+#include "weir/schema/expanded_size.h"
 
 namespace weir::registry {
 namespace {
@@ -160,6 +161,10 @@ ApiResult<void> parse_body(const http::Request& request, Call& call) {
   if (!is_one_of(type, {"application/vnd.schemaregistry.v1+json", "application/vnd.schemaregistry+json", "application/json",
                         "application/octet-stream"}))
     return reject(ApiCode::kUnsupportedMediaType, fmt::format("unsupported content type \"{}\"; use application/json", type));
+  // The parsed body is kept while the request waits for the topic. A reference takes four values.
+  constexpr size_t kBodyValuesMax = 10'000;
+  if (schema::count_json_values(request.body) > kBodyValuesMax)
+    return reject(ApiCode::kUnprocessable, fmt::format("the body exceeds the limit of {} JSON values", kBodyValuesMax));
   Result<codec::JsonValue> body = codec::parse_json(request.body);
   if (!body) return reject(ApiCode::kBadRequest, "invalid JSON: " + body.error().message());
   if (body->kind != codec::JsonValue::Kind::kObject) return reject(ApiCode::kBadRequest, "the body must be a JSON object");

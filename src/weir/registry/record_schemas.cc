@@ -3,6 +3,9 @@
 #include <set>
 #include <utility>
 
+#include "weir/schema/expanded_size.h"
+#include "weir/schema/limits.h"
+
 namespace weir::registry {
 namespace {
 
@@ -25,8 +28,15 @@ runtime::Task<RecordSchemas> RecordSchemas::find(SchemaReader* reader, std::span
                                                  client::Patience patience) {
   RecordSchemas found;
   const std::set<int32_t> ids = schema_ids_of_records(records);
+  size_t bytes = 0;
   for (const int32_t id : ids) {
+    if (bytes > schema::kExpandedBytesMax) {
+      found.schemas_.emplace(
+          id, fail(ErrorCode::kInvalidArgument, "the schemas of this record's batch are too large to load together"));
+      continue;
+    }
     auto schema = co_await reader->by_id(id, patience);
+    if (schema) bytes += schema::expanded_bytes_of(**schema);
     const bool is_read =
         schema || schema.error().code() == ErrorCode::kNotFound || schema.error().code() == ErrorCode::kInvalidArgument;
     if (!is_read) found.read_error_ = schema.error();

@@ -1,12 +1,12 @@
 // The operations that take a schema: registration, lookup and the compatibility test.
 #include <algorithm>
-#include <set>
 
 #include <fmt/format.h>
 
 #include "weir/codec/nested_json.h"
 #include "weir/registry/operations.h"
 #include "weir/schema/avro/avro_schema.h"
+#include "weir/schema/expanded_size.h"
 #include "weir/schema/limits.h"
 
 namespace weir::registry {
@@ -110,21 +110,13 @@ ApiResult<void> check_field_defaults(const schema::AvroSchema& model, uint32_t i
 }
 
 // Parsing accepts invalid Avro defaults, because copied and imported schemas have them. A new schema must not define one.
-ApiResult<void> check_new_schema(const Subjects& subjects, const SchemaSource& source) {
-  if (source.type != schema::SchemaType::kAvro) return {};
-  std::vector<SchemaReference> pending = source.references;
-  std::vector<schema::Reference> references;
-  std::set<std::string> names;
-  for (size_t i = 0; i < pending.size(); ++i) {
-    const SubjectVersion* const target = subjects.find(pending[i].subject, pending[i].version);
-    if (target == nullptr || !names.insert(pending[i].name).second) continue;
-    references.push_back({pending[i].name, target->source.text});
-    pending.insert(pending.end(), target->source.references.begin(), target->source.references.end());
-  }
-  const Result<schema::AvroSchema> model = schema::parse_avro(source.text, references);
-  const Result<codec::JsonValue> json = codec::parse_nested_json(source.text, schema::kJsonDepthMax);
-  if (!model || !json)
-    return reject(ApiCode::kInvalidSchema, "Invalid schema: " + (model ? json.error() : model.error()).message());
+ApiResult<void> check_new_schema(const Candidate& candidate) {
+  if (const Result<void> size = schema::check_new_expanded_size(*candidate.parsed); !size)
+    return reject(ApiCode::kInvalidSchema, "Invalid schema: " + size.error().message());
+  const schema::AvroSchema* const model = candidate.parsed->avro();
+  if (model == nullptr) return {};
+  const Result<codec::JsonValue> json = codec::parse_nested_json(candidate.source.text, schema::kJsonDepthMax);
+  if (!json) return reject(ApiCode::kInvalidSchema, "Invalid schema: " + json.error().message());
   return check_field_defaults(*model, model->root, *json);
 }
 
@@ -195,7 +187,7 @@ ApiResult<Reply> register_schema(const Subjects& subjects, const Call& call) {
     return reject(ApiCode::kNotPermitted,
                   fmt::format("subject \"{}\" has a rule set, which a new version cannot inherit", call.subject));
 
-  WEIR_CHECK(check_new_schema(subjects, candidate.source));
+  WEIR_CHECK(check_new_schema(candidate));
   const std::string level = subjects.config(call.subject).level;
   const std::vector<std::string> reasons = conflicts_with(subjects, candidate, live, level);
   if (!reasons.empty()) {
@@ -227,7 +219,7 @@ ApiResult<Reply> test_compatibility(const Subjects& subjects, const Call& call) 
   }
   WEIR_TRY(const Candidate candidate, candidate_of(subjects, call, false));
   if (find_same(subjects, candidate, without_deleted(subjects.versions(call.subject))) == nullptr)
-    WEIR_CHECK(check_new_schema(subjects, candidate.source));
+    WEIR_CHECK(check_new_schema(candidate));
   const std::vector<std::string> reasons = conflicts_with(subjects, candidate, earlier, subjects.config(call.subject).level);
   codec::JsonWriter json;
   json.begin_object().field("is_compatible", reasons.empty());

@@ -8,6 +8,8 @@
 
 #include "weir/registry/topic_reader.h"
 #include "weir/runtime/semaphore.h"
+#include "weir/schema/expanded_size.h"
+#include "weir/schema/limits.h"
 
 namespace weir::registry {
 namespace {
@@ -26,6 +28,7 @@ struct SchemaReader::State {
   TopicReader reader;
   runtime::Semaphore lock{1};
   std::map<int32_t, Result<SchemaPtr>> parsed;
+  size_t parsed_bytes = 0;    // their expanded size
   std::set<int32_t> unknown;  // IDs that caused a read
   MonoTime unknown_until;
   std::optional<Error> topic_error;
@@ -63,7 +66,13 @@ Task<Result<SchemaPtr>> SchemaReader::by_id(int32_t id, client::Patience patienc
   }
   const VersionList versions = subjects.with_id(id);
   if (versions.empty()) co_return fail(ErrorCode::kNotFound, fmt::format("schema {} does not exist", id));
-  co_return state.parsed.emplace(id, subjects.parse(versions.front()->source)).first->second;
+  if (state.parsed_bytes > schema::kExpandedBytesMax) {
+    state.parsed.clear();
+    state.parsed_bytes = 0;
+  }
+  const Result<SchemaPtr>& parsed = state.parsed.emplace(id, subjects.parse(versions.front()->source)).first->second;
+  if (parsed) state.parsed_bytes += schema::expanded_bytes_of(**parsed);
+  co_return parsed;
 }
 
 }  // namespace weir::registry

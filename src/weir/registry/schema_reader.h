@@ -19,7 +19,7 @@ class SchemaReader {
   explicit SchemaReader(client::Cluster& cluster);
   ~SchemaReader();
 
-  // A schema is cached for the life of the reader, and an error for a second (five if the topic is missing).
+  // Schemas are cached up to schema::kExpandedBytesMax, and an error for a second (five if the topic is missing).
   // Errors: kNotFound; kInvalidArgument if the stored schema cannot be parsed; kTopicAuthorizationFailed; those of Cluster.
   runtime::Task<Result<std::shared_ptr<const schema::Schema>>> by_id(int32_t id, client::Patience patience);
 

@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/schema/limits.h"
+#include "weir/schema/value_text.h"
+
 namespace weir::registry {
 
 Result<void> Subjects::apply(const SchemasRecord& record) {
@@ -140,6 +143,7 @@ Result<SchemaPtr> Subjects::parse(const SchemaSource& source) const {
   std::vector<const SchemaSource*> pending{&source};
   std::vector<schema::Reference> references;
   std::set<std::string_view> names;
+  size_t bytes = 0;
   for (size_t next = 0; next < pending.size(); ++next) {
     const SchemaSource& referrer = *pending[next];
     for (const SchemaReference& one : referrer.references) {
@@ -152,6 +156,9 @@ Result<SchemaPtr> Subjects::parse(const SchemaSource& source) const {
                     fmt::format("version {} of the referenced subject \"{}\" {}", one.version, one.subject,
                                 target == nullptr ? "does not exist" : "has another schema type"));
       }
+      // Many names can refer to one schema.
+      bytes += target->source.text.size();
+      if (bytes > schema::kReferenceBytesMax) return schema::references_too_large();
       references.push_back({one.name, target->source.text});
       pending.push_back(&target->source);
     }

@@ -5,12 +5,14 @@
 #include <fmt/core.h>
 
 #include "weir/schema/limits.h"
+#include "weir/schema/value_text.h"
 
 namespace weir::schema {
 
 void Reasons::add(std::string_view where, std::string_view what) {
+  spend_bytes(where.size() + what.size());
   if (reasons_.size() < kReasonsMax)
-    reasons_.push_back(fmt::format("{}: {}", where, what));
+    reasons_.push_back(fmt::format("{}: {}", shortened(where, kReasonPartBytesMax), shortened(what, kReasonPartBytesMax)));
   else
     ++omitted_;
 }

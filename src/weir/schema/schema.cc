@@ -88,12 +88,12 @@ class ParsedJsonSchema final : public Schema {
 
 Result<void> check_schema_sizes(std::string_view text, std::span<const Reference> references) {
   if (trim(text).empty()) return invalid("the schema is empty");
-  if (text.size() > kSchemaBytesMax) return invalid(fmt::format("the schema exceeds the limit of {} bytes", kSchemaBytesMax));
+  if (text.size() > kSchemaBytesMax) return schema_too_large();
   if (!is_utf8(text)) return invalid("the schema is not valid UTF-8");
   size_t bytes = 0;
   for (const Reference& reference : references) bytes += reference.text.size();
   if (references.size() <= kReferencesMax && bytes <= kReferenceBytesMax) return {};
-  return invalid(fmt::format("the references exceed the limit of {} schemas or {} bytes", kReferencesMax, kReferenceBytesMax));
+  return references_too_large();
 }
 
 }  // namespace

@@ -46,8 +46,20 @@ void write_sorted_json(const codec::JsonValue& value, codec::JsonWriter& json) {
 
 std::unexpected<Error> invalid(std::string message) { return fail(ErrorCode::kInvalidArgument, std::move(message)); }
 std::unexpected<Error> nested_too_deeply() { return invalid(fmt::format("nesting exceeds the limit of {} levels", kDepthMax)); }
+std::unexpected<Error> schema_too_large() {
+  return invalid(fmt::format("the schema exceeds the limit of {} bytes", kSchemaBytesMax));
+}
+std::unexpected<Error> references_too_large() {
+  return invalid(fmt::format("the references exceed the limit of {} schemas or {} bytes", kReferencesMax, kReferenceBytesMax));
+}
 std::unexpected<Error> json_too_large(size_t bytes_max) {
   return invalid(fmt::format("the JSON form exceeds the limit of {} bytes for a payload of this size", bytes_max));
+}
+
+std::string shortened(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return std::string(text);
+  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xc0) == 0x80) --bytes_max;
+  return std::string(text.substr(0, bytes_max)) + "...";
 }
 
 uint64_t little_endian(ByteView bytes) {

@@ -16,7 +16,12 @@ namespace weir::schema {
 // kInvalidArgument with this message.
 std::unexpected<Error> invalid(std::string message);
 std::unexpected<Error> nested_too_deeply();
+std::unexpected<Error> schema_too_large();
+std::unexpected<Error> references_too_large();
 std::unexpected<Error> json_too_large(size_t bytes_max);
+
+// `text`, or its first characters within `bytes_max` and "...".
+std::string shortened(std::string_view text, size_t bytes_max);
 
 // At most 8 bytes as a little-endian integer.
 uint64_t little_endian(ByteView bytes);

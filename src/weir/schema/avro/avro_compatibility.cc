@@ -20,8 +20,7 @@ enum class AvroMatch : uint8_t { kNone, kPromoted, kRenamed, kSame };
 AvroMatch match_avro(const AvroType& reader, const AvroType& writer) {
   if (reader.kind == writer.kind) {
     if (reader.name == writer.name) return AvroMatch::kSame;
-    const bool is_renamed =
-        avro_simple_name(reader.name) == avro_simple_name(writer.name) || std::ranges::count(reader.aliases, writer.name) > 0;
+    const bool is_renamed = avro_simple_name(reader.name) == avro_simple_name(writer.name) || is_avro_alias(reader, writer.name);
     return is_renamed ? AvroMatch::kRenamed : AvroMatch::kNone;
   }
   const auto is_text = [](AvroKind kind) { return kind == AvroKind::kBytes || kind == AvroKind::kString; };
@@ -73,6 +72,17 @@ class AvroComparison {
     reasons_.add(pair.record == nullptr ? "schema" : fmt::format("{}.{}", pair.record->name, pair.field->name), what);
   }
 
+  bool spend_on_aliases(const std::vector<std::string>& aliases) {
+    for (const std::string& alias : aliases) reasons_.spend_bytes(alias.size());
+    return reasons_.spend(aliases.size());
+  }
+
+  bool spend_on_names(const AvroType& type) {
+    for (const AvroField& field : type.fields) reasons_.spend_bytes(field.name.size());
+    for (const std::string& symbol : type.symbols) reasons_.spend_bytes(symbol.size());
+    return spend_on_aliases(type.aliases);
+  }
+
   void compare(const Pair& pair) {
     const AvroType& reader = reader_.types[pair.reader];
     const AvroType& writer = writer_.types[pair.writer];
@@ -80,6 +90,7 @@ class AvroComparison {
                         writer.fields.size() + writer.symbols.size())) {
       return;
     }
+    if (!spend_on_names(reader) || !spend_on_names(writer)) return;
     if (writer.kind == AvroKind::kUnion) {
       for (const uint32_t branch : writer.children) enqueue({pair.reader, branch, pair.record, pair.field});
     } else if (reader.kind == AvroKind::kUnion) {
@@ -103,7 +114,7 @@ class AvroComparison {
   void choose_branch(Pair pair, const AvroType& reader, const AvroType& writer) {
     AvroMatch best = AvroMatch::kNone;
     for (const uint32_t branch : reader.children) {
-      reasons_.spend(reader_.types[branch].aliases.size());
+      spend_on_aliases(reader_.types[branch].aliases);
       const AvroMatch match = match_avro(reader_.types[branch], writer);
       if (match <= best) continue;
       best = match;
@@ -119,7 +130,7 @@ class AvroComparison {
     std::map<std::string_view, uint32_t> written;
     for (const AvroField& field : writer.fields) written[field.name] = field.type;
     for (const AvroField& field : reader.fields) {
-      reasons_.spend(field.aliases.size());
+      spend_on_aliases(field.aliases);
       auto found = written.find(field.name);
       for (const std::string& alias : field.aliases) found = found == written.end() ? written.find(alias) : found;
       if (found != written.end())

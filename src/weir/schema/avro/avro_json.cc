@@ -1,4 +1,5 @@
 // Converts a value in Avro's binary encoding to JSON.
+#include <algorithm>
 #include <bit>
 
 #include <fmt/core.h>
@@ -16,18 +17,20 @@ namespace {
 
 class AvroDecoder {
  public:
-  AvroDecoder(const AvroSchema& schema, std::string_view payload)
-      : schema_(schema), in_(as_bytes(payload)), bytes_max_(json_bytes_max(payload.size())) {}
+  AvroDecoder(const AvroSchema& schema, std::string_view payload, size_t bytes_max)
+      : schema_(schema), in_(as_bytes(payload)), bytes_max_(bytes_max) {}
 
   Result<std::string> run(uint32_t type) {
     WEIR_CHECK(value(type, 0));
     if (in_.remaining() > 0) return invalid(fmt::format("the payload has {} bytes after the end of the value", in_.remaining()));
     return json_.take();
   }
+  size_t unfinished_bytes() const { return json_.size(); }
 
  private:
   Result<void> value(uint32_t index, size_t depth) {
     if (depth > kDepthMax) return nested_too_deeply();
+    if (json_.size() > bytes_max_) return json_too_large(bytes_max_);
     const AvroType& type = schema_.types[index];
     const Result<void> done = contents(type, depth);
     if (!done) return done;
@@ -161,7 +164,15 @@ Result<std::string> avro_to_json(const AvroSchema& schema, std::string_view payl
 }
 
 Result<std::string> avro_to_json(const AvroSchema& schema, uint32_t type, std::string_view payload) {
-  return AvroDecoder(schema, payload).run(type);
+  size_t bytes_left = json_bytes_max(payload.size());
+  return avro_to_json(schema, type, payload, bytes_left);
+}
+
+Result<std::string> avro_to_json(const AvroSchema& schema, uint32_t type, std::string_view payload, size_t& bytes_left) {
+  AvroDecoder decoder(schema, payload, bytes_left);
+  Result<std::string> json = decoder.run(type);
+  bytes_left -= std::min(bytes_left, json ? json->size() : decoder.unfinished_bytes());
+  return json;
 }
 
 }  // namespace weir::schema

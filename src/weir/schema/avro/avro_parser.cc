@@ -10,6 +10,7 @@
 #include "weir/codec/nested_json.h"
 #include "weir/schema/avro/avro_schema.h"
 #include "weir/schema/avro/avro_text.h"
+#include "weir/schema/expanded_size.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
 
@@ -100,6 +101,7 @@ class AvroParser {
   }
 
   Result<AvroSchema> run(std::string_view text) {
+    WEIR_CHECK(size_.add_json(text));
     WEIR_TRY(const JsonValue json, codec::parse_nested_json(text, kJsonDepthMax));
     WEIR_TRY(const uint32_t root, type(json, "", 0));
     // Registries accept invalid defaults, so existing schemas have them. They are kept in the text only.
@@ -108,7 +110,7 @@ class AvroParser {
       if (is_value(*one.value, types_[field.type])) field.default_json = codec::json_text_of(*one.value);
     }
     if (steps_ > kComparisonStepsMax) return invalid(fmt::format("cannot check the defaults in {} steps", kComparisonStepsMax));
-    return AvroSchema{std::move(types_), root, avro_text(json, false), avro_text(json, true)};
+    return AvroSchema{std::move(types_), root, avro_text(json, false), avro_text(json, true), size_.bytes()};
   }
 
  private:
@@ -116,6 +118,7 @@ class AvroParser {
     uint32_t index;
     const JsonValue* json;
     const Reference* source;  // null in the schema itself
+    std::string sorted = {};  // `json` as text, once it has been compared
   };
   struct Default {
     uint32_t record;
@@ -185,6 +188,7 @@ class AvroParser {
   }
 
   Result<void> parse_reference(const Reference& reference, size_t depth) {
+    WEIR_CHECK(size_.add_json(reference.text));
     WEIR_TRY(JsonValue json, codec::parse_nested_json(reference.text, kJsonDepthMax));
     const Reference* outer = std::exchange(source_, &reference);
     WEIR_CHECK(type(documents_.emplace_back(std::move(json)), "", depth));
@@ -200,14 +204,15 @@ class AvroParser {
     if (std::ranges::count(kAvroKindNames, name) > 0) return invalid(fmt::format("\"{}\" cannot be the name of a type", name));
     if (const auto [earlier, is_new] = defined_.try_emplace(name, Definition{index, &json, source_}); !is_new) {
       // Two references may contain the same type.
-      const Definition& first = earlier->second;
-      if (first.source != source_ && sorted_json(*first.json) == sorted_json(json)) return first.index;
+      Definition& first = earlier->second;
+      if (first.sorted.empty()) first.sorted = sorted_json(*first.json);
+      if (first.source != source_ && first.sorted == sorted_json(json)) return first.index;
       return invalid(fmt::format("type \"{}\" is defined twice", name));
     }
+    WEIR_CHECK(size_.add(2 * name.size()));
     types_[index].name = name;
     const std::string_view space = avro_namespace(name);
-    WEIR_TRY(const std::vector<std::string> aliases, avro_strings(json, "aliases"));
-    for (const std::string& alias : aliases) types_[index].aliases.push_back(avro_full_name(alias, space));
+    WEIR_TRY(types_[index].aliases, avro_strings(json, "aliases"));
     Result<void> body;
     if (types_[index].kind == AvroKind::kRecord)
       body = fields(index, json, space, depth);
@@ -225,6 +230,7 @@ class AvroParser {
     for (const JsonValue& item : list->items) {
       WEIR_TRY(const JsonValue* name, avro_attribute(item, "name", JsonValue::Kind::kText));
       WEIR_CHECK(check_avro_name(name->text));
+      WEIR_CHECK(size_.add(types_[record].name.size()));  // a source keeps it with each field
       if (!seen.insert(name->text).second) return invalid(fmt::format("field \"{}\" is defined twice", name->text));
       if (item.field("type") == nullptr) return invalid(fmt::format("field \"{}\" has no \"type\"", name->text));
       const Result<uint32_t> index = type(*item.field("type"), space, depth + 1);
@@ -298,9 +304,20 @@ class AvroParser {
   const Reference* source_ = nullptr;
   std::vector<Default> defaults_;  // inner fields come first
   size_t steps_ = 0;
+  ExpandedSize size_;
 };
 
 }  // namespace
+
+bool is_avro_alias(const AvroType& type, std::string_view full_name) {
+  const std::string_view simple = avro_simple_name(full_name);
+  const std::string_view space = avro_namespace(type.name);
+  const bool is_in_space = avro_namespace(full_name) == space;
+  return std::ranges::any_of(type.aliases, [&](std::string_view alias) {
+    if (alias.starts_with('.')) return alias.substr(1) == full_name;
+    return space.empty() || alias.contains('.') ? alias == full_name : is_in_space && alias == simple;
+  });
+}
 
 Result<AvroSchema> parse_avro(std::string_view text, std::span<const Reference> references) {
   return AvroParser(references).run(text);

@@ -54,7 +54,7 @@ struct AvroType {
   int32_t precision = 0;             // of a decimal
   int32_t scale = 0;                 // the digits after the point: of a decimal, or of the seconds of a time or timestamp
   std::string name;                  // the full name of a record, enum or fixed; otherwise the kind, such as "long"
-  std::vector<std::string> aliases;  // full names
+  std::vector<std::string> aliases;  // as written; see is_avro_alias()
   std::string connect_name;          // Kafka Connect's logical type, such as "io.debezium.time.Date"
   std::vector<AvroField> fields;
   std::vector<std::string> symbols;
@@ -70,7 +70,11 @@ struct AvroSchema {
   uint32_t root = 0;
   std::string text;  // see Schema::text()
   std::string normalized_text;
+  size_t expanded_bytes = 0;  // see expanded_size.h
 };
+
+// Whether `full_name` is an alias of `type`. An alias without a namespace has that of the type.
+bool is_avro_alias(const AvroType& type, std::string_view full_name);
 
 Result<AvroSchema> parse_avro(std::string_view text, std::span<const Reference> references = {});
 
@@ -79,7 +83,9 @@ std::vector<std::string> avro_incompatibilities(const AvroSchema& reader, const 
 
 // One value in Avro's binary encoding, which must fill `payload`, as JSON for people (docs/decoding.md).
 Result<std::string> avro_to_json(const AvroSchema& schema, std::string_view payload);
-// The same for a value of `schema.types[type]`.
+// The same for a value of `schema.types[type]` within a larger payload, whose values share `bytes_left`. What was written is
+// subtracted, also after an error.
+Result<std::string> avro_to_json(const AvroSchema& schema, uint32_t type, std::string_view payload, size_t& bytes_left);
 Result<std::string> avro_to_json(const AvroSchema& schema, uint32_t type, std::string_view payload);
 
 }  // namespace weir::schema

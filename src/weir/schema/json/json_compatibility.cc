@@ -131,17 +131,43 @@ class JsonComparison {
   }
 
  private:
-  void enqueue(JsonPair pair, std::string_view step) {
+  // A place in the schemas. Its text is composed only for a reason.
+  struct Path {
+    const Path* parent = nullptr;
+    std::string_view step;
+    std::string_view name;
+    size_t bytes = 0;  // of the whole text
+
+    std::string text() const {
+      return (parent == nullptr ? std::string() : parent->text()).append(step).append(shortened(name, kJsonPathBytesMax));
+    }
+  };
+
+  void enqueue(JsonPair pair, std::string_view step, std::string_view name = {}) {
     if (pair.first == nullptr || !reasons_.spend(1) || !seen_.insert(pair).second) return;
-    pending_.emplace_back(pair, path_.size() > kJsonPathBytesMax ? path_ : path_ + std::string(step));
+    const size_t bytes = path_ == nullptr ? 0 : path_->bytes;
+    if (bytes <= kJsonPathBytesMax) paths_.push_back({path_, step, name, bytes + step.size() + name.size()});
+    pending_.emplace_back(pair, bytes <= kJsonPathBytesMax ? &paths_.back() : path_);
   }
 
-  void report(std::string_view what) { reasons_.add(path_, what); }
+  void report(std::string_view what) { reasons_.add(path_->text(), what); }
   void cannot_compare(std::string_view keyword) { report(fmt::format("cannot compare {}", keyword)); }
 
   JsonMembers members(const JsonValue* object, bool only_keywords) {
     if (object != nullptr && !reasons_.spend(object->fields.size())) return {};
+    for (size_t i = 0; object != nullptr && i < object->fields.size(); ++i) reasons_.spend_bytes(object->fields[i].name.size());
     return json_members(object, only_keywords);
+  }
+
+  // One schema can be part of many pairs, and its numbers and lists are read for each.
+  bool spend_on_values(const JsonMembers& schema) {
+    constexpr size_t kItemBytes = 8;
+    size_t bytes = 0;
+    for (const auto& [name, value] : schema) {
+      bytes += value->text.size();
+      for (const JsonValue& item : value->items) bytes += kItemBytes + item.text.size();
+    }
+    return reasons_.spend_bytes(bytes);
   }
 
   // Follows each "$ref" that has no other keyword beside it.
@@ -158,6 +184,7 @@ class JsonComparison {
     if (is_false_schema(target.first)) return report("the reader does not allow this value, but the writer does");
     const JsonMembers reader = members(target.first, true);
     const JsonMembers writer = members(target.second, true);
+    if (!spend_on_values(reader) || !spend_on_values(writer)) return;
     // The meaning of these depends on the keywords beside them, or on the draft.
     for (const std::string_view name : {"$ref", "unevaluatedProperties", "unevaluatedItems"}) {
       if (!reader.contains(name) && (name != "$ref" || reader.empty() || !writer.contains(name))) continue;
@@ -221,7 +248,7 @@ class JsonComparison {
 
   void compare_objects(const JsonMembers& reader, const JsonMembers& writer) {
     if (const JsonValue* required = json_member(reader, "required")) {
-      std::set<std::string> present;
+      std::set<std::string_view> present;
       if (const JsonValue* list = json_member(writer, "required")) {
         for (const JsonValue& name : list->items) present.insert(name.text);
       }
@@ -244,11 +271,11 @@ class JsonComparison {
                         "properties can be added to a schema that has \"additionalProperties\": false",
                         name));
       } else {
-        enqueue({schema, other != nullptr ? other : additional.second}, fmt::format("/properties/{}", name));
+        enqueue({schema, other != nullptr ? other : additional.second}, "/properties/", name);
       }
     }
     for (const auto& [name, schema] : written) {
-      if (!read.contains(name)) enqueue({additional.first, schema}, fmt::format("/properties/{}", name));
+      if (!read.contains(name)) enqueue({additional.first, schema}, "/properties/", name);
     }
     enqueue(additional, "/additionalProperties");
   }
@@ -274,7 +301,7 @@ class JsonComparison {
   std::string text_of(const JsonValue& value) {
     if (!reasons_.spend(1)) return {};
     std::string text = sorted_json(value);
-    reasons_.spend(text.size() / 64);
+    reasons_.spend_bytes(text.size());
     return text;
   }
 
@@ -327,7 +354,7 @@ class JsonComparison {
     }
     // A JSON pointer can make a schema of an annotation's value. With escapes, it could name any annotation.
     return std::ranges::none_of(changed, [&](std::string_view name) {
-      return !reasons_.spend(pointers.size() / 64) || pointers.find_first_of("%~") != std::string::npos ||
+      return !reasons_.spend_bytes(pointers.size()) || pointers.find_first_of("%~") != std::string::npos ||
              pointers.contains(fmt::format("/{}/", name));
     });
   }
@@ -379,9 +406,10 @@ class JsonComparison {
 
   const JsonSchema& reader_;
   const JsonSchema& writer_;
-  std::deque<std::pair<JsonPair, std::string>> pending_;
+  std::deque<std::pair<JsonPair, const Path*>> pending_;
+  std::deque<Path> paths_;
   std::set<JsonPair> seen_;
-  std::string path_;  // of the pair that is being compared
+  const Path* path_ = nullptr;  // of the pair that is being compared
   Reasons reasons_;
 };
 

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "weir/codec/nested_json.h"
+#include "weir/schema/expanded_size.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
 
@@ -84,18 +85,6 @@ std::string unescape_pointer_segment(std::string_view text) {
   return name;
 }
 
-const JsonValue* follow_json_pointer(const JsonValue* value, std::string_view pointer) {
-  while (value != nullptr && !pointer.empty()) {
-    const size_t end = std::min(pointer.find('/', 1), pointer.size());
-    const std::string name = unescape_pointer_segment(pointer.substr(1, end - 1));
-    size_t index = SIZE_MAX;
-    std::from_chars(name.data(), name.data() + name.size(), index);
-    value = index < value->items.size() ? &value->items[index] : value->field(name);
-    pointer.remove_prefix(end);
-  }
-  return value;
-}
-
 Result<void> check_json_keyword(std::string_view name, const JsonValue& value, Holds holds) {
   const bool is_array = value.kind == JsonValue::Kind::kArray;
   const auto is_text = [](const JsonValue& item) { return item.kind == JsonValue::Kind::kText; };
@@ -129,11 +118,13 @@ class JsonSchemaParser {
       unresolved_.pop_back();
       WEIR_CHECK(resolve(*schema, base));
     }
+    result_.expanded_bytes = size_.bytes();
     return std::move(result_);
   }
 
  private:
   Result<void> add_document(std::string_view name, std::string_view text) {
+    WEIR_CHECK(size_.add_json(text));
     WEIR_TRY(JsonValue json, codec::parse_nested_json(text, kJsonDepthMax));
     const JsonValue* root = result_.documents.emplace_back(std::make_unique<JsonValue>(std::move(json))).get();
     if (!name.empty()) resources_[std::string(name)] = root;
@@ -170,17 +161,44 @@ class JsonSchemaParser {
     return {};
   }
 
+  // Like JsonValue::field(), but many lookups in a large object do not take quadratic time.
+  const JsonValue* member(const JsonValue& object, std::string_view name) {
+    constexpr size_t kIndexedFieldsMin = 16;
+    if (object.fields.size() < kIndexedFieldsMin) return object.field(name);
+    auto& index = indexes_[&object];
+    if (index.empty()) {
+      for (const codec::JsonField& field : object.fields) index[field.name] = &field.value;
+    }
+    const auto found = index.find(name);
+    return found == index.end() ? nullptr : found->second;
+  }
+
+  const JsonValue* follow_json_pointer(const JsonValue* value, std::string_view pointer) {
+    while (value != nullptr && !pointer.empty()) {
+      const size_t end = std::min(pointer.find('/', 1), pointer.size());
+      const std::string name = unescape_pointer_segment(pointer.substr(1, end - 1));
+      size_t index = SIZE_MAX;
+      std::from_chars(name.data(), name.data() + name.size(), index);
+      value = index < value->items.size() ? &value->items[index] : member(*value, name);
+      pointer.remove_prefix(end);
+    }
+    return value;
+  }
+
   // A resource is named as in the "$ref", or by its URL relative to the "$id" of `base`.
-  const JsonValue* find_resource(std::string_view name, const JsonValue* base) const {
+  const JsonValue* find_resource(std::string_view name, const JsonValue* base) {
     if (name.empty()) return base;
     auto found = resources_.find(std::string(name));
     if (name.starts_with("./")) name.remove_prefix(2);
     if (found == resources_.end()) found = resources_.find(std::string(name));
-    if (const JsonValue* id = base->field("$id"); id != nullptr && found == resources_.end()) {
+    if (found != resources_.end()) return found->second;
+    const JsonValue*& relative = relative_resources_[{base, name}];
+    if (const JsonValue* id = member(*base, "$id"); id != nullptr && relative == nullptr) {
       const size_t kept = name.starts_with('/') ? id->text.find('/', id->text.find("//") + 2) : id->text.rfind('/') + 1;
       found = resources_.find(id->text.substr(0, kept).append(name));
+      if (found != resources_.end()) relative = found->second;
     }
-    return found == resources_.end() ? nullptr : found->second;
+    return relative;
   }
 
   Result<void> resolve(const JsonValue& schema, const JsonValue* base) {
@@ -199,7 +217,10 @@ class JsonSchemaParser {
   }
 
   JsonSchema result_;
+  ExpandedSize size_;
   std::set<const JsonValue*> visited_;
+  std::map<const JsonValue*, std::map<std::string_view, const JsonValue*>> indexes_;              // of large objects
+  std::map<std::pair<const JsonValue*, std::string_view>, const JsonValue*> relative_resources_;  // by base and name
   std::map<std::string, const JsonValue*> resources_;
   std::map<std::pair<const JsonValue*, std::string>, const JsonValue*> anchors_;
   std::vector<std::pair<const JsonValue*, const JsonValue*>> unresolved_;  // a schema with "$ref", and its base

@@ -21,6 +21,7 @@ struct JsonSchema {
   std::vector<std::unique_ptr<codec::JsonValue>> documents;  // the schema, then its references
   // For each schema object that has a "$ref", the schema that it refers to.
   std::map<const codec::JsonValue*, const codec::JsonValue*> targets;
+  size_t expanded_bytes = 0;  // see expanded_size.h
 };
 
 // A keyword that affects which values are valid.

@@ -47,6 +47,7 @@ struct ProtoField {
   std::string type_name;  // "int32", or the full name of the message or enum
   uint32_t target = 0;    // the index of the message or enum
   std::string oneof;      // empty outside a oneof
+  int32_t oneof_index = -1;
   bool is_repeated = false;
   bool is_required = false;
   bool has_presence = false;  // unset differs from the default value
@@ -75,7 +76,8 @@ struct ProtoFile {
   std::vector<std::map<int32_t, std::string>> enums;
   std::string text;  // see Schema::text()
   std::string normalized_text;
-  std::string descriptor;  // the serialized FileDescriptorProto
+  std::string descriptor;     // the serialized FileDescriptorProto
+  size_t expanded_bytes = 0;  // see expanded_size.h
 };
 
 // `text` is .proto text or a FileDescriptorProto in base64.

@@ -75,7 +75,7 @@ WireValue read_wire_value(Reader& in, uint32_t tag, size_t depth) {
 // Several occurrences of a message are merged, like their concatenation.
 Result<WireFields> read_wire_fields(const ProtoMessage& message, WireValues parts) {
   WireFields fields;
-  std::map<std::string_view, int32_t> oneofs;  // the field of each that was set last
+  std::map<int32_t, int32_t> oneofs;  // the field of each that was set last
   for (const WireValue& part : parts) {
     Reader in(part.bytes);
     while (in.remaining() > 0) {
@@ -87,8 +87,8 @@ Result<WireFields> read_wire_fields(const ProtoMessage& message, WireValues part
       if (number == 0) {
         in.fail();
       } else if (field != nullptr && wire_type == wire_type_of(field->type)) {
-        if (!field->oneof.empty() && oneofs[field->oneof] != number)
-          fields.known.erase(std::exchange(oneofs[field->oneof], number));
+        if (!field->oneof.empty() && oneofs[field->oneof_index] != number)
+          fields.known.erase(std::exchange(oneofs[field->oneof_index], number));
         fields.known[number].push_back(value);
       } else if (field != nullptr && field->is_repeated && !field->is_message() && wire_type == WireType::kDelimited) {
         Reader packed(value.bytes);
@@ -99,7 +99,10 @@ Result<WireFields> read_wire_fields(const ProtoMessage& message, WireValues part
         fields.unknown.insert(number);
       }
     }
-    if (in.failed()) return invalid(fmt::format("the payload has a truncated or invalid message of type {}", message.name));
+    if (in.failed()) {
+      return invalid(
+          fmt::format("the payload has a truncated or invalid message of type {}", shortened(message.name, kNameBytesMax)));
+    }
   }
   return fields;
 }
@@ -132,6 +135,7 @@ class ProtoDecoder {
 
   Result<void> message(const ProtoMessage& type, WireValues parts, size_t depth) {
     if (depth > kDepthMax) return nested_too_deeply();
+    WEIR_CHECK(check_size());
     WEIR_TRY(const WireFields fields, read_wire_fields(type, parts));
     if (fields.unknown.empty()) {
       WEIR_TRY(const bool is_written, special(type, fields, depth));
@@ -231,7 +235,8 @@ class ProtoDecoder {
       case ProtoType::kBool: return value.bits != 0 ? "true" : "false";
       case ProtoType::kBytes: return codec::json_string(base64_encode(value.bytes));
       case ProtoType::kString:
-        if (!is_utf8(as_text(value.bytes))) return invalid(fmt::format("field \"{}\" is not valid UTF-8", field.name));
+        if (!is_utf8(as_text(value.bytes)))
+          return invalid(fmt::format("field \"{}\" is not valid UTF-8", shortened(field.name, kNameBytesMax)));
         return codec::json_string(as_text(value.bytes));
       case ProtoType::kEnum: {
         if (field.type_name == "google.protobuf.NullValue") return "null";

@@ -1,4 +1,4 @@
-// Parses and validates a Protobuf schema with libprotobuf, and builds its model. No other file includes libprotobuf.
+// Parses and validates a Protobuf schema with libprotobuf, and builds its model.
 //
 // Invariants: libprotobuf never logs. Input on which it would recurse too deeply or take quadratic time is rejected first.
 #include <google/protobuf/any.pb.h>
@@ -16,6 +16,7 @@
 #include <google/protobuf/wrappers.pb.h>
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -24,6 +25,7 @@
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
 #include "weir/schema/limits.h"
+#include "weir/schema/protobuf/proto_cost.h"
 #include "weir/schema/protobuf/proto_file.h"
 #include "weir/schema/value_text.h"
 
@@ -49,8 +51,11 @@ class FirstProtoError final : public pb::io::ErrorCollector, public pb::Descript
   std::string text;
 };
 
-// The parsers of .proto text and of option values recurse for each bracket, without a limit.
+// The parsers of .proto text and of option values recurse for each bracket, without a limit. The first also records the
+// path to each token, until the file has been read.
 Result<void> check_proto_nesting(std::string_view text) {
+  constexpr size_t kPathBytesPerLevel = 8;
+  ExpandedSize paths;
   pb::io::ArrayInputStream stream(text.data(), static_cast<int>(text.size()));
   FirstProtoError error;
   pb::io::Tokenizer tokens(&stream, &error);
@@ -61,6 +66,7 @@ Result<void> check_proto_nesting(std::string_view text) {
     size_t& open = token == "{" || token == "}" ? braces : angles;
     if ((token == "{" || token == "<") && ++open > kDepthMax) return nested_too_deeply();
     if ((token == "}" || token == ">") && open > 0) --open;
+    WEIR_CHECK(paths.add(braces * kPathBytesPerLevel));
   }
   return {};
 }
@@ -117,7 +123,8 @@ Result<void> read_proto(std::string_view text, pb::FileDescriptorProto& file) {
     parser.RecordErrorsTo(&error);
     if (!parser.Parse(&tokens, &file) || !error.text.empty()) return error.failure();
   }
-  file.clear_source_code_info();
+  // Clearing it would keep its memory.
+  std::unique_ptr<pb::SourceCodeInfo>(file.release_source_code_info()).reset();
   size_t ranges = 0;
   return check_proto_limits(file, ranges);
 }
@@ -198,6 +205,7 @@ class ProtoPool {
       const Result<void> loaded = load(path, depth + 1);
       if (!loaded) return fail(depth == 0 ? loaded.error().within(fmt::format("import \"{}\"", path)) : loaded.error());
     }
+    WEIR_CHECK(cost.add_file(file));
     FirstProtoError error;
     const pb::FileDescriptor* built = pool_.BuildFileCollectingErrors(file, &error);
     if (built == nullptr) return error.failure();
@@ -205,6 +213,8 @@ class ProtoPool {
   }
 
   bool is_built_in(const pb::FileDescriptor& file) const { return built_in_.contains(file.name()); }
+
+  ProtoCost cost;
 
  private:
   // libprotobuf's own files take precedence over references, which take precedence over the other built-in files.
@@ -216,6 +226,8 @@ class ProtoPool {
       built_in_.insert(path);
     } else if (reference != references_.end()) {
       WEIR_CHECK(read_proto(reference->text, file));
+      // It stays in memory while its own imports are read.
+      WEIR_CHECK(cost.size.add(file.SpaceUsedLong() / 2));
     } else if (const std::string text = built_in_proto(path); !text.empty()) {
       WEIR_CHECK(read_proto(text, file));
       built_in_.insert(path);
@@ -231,7 +243,8 @@ class ProtoPool {
   std::set<std::string> built_in_;
 };
 
-Result<std::string> print_proto(const pb::FileDescriptor& source, std::span<const Reference> references, bool is_normalized) {
+Result<std::string> print_proto(const pb::FileDescriptor& source, std::span<const Reference> references, bool is_normalized,
+                                size_t& expanded_bytes) {
   pb::FileDescriptorProto file;
   source.CopyTo(&file);
   for (pb::DescriptorProto& message : *file.mutable_message_type()) prepare_for_printing(message, is_normalized);
@@ -242,6 +255,8 @@ Result<std::string> print_proto(const pb::FileDescriptor& source, std::span<cons
   }
   ProtoPool pool(references);
   WEIR_TRY(const pb::FileDescriptor* prepared, pool.build(file, source.name(), 0));
+  WEIR_CHECK(pool.cost.add_printing(file, *prepared->pool()));
+  expanded_bytes = std::max(expanded_bytes, pool.cost.size.bytes());
   const std::string printed = prepared->DebugString();
   std::string text;
   size_t from = 0;
@@ -295,7 +310,10 @@ class ProtoModelBuilder {
                        .is_repeated = from.is_repeated(),
                        .is_required = from.is_required(),
                        .has_presence = from.has_presence()};
-      if (from.real_containing_oneof() != nullptr) field.oneof = from.real_containing_oneof()->name();
+      if (const pb::OneofDescriptor* oneof = from.real_containing_oneof()) {
+        field.oneof = oneof->name();
+        field.oneof_index = oneof->index();
+      }
       if (from.message_type() != nullptr) {
         field.type_name = from.message_type()->full_name();
         field.target = index_of(from.message_type());
@@ -319,16 +337,17 @@ class ProtoModelBuilder {
 // The model is built from the printed text, so that it is the same when the stored text is parsed later.
 Result<ProtoFile> build_proto_file(std::string_view text, std::span<const Reference> references) {
   ProtoFile model;
-  ProtoPool given(references);
-  WEIR_TRY(const pb::FileDescriptor* file, given.add(text));
-  WEIR_TRY(model.text, print_proto(*file, references, false));
-  ProtoPool stored(references);
-  const bool is_stored_text = model.text == text;
-  if (!is_stored_text) {
-    WEIR_TRY(file, stored.add(model.text));
+  auto pool = std::make_unique<ProtoPool>(references);
+  WEIR_TRY(const pb::FileDescriptor* file, pool->add(text));
+  WEIR_TRY(model.text, print_proto(*file, references, false, model.expanded_bytes));
+  if (model.text.size() > kSchemaBytesMax) return schema_too_large();
+  if (model.text != text) {
+    pool = std::make_unique<ProtoPool>(references);
+    WEIR_TRY(file, pool->add(model.text));
   }
-  WEIR_TRY(model.normalized_text, print_proto(*file, references, true));
-  ProtoModelBuilder(is_stored_text ? given : stored, *file, model).run();
+  WEIR_TRY(model.normalized_text, print_proto(*file, references, true, model.expanded_bytes));
+  model.expanded_bytes = std::max(model.expanded_bytes, pool->cost.size.bytes());
+  ProtoModelBuilder(*pool, *file, model).run();
   pb::FileDescriptorProto descriptor;
   file->CopyTo(&descriptor);
   file->CopyJsonNameTo(&descriptor);
