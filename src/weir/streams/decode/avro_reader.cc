@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <bit>
+#include <map>
+#include <set>
 
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
+#include "weir/schema/avro/avro_text.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
 
@@ -17,28 +20,53 @@ using schema::AvroKind;
 
 namespace {
 
-bool has_field_alias(const std::vector<std::string>& aliases, std::string_view name) {
-  return std::ranges::any_of(aliases, [&](const std::string& alias) { return equals_ignore_case(alias, name); });
+constexpr size_t kArrayElementBytes = 16;  // while an array is built, also for a NULL
+
+using NestedFields = std::map<std::string_view, std::vector<const ReaderField*>>;  // by the full name of their record
+
+// The reader's fields for the name of `record` and for its aliases, in the reader's order.
+std::vector<const ReaderField*> nested_fields_of(const schema::AvroType& record, const NestedFields& nested) {
+  std::set<const std::vector<const ReaderField*>*> lists;
+  const auto add = [&](std::string_view name) {
+    if (const auto found = nested.find(name); found != nested.end()) lists.insert(&found->second);
+  };
+  add(record.name);
+  for (const std::string& alias : record.aliases) add(schema::avro_full_name(alias, schema::avro_namespace(record.name)));
+  std::vector<const ReaderField*> fields;
+  for (const auto* const list : lists) fields.insert(fields.end(), list->begin(), list->end());
+  std::ranges::sort(fields);
+  return fields;
 }
 
 // Gives the fields of a nested record the reader's names, and adds the defaults of those that it lacks. Returns whether that
 // changed the record.
-bool resolve_nested_record(schema::AvroType& record, std::span<const ReaderField> reader_fields) {
-  std::vector<const ReaderField*> known;
-  for (const ReaderField& field : reader_fields) {
-    if (field.record == record.name || std::ranges::count(record.aliases, field.record) > 0) known.push_back(&field);
+bool resolve_nested_record(schema::AvroType& record, std::span<const ReaderField* const> known) {
+  std::set<std::string_view> known_names;
+  for (const ReaderField* const field : known) known_names.insert(field->column);
+  std::set<std::string> present;
+  std::map<std::string, std::set<size_t>> by_name, by_alias;  // the fields that the reader does not know, in lowercase
+  for (size_t i = 0; i < record.fields.size(); ++i) {
+    present.insert(record.fields[i].name);
+    if (known_names.contains(record.fields[i].name)) continue;
+    by_name[ascii_lower(record.fields[i].name)].insert(i);
+    for (const std::string& alias : record.fields[i].aliases) by_alias[ascii_lower(alias)].insert(i);
   }
   bool is_changed = false;
   for (const ReaderField* const wanted : known) {
-    if (std::ranges::count(record.fields, wanted->column, &schema::AvroField::name) > 0) continue;
-    const auto renamed = std::ranges::find_if(record.fields, [&](const schema::AvroField& field) {
-      return (has_field_alias(wanted->aliases, field.name) || has_field_alias(field.aliases, wanted->column)) &&
-             std::ranges::count(known, field.name, &ReaderField::column) == 0;
-    });
-    if (renamed == record.fields.end() && wanted->default_json.empty()) continue;
+    if (present.contains(wanted->column)) continue;
+    size_t renamed = SIZE_MAX;
+    const auto consider = [&](std::set<size_t>& candidates) {
+      while (!candidates.empty() && known_names.contains(record.fields[*candidates.begin()].name))
+        candidates.erase(candidates.begin());
+      if (!candidates.empty()) renamed = std::min(renamed, *candidates.begin());
+    };
+    for (const std::string& alias : wanted->aliases) consider(by_name[ascii_lower(alias)]);
+    consider(by_alias[ascii_lower(wanted->column)]);
+    if (renamed == SIZE_MAX && wanted->default_json.empty()) continue;
     is_changed = true;
-    if (renamed != record.fields.end())
-      renamed->name = wanted->column;
+    present.insert(wanted->column);
+    if (renamed != SIZE_MAX)
+      record.fields[renamed].name = wanted->column;
     else
       record.fields.push_back({.name = wanted->column, .aliases = {}, .default_json = {}, .constant_json = wanted->default_json});
   }
@@ -84,10 +112,12 @@ AvroReader::AvroReader(const schema::AvroSchema& schema, RowWriter& row, std::sp
   }
   root_.fields = plan_fields(root_.type, RowWriter::kNoColumn, reader_fields);
   plan_missing_fields(reader_fields);
+  NestedFields nested;
+  for (const ReaderField& field : reader_fields) nested[field.record].push_back(&field);
   for (size_t i = 0; i < schema.types.size(); ++i) {
     if (schema.types[i].kind != AvroKind::kRecord) continue;
     schema::AvroType record = schema.types[i];
-    if (!resolve_nested_record(record, reader_fields)) continue;
+    if (!resolve_nested_record(record, nested_fields_of(record, nested))) continue;
     if (!resolved_) resolved_ = schema;
     resolved_->types[i] = std::move(record);
   }
@@ -102,7 +132,7 @@ void AvroReader::plan_missing_fields(std::span<const ReaderField> reader_fields)
     error = fmt::format(
         "it has no default, and the record has the unknown field \"{}\" instead; if the schema has changed, run ALTER SOURCE "
         "... REFRESH, or declare the columns",
-        fields[i].name);
+        schema::shortened(fields[i].name, schema::kNameBytesMax));
   }
   for (const ReaderField& field : reader_fields) {
     const size_t column = field.record.empty() ? row_.find(RowWriter::kNoColumn, field.column) : RowWriter::kNoColumn;
@@ -122,8 +152,18 @@ std::optional<RecordType> AvroReader::record_type() const {
   return type;
 }
 
-Result<std::string> AvroReader::json_since(uint32_t type, ByteView rest) const {
-  return schema::avro_to_json(resolved_ ? *resolved_ : schema_, type, since(rest));
+Result<std::string> AvroReader::json_since(uint32_t type, ByteView rest) {
+  return schema::avro_to_json(resolved_ ? *resolved_ : schema_, type, since(rest), bytes_left_);
+}
+
+bool AvroReader::spend_bytes(size_t bytes) {
+  bytes_left_ -= std::min(bytes, bytes_left_);
+  return bytes_left_ > 0;
+}
+
+void AvroReader::fail_too_large() {
+  has_too_many_values_ = has_too_many_values_ || !in_.failed();
+  in_.fail();
 }
 
 // Names are matched first, then the reader's aliases, then the writer's, which name the fields that a later version renamed.
@@ -132,25 +172,33 @@ std::vector<AvroReader::Step> AvroReader::plan_fields(uint32_t type, size_t pare
   const std::vector<schema::AvroField>& fields = schema_.types[without_null_branch(schema_, type)].fields;
   std::vector<Step> steps;
   for (const schema::AvroField& field : fields) steps.push_back({field.type});
+  std::set<size_t> taken;
   const auto assign = [&](size_t field, std::string_view name, bool must_be_exact) {
     const size_t column = steps[field].column == RowWriter::kNoColumn ? row_.find(parent, name) : RowWriter::kNoColumn;
     if (column == RowWriter::kNoColumn || (must_be_exact && !row_.field(column).name.ends_with(name))) return;
-    if (std::ranges::find(steps, column, &Step::column) != steps.end()) return;
+    if (!taken.insert(column).second) return;
     steps[field].column = column;
     if (row_.is_row(column)) steps[field].fields = plan_fields(fields[field].type, column, {});
   };
   for (const bool must_be_exact : {true, false}) {
     for (size_t i = 0; i < fields.size(); ++i) assign(i, fields[i].name, must_be_exact);
   }
+  std::map<std::string, std::vector<std::string_view>> columns_by_alias;  // in lowercase
+  for (const ReaderField& known : reader_fields) {
+    if (!known.record.empty()) continue;
+    for (const std::string& alias : known.aliases) columns_by_alias[ascii_lower(alias)].push_back(known.column);
+  }
+  const auto assign_by_alias = [&](size_t field, std::string_view alias) {
+    const auto found = columns_by_alias.find(ascii_lower(alias));
+    if (found == columns_by_alias.end()) return;
+    for (const std::string_view column : found->second) assign(field, column, false);
+    if (steps[field].column == RowWriter::kNoColumn) columns_by_alias.erase(found);  // all are taken
+  };
   for (size_t i = 0; i < fields.size(); ++i) {
-    for (const ReaderField& known : reader_fields) {
-      if (known.record.empty() && has_field_alias(known.aliases, fields[i].name)) assign(i, known.column, false);
-    }
+    assign_by_alias(i, fields[i].name);
     for (const std::string& alias : fields[i].aliases) {
       assign(i, alias, false);
-      for (const ReaderField& known : reader_fields) {
-        if (known.record.empty() && has_field_alias(known.aliases, alias)) assign(i, known.column, false);
-      }
+      assign_by_alias(i, alias);
     }
   }
   return steps;
@@ -158,10 +206,16 @@ std::vector<AvroReader::Step> AvroReader::plan_fields(uint32_t type, size_t pare
 
 void AvroReader::start(std::string_view payload) {
   in_ = Reader(as_bytes(payload));
-  values_left_ = schema::json_bytes_max(payload.size());
+  values_left_ = bytes_left_ = bytes_max_ = schema::json_bytes_max(payload.size());
+  has_too_many_values_ = false;
 }
 
 Result<void> AvroReader::end() const {
+  if (has_too_many_values_) {
+    return schema::invalid(
+        fmt::format("the Avro data exceeds the limit of {} values for a record of this size, or was written with another schema",
+                    bytes_max_));
+  }
   if (in_.failed()) return schema::invalid("the Avro data is truncated, or was written with another schema");
   if (in_.remaining() > 0)
     return schema::invalid(fmt::format("the Avro data has {} bytes after the end of the value", in_.remaining()));
@@ -179,7 +233,8 @@ uint64_t AvroReader::read_block_count() {
   const int64_t header = in_.varlong();
   if (header < 0) in_.varlong();  // the size of the block in bytes
   const uint64_t count = header < 0 ? -static_cast<uint64_t>(header) : static_cast<uint64_t>(header);
-  if (count > values_left_ || in_.failed()) return static_cast<uint64_t>(in_.fail());
+  if (count > values_left_) fail_too_large();
+  if (in_.failed()) return 0;
   values_left_ -= count;
   return count;
 }
@@ -200,7 +255,8 @@ void AvroReader::skip(uint32_t type, size_t depth) {
     default: break;
   }
   const size_t cost = node.kind == AvroKind::kRecord ? schema_.types[type].fields.size() : 0;
-  if (depth > schema::kDepthMax || cost > values_left_) in_.fail();
+  if (depth > schema::kDepthMax) in_.fail();
+  if (cost > values_left_) fail_too_large();
   if (in_.failed()) return;
   values_left_ -= cost;
   if (node.kind == AvroKind::kUnion) return skip(read_branch(node), depth + 1);
@@ -234,6 +290,20 @@ bool AvroReader::add_bytes(uint32_t type, std::string_view bytes, columnar::Colu
   return true;
 }
 
+bool AvroReader::add_array(const Node& node, columnar::ColumnBuilder& into) {
+  columnar::ColumnBuilder elements(columnar::element_of(into.type()));
+  bool fits = true;
+  for (uint64_t count = read_block_count(); count > 0 && !in_.failed(); count = count == 1 ? read_block_count() : count - 1) {
+    fits = fits && spend_bytes(kArrayElementBytes);
+    if (fits)
+      fits = add_value(node.children[0], elements);
+    else
+      skip(node.children[0], 1);
+  }
+  if (fits) into.add_text(columnar::array_from(*elements.finish()));
+  return fits;
+}
+
 // Consumes a value. Combinations of types that have no direct conversion are converted through JSON.
 bool AvroReader::add_value(uint32_t type, columnar::ColumnBuilder& into) {
   const Node& node = nodes_[type];
@@ -249,7 +319,8 @@ bool AvroReader::add_value(uint32_t type, columnar::ColumnBuilder& into) {
     case AvroKind::kEnum: {
       const std::vector<std::string>& symbols = schema_.types[type].symbols;
       const auto symbol = static_cast<size_t>(in_.varlong());
-      return symbol < symbols.size() && add_text_field(into, symbols[symbol], row_.time_unit());
+      return symbol < symbols.size() && spend_bytes(symbols[symbol].size()) &&
+             add_text_field(into, symbols[symbol], row_.time_unit());
     }
     case AvroKind::kBoolean:
       if (kind != TypeKind::kBoolean) break;
@@ -270,15 +341,9 @@ bool AvroReader::add_value(uint32_t type, columnar::ColumnBuilder& into) {
       if (kind == TypeKind::kJsonb && !node.is_optional) break;
       type = read_branch(node);
       return !in_.failed() && add_value(type, into);
-    case AvroKind::kArray: {
+    case AvroKind::kArray:
       if (kind != TypeKind::kArray) break;
-      columnar::ColumnBuilder elements(columnar::element_of(into.type()));
-      bool fits = true;
-      for (uint64_t count = read_block_count(); count > 0 && !in_.failed(); count = count == 1 ? read_block_count() : count - 1)
-        fits = add_value(node.children[0], elements) && fits;
-      if (fits) into.add_text(columnar::array_from(*elements.finish()));
-      return fits;
-    }
+      return add_array(node, into);
     default: break;
   }
   const bool is_binary = node.kind == AvroKind::kFixed || node.kind == AvroKind::kBytes || node.kind == AvroKind::kString;
@@ -304,19 +369,27 @@ void AvroReader::read_value(uint32_t type, size_t column) {
       row_.has_placeholders() && (kind == AvroKind::kString || kind == AvroKind::kBytes || kind == AvroKind::kArray);
   if (row_.is_row(column) || may_be_placeholder) {
     constexpr size_t kPlaceholderBytesMin = 28, kPlaceholderBytesMax = 64;
+    const uint64_t values_left = values_left_;
     skip(type, 0);
     const std::string_view value = since(rest);
     if (row_.is_row(column) || (value.size() >= kPlaceholderBytesMin && value.size() <= kPlaceholderBytesMax)) {
-      const Result<std::string> json = schema::avro_to_json(schema_, type, value);
+      const Result<std::string> json = schema::avro_to_json(schema_, type, value, bytes_left_);
       if (row_.is_row(column)) return row_.set_json(column, json.value_or("invalid data"), {FieldEncoding::Kind::kText});
       if (json && row_.take_placeholder(column, *json)) return;
     }
     if (in_.failed() || !row_.is_wanted(column)) return;
     in_ = Reader(rest);
+    values_left_ = values_left;
   }
   if (!row_.is_wanted(column)) return skip(type, 0);
-  if (!add_value(type, row_.open(column)))
-    row_.reject(column, schema::avro_to_json(schema_, type, since(rest)).value_or("invalid data"));
+  if (add_value(type, row_.open(column))) return;
+  reject(column, schema::avro_to_json(schema_, type, since(rest), bytes_left_).value_or("invalid data"));
+}
+
+void AvroReader::reject(size_t column, std::string_view value) {
+  if (bytes_left_ > 0) return row_.reject(column, value);
+  row_.reject_because(column,
+                      fmt::format("the decoded values exceed the limit of {} bytes for a record of this size", bytes_max_));
 }
 
 void AvroReader::read_step(const Step& step) {
@@ -353,7 +426,7 @@ void AvroReader::read_step(const Step& step) {
   if (!row_.is_wanted(step.column)) return;
   const Result<std::string> json = json_since(type, rest);
   if (json && *json == "null") return;
-  if (!json || !add_json_field(row_.open(step.column), *json, {}, row_.time_unit())) row_.reject(step.column, "invalid data");
+  if (!json || !add_json_field(row_.open(step.column), *json, {}, row_.time_unit())) reject(step.column, "invalid data");
 }
 
 Result<void> AvroReader::read(std::string_view payload) {

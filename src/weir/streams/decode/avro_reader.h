@@ -71,12 +71,16 @@ class AvroReader {
 
   std::vector<Step> plan_fields(uint32_t type, size_t parent, std::span<const ReaderField> reader_fields) const;
   void plan_missing_fields(std::span<const ReaderField> reader_fields);
-  Result<std::string> json_since(uint32_t type, ByteView rest) const;
+  Result<std::string> json_since(uint32_t type, ByteView rest);
+  bool spend_bytes(size_t bytes);
+  void fail_too_large();
   void start(std::string_view payload);
   Result<void> end() const;
   void read_step(const Step& step);
   void read_value(uint32_t type, size_t column);
+  void reject(size_t column, std::string_view value);
   bool add_value(uint32_t type, columnar::ColumnBuilder& into);
+  bool add_array(const Node& node, columnar::ColumnBuilder& into);
   bool add_bytes(uint32_t type, std::string_view bytes, columnar::ColumnBuilder& into) const;
   void skip(uint32_t type, size_t depth);
   uint32_t read_branch(const Node& node);
@@ -95,6 +99,9 @@ class AvroReader {
 
   Reader in_{ByteView()};
   uint64_t values_left_ = 0;  // a block can declare any number of items that take no bytes
+  bool has_too_many_values_ = false;
+  size_t bytes_max_ = 0;  // of the columns of one record that can be larger than their encoding
+  size_t bytes_left_ = 0;
 };
 
 }  // namespace weir::streams

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 
 #include "weir/base/text.h"
 #include "weir/columnar/json/json_envelope.h"
+#include "weir/schema/limits.h"
 #include "weir/schema/protobuf/proto_file.h"
 #include "weir/schema/value_text.h"
 #include "weir/streams/decode/avro_reader.h"
@@ -55,11 +57,14 @@ class FormatDecoder final : public RowDecoder {
           else
             row_.discard();
           into.set_weight(weight_);
+          if (row_.batch_bytes() >= kDecodedBatchBytesMax) into.end_batch();
           return done;
         });
   }
 
  private:
+  // Defaults and field names can make rows far larger than their records.
+  static constexpr size_t kDecodedBatchBytesMax = 16 << 20;
   static constexpr size_t kReadersMax = 1000;  // of one part; beyond that they are compiled again
 
   struct MessageReader {
@@ -71,6 +76,7 @@ class FormatDecoder final : public RowDecoder {
     std::unique_ptr<AvroReader> avro;  // null for other types
     Result<void> fits = {};
     std::map<uint32_t, MessageReader> messages = {};
+    std::optional<uint32_t> named = {};  // the message of the option `message`
   };
   // The keys or the values.
   struct Part {
@@ -142,24 +148,23 @@ class FormatDecoder final : public RowDecoder {
   // A topic can hold several types of values. One that is not the source's would become a row of NULLs.
   Result<void> check_type(const Part& part, const std::optional<RecordType>& type, bool is_message) const {
     if (part.is_key || !type) return {};
-    const auto is_known = [&](const std::string& name) {
-      return std::ranges::count(format_.type_names, simple_type_name(name)) > 0;
-    };
+    const std::set<std::string_view> known(format_.type_names.begin(), format_.type_names.end());
+    const auto is_known = [&](const std::string& name) { return known.contains(simple_type_name(name)); };
     if (is_known(type->name) || std::ranges::any_of(type->aliases, is_known)) return {};
-    const std::string hint = is_message ? fmt::format("create a source with message = '{}' or with its columns", type->name)
+    const std::string name = schema::shortened(type->name, schema::kNameBytesMax);  // each record repeats the error
+    const std::string hint = is_message ? fmt::format("create a source with message = '{}' or with its columns", name)
                                         : "create a source with its subject or with its columns";
     for (const ReaderField& field : format_.reader_fields) {
       if (!field.record.empty() || field.is_key ||
           std::ranges::count(type->columns, row_.find(RowWriter::kNoColumn, field.column)) > 0)
         continue;
       return schema::invalid(
-          fmt::format("the value is of type {}, which has no field \"{}\"; to read it, {}", type->name, field.column, hint));
+          fmt::format("the value is of type {}, which has no field \"{}\"; to read it, {}", name, field.column, hint));
     }
     const bool may_need_only_key = reads_keys_ && (source_.key.empty() || part.columns.empty());
     if (may_need_only_key || std::ranges::any_of(type->columns, [](size_t column) { return column != RowWriter::kNoColumn; }))
       return {};
-    return schema::invalid(
-        fmt::format("the value is of type {}, which has none of the columns; to read it, {}", type->name, hint));
+    return schema::invalid(fmt::format("the value is of type {}, which has none of the columns; to read it, {}", name, hint));
   }
 
   Result<SchemaReader*> reader_for(Part& part, int32_t id) {
@@ -212,8 +217,8 @@ class FormatDecoder final : public RowDecoder {
 
   Result<void> read_message(const Part& part, SchemaReader& reader, std::string_view data) {
     const schema::ProtoFile& file = *reader.schema->proto();
-    const std::optional<uint32_t> named = part.format.schema != nullptr ? find_message(file, part.format.message) : std::nullopt;
-    WEIR_TRY(const uint32_t message, named ? Result<uint32_t>(*named) : schema::take_message_type(file, data));
+    if (part.format.schema != nullptr && !reader.named) reader.named = find_message(file, part.format.message);
+    WEIR_TRY(const uint32_t message, reader.named ? Result<uint32_t>(*reader.named) : schema::take_message_type(file, data));
     auto found = reader.messages.find(message);
     if (found == reader.messages.end()) {
       const ProtoReader proto(file, message, row_, part.scalar_column());

@@ -21,15 +21,21 @@ constexpr std::string_view kFuzzedRow = R"({"type":"record","name":"Row","fields
   {"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}}, {"name":"tags","type":{"type":"array","items":["null","int"]}},
   {"name":"doc","type":["null","Row",{"type":"map","values":"null"}]}, {"name":"raw","type":"bytes"}]})";
 
+constexpr std::string_view kFuzzedMessage = R"(syntax = "proto3"; import "google/protobuf/timestamp.proto";
+  import "confluent/type/decimal.proto"; message Row { int64 id = 1; optional string note = 2; confluent.type.Decimal price = 3;
+  google.protobuf.Timestamp at = 4; repeated sint32 tags = 5; map<string, Row> doc = 6; bytes raw = 7; })";
+
 SourceDefinition fuzzed_source(uint8_t choice) {
   using columnar::TypeKind;
-  constexpr FormatKind kKinds[] = {FormatKind::kAvro, FormatKind::kAvro, FormatKind::kDebezium, FormatKind::kCsv};
+  constexpr FormatKind kKinds[] = {FormatKind::kAvro, FormatKind::kAvro, FormatKind::kDebezium, FormatKind::kCsv,
+                                   FormatKind::kProtobuf};
   const std::string event = R"({"type":"record","name":"Envelope","fields":[{"name":"before","type":["null",)" +
                             std::string(kFuzzedRow) +
                             R"(]},{"name":"after","type":["null","Row"]},{"name":"op","type":"string"}]})";
-  RecordFormat format{.value = {.kind = kKinds[choice % 4]}};
-  if (choice % 4 < 2)
-    format.value.schema = schema::parse_schema(schema::SchemaType::kAvro, choice % 4 == 0 ? kFuzzedRow : event).value();
+  RecordFormat format{.value = {.kind = kKinds[choice]}};
+  if (choice < 2) format.value.schema = schema::parse_schema(schema::SchemaType::kAvro, choice == 0 ? kFuzzedRow : event).value();
+  if (format.value.kind == FormatKind::kProtobuf)
+    format.value.schema = schema::parse_schema(schema::SchemaType::kProtobuf, kFuzzedMessage).value();
   const std::vector<columnar::Field> fields{{"id", {TypeKind::kBigint}},
                                             {"note", {TypeKind::kText}},
                                             {"price", {TypeKind::kNumeric, 10, 2}},
@@ -62,8 +68,9 @@ SourceBatch fuzzed_batch(const SourceDefinition& source, size_t column_count, co
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace weir::streams;
   if (size < 2) return 0;
-  static const SourceDefinition sources[] = {fuzzed_source(0), fuzzed_source(1), fuzzed_source(2), fuzzed_source(3)};
-  const SourceDefinition& source = sources[data[0] % 4];
+  static const SourceDefinition sources[] = {fuzzed_source(0), fuzzed_source(1), fuzzed_source(2), fuzzed_source(3),
+                                             fuzzed_source(4)};
+  const SourceDefinition& source = sources[data[0] % std::size(sources)];
   const weir::ByteView rest(reinterpret_cast<const std::byte*>(data) + 2, size - 2);
   const size_t key_size = std::min<size_t>(data[1], rest.size());
   weir::record::Record record;

@@ -184,6 +184,12 @@ void RowWriter::set_json_nulls(std::string_view names) {
   }
 }
 
+size_t RowWriter::batch_bytes() const {
+  size_t bytes = 0;
+  for (const size_t column : filled_) bytes += rows_->column(column).heap_bytes();
+  return bytes;
+}
+
 void RowWriter::finish() {
   for (const size_t column : filled_) {
     if (!is_set(column)) rows_->column(column).add_null();

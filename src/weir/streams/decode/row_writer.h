@@ -28,7 +28,7 @@ struct FieldEncodings {
 // The Avro record or Protobuf message that a value has.
 struct RecordType {
   std::string name;                  // the full name
-  std::vector<std::string> aliases;  // full names
+  std::vector<std::string> aliases;  // as written
   std::vector<size_t> columns;       // for each field, its column or RowWriter::kNoColumn
 };
 
@@ -81,6 +81,8 @@ class RowWriter {
   const std::vector<size_t>& unavailable() const { return unavailable_; }
 
   void finish();
+  // The size of the strings and other variable-length values in the batch.
+  size_t batch_bytes() const;
   void discard() { rows_->drop_unfinished_row(); }
 
  private:

@@ -1,6 +1,7 @@
 #include "weir/streams/decode/schema_columns.h"
 
 #include <charconv>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -194,32 +195,45 @@ Type sql_type_of_proto(const schema::ProtoFile& file, const schema::ProtoField& 
   return is_wrapper ? sql_type_of_proto(file, message.fields[0]) : Type{TypeKind::kJsonb};
 }
 
-// Follows "$ref", and a choice between null and one other schema.
-const codec::JsonValue& effective_json_schema(const schema::JsonSchema& model, const codec::JsonValue* type) {
-  for (size_t depth = 0; depth < schema::kDepthMax; ++depth) {
-    std::vector<const codec::JsonValue*> next;
-    if (const auto target = model.targets.find(type); target != model.targets.end()) next.push_back(target->second);
-    for (const std::string_view keyword : {"oneOf", "anyOf"}) {
-      const codec::JsonValue* const choices = type->field(keyword);
-      for (size_t i = 0; choices != nullptr && i < choices->items.size(); ++i) {
-        const codec::JsonValue* const name = choices->items[i].field("type");
-        if (name == nullptr || name->text != "null") next.push_back(&choices->items[i]);
-      }
+// Many properties can refer to one large schema, which is examined only once.
+struct JsonTypes {
+  const schema::JsonSchema& model;
+  std::map<const codec::JsonValue*, const codec::JsonValue*> next = {};  // see next_json_schema()
+  std::map<std::pair<const codec::JsonValue*, bool>, Type> types = {};   // by schema, and whether it is an element
+};
+
+// The target of "$ref", or the one choice besides null. Otherwise `type` itself.
+const codec::JsonValue* next_json_schema(const schema::JsonSchema& model, const codec::JsonValue* type) {
+  std::vector<const codec::JsonValue*> next;
+  if (const auto target = model.targets.find(type); target != model.targets.end()) next.push_back(target->second);
+  for (const std::string_view keyword : {"oneOf", "anyOf"}) {
+    const codec::JsonValue* const choices = type->field(keyword);
+    for (size_t i = 0; choices != nullptr && i < choices->items.size(); ++i) {
+      const codec::JsonValue* const name = choices->items[i].field("type");
+      if (name == nullptr || name->text != "null") next.push_back(&choices->items[i]);
     }
-    if (next.size() != 1 || type->field("type") != nullptr) break;
-    type = next.front();
+  }
+  return next.size() != 1 || type->field("type") != nullptr ? type : next.front();
+}
+
+const codec::JsonValue& effective_json_schema(JsonTypes& known, const codec::JsonValue* type) {
+  for (size_t depth = 0; depth < schema::kDepthMax; ++depth) {
+    const codec::JsonValue*& next = known.next[type];
+    if (next == nullptr) next = next_json_schema(known.model, type);
+    if (std::exchange(type, next) == next) break;
   }
   return *type;
 }
 
-Type sql_type_of_json(const schema::JsonSchema& model, const codec::JsonValue& declared, bool is_element) {
-  const codec::JsonValue& type = effective_json_schema(model, &declared);
+Type sql_type_of_json(JsonTypes& known, const codec::JsonValue& declared, bool is_element);
+
+Type sql_type_of_effective_json(JsonTypes& known, const codec::JsonValue& type, bool is_element) {
   const codec::JsonValue* const names = type.field("type");
   if (names == nullptr) return {TypeKind::kJsonb};
   std::string name = names->text;
   for (const codec::JsonValue& item : names->items) name += item.text == "null" ? "" : item.text;
   const codec::JsonValue* const items = type.field("items");
-  if (name == "array" && items != nullptr && !is_element) return sql_array_or_jsonb(sql_type_of_json(model, *items, true));
+  if (name == "array" && items != nullptr && !is_element) return sql_array_or_jsonb(sql_type_of_json(known, *items, true));
   if (name == "boolean") return {TypeKind::kBoolean};
   if (name == "integer") return {TypeKind::kBigint};
   if (name == "number") return {TypeKind::kFloat8};
@@ -229,6 +243,14 @@ Type sql_type_of_json(const schema::JsonSchema& model, const codec::JsonValue& d
           : format == "date"    ? TypeKind::kDate
           : format == "uuid"    ? TypeKind::kUuid
                                 : TypeKind::kText};
+}
+
+Type sql_type_of_json(JsonTypes& known, const codec::JsonValue& declared, bool is_element) {
+  const std::pair key(&effective_json_schema(known, &declared), is_element);
+  if (const auto found = known.types.find(key); found != known.types.end()) return found->second;
+  const Type type = sql_type_of_effective_json(known, *key.first, is_element);
+  known.types.emplace(key, type);
+  return type;
 }
 
 SchemaColumns with_lowercase_names(SchemaColumns result) {
@@ -257,11 +279,12 @@ Result<SchemaColumns> columns_of_schema(const schema::Schema& schema, std::strin
     }
   }
   if (const schema::JsonSchema* const json = schema.json()) {
-    const codec::JsonValue& root = effective_json_schema(*json, json->documents.front().get());
+    JsonTypes known{*json};
+    const codec::JsonValue& root = effective_json_schema(known, json->documents.front().get());
     if (const codec::JsonValue* const properties = root.field("properties")) {
       for (const codec::JsonField& field : properties->fields)
-        result.columns.push_back({{field.name, {}, {}}, sql_type_of_json(*json, field.value, false)});
-    } else if (const Type type = sql_type_of_json(*json, root, false); type.kind != TypeKind::kJsonb) {
+        result.columns.push_back({{field.name, {}, {}}, sql_type_of_json(known, field.value, false)});
+    } else if (const Type type = sql_type_of_json(known, root, false); type.kind != TypeKind::kJsonb) {
       result.columns.push_back({{std::string(scalar_name), {}, {}}, type});
     }
   }

@@ -15,6 +15,18 @@
 #include "weir/streams/source/source_fields.h"
 
 namespace weir::streams {
+namespace {
+
+std::vector<RecordSlice> first_records_of(const std::vector<RecordSlice>& slices, size_t count) {
+  std::vector<RecordSlice> first;
+  for (size_t i = 0; count > 0; ++i) {
+    first.push_back({slices[i].batch, slices[i].records.first(std::min(count, slices[i].records.size()))});
+    count -= first.back().records.size();
+  }
+  return first;
+}
+
+}  // namespace
 
 std::string decoding_text(const SourceDefinition& source) {
   std::string text =
@@ -86,11 +98,20 @@ DecodedChunkPtr ChunkDecoder::decode(const std::vector<RecordSlice>& slices) {
     SourceRows& decoder = *decoders_[decoding];
     DecodedChunk::Rows rows{.decoding = decodings_[decoding]};
     const uint64_t tombstones_before = decoder.counts().tombstones;
+    size_t decoded = 0;
     for (size_t i = 0; i < slices.size(); ++i) {
       decoder.begin(slices[i].batch->partition, range_of_slice[i]);
       for (std::span<const record::Record> left = slices[i].records; !left.empty();) {
         if (decoder.is_full()) rows.batches.push_back(decoder.take(rows.times));
-        left = left.subspan(decoder.add(left));
+        if (!rows.batches.empty() && rows.batches.back().rows.rows < columnar::kBatchRowsMax) {
+          // The records are far larger when decoded. All decodings of a chunk must end at the same record.
+          rows.batches.clear();
+          chunk.reset();
+          return decode(first_records_of(slices, decoded));
+        }
+        const size_t count = decoder.add(left);
+        left = left.subspan(count);
+        decoded += count;
       }
     }
     if (!decoder.is_empty()) rows.batches.push_back(decoder.take(rows.times));

@@ -65,7 +65,7 @@ class ChunkDecoder {
   // `memory_max` bounds the values of computed columns.
   ChunkDecoder(Decodings decodings, uint64_t memory_max);
 
-  // The slices of each partition are consecutive and in order.
+  // The slices of each partition are consecutive and in order. The chunk ends early if a batch reaches its byte limit.
   DecodedChunkPtr decode(const std::vector<RecordSlice>& slices);
 
  private:

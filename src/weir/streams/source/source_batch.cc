@@ -89,6 +89,7 @@ void SourceBatchBuilder::end_row(const record::Record& record) {
 SourceBatch SourceBatchBuilder::finish() {
   SourceBatch batch = std::exchange(next_, {});
   batch.rows = rows_.finish();
+  is_ended_ = false;
   // After a full batch the next one is likely to be as large, so its columns need not grow step by step.
   for (size_t i = 0; batch.rows.rows == columnar::kBatchRowsMax && i < batch.rows.columns.size(); ++i) {
     constexpr size_t kReservedBytesMax = size_t{1} << 20;

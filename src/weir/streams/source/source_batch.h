@@ -73,7 +73,9 @@ class SourceBatchBuilder {
   void set_weight(int64_t weight) { weight_ = weight; }
 
   uint32_t rows() const { return rows_.rows(); }
-  bool is_full() const { return rows_.is_full(); }
+  bool is_full() const { return is_ended_ || rows_.is_full(); }
+  // Called by `decode` to make the batch full after the current record.
+  void end_batch() { is_ended_ = true; }
   bool is_empty() const { return rows_.rows() == 0 && next_.unreadable.count == 0; }
   // The number of tombstones since construction.
   uint64_t tombstones() const { return tombstones_; }
@@ -96,6 +98,7 @@ class SourceBatchBuilder {
   std::vector<columnar::FieldError> field_errors_;  // the errors in the current record
   int64_t weight_ = 1;                              // of the current record
   uint64_t tombstones_ = 0;
+  bool is_ended_ = false;
 };
 
 // An event time that exceeds the record's timestamp by more than this is invalid.

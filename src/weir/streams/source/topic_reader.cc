@@ -1,6 +1,7 @@
 #include "weir/streams/source/topic_reader.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <set>
 #include <string_view>
@@ -22,6 +23,8 @@ namespace {
 // The work that one thread decodes in one round: a few milliseconds.
 constexpr size_t kDecodeTaskRecords = size_t{4} * columnar::kBatchRowsMax;
 constexpr size_t kDecodeTaskBytes = 4 << 20;
+// A thread stops early at this size of decoded rows. The rest of the round's records are decoded in the next round.
+constexpr size_t kDecodedTaskBytesMax = 32 << 20;
 // One job cannot process the rows of more threads than this.
 constexpr size_t kDecodeThreadsMax = 4;
 // Less than this is decoded on the shard, because the handoff would cost more than a few percent.
@@ -54,6 +57,31 @@ bool reads_external_registry(const TopicSubscription::Source& source) {
 bool needs_record(const TopicSubscription& subscription, PartitionIndex partition, Offset offset) {
   const auto found = subscription.delivered.find(partition);
   return found == subscription.delivered.end() || found->second.next <= offset;
+}
+
+// Appends the records that `chunk` lacks to `rest`. It is null if it was not decoded.
+void add_undecoded_records(const ChunkRecords& records, const DecodedChunk* chunk, std::vector<RecordSlice>& rest) {
+  size_t decoded = chunk == nullptr ? 0 : chunk->records;
+  for (const RecordSlice& slice : records.slices) {
+    if (decoded < slice.records.size()) rest.push_back({slice.batch, slice.records.subspan(decoded)});
+    decoded -= std::min(decoded, slice.records.size());
+  }
+}
+
+// Moves the positions past the records of `round` that precede `rest`, including those that no subscription needed. The
+// consumer's own positions are after the whole round.
+void advance_until(const std::vector<RecordSlice>& rest, const std::vector<RecordSlice>& round, TopicProgress& progress) {
+  std::map<PartitionIndex, Offset> first_left;
+  for (const RecordSlice& slice : rest) first_left.try_emplace(slice.batch->partition, slice.records.front().offset);
+  for (const RecordSlice& slice : round) {
+    const auto left = first_left.find(slice.batch->partition);
+    const auto end = left == first_left.end()
+                         ? slice.records.end()
+                         : std::ranges::lower_bound(slice.records, left->second, {}, &record::Record::offset);
+    PartitionProgress& at = progress.partitions[slice.batch->partition];
+    at.end_confirmed_at.reset();
+    if (end != slice.records.begin()) at.position = {std::prev(end)->offset.next(), slice.batch->leader_epoch};
+  }
 }
 
 }  // namespace
@@ -120,11 +148,15 @@ Task<void> TopicReader::run() {
     owner_.merge(*this);
     if (subscriptions_.empty()) break;
     const bool expected_more = expects_more_;
-    const Result<void> collected = co_await collect();
+    const bool is_continued = !collected_.empty();
+    Result<void> collected;
+    if (!is_continued) collected = co_await collect();
     const bool has_records = !collected_.empty();
-    if (has_records) co_await decode_and_deliver();
+    // If the first thread stops early again, the work of any others is lost.
+    if (has_records) co_await decode_and_deliver(is_continued ? 1 : decode_threads());
     update_progress();
-    if (!collected) fail_subscriptions(collected.error());
+    // After the remaining records, the consumer returns its error again.
+    if (!collected && collected_.empty()) fail_subscriptions(collected.error());
     if (has_records || expected_more || !collected) notify_subscriptions();
   }
   co_await consumer_.close();
@@ -243,7 +275,7 @@ Task<void> TopicReader::fetch_schemas() {
   schema_error_.reset();
 }
 
-Task<void> TopicReader::decode_and_deliver() {
+Task<void> TopicReader::decode_and_deliver(size_t threads_max) {
   is_decoding_ = true;
   update_decodings();
   if (std::ranges::any_of(decodings_, [](const auto& one) { return reads_registry(one->rows.definition()); }))
@@ -262,7 +294,7 @@ Task<void> TopicReader::decode_and_deliver() {
   size_t work_bytes = 0;
   for (const RecordSlice& slice : collected_) work_bytes += slice.records.size() * kDecodeRecordBytesMin;
   work_bytes = std::max(work_bytes, collected_bytes_);
-  const size_t tasks = std::clamp<size_t>(work_bytes / (2 * kDecodeHandoffBytesMin), 1, decode_threads());
+  const size_t tasks = std::clamp<size_t>(work_bytes / (2 * kDecodeHandoffBytesMin), 1, threads_max);
   for (size_t task = 0; task < tasks; ++task) {
     if (task == decoders_.size()) decoders_.push_back(std::make_unique<ChunkDecoder>(decodings_, memory_max));
     const size_t begin = records.size() * task / tasks;
@@ -277,10 +309,25 @@ Task<void> TopicReader::decode_and_deliver() {
     prefetch_front(subscription->delivered);
     prefetch_front(subscription->queued_until);
   }
-  for (const DecodedChunkPtr& chunk : chunks) deliver(chunk);
-  collected_.clear();
-  collected_bytes_ = 0;
+  deliver_round(records, chunks);
   is_decoding_ = false;
+}
+
+// Delivers the chunks up to the first record that was not decoded, and keeps the records from there on.
+void TopicReader::deliver_round(std::span<const ChunkRecords> records, std::span<const DecodedChunkPtr> chunks) {
+  std::vector<RecordSlice> rest;
+  for (size_t i = 0; i < chunks.size(); ++i) {
+    const bool is_next = rest.empty() && chunks[i] != nullptr;
+    if (is_next) deliver(chunks[i]);
+    add_undecoded_records(records[i], is_next ? chunks[i].get() : nullptr, rest);
+  }
+  if (!rest.empty()) {
+    advance_until(rest, collected_, progress_);
+    expects_more_ = true;
+  }
+  collected_ = std::move(rest);
+  collected_bytes_ = 0;
+  for (const RecordSlice& slice : collected_) collected_bytes_ += slice.bytes();
 }
 
 // If all workers are busy, the shard decodes, so that a job with little work does not wait for those with much.
@@ -288,15 +335,22 @@ Task<void> TopicReader::decode(TopicReader* self, DecodeTask task) {
   runtime::WorkerPool* const workers = self->owner_.workers();
   TimeSlice time_slice(self->env_);
   time_slice.restart();
-  for (size_t next = 0; next < task.records.size(); ++next) {
+  size_t next = 0;
+  size_t decoded_bytes = 0;
+  const auto has_next = [&] { return next < task.records.size() && decoded_bytes < kDecodedTaskBytesMax; };
+  const auto decode_next = [&] {
+    task.chunks[next] = task.decoder->decode(task.records[next].slices);
+    decoded_bytes += task.chunks[next++]->memory_bytes;
+  };
+  while (has_next()) {
     if (workers != nullptr && task.bytes >= kDecodeHandoffBytesMin && workers->has_idle_thread()) {
-      const auto decode_rest = [&task, next] {
-        for (size_t i = next; i < task.records.size(); ++i) task.chunks[i] = task.decoder->decode(task.records[i].slices);
+      const auto decode_rest = [&] {
+        while (has_next()) decode_next();
       };
       co_await workers->run(decode_rest);
       co_return;
     }
-    task.chunks[next] = task.decoder->decode(task.records[next].slices);
+    decode_next();
     if (time_slice.is_expired()) co_await time_slice.yield_turn();
   }
 }

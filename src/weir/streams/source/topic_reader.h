@@ -83,7 +83,8 @@ class TopicReader {
   void separate_slow_subscriptions();
   runtime::Task<Result<void>> collect();
   runtime::Task<void> fetch_schemas();
-  runtime::Task<void> decode_and_deliver();
+  runtime::Task<void> decode_and_deliver(size_t threads_max);
+  void deliver_round(std::span<const ChunkRecords> records, std::span<const DecodedChunkPtr> chunks);
   static runtime::Task<void> decode(TopicReader* self, DecodeTask task);
   void deliver(const DecodedChunkPtr& chunk);
   void notify_subscriptions();
@@ -101,7 +102,7 @@ class TopicReader {
   TopicProgress progress_;
   std::optional<MonoTime> progress_updated_at_;
 
-  std::vector<RecordSlice> collected_;  // the records of the current round
+  std::vector<RecordSlice> collected_;  // the records of the current round, or those that the last one left
   size_t collected_bytes_ = 0;
   bool expects_more_ = false;
   bool is_decoding_ = false;
