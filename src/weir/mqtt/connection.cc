@@ -138,7 +138,6 @@ Status Connection::check_header(const FixedHeader& header) const {
 }
 
 Task<std::optional<ByteView>> Connection::read_packet(FixedHeader* header) {
-  if (reserved_bytes_ > 0) release_input();
   MonoTime deadline = kFarFuture;
   while (!has_ended()) {
     const ByteView input = ByteView(input_).subspan(consumed_bytes_);
@@ -155,15 +154,10 @@ Task<std::optional<ByteView>> Connection::read_packet(FixedHeader* header) {
       consumed_bytes_ += header->packet_bytes;
       co_return input.subspan(header->header_bytes, header->packet_bytes - header->header_bytes);
     }
-    if (reserved_bytes_ == 0) release_input();
-    if (session_ && header->packet_bytes > kReadBytes && reserved_bytes_ == 0) {
-      const auto bytes = static_cast<int64_t>(header->packet_bytes);
-      const Result<void> reserved =
-          co_await server_.receiving_bytes_.acquire(executor_, bytes, Deadline::never(), ending_.token());
-      if (!reserved) break;
-      reserved_bytes_ = bytes;
-      input_.reserve(header->packet_bytes + kReadBytes);
-      deadline = executor_.now() + kLargePacketTimeout;
+    if (held_bytes() == 0) release_input();
+    if (session_ && header->packet_bytes > kReadBytes) {
+      const bool has_memory = co_await reserve_input(header->packet_bytes, &deadline);
+      if (!has_memory) break;
     }
     const bool has_read = co_await read_more(deadline);
     if (!has_read) end({});
@@ -171,11 +165,44 @@ Task<std::optional<ByteView>> Connection::read_packet(FixedHeader* header) {
   co_return std::nullopt;
 }
 
+// Takes shared memory for the next read of a large packet. Returns false if the connection has ended.
+Task<bool> Connection::reserve_input(size_t packet_bytes, MonoTime* deadline) {
+  if (*deadline == kFarFuture) *deadline = executor_.now() + kLargePacketTimeout;
+  if (input_.size() < std::max(kReadBytes, held_bytes())) co_return true;
+  const auto wanted = static_cast<int64_t>(std::min(2 * input_.size(), packet_bytes));
+  if (server_.arrived_bytes_.try_acquire(wanted - arrived_bytes_)) {
+    arrived_bytes_ = wanted;
+  } else {
+    const auto bytes = static_cast<int64_t>(packet_bytes);
+    ++server_.waiting_for_memory_;
+    const Result<void> reserved = co_await server_.reserved_bytes_.acquire(executor_, bytes, Deadline::never(), ending_.token());
+    --server_.waiting_for_memory_;
+    if (!reserved) co_return false;
+    reserved_bytes_ = bytes;
+    server_.arrived_bytes_.release(std::exchange(arrived_bytes_, 0));
+    *deadline = executor_.now() + kLargePacketTimeout;
+  }
+  input_.reserve(held_bytes() + kReadBytes);
+  co_return true;
+}
+
+// Checks are counted instead of time, so that a client is not blamed for a pause of the node.
+bool Connection::check_stalled() {
+  if (held_bytes() == 0 || !is_waiting_for_input_) return false;
+  if (input_.size() < checked_bytes_ + kReadBytes) return ++checks_without_progress_ >= kStalledChecks;
+  checked_bytes_ = input_.size();
+  checks_without_progress_ = 0;
+  return false;
+}
+
 // Frees the packets that were handled, so that an idle connection has no buffer.
 void Connection::release_input() {
   if (consumed_bytes_ > 0)
     input_ = Bytes(input_.begin() + static_cast<ptrdiff_t>(std::exchange(consumed_bytes_, 0)), input_.end());
-  server_.receiving_bytes_.release(std::exchange(reserved_bytes_, 0));
+  server_.arrived_bytes_.release(std::exchange(arrived_bytes_, 0));
+  server_.reserved_bytes_.release(std::exchange(reserved_bytes_, 0));
+  checked_bytes_ = 0;
+  checks_without_progress_ = 0;
 }
 
 // The keep-alive timer runs only here, so a client is not blamed for the time during which the server does not read.
@@ -214,8 +241,9 @@ Task<void> Connection::read_messages() {
     notify();
     if (header.type == PacketType::kPublish && has_ended())
       server_.reporter_.report_message(describe(), "", *session_->end_status());
+    if (message) co_await send(&*message, header.packet_bytes + message->topic.size());
+    if (held_bytes() > 0) release_input();  // before any wait that depends on this client
     if (!message) continue;
-    co_await send(&*message, header.packet_bytes + message->topic.size());
     notify();
     const Duration throttle = publisher_->access().charge(header.packet_bytes);
     if (throttle > 0s) (void)co_await runtime::sleep_until(executor_, executor_.now() + throttle, ending_.token());

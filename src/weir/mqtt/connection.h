@@ -26,6 +26,7 @@ class Connection final : private runtime::Timer {
   static constexpr size_t kPendingBytesMax = 4 << 20;
   static constexpr size_t kOutputBytesMax = 64 << 10;
   static constexpr Duration kLargePacketTimeout = 2min;
+  static constexpr int kStalledChecks = 6;  // without another kReadBytes of a large packet
   static constexpr Duration kWriteTimeout = 30s;
   static constexpr Duration kTakeoverGrace = 2s;  // for the previous connection to handle the packets that have arrived
   static constexpr Duration kTakeoverPoll = 10ms;
@@ -40,6 +41,8 @@ class Connection final : private runtime::Timer {
   void end(Status status);
   void shut_down();
   void close() { stream_->close(); }
+  // Call at regular intervals. Returns whether the connection holds shared memory for a packet that has stopped arriving.
+  bool check_stalled();
   const Login& login() const { return login_; }
 
  private:
@@ -60,6 +63,8 @@ class Connection final : private runtime::Timer {
   Task<std::optional<ByteView>> read_packet(FixedHeader* header);
   Status check_header(const FixedHeader& header) const;
   Task<bool> read_more(MonoTime deadline);
+  Task<bool> reserve_input(size_t packet_bytes, MonoTime* deadline);
+  size_t held_bytes() const { return static_cast<size_t>(arrived_bytes_ + reserved_bytes_); }
   void release_input();
   Task<void> read_messages();
   Task<void> send(const Message* message, size_t bytes);
@@ -77,7 +82,10 @@ class Connection final : private runtime::Timer {
   std::shared_ptr<Publisher> publisher_;
   Bytes input_;
   size_t consumed_bytes_ = 0;   // at the start of input_
-  int64_t reserved_bytes_ = 0;  // of Server::receiving_bytes_
+  int64_t arrived_bytes_ = 0;   // of Server::arrived_bytes_
+  int64_t reserved_bytes_ = 0;  // of Server::reserved_bytes_
+  size_t checked_bytes_ = 0;    // the size of input_ at its last progress
+  int checks_without_progress_ = 0;
   std::deque<InFlight> in_flight_;
   size_t in_flight_bytes_ = 0;
   runtime::WaitQueue changed_;

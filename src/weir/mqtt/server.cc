@@ -82,6 +82,8 @@ Task<void> Server::maintain(Server* server) {
     for (const auto& [key, connection] : server->clients_) {
       if (!server->backend_.is_valid(connection->login()))
         connection->end({Reason::kNotAuthorized, "the user was removed, or the password has changed"});
+      if (connection->check_stalled() && server->waiting_for_memory_ > 0)
+        connection->end({Reason::kServerBusy, "a large packet stopped arriving while other clients waited for memory"});
     }
     auto& publishers = server->publishers_;
     for (auto next = publishers.begin(); next != publishers.end();) {

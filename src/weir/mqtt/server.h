@@ -7,6 +7,7 @@
 // Invariants:
 // - At most Limits::connections_max clients are connected, each with a different combination of user and client ID.
 // - At most kConnectingMax connections wait for CONNECT or authentication; at the limit, a new connection evicts the oldest.
+// - A connection that is stalled within a large packet is closed if others wait for memory.
 // - Large packets that are being received take at most kBufferBytesMax, and so do the messages that wait to be stored.
 #pragma once
 
@@ -54,7 +55,7 @@ class Server {
   };
   static Task<void> accept(Server* server);
   static Task<void> serve_connection(Server* server, std::unique_ptr<runtime::Stream> stream);
-  // Ends the connections whose credentials were revoked, and closes idle publishers.
+  // Ends the connections whose credentials were revoked or that are stalled while others need memory, and closes idle publishers.
   static Task<void> maintain(Server* server);
   static Task<void> close_publisher(std::shared_ptr<Publisher> publisher);
   std::shared_ptr<Publisher> publisher_for(const auth::Caller& caller);
@@ -65,7 +66,11 @@ class Server {
   std::unique_ptr<runtime::Listener> listener_;
   Reporter reporter_;
   SessionStore sessions_;
-  runtime::Semaphore receiving_bytes_{kBufferBytesMax};
+  // A large packet takes memory as it arrives, so a client that only announces one takes none. When that memory is used up, a
+  // packet waits to reserve its whole size instead, so that some can always be completed.
+  runtime::Semaphore arrived_bytes_{kBufferBytesMax / 2};
+  runtime::Semaphore reserved_bytes_{kBufferBytesMax / 2};
+  size_t waiting_for_memory_ = 0;  // connections
   runtime::Semaphore pending_bytes_{kBufferBytesMax};
   std::map<std::string, CachedPublisher> publishers_;
   uint64_t last_connection_id_ = 0;
