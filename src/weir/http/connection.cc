@@ -19,6 +19,8 @@ constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr Duration kDrainTime = 2s;
 // A client may half-close right after its request and still read the response, so fast handlers are not cancelled.
 constexpr Duration kDisconnectGrace = 1s;
+// After this time without data, the upload of a streamed body counts as idle, and can be closed to admit another connection.
+constexpr Duration kStalledBodyGrace = 2s;
 
 std::string_view reason_phrase(int status) {
   switch (status) {
@@ -148,7 +150,9 @@ Task<Result<std::string>> Connection::next() {
   executor_.arm(*this, executor_.now() + Server::kIdleTimeout);
   if (buffer_.size() < kBodyStepBytes) buffer_.resize(kBodyStepBytes);
   while (parser_.error_status() == 0 && !parser_.has_piece() && !parser_.is_complete()) {
+    idle_since_ = executor_.now() + kStalledBodyGrace;
     const bool received = co_await read_more();
+    idle_since_.reset();
     if (!received) co_return fail(ErrorCode::kConnectionClosed);
   }
   disarm();

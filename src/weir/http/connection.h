@@ -16,8 +16,8 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
 
   runtime::Task<void> serve();
   void close() { stream_->close(); }
-  // The time since which the connection has been waiting for a complete request, or sending a response that needs no
-  // authentication. Nullopt while it does anything else, or is closed.
+  // The time since which the connection has been waiting for a complete request or a stalled body, or sending a response
+  // that needs no authentication. Nullopt while it does anything else, or is closed.
   std::optional<MonoTime> idle_since() const { return idle_since_; }
   void make_room() {
     idle_since_.reset();
