@@ -178,5 +178,12 @@ TEST(CsvConverter, accepts_or_rejects_any_input) {
   }
 }
 
+// Property: the output is proportional to the input. Fails if a long heading is repeated for any number of short rows.
+TEST(CsvConverter, rejects_a_header_that_outweighs_the_rows) {
+  std::string text = std::string(500'000, 'a') + ",b\n";
+  for (int i = 0; i < 200; ++i) text += "1,2\n";
+  EXPECT_TRUE(convert_csv_in_pieces(text, {}, text.size(), CsvConverter::kInspectedBytes).contains("column names"));
+}
+
 }  // namespace
 }  // namespace weir::codec

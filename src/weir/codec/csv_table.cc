@@ -19,6 +19,10 @@ constexpr size_t kCsvHeaderSearchBytes = 1 << 20;
 // conversion proportional to its input.
 constexpr uint64_t kCsvMissingFieldsMax = 1 << 20;
 constexpr uint64_t kCsvMissingPerFieldMax = 100;
+// Each converted row repeats the names of the columns. They may take this many bytes in total, and this many more for each byte
+// of the rows.
+constexpr uint64_t kCsvNameBytesMax = 64 << 20;
+constexpr uint64_t kCsvNameBytesPerByteMax = 1024;
 
 bool is_csv_field_filled(const CsvField& field) { return !trim(field.text).empty(); }
 size_t filled_csv_fields(const CsvRow& row) {
@@ -89,6 +93,7 @@ void CsvTable::name_columns() {
       name = fmt::format("{}_{}", heading.empty() ? "column" : heading, columns_.size() + 1);
       while (!taken.insert(name).second) name += '_';
     }
+    name_bytes_ += name.size();
     columns_.push_back({std::move(name), !heading.empty()});
   }
 }
@@ -162,6 +167,14 @@ Result<bool> CsvTable::next(CsvRow& row) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("the rows have far fewer fields than the {} columns; write the missing fields, or specify {}", width,
                             options().spelled("delimiter", "CHARACTER")));
+  }
+  repeated_name_bytes_ += name_bytes_;
+  for (const CsvField& field : row.fields) row_bytes_ += field.text.size() + 1;
+  if (repeated_name_bytes_ > kCsvNameBytesMax + kCsvNameBytesPerByteMax * row_bytes_) {
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format("the column names are more than {} times as long as the rows, and each record repeats them; shorten them",
+                    kCsvNameBytesPerByteMax));
   }
   row.fields.resize(width);
   for (CsvField& field : row.fields) {

@@ -59,6 +59,9 @@ class CsvTable {
   uint64_t line_ = 1;
   uint64_t present_fields_ = 0;  // of all rows so far
   uint64_t missing_fields_ = 0;
+  uint64_t name_bytes_ = 0;           // of all columns
+  uint64_t repeated_name_bytes_ = 0;  // for all rows so far
+  uint64_t row_bytes_ = 0;
   Lines titles_;
   Lines comments_;
   Lines repeated_headers_;
