@@ -1,0 +1,139 @@
+"""Small schemas and records that expand, and stalled uploads, do not exhaust a node or block its other clients."""
+
+import contextlib
+import json
+import re
+import resource
+import select
+import socket
+import struct
+from pathlib import Path
+
+from kafka_support import produce
+from mqtt_support import MqttTest
+from registry_support import Client
+from support.node import NodeTest
+from support.waiting import WAIT_SECONDS
+
+MIB = 1 << 20
+
+
+def varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + varint(number >> 7)
+
+
+def prefix(schema_id):
+    return struct.pack(">BI", 0, schema_id)
+
+
+def peak_mib(pid):
+    return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) // 1024
+
+
+def avro_row(**fields):
+    return json.dumps({"type": "record", "name": "Row", "fields": [{"name": k, "type": v} for k, v in fields.items()]})
+
+
+class Expansion(NodeTest):
+    def setUp(self):
+        self.node = self.start_node("transaction.state.log.num.partitions=1")
+        resource.prlimit(self.node.process.pid, resource.RLIMIT_DATA, (2048 * MIB, 2048 * MIB))
+        self.api = Client(self.node.url + "/registry")
+
+    def test_schemas(self):
+        """Property: each schema gets an ID or an error within little memory. Fails if a name or reference is copied often."""
+        fields = "".join(f"int32 f{i}={i};" for i in range(1, 15_000))
+        wide = f'syntax = "proto3"; message {"A" * 200_000} {{ {fields} }}'
+        self.assertEqual(self.api.register("wide", wide, schemaType="PROTOBUF"), "error 42201")
+        self.assertIn("expanded size", self.api.message)
+
+        aliases = {"type": "fixed", "size": 1, "name": "n" * 1000 + ".F", "aliases": [f"a{i}" for i in range(150_000)]}
+        self.assertEqual(self.api.register("aliases", json.dumps(aliases)), 1)
+
+        self.assertEqual(self.api.register("large", json.dumps({"title": "t" * MIB}), schemaType="JSON"), 2)
+        references = [{"name": f"r{i}", "subject": "large", "version": 1} for i in range(1000)]
+        self.assertEqual(self.api.register("many", "{}", schemaType="JSON", references=references), "error 42201")
+        self.assertIn("references exceed", self.api.message)
+
+        self.assertEqual(self.api.register("body", "{}", guid=[0] * 20_000), "error 422")
+        self.assertLess(peak_mib(self.node.process.pid), 300)
+
+    def test_avro_arrays(self):
+        """Property: an array that expands is a bad field, and other rows are read. Fails if it is built, or read in silence."""
+        symbol = {"type": "enum", "name": "E", "symbols": ["S" * 100_000]}
+        arrays = {"nulls": {"type": "array", "items": "null"}, "symbols": {"type": "array", "items": symbol}}
+        schema_id = self.api.register("arrays-value", avro_row(id="int", pad="bytes", **arrays))
+
+        def row(number, nulls, symbols):
+            pad = varint(2 * 130_000) + bytes(130_000)
+            blocks = varint(2 * nulls) + b"\0" + varint(2 * symbols) + bytes(symbols) + b"\0"
+            return prefix(schema_id) + varint(2 * number) + pad + blocks
+
+        self.node.create_topic("arrays")
+        produce(self.node, "arrays", [row(1, 130_000_000, 1), row(2, 10_000_000, 1), row(3, 1, 100_000), row(4, 1000, 2)])
+        self.node.query("CREATE SOURCE arrays WITH (topic = 'arrays', format = 'avro')")
+        done = self.node.psql("SELECT id, cardinality(nulls), cardinality(symbols) FROM arrays")
+        self.assertEqual(done.stdout.split(), ["4|1000|2"], done.stderr)
+        self.assertIn("the limit of", done.stderr)
+        self.assertEqual(self.node.query("SELECT id FROM arrays ORDER BY id"), ["2", "3", "4"])
+        self.assertLess(peak_mib(self.node.children()[0]), 200)
+
+    def test_sparse_protobuf(self):
+        """Property: each sparse record is read once, a few at a time. Fails if a fetch is decoded whole, or its rest is lost."""
+        fields = "".join(f"int32 {'f' * 100}{i} = {i};" for i in range(1, 16))
+        text = f'syntax = "proto3"; message Row {{ int32 id = 1; repeated Item items = 2; }} message Item {{ {fields} }}'
+        schema_id = self.api.register("sparse-value", text, schemaType="PROTOBUF")
+        self.node.create_topic("sparse", partitions=2)
+        count, items = 250, 600  # 1 MB of JSON for each record
+        values = [prefix(schema_id) + b"\0\x08" + varint(i) + b"\x12\0" * items for i in range(count)]
+        produce(self.node, "sparse", [{"value": value, "partition": i % 2} for i, value in enumerate(values)])
+        self.node.query("CREATE SOURCE sparse WITH (topic = 'sparse', format = 'protobuf')")
+        totals = "SELECT count(*) AS n, sum(id) AS ids, count(items) AS filled FROM sparse"
+        self.assertEqual(self.node.query(totals), [f"{count}|{sum(range(count))}|{count}"])
+        self.assertLess(peak_mib(self.node.children()[0]), 250)
+
+        produce(self.node, "sparse", [prefix(schema_id) + b"\0" + b"\x12\0" * 15_000])
+        done = self.node.psql("SELECT count(*) FROM sparse WHERE _offset >= 125")
+        self.assertIn("exceeds the limit", done.stderr)
+
+
+class StalledUploads(MqttTest):
+    def test_mqtt(self):
+        """Property: stalled packets do not block a large one. Fails if a header takes memory, or a stalled client keeps it."""
+        self.start()
+        publisher = self.connect(level=5)
+        large = publisher.publish_packet("t", "x" * 1_000_000)
+        announcing = [self.connect(level=5) for _ in range(70)]
+        for client in announcing:
+            client.send(large[:100])
+        self.assertEqual(publisher.publish("t", "x" * 1_000_000), 0)
+
+        stalled = [self.connect(level=5) for _ in range(70)]
+        for client in stalled:
+            client.send(large[:-1])
+        closed = select.select([client.socket for client in stalled], [], [], WAIT_SECONDS)[0][0]
+        self.assertEqual(next(client for client in stalled if client.socket is closed).disconnect_reason(), 0x89)
+        self.assertEqual(publisher.publish("t", "x" * 1_000_000), 0)
+        # Those that held no memory are still connected, and together need more than there is.
+        for client in announcing:
+            client.send(large[100:])
+        self.assertEqual({client.receive()[0] for client in announcing}, {0x40})
+
+    def test_http(self):
+        """Property: stalled uploads make room for new connections. Fails if they keep all of them until their timeout."""
+        self.start()
+        self.node.create_topic("t")
+        head = b"POST /topics/t HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n"
+        uploads = []
+        for _ in range(256):
+            uploads.append(self.enterContext(socket.create_connection(("127.0.0.1", self.node.port + 2), WAIT_SECONDS)))
+            uploads[-1].sendall(head + b"Expect: 100-continue\r\n\r\n")
+            self.assertIn(b"100 Continue", uploads[-1].recv(100))
+
+        def is_served():
+            with contextlib.suppress(OSError):
+                return self.node.request("/views") is not None
+
+        self.eventually(is_served)
+        uploads[1].sendall(b"{}".ljust(1000))
+        self.assertIn(b"200 OK", uploads[1].recv(100))
