@@ -148,7 +148,9 @@ Task<void> Membership::send_heartbeat() {
   request.cordoned_log_dirs = cordoned_dirs_;
   const Deadline deadline = Deadline::at(environment_.executor.now() + kHeartbeatTimeout);
   const MonoTime sent = environment_.executor.now();
+  if (!unanswered_since_) unanswered_since_ = sent;
   const auto response = co_await metadata_.send(std::move(request), {deadline, stop_.token()});
+  if (response && response->error_code != ErrorCode::kNotController) unanswered_since_.reset();
   if (response) update_lease(*response, sent);
   if (response) handle_response(*response);
   response_received_.notify_all();
@@ -168,6 +170,10 @@ void Membership::update_lease(const protocol::BrokerHeartbeatResponse& response,
 bool Membership::has_session() const {
   const raft::Quorum& quorum = metadata_.quorum();
   return lease_.is_valid(environment_.executor.now()) && (quorum.leads() || quorum.leader_endpoint().has_value());
+}
+
+Duration Membership::unanswered_for() const {
+  return unanswered_since_ ? environment_.executor.now() - *unanswered_since_ : Duration(0);
 }
 
 void Membership::handle_response(const protocol::BrokerHeartbeatResponse& response) {

@@ -65,6 +65,8 @@ class Membership {
   BrokerEpoch epoch() const { return epoch_; }
   // False if the controller may have fenced this broker and moved its partitions without the local image showing it.
   bool has_session() const;
+  // How long the heartbeats have gone without a response.
+  Duration unanswered_for() const;
 
  private:
   static runtime::Task<void> heartbeat_loop(Membership* self);
@@ -89,6 +91,7 @@ class Membership {
   bool is_fenced_ = true;
   bool shutdown_granted_ = false;
   bool is_unregistered_ = false;
+  std::optional<MonoTime> unanswered_since_;
   SessionLease lease_{kSessionLease};
   runtime::WaitQueue changed_;  // notified when the requested state or the directories change
   runtime::WaitQueue response_received_;

@@ -37,6 +37,7 @@ class SqlInstance {
   // Asks the process to make all state durable and exit. Heartbeats stop during shutdown, so the process is killed if it does not
   // exit within the missed-heartbeat limit.
   void request_stop();
+  void kill() { process_->kill(); }
   // Completes when the process has exited. If the broker terminated the process, the result's description gives the reason.
   Task<runtime::ChildExit> wait();
   // Completes when all tasks that serve the process have ended.

@@ -5,6 +5,7 @@
 #include "weir/base/metric_text.h"
 #include "weir/node/broker.h"
 #include "weir/node/inter_broker_listener.h"
+#include "weir/node/quorum_waits.h"
 #include "weir/node/sql/http_relay.h"
 #include "weir/node/sql/pg_service.h"
 #include "weir/node/sql/remote_engine.h"
@@ -17,8 +18,27 @@ namespace {
 
 constexpr Duration kCancelWaitMax = 5s;
 constexpr Duration kSessionsEndWaitMax = 1s;
+constexpr Duration kQuorumCheckInterval = 1s;
+constexpr Duration kStopWithoutQuorumMax = 2s;
 
 bool is_this_machine(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
+
+// Without a quorum, the SQL process can neither commit nor hand its jobs over, and would wait for each request to time out.
+Task<void> kill_without_quorum(NodeContext* context, server::Services* services, SqlSupervisor* supervisor,
+                               runtime::StopToken exited) {
+  runtime::Executor& executor = context->environment.executor;
+  Result<void> available;
+  for (;;) {
+    const MonoTime next = executor.now() + (available ? kQuorumCheckInterval : kStopWithoutQuorumMax);
+    const Result<void> slept = co_await runtime::sleep_until(executor, next, exited);
+    if (!slept) co_return;
+    if (!available) break;
+    available = co_await check_quorum_available(context, services->membership, &services->metadata.quorum());
+  }
+  context->environment.log.info("ending the SQL process, whose jobs will resume from their last commit: {}",
+                                available.error().message());
+  supervisor->kill();
+}
 
 }  // namespace
 
@@ -55,10 +75,17 @@ Task<Result<void>> SqlService::serve() {
 }
 
 Task<Result<void>> SqlService::stop() {
-  if (std::exchange(is_serving_, false)) broker_.services().metadata.unsubscribe(nodes_);
-  co_await supervisor_->stop();
-  // Wait for the relays to send their final error before the listener closes the connections.
   runtime::Executor& executor = context_.environment.executor;
+  runtime::StopSource exited;
+  runtime::TaskGroup watchdog(executor);
+  if (std::exchange(is_serving_, false)) {
+    broker_.services().metadata.unsubscribe(nodes_);
+    watchdog.spawn(&kill_without_quorum, &context_, &broker_.services(), supervisor_.get(), exited.token());
+  }
+  co_await supervisor_->stop();
+  exited.request_stop();
+  (void)co_await watchdog.join();
+  // Wait for the relays to send their final error before the listener closes the connections.
   const Deadline deadline = Deadline::at(executor.now() + kSessionsEndWaitMax);
   for (Result<void> woken; woken && sessions_ > 0;) woken = co_await session_ended_.wait(executor, deadline);
   co_return Result<void>();

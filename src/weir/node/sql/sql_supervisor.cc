@@ -37,6 +37,12 @@ Task<void> SqlSupervisor::stop() {
   (void)co_await tasks_.join();
 }
 
+void SqlSupervisor::kill() {
+  WEIR_ASSERT(is_stopping());
+  is_killed_ = true;
+  if (current_ != nullptr) current_->kill();
+}
+
 Task<Result<std::shared_ptr<SqlInstance>>> SqlSupervisor::acquire() {
   if (launcher_ == nullptr) co_return sql_unavailable("SQL is not enabled on this node");
   request_start();
@@ -96,7 +102,7 @@ Task<void> SqlSupervisor::run_process() {
 }
 
 void SqlSupervisor::report(const SqlInstance& instance, const runtime::ChildExit& exit) {
-  if (is_stopping() && exit.is_success) return;
+  if (is_stopping() && (exit.is_success || is_killed_)) return;
   const Logger& log = environment_.log;
   const runtime::CrashReport& crash = exit.crash;
   log.error("the SQL process (pid {}) {}{}", instance.pid(), exit.description, describe_crash_activity(crash));

@@ -32,6 +32,8 @@ class SqlSupervisor {
   void request_start() { start_requested_.set(); }
   // Completes when the process has exited. Safe to call more than once.
   Task<void> stop();
+  // Ends a process that stop() is waiting for. Its next start recovers as after a crash.
+  void kill();
 
   // Returns the running process, starting it if necessary. Its engine may still be recovering. Errors: kUnavailable.
   Task<Result<std::shared_ptr<SqlInstance>>> acquire();
@@ -61,6 +63,7 @@ class SqlSupervisor {
   std::string launch_error_;  // error from the last launch
   uint64_t launches_ = 0;
   uint64_t restarts_ = 0;
+  bool is_killed_ = false;
   double past_cpu_seconds_ = 0;
   runtime::Event start_requested_;
   runtime::WaitQueue state_changed_;
