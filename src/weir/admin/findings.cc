@@ -8,6 +8,7 @@
 #include "weir/base/amounts.h"
 #include "weir/base/disk_reserve.h"
 #include "weir/base/loopback.h"
+#include "weir/base/weir_topics.h"
 
 namespace weir::admin {
 
@@ -15,6 +16,7 @@ namespace {
 
 constexpr double kLowDiskShare = 0.10;
 constexpr size_t kNamesMax = 5;
+constexpr size_t kRecommendedReplicas = 3;
 // A directory is full as soon as a batch does not fit above the reserve.
 constexpr int64_t kFullDiskSlackMax = 4 << 20;
 
@@ -123,7 +125,8 @@ void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& fin
   if (!leaderless.empty()) {
     say(findings, Severity::kError, "cluster",
         fmt::format("{} of {} partitions have no leader: {}", leaderless.size(), count, some_names(leaderless)),
-        "start the brokers that host them or check their disks; these partitions are unavailable until then");
+        "start the brokers that host them or check their disks; to continue without them, weir cluster elect shows what may "
+        "be lost and elects the longest logs");
   }
   if (!behind.empty()) {
     say(findings, Severity::kWarning, "cluster",
@@ -132,6 +135,21 @@ void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& fin
   }
   if (leaderless.empty() && behind.empty())
     say(findings, Severity::kOk, "cluster", fmt::format("all {} partitions have a leader and are fully replicated", count));
+}
+
+void check_single_replicas(const std::vector<client::TopicPtr>& topics, size_t brokers, Findings& findings) {
+  if (brokers < 2) return;
+  std::vector<std::string> names;
+  const auto has_one_replica = [](const client::Partition& one) { return one.replicas.size() == 1; };
+  for (const client::TopicPtr& topic : topics) {
+    if (!has_managed_replicas(topic->name) && std::ranges::any_of(topic->partitions, has_one_replica))
+      names.push_back(topic->name);
+  }
+  if (names.empty()) return;
+  say(findings, Severity::kWarning, "cluster",
+      fmt::format("{} with only one replica in a cluster of {} brokers, so one failed disk loses records: {}",
+                  counted(names.size(), "topic"), brokers, some_names(names)),
+      fmt::format("add replicas with weir cluster balance --replicas {}", std::min(brokers, kRecommendedReplicas)));
 }
 
 void check_disk(std::string about, const client::LogDir& dir, const Options& options, Findings& findings) {

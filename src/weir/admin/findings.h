@@ -43,6 +43,8 @@ Options options_to_check(const std::vector<client::ConfigEntry>& entries);
 bool is_disk_full(const client::LogDir& dir, const Options& options);
 
 void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& findings);
+// Warns about the users' topics that have a partition with one replica, if the cluster has several brokers.
+void check_single_replicas(const std::vector<client::TopicPtr>& topics, size_t brokers, Findings& findings);
 // `options` of the broker whose disk it is; those that cannot be read are left out.
 void check_disk(std::string about, const client::LogDir& dir, const Options& options, Findings& findings);
 void check_options(std::string about, const Options& options, size_t brokers, Findings& findings);

@@ -54,6 +54,7 @@ void check_cluster(const ClusterSnapshot& snapshot, Findings& findings) {
     check_quorum(*snapshot.quorum, reachable.size(), findings);
   }
   check_partitions(snapshot.topics, findings);
+  check_single_replicas(snapshot.topics, static_cast<size_t>(std::ranges::count_if(snapshot.nodes, &Node::is_broker)), findings);
 }
 
 void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {

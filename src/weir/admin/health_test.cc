@@ -27,6 +27,21 @@ TEST(AdminHealth, reports_brokers_that_are_not_listed) {
   EXPECT_TRUE(std::ranges::any_of(findings, [](const Finding& one) { return one.about == "broker 2"; }));
 }
 
+// Property: a topic with one replica is reported as soon as there is a second broker, unless it gets replicas automatically.
+TEST(AdminHealth, reports_topics_with_one_replica) {
+  const auto warnings = [](std::string name, std::vector<BrokerId> replicas, size_t brokers) {
+    const client::Partition partition{PartitionIndex(0), BrokerId(1), LeaderEpoch(0), replicas, replicas, {}};
+    Findings findings;
+    check_single_replicas({std::make_shared<const client::Topic>(client::Topic{.name = name, .partitions = {partition}})},
+                          brokers, findings);
+    return findings.size();
+  };
+  EXPECT_EQ(warnings("t", {BrokerId(1)}, 1), 0U);
+  EXPECT_EQ(warnings("t", {BrokerId(1)}, 2), 1U);
+  EXPECT_EQ(warnings("t", {BrokerId(1), BrokerId(2)}, 3), 0U);
+  EXPECT_EQ(warnings("__transaction_state", {BrokerId(1)}, 2), 0U);
+}
+
 // Property: a group is stalled sooner without members, and an unknown lag is reported as such. Fails if it counts as no lag.
 TEST(AdminHealth, reports_stalled_and_unknown_groups) {
   const auto finding = [](size_t members, std::optional<int64_t> lag_ms) {

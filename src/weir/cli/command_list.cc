@@ -23,14 +23,14 @@ namespace weir::cli {
 extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, kLogDumpCommand, kDocCommand,
     kDocConfigurationCommand, kTopicCommand, kTopicListCommand, kTopicDescribeCommand, kTopicCreateCommand, kTopicDeleteCommand,
     kTopicAlterCommand, kTopicDeleteRecordsCommand, kProduceCommand, kConsumeCommand, kClusterCommand, kClusterInviteCommand,
-    kClusterWaitCommand, kClusterBalanceCommand, kClusterRemoveCommand, kClusterRecoverCommand, kConfigCommand, kConfigGetCommand,
-    kConfigSetCommand, kGroupCommand, kGroupListCommand, kGroupDescribeCommand, kGroupRebalancesCommand, kGroupResetCommand,
-    kGroupDeleteCommand, kQuotaCommand, kQuotaListCommand, kQuotaSetCommand, kQuotaDeleteCommand, kUserCommand, kUserAddCommand,
-    kUserListCommand, kUserRemoveCommand, kLoginCommand, kLogoutCommand, kCertCommand, kCertShowCommand, kCertIssueCommand,
-    kCertImportCommand, kCertTrustCommand, kAclCommand, kAclAllowCommand, kAclDenyCommand, kAclListCommand, kAclRemoveCommand,
-    kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand, kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand,
-    kTxnAbortCommand, kDoctorCommand, kCompletionCommand, kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand,
-    kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand;
+    kClusterWaitCommand, kClusterBalanceCommand, kClusterRemoveCommand, kClusterElectCommand, kClusterRecoverCommand,
+    kConfigCommand, kConfigGetCommand, kConfigSetCommand, kGroupCommand, kGroupListCommand, kGroupDescribeCommand,
+    kGroupRebalancesCommand, kGroupResetCommand, kGroupDeleteCommand, kQuotaCommand, kQuotaListCommand, kQuotaSetCommand,
+    kQuotaDeleteCommand, kUserCommand, kUserAddCommand, kUserListCommand, kUserRemoveCommand, kLoginCommand, kLogoutCommand,
+    kCertCommand, kCertShowCommand, kCertIssueCommand, kCertImportCommand, kCertTrustCommand, kAclCommand, kAclAllowCommand,
+    kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand,
+    kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
+    kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand;
 
 namespace {
 
@@ -128,6 +128,7 @@ std::span<const Command> command_list() {
       kClusterWaitCommand,
       kClusterBalanceCommand,
       kClusterRemoveCommand,
+      kClusterElectCommand,
       kClusterRecoverCommand,
       kConfigCommand,
       kConfigGetCommand,

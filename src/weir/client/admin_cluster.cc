@@ -19,6 +19,7 @@ namespace {
 constexpr int32_t kMoveTimeoutMs = 30'000;
 constexpr int16_t kFirstWithFenced = 2;
 constexpr int8_t kPreferred = 0;
+constexpr int8_t kUncleanElection = 1;
 constexpr int64_t kCaughtUpWithinMs = 3'000;  // voters fetch at least every 500 ms
 
 std::unexpected<Error> broker_error(ErrorCode code, const std::optional<std::string>& message) {
@@ -172,6 +173,31 @@ Task<Result<void>> ClusterAdmin::elect_preferred_leaders(Patience patience) {
   request.timeout_ms = kMoveTimeoutMs;
   // Per-partition errors are ignored: either no election is needed, or the preferred leader is not in the ISR.
   WEIR_CO_CHECK(co_await call_controller(cluster_, std::move(request), patience));
+  co_return Result<void>();
+}
+
+Task<Result<void>> ClusterAdmin::elect_unclean_leaders(std::vector<Placement> partitions, Patience patience) {
+  for (size_t begin = 0; begin < partitions.size(); begin += kMovesPerRequestMax) {
+    protocol::ElectLeadersRequest request;
+    request.election_type = kUncleanElection;
+    request.timeout_ms = kMoveTimeoutMs;
+    auto& topics = request.topic_partitions.emplace();
+    for (size_t i = begin; i < std::min(begin + kMovesPerRequestMax, partitions.size()); ++i) {
+      if (topics.empty() || topics.back().topic != partitions[i].topic) topics.emplace_back().topic = partitions[i].topic;
+      topics.back().partitions.push_back(partitions[i].partition);
+    }
+    WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
+    for (const auto& topic : response.replica_election_results) {
+      for (const auto& partition : topic.partition_result) {
+        const ErrorCode code = partition.error_code;
+        if (code == ErrorCode::kNone || code == ErrorCode::kElectionNotNeeded || code == ErrorCode::kEligibleLeadersNotAvailable)
+          continue;
+        const Error why = broker_error(code, partition.error_message).error();
+        co_return fail(code,
+                       fmt::format("cannot elect a leader for {}-{}: {}", topic.topic, partition.partition_id, why.message()));
+      }
+    }
+  }
   co_return Result<void>();
 }
 

@@ -27,6 +27,7 @@ constexpr RequiredOperations kRequiredOperations[] = {
     {.command = "bench groups", .topic = "read", .group = "read"},
     {.command = "bench produce", .topic = "write", .transaction = "write"},
     {.command = "cluster balance", .cluster = "alter"},
+    {.command = "cluster elect", .topic = "describe", .cluster = "alter"},
     {.command = "cluster remove", .cluster = "alter"},
     {.command = "config get", .topic = "describe-configs", .group = "describe-configs", .cluster = "describe-configs"},
     {.command = "config set", .topic = "alter-configs", .group = "alter-configs", .cluster = "alter-configs"},

@@ -40,6 +40,7 @@ usage: weir cluster [options]
   wait                        wait until all replicas are in sync, as during a rolling restart
   balance                     add missing replicas and distribute replicas and leaders evenly
   remove ID                   decommission a node
+  elect                       elect leaders for partitions that have none, and accept the loss of records
   recover                     rebuild the cluster from one node after the controller quorum is lost permanently
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
@@ -219,6 +220,9 @@ void print_problems(const ClusterState& state) {
     table.print();
     if (under_replicated.size() > kPartitionsShownMax) fmt::print("and {} more\n", under_replicated.size() - kPartitionsShownMax);
   }
+  const auto is_leaderless = [](const UnderReplicatedPartition& one) { return one.partition.leader == kNoBroker; };
+  if (std::ranges::any_of(under_replicated, is_leaderless))
+    fmt::print("start the missing nodes, or run weir cluster elect to continue without them\n");
   std::vector<std::string> few;
   for (const auto& [topic, replica_count] : topics_below_default_replication(state))
     few.push_back(fmt::format("{} ({})", topic, replica_count));

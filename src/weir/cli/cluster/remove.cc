@@ -35,7 +35,7 @@ works for a node that has failed permanently: its partitions are replicated from
 changes nothing if a user's topic would lose a replica or the controller quorum would lose its majority.
 
 A running node hands its SQL jobs over first. File sources, and lake sinks that write to its disk, cannot move; the
-command lists them before it asks for confirmation.
+command lists them before it asks for confirmation. A removed broker exits, and does so again if it is restarted.
 
   --throttle RATE             limit replication to RATE bytes per second and broker during the moves, such as 50m
   --yes                       do not ask for confirmation
@@ -118,9 +118,9 @@ Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan
     }
   }
   if (lost.empty()) return {};
-  return fail(ErrorCode::kInvalidRequest,
-              fmt::format("{} without a leader: node {} may have the only up-to-date replica of {}\nrestart the node first",
-                          counted(lost.size(), "partition"), id, abbreviated_list(lost)));
+  return fail(ErrorCode::kInvalidRequest, fmt::format("{} without a leader: node {} may have the only up-to-date replica of {}\n"
+                                                      "restart the node first, or run weir cluster elect to continue without it",
+                                                      counted(lost.size(), "partition"), id, abbreviated_list(lost)));
 }
 
 Task<Result<void>> remove_vote(ClientContext& context, BrokerId id) {

@@ -90,6 +90,7 @@ class Doctor {
     const std::vector<client::Broker> brokers = context_.cluster.brokers();
     const bool has_quorum = co_await look_at_quorum(brokers.size());
     if (has_quorum) admin::check_partitions(topics_, findings_);
+    if (has_quorum) admin::check_single_replicas(topics_, std::max(registered_brokers_, brokers.size()), findings_);
     std::set<BrokerId> reachable;
     look_at_bootstrap(brokers);
     for (const client::Broker& broker : brokers) {

@@ -5,6 +5,7 @@
 //   after it with its own timestamp; none: offset -1, timestamp -1, no error. A partition named twice: one INVALID_REQUEST.
 //   A leader that has just begun answers -1, and times beyond what it knows to be committed, with OFFSET_NOT_AVAILABLE. Any replica ID
 //   but -1 sees the whole log, including uncommitted records. Followers respond only to the debug replica ID -2.
+//   While a partition has no leader, -1 comes with the epoch of the replica's last record, by which weir cluster elect compares logs.
 #include <map>
 
 #include "weir/protocol/list_offsets.h"
@@ -72,6 +73,9 @@ Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication
       if (!reader.is_replica) WEIR_CO_CHECK(partition->check_high_watermark_known());
       storage::TimestampOffset latest = at(*partition, reader.end(*partition));
       latest.leader_epoch = partition->is_leader() ? partition->log().latest_epoch() : partition->leader_epoch();
+      if (partition->leader() == kNoBroker) {
+        latest.leader_epoch = latest.offset > partition->log_start_offset() ? partition->log().epoch_at(latest.offset.prev()) : kNoLeaderEpoch;
+      }
       co_return latest;
     }
     case kEarliest:
