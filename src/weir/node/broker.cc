@@ -212,6 +212,8 @@ Task<Result<void>> Broker::serve() {
   // Dynamic broker configuration applies from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
   WEIR_CO_CHECK(co_await directories_.load(broker_number_set(configured, "num.recovery.threads.per.data.dir")));
+  WEIR_CO_CHECK(co_await directories_.incarnation().await_recovery(&metadata));
+  WEIR_CO_CHECK(directories_.incarnation().check_not_removed(*metadata.image()));
   WEIR_CO_CHECK(co_await join_cluster());
   server_->accept(false);
   background_.spawn(&serve_recovered, &directories_.logs(), &directories_.partitions(), background_stop_.token());
@@ -252,7 +254,10 @@ protocol::BrokerRegistrationRequest Broker::registration() const {
     if (!directory.failure) online.push_back(directory.id);
   }
   const bool is_whole = !directories_.partitions().may_lack_records(*controller_.metadata().image());
-  return node::registration(context_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
+  auto request = node::registration(context_, std::move(online), is_whole ? opened.front().previous_broker_epoch : -1);
+  if (!is_whole || request.previous_broker_epoch < 0)
+    directories_.incarnation().add_intact_topics(*controller_.metadata().image(), request);
+  return request;
 }
 
 // Apache Kafka's controllers would assign partitions of any topic to this broker. Cordoning leaves that choice to the operator.
@@ -305,7 +310,9 @@ Task<Result<void>> Broker::join_cluster() {
   report_full_directories();
   WEIR_CO_TRY(epoch_, co_await membership_->join(registration(), patience));
   directories_.set_broker_epoch(epoch_);
-  co_await metadata.subscribe(*authorizer_);  // before any request is served
+  directories_.incarnation().begin(epoch_, metadata.quorum());
+  co_await metadata.subscribe(directories_.incarnation());  // before the partitions
+  co_await metadata.subscribe(*authorizer_);                // before any request is served
   co_await metadata.subscribe(*server_);
   co_await metadata.subscribe(directories_.partitions());
   directories_.partitions().start_replication(metadata, epoch_);
@@ -412,6 +419,7 @@ Task<Result<void>> Broker::stop() {
   co_await share_states_->stop();
   co_await peers_->stop();
   controller_.metadata().unsubscribe(directories_.partitions());
+  controller_.metadata().unsubscribe(directories_.incarnation());
   co_return Result<void>();
 }
 

@@ -103,6 +103,7 @@ Task<Result<void>> Controller::open() {
   WEIR_CO_CHECK(co_await check_not_second_cluster());
   metadata::ServiceOptions service;
   service.quorum = options.quorum;
+  if (directories_.incarnation().may_be_removed()) service.quorum.wants_vote = false;
   service.quorum.foreign_observer = this;
   service.quorum.dir = options.logs.dirs.front();
   service.quorum.identity = options.to_controllers.identity;

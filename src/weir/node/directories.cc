@@ -230,6 +230,8 @@ Task<Result<void>> Directories::open() {
   }
   partitions_ = std::make_unique<replication::PartitionManager>(replication_environment_, *logs_, options.static_config,
                                                                 options.server.node_id, options.to_brokers.identity);
+  incarnation_ = std::make_unique<IncarnationFile>(context_, *logs_);
+  co_await incarnation_->open();
   co_return Result<void>();
 }
 
@@ -237,6 +239,7 @@ Task<Result<void>> Directories::load(std::optional<int64_t> recoveries_in_parall
   if (recoveries_in_parallel) logs_->set_recoveries_in_parallel(static_cast<int>(*recoveries_in_parallel));
   WEIR_CO_CHECK(co_await logs_->load());
   loaded_ = true;
+  co_await incarnation_->record_damage();
   co_return Result<void>();
 }
 
@@ -244,6 +247,7 @@ Task<Result<void>> Directories::stop() {
   if (logs_ == nullptr) co_return Result<void>();
   // This includes partitions that metadata changes created during shutdown.
   if (partitions_ != nullptr) partitions_->retire_all(ErrorCode::kNotLeaderOrFollower);
+  if (loaded_ && broker_epoch_ == kNoBrokerEpoch) co_await incarnation_->record_damage();
   if (loaded_) co_return co_await logs_->close(broker_epoch_);
   // No log was opened, so the directories keep their clean shutdown markers.
   for (const storage::DirectoryInfo& directory : logs_->directories()) {

@@ -8,6 +8,7 @@
 
 #include "weir/metadata/format.h"
 #include "weir/node/component.h"
+#include "weir/node/join/incarnation_file.h"
 #include "weir/node/join/join.h"
 #include "weir/node/node_context.h"
 #include "weir/replication/partition_manager.h"
@@ -32,6 +33,7 @@ class Directories final : public Component {
   const std::optional<DiscoveredCluster>& foreign_cluster() const { return foreign_cluster_; }
   storage::LogManager& logs() const { return *logs_; }
   replication::PartitionManager& partitions() const { return *partitions_; }
+  IncarnationFile& incarnation() const { return *incarnation_; }
 
  private:
   Task<Result<bool>> is_formatted();
@@ -49,6 +51,7 @@ class Directories final : public Component {
   std::optional<DiscoveredCluster> foreign_cluster_;
   std::unique_ptr<storage::LogManager> logs_;
   std::unique_ptr<replication::PartitionManager> partitions_;
+  std::unique_ptr<IncarnationFile> incarnation_;
   BrokerEpoch broker_epoch_ = kNoBrokerEpoch;
   bool loaded_ = false;
 };

@@ -16,7 +16,7 @@ void change_where(Draft& draft, BrokerId fencing, BrokerId unfencing, UpdateOf u
   for (const auto& [id, topic] : topics) {
     std::optional<PartitionRules> rules;
     for (const auto& [index, partition] : topic->partitions) {
-      const std::optional<PartitionUpdate> requested = update(*partition);
+      const std::optional<PartitionUpdate> requested = update(id, *partition);
       if (!requested) continue;
       if (!rules) {
         rules.emplace(partition_rules(draft.context(), *topic));
@@ -62,14 +62,14 @@ void bump_single_replica_epochs(Draft& draft, BrokerId broker) {
 
 }  // namespace
 
-void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason) {
+void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason, const std::set<Uuid>& intact_topics) {
   const bool elr_enabled = is_elr_enabled(draft.image());
-  const bool unclean = reason == RemovalReason::kUncleanRestart && elr_enabled;
   const bool is_seen =
       std::ranges::any_of(draft.image().brokers, [&](const auto& other) { return other.key != broker && !other.value->fenced; });
   const bool leaves_single = elr_enabled || (reason == RemovalReason::kFenced && is_seen);
   if (reason == RemovalReason::kUncleanRestart && !leaves_single) bump_single_replica_epochs(draft, broker);
-  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
+  change_where(draft, broker, kNoBroker, [&](Uuid topic, const Partition& partition) -> std::optional<PartitionUpdate> {
+    const bool unclean = reason == RemovalReason::kUncleanRestart && elr_enabled && !intact_topics.contains(topic);
     const bool counts = partition.leader == broker || is_listed(partition.isr, broker);
     if (!counts && !(unclean && is_listed(partition.elr, broker))) return std::nullopt;
     if (partition.replicas.size() == 1 && !leaves_single) return std::nullopt;
@@ -80,7 +80,7 @@ void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason)
 }
 
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories) {
-  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
+  change_where(draft, broker, kNoBroker, [&](Uuid /*topic*/, const Partition& partition) -> std::optional<PartitionUpdate> {
     const auto at = std::ranges::find(partition.replicas, broker);
     if (at == partition.replicas.end()) return std::nullopt;
     const Uuid directory = partition.directories.at(static_cast<size_t>(at - partition.replicas.begin()));
@@ -112,7 +112,7 @@ void remove_full_replicas(Draft& draft, BrokerId broker) {
 }
 
 void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker) {
-  change_where(draft, broker, kNoBroker, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
+  change_where(draft, broker, kNoBroker, [&](Uuid /*topic*/, const Partition& partition) -> std::optional<PartitionUpdate> {
     const auto at = std::ranges::find(partition.replicas, broker);
     if (at == partition.replicas.end() || partition.replicas.size() == 1) return std::nullopt;
     const Uuid directory = partition.directories.at(static_cast<size_t>(at - partition.replicas.begin()));
@@ -124,7 +124,7 @@ void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker) {
 }
 
 void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
-  change_where(draft, kNoBroker, unfencing, [&](const Partition& partition) -> std::optional<PartitionUpdate> {
+  change_where(draft, kNoBroker, unfencing, [&](Uuid /*topic*/, const Partition& partition) -> std::optional<PartitionUpdate> {
     if (partition.leader != kNoBroker || (unfencing != kNoBroker && !is_listed(partition.replicas, unfencing)))
       return std::nullopt;
     return PartitionUpdate();
@@ -132,7 +132,7 @@ void elect_missing_leaders(Draft& draft, BrokerId unfencing) {
 }
 
 void recompute_elr(Draft& draft) {
-  change_where(draft, kNoBroker, kNoBroker, [](const Partition& partition) -> std::optional<PartitionUpdate> {
+  change_where(draft, kNoBroker, kNoBroker, [](Uuid /*topic*/, const Partition& partition) -> std::optional<PartitionUpdate> {
     // Nothing commits without a leader, so the ELR stays valid.
     if (partition.leader == kNoBroker || partition.elr.empty()) return std::nullopt;
     return PartitionUpdate();

@@ -2,6 +2,7 @@
 // `draft` and is idempotent.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "weir/metadata/controller/draft.h"
@@ -11,13 +12,13 @@ namespace weir::metadata {
 enum class RemovalReason : uint8_t {
   kFenced,
   kCleanRestart,    // the broker restarted with all its records
-  kUncleanRestart,  // the broker may have lost unsynced records, so it also leaves the ELR
+  kUncleanRestart,  // the broker may have lost unsynced records, so it also leaves the ELR, except for its intact topics
 };
 
 // Removes the broker from every ISR and moves the leadership of its partitions to other replicas. Two exceptions apply if
 // eligible leader replicas (ELR, KIP-966) are disabled. The last ISR member stays in the ISR. A partition with a single replica
 // keeps its leader across a restart, and while no other broker is unfenced; an unclean restart only bumps its leader epoch.
-void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason);
+void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason, const std::set<Uuid>& intact_topics = {});
 // Like remove_from_partitions(), but only for the broker's replicas in `directories`.
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
 // Handles the broker's replicas in full log directories, for partitions that have an in-sync replica with space. The leadership

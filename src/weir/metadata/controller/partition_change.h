@@ -15,7 +15,8 @@
 // RECOVERING state.
 //
 // No record is committed while the ISR is smaller than min.insync.replicas, so a replica that leaves the ISR then has all
-// committed records. Such a replica stays in the ELR until the ISR is large enough again, or until it restarts uncleanly.
+// committed records. Such a replica stays in the ELR until the ISR is large enough again, or until it restarts uncleanly and
+// may have lost records.
 //
 // Every change bumps the partition epoch. A new leader or a removed replica also bumps the leader epoch. A reassignment completes
 // with the change that puts all adding replicas in the ISR.

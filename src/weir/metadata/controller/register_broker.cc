@@ -67,6 +67,15 @@ bool has_only_new_directories(const Broker& known, const BrokerRegistrationReque
   return !known.log_dirs.empty() && std::ranges::none_of(request.log_dirs, is_known_dir);
 }
 
+// The topics of which the broker has kept every record that its registered incarnation acknowledged. A report about another epoch
+// comes from an old copy of the directories, or from before a run of a version that keeps no such record.
+std::set<Uuid> intact_topics(const Broker* known, const BrokerRegistrationRequest& request) {
+  if (known == nullptr || known->epoch != BrokerEpoch(request.weir_intact_epoch)) return {};
+  const auto has_returned = [&](const Uuid& dir) { return std::ranges::find(request.log_dirs, dir) != request.log_dirs.end(); };
+  if (!std::ranges::all_of(known->log_dirs, has_returned)) return {};
+  return {request.weir_intact_topics.begin(), request.weir_intact_topics.end()};
+}
+
 // Rejects another machine that claims a registered ID: it shares neither a directory nor an address with the registered broker.
 // The same machine keeps its address after a disk replacement, and its directories after an address change.
 Result<void> check_same_machine(const Broker& known, const BrokerRegistrationRequest& request) {
@@ -130,7 +139,8 @@ Result<Decision<BrokerEpoch>> register_broker(const ControllerContext& context, 
   } else {
     const bool clean = known != nullptr && known->epoch == BrokerEpoch(request.previous_broker_epoch);
     prepare_for_third_broker(draft, request);
-    remove_from_partitions(draft, request.broker_id, clean ? RemovalReason::kCleanRestart : RemovalReason::kUncleanRestart);
+    remove_from_partitions(draft, request.broker_id, clean ? RemovalReason::kCleanRestart : RemovalReason::kUncleanRestart,
+                           intact_topics(known, request));
     if (known != nullptr && has_only_new_directories(*known, request)) mark_unassigned_replicas_lost(draft, request.broker_id);
     record.broker_epoch = BrokerEpoch(draft.next_offset().value());
   }
