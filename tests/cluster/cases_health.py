@@ -192,13 +192,14 @@ def lost_quorum_is_reported_by_a_follower(cluster, _is_short):
 
 @case(made=SecureCluster, smoke=False)
 def default_secure_cluster_has_no_warning(cluster, _is_short):
-    """The doctor finds nothing wrong with three secure nodes, whatever the replication factor of a topic."""
+    """The doctor finds nothing wrong with three secure nodes, except that a topic has only one replica."""
     cluster.begin()
     cluster.weir("topic", "create", "default")
     for replicas in (1, 2):
         cluster.weir("topic", "create", f"with{replicas}", "--replicas", replicas)
     cluster.weir("cluster", "wait")
-    assert not problems(cluster), problems(cluster)
+    found = problems(cluster)
+    assert len(found) == 1 and "only one replica" in found[0] and found[0].endswith(": with1"), found
 
 
 @case(made=WeirCluster, smoke=False)
