@@ -21,10 +21,12 @@ ModelCluster::ModelCluster(uint64_t seed) : Cluster(0) {
   for (int id = 1; id <= kBrokers; ++id) start(BrokerId(id));
   pass(100ms);
   EXPECT_EQ(image->feature_level(kElrFeature), 1);
-  for (const auto& [name, replicas] : {std::pair("three", Ids{1, 2, 3}), std::pair("more", Ids{3, 4, 5}),
-                                       std::pair("two", Ids{2, 4}), std::pair("one", Ids{5})}) {
+  for (const auto& [name, replicas] :
+       {std::pair("three", Ids{1, 2, 3}), std::pair("more", Ids{3, 4, 5}), std::pair("two", Ids{2, 4}), std::pair("one", Ids{5}),
+        std::pair("flushed", Ids{1, 2, 3}), std::pair("flushed-two", Ids{1, 4})}) {
     run(create_topics, CreateTopicsRequest{{assigned(name, {{0, replicas}})}});
     replicas_[name].leaders[LeaderEpoch(0)] = state(name).leader;
+    replicas_[name].is_flushed = std::string_view(name).starts_with("flushed");
   }
 }
 
@@ -98,6 +100,10 @@ void ModelCluster::start(BrokerId id) {
   request.incarnation_id = random.uuid();
   request.log_dirs = {Uuid{1000, static_cast<uint64_t>(id.value())}};
   request.previous_broker_epoch = process.clean_epoch;
+  request.weir_intact_epoch = process.flushed_epoch;
+  for (const auto& [name, replicas] : replicas_) {
+    if (replicas.is_flushed && !process.damaged.contains(name)) request.weir_intact_topics.push_back(image->topic(name)->id);
+  }
   for (const SupportedFeature& feature : registered_features()) {
     request.features.push_back({std::string(feature.name), feature.min, feature.max});
   }
@@ -109,14 +115,21 @@ void ModelCluster::start(BrokerId id) {
   commit(decision->records);
   process.runs = true;
   process.clean_epoch = -1;
+  process.damaged.clear();
+  // Some runs are of a version that neither flushes nor updates the file.
+  if (replicas_.empty() || any(5) != 0) process.flushed_epoch = decision->response.broker_epoch.value();
 }
 
-// A crash loses an arbitrary unsynced suffix of each log.
-void ModelCluster::crash(BrokerId id) {
+// A crash loses an arbitrary unsynced suffix of each log. A flushed log loses one only through damage, which the broker detects.
+void ModelCluster::crash(BrokerId id, bool is_disk_reliable) {
   Process& process = processes_[id];
   if (!process.runs) return;
   process.runs = process.leaves = false;
   for (auto& [name, replicas] : replicas_) {
+    if (replicas.is_flushed && process.flushed_epoch == image->broker(id)->epoch.value()) {
+      if (is_disk_reliable || any(5) != 0) continue;
+      process.damaged.insert(name);
+    }
     ModelLog& log = replicas.logs[id];
     log.resize(log.size() - static_cast<size_t>(any(static_cast<int>(log.size()) + 1)));
   }
@@ -211,6 +224,24 @@ void ModelCluster::step() {
   take(elect_leaders(context(), request));
 }
 
+void ModelCluster::crash_all_but_restart_two() {
+  for (const char* topic : {"flushed", "three"}) {
+    produce(topic);
+    for (int id = 1; id <= 3; ++id) replicate(topic, BrokerId(id));
+  }
+  for (int id = 1; id <= 3; ++id) crash(BrokerId(id), true);
+  const BrokerId absent(1 + any(3));
+  // The restarts and the expiry of the sessions come in any order.
+  for (int round = 0; round < 40; ++round) {
+    if (const BrokerId id(1 + any(3)); id != absent) start(id);
+    pass(Duration(1ms) * any(1'900));
+  }
+  EXPECT_NE(state("flushed").leader, kNoBroker) << text_of(state("flushed"));
+  EXPECT_EQ(state("flushed").recovery_state, LeaderRecoveryState::kRecovered);
+  EXPECT_EQ(replicas_["flushed"].committed.size(), 1U);
+  EXPECT_TRUE(state("three").leader == kNoBroker || state("three").recovery_state == LeaderRecoveryState::kRecovering);
+}
+
 void ModelCluster::recover_all() {
   for (int round = 0; round < 20; ++round) {
     for (int id = 1; id <= kBrokers; ++id) start(BrokerId(id));
@@ -244,6 +275,15 @@ TEST(Decisions, preserve_committed_records) {
     ModelCluster cluster(seed);
     for (int i = 0; i < kSteps && !testing::Test::HasFailure(); ++i) cluster.step();
     if (!testing::Test::HasFailure()) cluster.recover_all();
+  }
+}
+
+// Property: when all three replicas crash and any two return, a flushed topic gets a leader with all committed records, and an
+// unflushed one does not get a clean election. Fails if a crash always removes a broker from the ELR, or never does.
+TEST(Decisions, elect_a_flushed_replica_after_all_have_crashed) {
+  for (uint64_t seed = 1; seed <= 50 && !testing::Test::HasFailure(); ++seed) {
+    SCOPED_TRACE(fmt::format("seed {}", seed));
+    ModelCluster(seed).crash_all_but_restart_two();
   }
 }
 

@@ -29,19 +29,22 @@ class ModelCluster : Cluster {
   static constexpr int kBrokers = 5;
 
   explicit ModelCluster(uint64_t seed);
-  void step();         // one random event
-  void recover_all();  // restarts all brokers, lets them catch up, and checks the result
+  void crash_all_but_restart_two();  // checks that the two lead the flushed topics
+  void step();                       // one random event
+  void recover_all();                // restarts all brokers, lets them catch up, and checks the result
 
  private:
   struct Process {
     bool runs = false;
     bool leaves = false;
-    int64_t clean_epoch = -1;  // from the clean shutdown marker
-    Uuid incarnation;
+    int64_t clean_epoch = -1;       // from the clean shutdown marker
+    int64_t flushed_epoch = -1;     // from the incarnation file
+    std::set<std::string> damaged;  // flushed topics that have lost records all the same
   };
   struct Replicas {
     std::map<BrokerId, ModelLog> logs;
     ModelLog committed;
+    bool is_flushed = false;
     size_t epoch_start = 0;  // the log end when the current leader was elected
     std::map<LeaderEpoch, BrokerId> leaders;
   };
@@ -65,7 +68,7 @@ class ModelCluster : Cluster {
   void pass(Duration time);
   void heartbeat(BrokerId id);
   void start(BrokerId id);
-  void crash(BrokerId id);
+  void crash(BrokerId id, bool is_disk_reliable = false);
   void produce(const std::string& topic);
   void replicate(const std::string& topic, BrokerId follower);
   void raise_high_watermark(const std::string& topic);
