@@ -136,7 +136,9 @@ std::vector<MetadataRecord> InternalReplicas::plan(const ControllerContext& cont
     }
     if (fewest_replicas < std::min(wanted_replication_factor(context, topic.name), image->brokers.size()))
       lacking.push_back(&topic);
-    if (is_sql_log_topic(topic.name) && fewest_in_sync >= kInternalReplicationFactor && has_min_insync_of_one(*image, topic.name))
+    // With 1, no replica is known to be complete when the last leader does not return after a crash of all nodes.
+    if (is_sql_state_topic(topic.name) && fewest_in_sync >= kInternalReplicationFactor &&
+        has_min_insync_of_one(*image, topic.name))
       set_topic_min_insync(draft, topic.name, "2");
   }
   previous_ = image;

@@ -81,8 +81,10 @@ TEST_F(InternalReplicaGrowth, follows_the_cluster) {
   EXPECT_EQ(min_insync("_schemas"), "-");
   EXPECT_EQ(min_insync("__weir_sql_job_1"), "1");
   catch_up("__weir_sql_job_1");
+  create("__weir_sql_status", {1, 2, 3}, "1");
   grow();
   EXPECT_EQ(min_insync("__weir_sql_job_1"), "2");
+  EXPECT_EQ(min_insync("__weir_sql_status"), "2");
 }
 
 // Property: a new replica goes to a Weir broker in an unused rack, once that broker runs. Fails if an Apache Kafka broker gets a
