@@ -60,8 +60,9 @@ void check_retention(const TopicReader& reader, const RetainedTopic& topic, Find
     findings.push_back({Severity::kWarning, reader.about,
                         fmt::format("retention or delete-records has deleted {} of topic {} that it had not read",
                                     records(deleted), reader.topic),
-                        reader.is_group ? "choose where it continues with weir group reset, or delete the group if it is unused"
-                                        : "recreate it to rebuild it from the remaining records"});
+                        reader.is_group
+                            ? "choose where it continues with weir group reset, or delete the group if it is unused"
+                            : "continue with its current state: ALTER ... RESUME; or recreate it from the remaining records"});
   } else if (expiring > 0) {
     warn_near(
         fmt::format("{} older than {}% of retention.ms={}", records(expiring), kRetentionWarningPercent, topic.retention_ms),

@@ -184,6 +184,7 @@ class ChangePlanner {
     entry.since_us = old->since_us;
     entry.previous = old->previous;
     entry.pause = old->pause;
+    entry.resume = old->resume;
     entry.recipe = std::move(*recipe);
   }
 
@@ -244,6 +245,7 @@ class ChangePlanner {
     entry.since_us = old == nullptr ? 0 : now_us_;
     entry.previous.reset();
     entry.pause.reset();
+    entry.resume.reset();
     plan_.new_dataflows.insert(entry.name);
     if (old != nullptr && old->pause && old->pause->cause == Pause::Cause::kUser) entry.pause = old->pause;
     const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);

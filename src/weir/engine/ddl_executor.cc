@@ -22,6 +22,7 @@
 #include "weir/engine/failover/unit_versions.h"
 #include "weir/engine/object_warnings.h"
 #include "weir/engine/rename_plan.h"
+#include "weir/engine/resume_statements.h"
 #include "weir/engine/sink_schemas.h"
 #include "weir/engine/table_topic.h"
 #include "weir/engine/unit_name.h"
@@ -276,6 +277,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warning, unit.warning);
+  WEIR_CO_CHECK(co_await plan_resumes({context_, jobs_, privileges_, caller}, &text.prepared, &*plan, &text.results));
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
     if (context_.failover->is_active()) append_warning(text.results[i].warning, loopback_webhook_warning(text.prepared[i]));

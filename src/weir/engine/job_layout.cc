@@ -126,6 +126,7 @@ void add_member(JobSpec& spec, const JobMember& member) {
     const Pause& pause = *member.entry->pause;
     spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});
   }
+  if (member.entry->resume && !member.is_previous) spec.resumes.emplace(name, *member.entry->resume);
   for (const streams::SourceDefinition& source : member.dataflow->sources) add_once(spec.sources, source);
   for (const streams::ViewLayout& view : member.dataflow->views) {
     if (std::ranges::find(spec.dataflows, view.name, &DataflowDefinition::name) == spec.dataflows.end())

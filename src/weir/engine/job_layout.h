@@ -27,6 +27,7 @@ struct JobSpec {
   std::vector<streams::SourceDefinition> sources;
   std::vector<streams::ViewLayout> inputs;  // views of other jobs
   PauseReasons paused;                      // empty if the job runs
+  streams::ResumeRequests resumes = {};
 };
 
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);

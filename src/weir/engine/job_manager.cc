@@ -8,6 +8,7 @@
 #include "weir/engine/failover/failover.h"
 #include "weir/engine/failover/job_reports.h"
 #include "weir/engine/rename_plan.h"
+#include "weir/engine/resume_statements.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/record_format.h"
@@ -79,6 +80,11 @@ bool has_same_dataflows(const JobSpec& a, const JobSpec& b) {
 bool can_keep_running(const RunningJob& job, const JobSpec& wanted) {
   if (!has_same_dataflows(job.spec(), wanted)) return false;
   if (job.is_paused()) return !wanted.paused.empty();
+  const auto is_new = [&](const auto& one) {
+    const auto known = job.spec().resumes.find(one.first);
+    return known == job.spec().resumes.end() || known->second.id != one.second.id;
+  };
+  if (wanted.paused.empty() && std::ranges::any_of(wanted.resumes, is_new)) return false;
   // A failed job may show rows that were never stored.
   return !job.is_stopped() && (wanted.paused.empty() || !job.has_failed());
 }
@@ -117,6 +123,7 @@ streams::JobStatus JobManager::status(std::string_view name) const {
   if (const ObjectReport* const remote = reports().remote_object(name)) status = with_local_frontier(*remote, job);
   if (const auto invalid = objects.invalid.find(name); invalid != objects.invalid.end()) status.failure = invalid->second;
   const ObjectEntry* const entry = objects.entry(name);
+  if (entry != nullptr && !entry->previous) add_resume_hint(objects, *entry, status);
   // The job is being reopened.
   if (!status.failure && job == nullptr && entry != nullptr && entry->pause)
     status.failure = Error(ErrorCode::kUnavailable, entry->pause->reason);

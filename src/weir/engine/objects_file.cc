@@ -16,6 +16,8 @@ namespace {
 
 constexpr uint64_t kVersion = 2;
 constexpr std::array<std::string_view, 4> kCauseNames = {"user", "memory", "crash", "crash_while_load"};  // by Pause::Cause
+// By ResumePosition::Kind.
+constexpr std::array<std::string_view, 4> kResumePositionNames = {"earliest", "latest", "timestamp", "offsets"};
 
 Result<std::string> text_field(const codec::JsonValue& object, std::string_view name) {
   const codec::JsonValue* const field = object.field(name);
@@ -79,6 +81,39 @@ Result<Pause> parse_pause(const codec::JsonValue& object) {
   return pause;
 }
 
+void write_resume(const streams::ResumeRequest& request, codec::JsonWriter& json) {
+  json.key("resume").begin_object().field("id", request.id);
+  if (request.from) {
+    json.field("from", kResumePositionNames[static_cast<size_t>(request.from->kind)]).field("since_ms", request.from->since_ms);
+    json.key("offsets").begin_array();
+    for (const auto& [partition, offset] : request.from->offsets)
+      json.begin_object().field("partition", partition).field("offset", offset).end_object();
+    json.end_array();
+  }
+  json.end_object();
+}
+
+Result<streams::ResumeRequest> parse_resume(const codec::JsonValue& object) {
+  WEIR_TRY(const uint64_t id, number_field(object, "id"));
+  streams::ResumeRequest request{.id = static_cast<int64_t>(id)};
+  if (object.field("from") == nullptr) return request;
+  WEIR_TRY(const std::string from, text_field(object, "from"));
+  const auto* const known = std::ranges::find(kResumePositionNames, from);
+  if (known == kResumePositionNames.end()) return fail(ErrorCode::kMalformedFile, fmt::format("unknown position \"{}\"", from));
+  WEIR_TRY(const uint64_t since_ms, number_field(object, "since_ms"));
+  streams::ResumePosition position{.kind = static_cast<streams::ResumePosition::Kind>(known - kResumePositionNames.begin()),
+                                   .since_ms = static_cast<int64_t>(since_ms)};
+  if (const codec::JsonValue* const offsets = object.field("offsets")) {
+    for (const codec::JsonValue& item : offsets->items) {
+      WEIR_TRY(const uint64_t partition, number_field(item, "partition"));
+      WEIR_TRY(const uint64_t offset, number_field(item, "offset"));
+      position.offsets[static_cast<int32_t>(partition)] = static_cast<int64_t>(offset);
+    }
+  }
+  request.from = std::move(position);
+  return request;
+}
+
 void write_silences(const std::vector<alert::Silence>& silences, codec::JsonWriter& json) {
   if (silences.empty()) return;
   json.key("silences").begin_array();
@@ -130,6 +165,7 @@ std::string entry_text(const ObjectEntry& entry) {
     json.end_object();
   }
   write_silences(entry.silences, json);
+  if (entry.resume) write_resume(*entry.resume, json);
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
     json.field("reason", entry.pause->reason).field("bytes", entry.pause->bytes).end_object();
@@ -154,6 +190,9 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
     for (const auto& comment : comments->fields) entry.comments[comment.name] = comment.value.text;
   }
   if (const codec::JsonValue* const silences = object.field("silences")) WEIR_CHECK(parse_silences(*silences, entry.silences));
+  if (const codec::JsonValue* const resume = object.field("resume")) {
+    WEIR_TRY(entry.resume, parse_resume(*resume));
+  }
   if (const codec::JsonValue* const pause = object.field("pause")) {
     WEIR_TRY(entry.pause, parse_pause(*pause));
   }

@@ -15,6 +15,7 @@
 #include "weir/alert/silence.h"
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
+#include "weir/streams/resume_request.h"
 
 namespace weir::codec {
 struct JsonValue;
@@ -77,6 +78,7 @@ struct ObjectEntry {
   std::map<std::string, std::string> comments = {};        // as in sql::Object
   std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
   std::vector<alert::Silence> silences = {};               // of an alert; some may have expired
+  std::optional<streams::ResumeRequest> resume = {};       // the last one; its job may have applied it
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

@@ -105,6 +105,10 @@ void RunningJob::start() {
   if (std::exchange(is_follower_, false) && is_open_ && is_paused()) job_->release_state();
   if (!is_open_ || is_paused()) return;
   is_started_ = true;
+  job_->set_resume_requests(spec_.resumes);
+  for (const auto& [name, request] : spec_.resumes) {
+    if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) sink->set_resume_id(request.id);
+  }
   for (size_t input = 0; input < spec_.inputs.size(); ++input) {
     if (context_.system_views->contains(spec_.inputs[input].name)) subscribe_to_system_view(input);
   }
@@ -292,7 +296,14 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
   streams::JobStatus status = job_->status(dataflow);
   if (std::optional<Error> reason = stop_reason(dataflow)) status.failure = std::move(reason);
   for (size_t i = 0; i < writers_.size() && !status.failure; ++i) {
-    if (sinks_[i]->name() == dataflow) status.failure = writers_[i]->transient_error();
+    if (sinks_[i]->name() != dataflow) continue;
+    status.failure = writers_[i]->transient_error();
+    if (status.failure && status.failure->code() == ErrorCode::kOffsetOutOfRange)
+      status.failed_topic = sinks_[i]->definition().topic;
+  }
+  if (const streams::TopicSink* const writes = sink(dataflow)) {
+    if (streams::RowIssue losses = writes->output_notes().accepted_losses(); losses.count > 0)
+      status.issues.push_back(std::move(losses));
   }
   if (const connect::ConnectorSinkWriter* const writer = connector_writer(dataflow); writer != nullptr && !status.failure)
     status.failure = writer->transient_error();

@@ -62,6 +62,8 @@ class RunningJob {
   void set_observer(Callback<> observer) { observer_ = observer; }
   // Changes the reasons of a job that has not been started.
   void set_pause_reasons(PauseReasons reasons) { spec_.paused = std::move(reasons); }
+  // Likewise for its requests.
+  void set_resume_requests(streams::ResumeRequests requests) { spec_.resumes = std::move(requests); }
   // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
   void require_mail_relay() { requires_relay_ = true; }
   streams::Job& job() const { return *job_; }

@@ -24,6 +24,8 @@ std::string issue_summary(const RowIssue& issue, bool has_ttl) {
       if (has_ttl) return fmt::format("received {} for expired state", counted_noun(issue.count, "late row"));
       return fmt::format("skipped {} for closed windows", counted_noun(issue.count, "late row"));
     case RowIssue::Kind::kFailed: return fmt::format("omitted {} because of evaluation errors", counted_noun(issue.count, "row"));
+    case RowIssue::Kind::kInputGap: return fmt::format("continued after {} in its input", counted_noun(issue.count, "gap"));
+    case RowIssue::Kind::kOutputGap: return fmt::format("has {} in its output", counted_noun(issue.count, "gap"));
   }
   return {};
 }
@@ -32,7 +34,9 @@ std::string issue_text(const RowIssue& issue, const WarningSubject& subject, boo
   std::string text;
   if (!issue.view.empty()) text = shows_details ? fmt::format("reads view \"{}\", which ", issue.view) : "reads a view that ";
   const bool is_source = subject.kind == "source" || subject.kind == "table";  // only its dead letters have a status
-  text += is_source ? fmt::format("has {}", counted_noun(issue.count, "dead letter")) : issue_summary(issue, subject.has_ttl);
+  const bool is_gap = issue.kind == RowIssue::Kind::kInputGap || issue.kind == RowIssue::Kind::kOutputGap;
+  text += is_source && !is_gap ? fmt::format("has {}", counted_noun(issue.count, "dead letter"))
+                               : issue_summary(issue, subject.has_ttl);
   if (!shows_details) return text;
   if (!issue.reason.empty()) text += "; last reason: " + issue.reason;
   if (!issue.location.empty()) text += fmt::format(" ({})", issue.location);

@@ -14,6 +14,7 @@
 
 #include "weir/base/error.h"
 #include "weir/sql/catalog.h"
+#include "weir/streams/resume_request.h"
 #include "weir/streams/sink/sink_definition.h"
 #include "weir/streams/view/view.h"
 
@@ -89,6 +90,7 @@ struct ChangeOwner {
 struct SetPaused {
   std::string name;
   bool is_paused = true;
+  std::optional<streams::ResumePosition> from = {};
 };
 // ALTER SOURCE ... SNAPSHOT
 struct SnapshotTable {

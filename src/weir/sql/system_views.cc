@@ -22,6 +22,7 @@ connectors=16308 name:text kind:text connector:text state:text lag_time:interval
   errors last_error_at:timestamptz is_stale:bool
 jobs=16309 job:text objects:text[] state:text owner:text standbys:text[] preferred_owner:text lag_records standby_lag_records
   state_bytes replicas in_sync_replicas reason:text is_stale:bool
+gaps=16310 name:text kind:text input_gaps output_gaps is_stale:bool
 )";
 
 bool is_system_view(std::string_view name) {

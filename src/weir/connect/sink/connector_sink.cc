@@ -76,6 +76,13 @@ void ConnectorSink::on_restored() {
   published_held_rows_ = held_rows_;
 }
 
+void ConnectorSink::on_repositioned(const streams::Position& position) {
+  if (resumed_inputs_.empty() || !outbox_.has_base()) return;
+  if (!offsets_) offsets_ = SourceOffsets::parse(outbox_.offsets());
+  offsets_->rewind(position.topic, position.partition.value(), position.next.value());
+  has_new_offsets_ = has_new_offsets_ || !offsets_->text().empty();
+}
+
 void ConnectorSink::on_caught_up() {
   has_caught_up_ = true;
   if (held_.size() == 0) outbox_.on_caught_up();

@@ -52,6 +52,7 @@ class ConnectorSink final : public streams::Dataflow {
   std::vector<streams::Table*> spillable_tables() override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
   void on_restored() override;
+  void on_repositioned(const streams::Position& position) override;
   size_t pending_bytes() const override { return graph_.pending_bytes() + result_bytes_ + connector_bytes_; }
   void limit_buffers(size_t bytes) override;
   void release_state() override;

@@ -46,6 +46,10 @@ std::string SourceOffsets::text() const {
   return text;
 }
 
+void SourceOffsets::rewind(Uuid topic, int32_t partition, int64_t next) {
+  if (const auto found = next_.find({topic, partition}); found != next_.end()) found->second = std::min(found->second, next);
+}
+
 bool SourceOffsets::reads_column(const columnar::Schema& source, size_t column) {
   return column == hidden_column_index(source, streams::HiddenColumn::kPartition) ||
          column == hidden_column_index(source, streams::HiddenColumn::kOffset);

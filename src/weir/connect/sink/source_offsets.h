@@ -23,6 +23,8 @@ class SourceOffsets {
 
   // Returns the rows of a source's batch that are not covered yet, and covers them.
   columnar::Batch take_new_rows(Uuid topic, const columnar::Batch& rows);
+  // Uncovers the offsets from `next` on, which other records now have.
+  void rewind(Uuid topic, int32_t partition, int64_t next);
   // Whether take_new_rows() reads this column of a source.
   static bool reads_column(const columnar::Schema& source, size_t column);
 

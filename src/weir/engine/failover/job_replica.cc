@@ -202,6 +202,7 @@ void JobReplica::start() {
   phase_ = Phase::kRunning;
   if (job_->is_open()) {
     job_->set_pause_reasons(target_.spec->paused);
+    job_->set_resume_requests(target_.spec->resumes);
     job_->set_silences(*target_.spec);
   }
   if (target_.record.uses_relay) job_->require_mail_relay();

@@ -48,7 +48,9 @@ class ReportCoder {
   void code(streams::Position& position) {
     int64_t partition = position.partition.value();
     int64_t next = position.next.value();
-    numbers(position.source, position.topic.high, position.topic.low, partition, next);
+    int64_t epoch = position.epoch.value();
+    numbers(position.source, position.topic.high, position.topic.low, partition, next, epoch);
+    position.epoch = LeaderEpoch(static_cast<int32_t>(epoch));
     position.partition = PartitionIndex(static_cast<int32_t>(partition));
     position.next = Offset(next);
   }

@@ -12,9 +12,9 @@ std::string_view sampled_state_of(const ObjectStatus& object) {
   return object.job.is_catching_up ? "catching up" : "running";
 }
 
-int64_t failed_rows_of(const streams::JobStatus& job) {
+int64_t issue_count_of(const streams::JobStatus& job, streams::RowIssue::Kind kind) {
   int64_t count = 0;
-  for (const streams::RowIssue& issue : job.issues) count += issue.kind == streams::RowIssue::Kind::kFailed ? issue.count : 0;
+  for (const streams::RowIssue& issue : job.issues) count += issue.kind == kind ? issue.count : 0;
   return count;
 }
 
@@ -33,7 +33,19 @@ Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting
     row.integer(count(is_open && is_view, object.rows)).integer(count(is_open && !is_view, object.unsent));
     row.integer(object.flow.memory_bytes).integer(object.flow.spilled_bytes);
     row.integer(count(is_open, object.job.bad_records)).integer(count(is_open, object.job.late_rows));
-    row.integer(is_open ? failed_rows_of(object.job) : -1).is_provisional = is_restarting && state == "starting";
+    row.integer(is_open ? issue_count_of(object.job, streams::RowIssue::Kind::kFailed) : -1);
+    row.is_provisional = is_restarting && state == "starting";
+  }
+  return sample;
+}
+
+Sample sample_gaps(const std::vector<ObjectStatus>& objects, bool is_restarting) {
+  Sample sample{.problem = "an object is starting"};
+  for (const ObjectStatus& object : objects) {
+    if (is_restarting && object.has_job() && sampled_state_of(object) == "starting") sample.has_all_rows = false;
+    const int64_t input = issue_count_of(object.job, streams::RowIssue::Kind::kInputGap);
+    const int64_t output = issue_count_of(object.job, streams::RowIssue::Kind::kOutputGap);
+    if (input + output > 0) sample.add().text(object.name).text(object.kind).integer(input).integer(output);
   }
   return sample;
 }

@@ -1,6 +1,6 @@
-// The rows of weir.views and weir.connectors. Performs no I/O.
+// The rows of weir.views, weir.gaps and weir.connectors. Performs no I/O.
 //
-// Neither has the text of an error, which may quote records or name objects that the reader may not see.
+// None has the text of an error, which may quote records or name objects that the reader may not see.
 #pragma once
 
 #include <vector>
@@ -13,6 +13,7 @@ struct ObjectStatus;  // engine.h
 
 // With `is_restarting`, the row of an object that is starting is provisional: it may soon be in its former state again.
 Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting);
+Sample sample_gaps(const std::vector<ObjectStatus>& objects, bool is_restarting);
 Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting);
 
 }  // namespace weir::engine

@@ -101,6 +101,8 @@ Task<void> SystemViews::run_sampler(SystemViews* self, Relation* relation) {
     Result<Sample> sample;
     if (relation->name == "weir.views") {
       sample = sample_views(self->engine_->objects(), is_restarting);
+    } else if (relation->name == "weir.gaps") {
+      sample = sample_gaps(self->engine_->objects(), is_restarting);
     } else if (relation->name == "weir.connectors") {
       sample = sample_connectors(self->engine_->objects(), is_restarting);
     } else if (relation->name == "weir.jobs") {

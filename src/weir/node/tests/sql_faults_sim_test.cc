@@ -28,6 +28,7 @@ class SqlFaultsSim : public SqlGroupSim {
   SqlFaultsSim() { authorizer_ = &rules_; }
 
   void configure(size_t member, engine::EngineOptions& options) override {
+    options.group = group_;
     options.budget_bytes = budgets_[member];
     if (keeps_directories_) options.dir = dirs_[member];
     dirs_[member] = options.dir;
@@ -80,6 +81,7 @@ class SqlFaultsSim : public SqlGroupSim {
   RevocableReading rules_;
   std::array<uint64_t, kMembers> budgets_{};
   std::array<std::string, kMembers> dirs_;
+  std::string group_ = "etl";
   bool keeps_directories_ = false;
 };
 
@@ -153,11 +155,15 @@ TEST_F(SqlFaultsSim, a_job_that_crashes_its_owners_is_paused) {
 // member to member, or is blamed for later crashes of its owners.
 TEST_F(SqlFaultsSim, a_job_that_retention_overtook_stays_stopped) {
   create_totals();
-  execute(0, "ALTER MATERIALIZED VIEW totals PAUSE");
+  for (size_t i = 0; i < kMembers; ++i) stop(i);
+  group_ = "other";
+  start(0);
+  execute(0, "CREATE TABLE sales (shop text, amount int) WITH (topic = 'sales')");
   execute(0, "INSERT INTO sales VALUES ('north', 1)");
-  expect_soon(0, kCopied, {"3|101"});
   delete_records("sales");
-  execute(0, "ALTER MATERIALIZED VIEW totals RESUME");
+  stop(0);
+  group_ = "etl";
+  for (size_t i = 0; i < kMembers; ++i) start(i);
   expect_state("totals", "stopped");
   const std::string reason = failure_of(0, "totals");
   EXPECT_THAT(reason, HasSubstr("sales"));
@@ -171,6 +177,9 @@ TEST_F(SqlFaultsSim, a_job_that_retention_overtook_stays_stopped) {
   world_.run_for(60s);  // for the group to balance the jobs
   expect_stable_placement();
   expect_everywhere(kTotal, {"100"});
+  execute(0, "ALTER MATERIALIZED VIEW totals RESUME");
+  execute(0, "INSERT INTO sales VALUES ('north', 2)");
+  expect_everywhere(kTotal, {"102"});
 }
 
 // Property: the owner of an idle job writes its state again after its topic was deleted. Fails if it notices only at its next

@@ -8,6 +8,7 @@
 #include "weir/base/text.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/source_tables.h"
+#include "weir/sql/binder/start_time.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/source/source_fields.h"
@@ -15,6 +16,26 @@
 namespace weir::sql {
 
 namespace {
+
+Result<std::optional<streams::ResumePosition>> bind_resume_position(const SourceText& text, const PauseStatement& statement) {
+  using Kind = streams::ResumePosition::Kind;
+  if (!statement.from && statement.offsets.empty()) return std::nullopt;
+  streams::ResumePosition position{.kind = Kind::kOffsets};
+  for (const PauseStatement::PartitionOffset& one : statement.offsets) {
+    if (!position.offsets.emplace(one.partition, one.offset).second)
+      return text.error_at(one.at, SqlState::kSyntaxError, fmt::format("partition {} specified more than once", one.partition));
+  }
+  if (!statement.from) return position;
+  const std::string& value = statement.from->text;
+  if (value == "earliest") return streams::ResumePosition{.kind = Kind::kEarliest};
+  if (value == "latest") return streams::ResumePosition{.kind = Kind::kLatest};
+  const Result<int64_t> since_ms = parse_start_time(value);
+  if (!since_ms) {
+    return text.error_at(statement.from->at, SqlState::kInvalidParameterValue, fmt::format("invalid position \"{}\"", value),
+                         since_ms.error().message());
+  }
+  return streams::ResumePosition{.kind = Kind::kTimestamp, .since_ms = *since_ms};
+}
 
 std::unexpected<Error> undefined_object(const StatementContext& context, const Identifier& name, std::string_view kind) {
   std::vector<std::string_view> names;
@@ -146,8 +167,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
                                  fmt::format("cannot pause or resume {} \"{}\"", name_of(object->kind), object->name),
                                  "only materialized views, sinks, alerts and connector sources can be paused and resumed");
   }
-  return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), SetPaused{statement.name.text, !statement.is_resume},
-                  object == nullptr};
+  SetPaused change{statement.name.text, !statement.is_resume};
+  WEIR_TRY(change.from, bind_resume_position(context.text, statement));
+  return Prepared{fmt::format("ALTER {}", ascii_upper(kind)), std::move(change), object == nullptr};
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {

@@ -3,13 +3,12 @@
 
 #include <fmt/format.h>
 
-#include "weir/columnar/time/session_zone.h"
-#include "weir/columnar/time/zoned_text.h"
 #include "weir/sql/binder/error_options.h"
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/binder/row_fields.h"
 #include "weir/sql/binder/source_columns.h"
 #include "weir/sql/binder/source_format.h"
+#include "weir/sql/binder/start_time.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 #include "weir/streams/source/source_fields.h"
@@ -49,13 +48,9 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
   } else if (option.name.text == "start") {
     source.range.starts_at_log_end = value == "latest";
     if (value == "latest" || value == "earliest") return {};
-    const std::optional<columnar::WrittenTime> time = columnar::parse_written_time(value);
-    if (!time) return invalid_value("expected earliest, latest or a timestamp such as '2026-03-29 08:00:00+02'");
-    if (const size_t digits = value.find_first_not_of("0123456789"); digits == 1 || digits == 2)
-      return invalid_value("a date that does not start with the year can be ambiguous; write YYYY-MM-DD");
-    constexpr int64_t kUsPerMs = 1000;
-    if (!time->has_zone()) columnar::TimeZoneScope::record_use();
-    source.range.since_ms = (std::max<int64_t>(time->moment({}), 0) + kUsPerMs - 1) / kUsPerMs;
+    const Result<int64_t> since_ms = parse_start_time(value);
+    if (!since_ms) return invalid_value(since_ms.error().message());
+    source.range.since_ms = *since_ms;
   } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),

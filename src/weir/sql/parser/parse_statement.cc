@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 #include <span>
 
 #include <fmt/format.h>
@@ -45,8 +46,42 @@ bool is_at_pause(const TokenStream& in) {
   const std::span<const Token> ahead = in.rest();
   const auto end =
       std::ranges::find_if(ahead, [](const Token& token) { return token.is_symbol(";") || token.kind == TokenKind::kEnd; });
+  const auto is_resume_from = [](const Token& a, const Token& b) { return a.is_word("resume") && b.is_word("from"); };
+  if (std::adjacent_find(ahead.begin(), end, is_resume_from) != end) return true;
   // "OWNER TO pause" names a user.
   return end - ahead.begin() > 2 && (end[-1].is_word("pause") || end[-1].is_word("resume")) && !end[-2].is_word("to");
+}
+
+template <typename Integer>
+Result<Integer> parse_resume_number(TokenStream& in, std::string_view expected) {
+  const std::string& text = in.peek().text;
+  Integer number = 0;
+  const std::from_chars_result parsed = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (in.peek().kind != TokenKind::kNumber || parsed.ec != std::errc() || parsed.ptr != text.data() + text.size())
+    return in.unexpected(expected);
+  in.take();
+  return number;
+}
+
+Result<void> parse_resume_position(TokenStream& in, PauseStatement& change) {
+  if (in.is_at("earliest") || in.is_at("latest")) {
+    change.from = identifier_of(in.take());
+    return {};
+  }
+  if (!in.take_words("offsets")) {
+    const bool is_time = in.take_words("timestamp") || in.take_words("timestamptz");
+    WEIR_TRY(change.from, in.expect_string(is_time ? "a timestamp in quotes" : "EARLIEST, LATEST, TIMESTAMP or OFFSETS"));
+    return {};
+  }
+  WEIR_CHECK(in.expect_symbol("("));
+  do {
+    PauseStatement::PartitionOffset& one = change.offsets.emplace_back();
+    one.at = in.peek().at;
+    WEIR_TRY(one.partition, parse_resume_number<int32_t>(in, "a partition number"));
+    WEIR_CHECK(in.expect_symbol("="));
+    WEIR_TRY(one.offset, parse_resume_number<int64_t>(in, "an offset"));
+  } while (in.take_symbol(","));
+  return in.expect_list_end();
 }
 
 Result<Statement> parse_pause(TokenStream& in) {
@@ -57,6 +92,7 @@ Result<Statement> parse_pause(TokenStream& in) {
   WEIR_TRY(change.name, parse_object_name(in, "a name"));
   change.is_resume = in.take_words("resume");
   if (!change.is_resume) WEIR_CHECK(in.expect_words("pause"));
+  if (change.is_resume && in.take_words("from")) WEIR_CHECK(parse_resume_position(in, change));
   Statement statement;
   statement.what = std::move(change);
   return statement;

@@ -377,6 +377,13 @@ struct PauseStatement {
   Identifier name;
   bool if_exists = false;
   bool is_resume = false;
+  std::optional<Identifier> from = {};  // RESUME FROM: "earliest", "latest" or a timestamp
+  struct PartitionOffset {
+    int32_t partition = 0;
+    int64_t offset = 0;
+    Span at;
+  };
+  std::vector<PartitionOffset> offsets = {};  // RESUME FROM OFFSETS
 };
 // ALTER SOURCE ... REFRESH
 struct RefreshStatement {

@@ -63,6 +63,9 @@ class Dataflow {
   // Called when result_tables() have reached `epoch`, also after they were loaded.
   virtual void publish_replicated(uint64_t epoch) {}
 
+  // Called before the first epoch if reading continues at `position` because of a gap. Its offsets may have been read before.
+  virtual void on_repositioned(const Position& position) {}
+
   // The memory used outside the tables, plus the amount by which they will grow when this epoch is published.
   virtual size_t pending_bytes() const { return 0; }
   // Sets the maximum size of each internal buffer. Called before the first epoch.

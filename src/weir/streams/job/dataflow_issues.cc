@@ -8,6 +8,7 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kStoredReasonBytesMax = 400;
+constexpr std::string_view kResumedRequestKey = "resumed";
 
 // The rows of the table are described in docs/formats/epoch-log.md.
 std::string_view issue_key(RowIssue::Kind kind) {
@@ -15,6 +16,8 @@ std::string_view issue_key(RowIssue::Kind kind) {
     case RowIssue::Kind::kSkipped: return "skipped";
     case RowIssue::Kind::kLate: return "late";
     case RowIssue::Kind::kFailed: return "failed";
+    case RowIssue::Kind::kInputGap: return "gap";
+    case RowIssue::Kind::kOutputGap: break;  // see OutputNotes
   }
   return {};
 }
@@ -74,9 +77,17 @@ void DataflowIssues::publish(const DroppedRowCounts& dropped, std::string late_l
   if (failed != 0) add({RowIssue::Kind::kFailed, failed, dropped.failed.reason, std::move(failed_location)});
 }
 
+void DataflowIssues::set_resumed(int64_t request_id) { table_.put(kResumedRequestKey, std::to_string(request_id)); }
+
+bool DataflowIssues::has_resumed(int64_t request_id) const {
+  const std::string row = std::to_string(request_id);
+  return table_.find(kResumedRequestKey) == std::string_view(row);
+}
+
 std::vector<RowIssue> DataflowIssues::all() const {
   std::vector<RowIssue> issues;
-  for (const RowIssue::Kind kind : {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed}) {
+  for (const RowIssue::Kind kind :
+       {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed, RowIssue::Kind::kInputGap}) {
     RowIssue issue = stored(kind);
     if (issue.count > 0) issues.push_back(std::move(issue));
   }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "weir/streams/dropped_rows.h"
@@ -30,6 +31,12 @@ class DataflowIssues {
   // `dropped` holds the dataflow's running totals. Their increase since the last call is added.
   void publish(const DroppedRowCounts& dropped, std::string late_location, std::string untimed_location,
                std::string failed_location);
+
+  // These two take effect at once, so call them only between two epochs, together with the change of the job's offsets.
+  void add_gap(std::string description) { add({RowIssue::Kind::kInputGap, 1, std::move(description)}); }
+  void set_resumed(int64_t request_id);
+  // Whether the ResumeRequest with this ID was applied.
+  bool has_resumed(int64_t request_id) const;
 
   // The issues with a nonzero count.
   std::vector<RowIssue> all() const;

@@ -17,6 +17,9 @@ struct RowIssue {
     kSkipped,  // records that do not match the source's schema, or have no time for a window
     kLate,     // rows whose windows had already closed
     kFailed,   // rows for which an expression raised an error
+    // These count gaps instead of rows.
+    kInputGap,   // reading continued at another position, because a topic lost records or was replaced
+    kOutputGap,  // the topic of a sink lost acknowledged records
   };
   Kind kind = Kind::kSkipped;
   int64_t count = 0;

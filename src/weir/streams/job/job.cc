@@ -235,6 +235,8 @@ Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::m
 const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const { return state_->durable_epoch_tracker; }
 JobStatus Job::status() const { return state_->status(); }
 
+void Job::set_resume_requests(ResumeRequests requests) { state_->resume_requests = std::move(requests); }
+
 void Job::cancel_open() {
   if (state_->follower != nullptr) state_->follower->cancel_load();
 }

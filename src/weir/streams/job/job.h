@@ -13,8 +13,8 @@
 // - If a dataflow exceeds a memory limit, the current epoch is neither published nor stored, and the job ends.
 //
 // Errors: open() returns kLocked, kDiskError, or kMalformedFile for corruption other than a torn tail. run() returns
-// kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if a topic was recreated; both
-// messages include a hint on how to recover. For kOutputTooLarge, see JobStatus::over_limit.
+// kOffsetOutOfRange if unread records were deleted or the log was truncated, and kUnknownTopicId if a topic was recreated; see
+// set_resume_requests(). For kOutputTooLarge, see JobStatus::over_limit.
 #pragma once
 
 #include <memory>
@@ -27,6 +27,7 @@
 #include "weir/streams/job/replica_status.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/resume_request.h"
 
 namespace weir::runtime {
 class WorkerPool;
@@ -88,6 +89,9 @@ class Job {
   // Stores the current content of the dataflows' tables durably as the first epoch. Call it instead of run(), after open() of an
   // empty directory.
   Task<Result<void>> store_initial_state();
+  // Call it before run(), which then continues across the gaps of all topics if a dataflow has not applied its request yet. The
+  // readers of those topics report a RowIssue.
+  void set_resume_requests(ResumeRequests requests);
   // Reads until `stop`, then makes everything durable. Transient errors of a topic are retried and reported in status(). An epoch
   // that is still being computed kStopGrace after `stop` is abandoned.
   Task<Result<void>> run(runtime::StopToken stop);

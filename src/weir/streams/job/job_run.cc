@@ -1,5 +1,6 @@
 // The main loop of a job: reads records, runs epochs and stores them.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include <fmt/core.h>
@@ -28,6 +29,7 @@ constexpr Duration kTopicStoreInterval = 100ms;
 // While a record is being appended, epochs continue for this long. Then the job prepares the next record and waits.
 constexpr Duration kAppendOverlapMax = 1s;
 constexpr Duration kDiskRetryDelay = 1s;
+constexpr Duration kResumeAttemptTimeMax = 10s;
 constexpr Duration kBadRecordLogInterval = 60s;
 
 bool is_retriable(const Error& error) { return error.code() == ErrorCode::kNoSpace || error.code() == ErrorCode::kUnavailable; }
@@ -40,6 +42,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   // The job of a query is never abandoned: its dataflow ends the work itself.
   dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
   Result<void> running = co_await wait_for_start_offsets(stop);
+  if (running && !has_unstored_start) co_await apply_resume_requests(stop);
   if (running && !has_unstored_start) feed.start();
   if (running && !options.dir.empty() && topic_log == nullptr) tasks.spawn(&sync_loop, this);
   while (running && !stop.stop_requested() && !dataflows.is_abandoned()) {
@@ -76,6 +79,42 @@ Task<Result<void>> Job::State::wait_for_start_offsets(runtime::StopToken stop) {
     (void)co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
   }
   co_return Result<void>();
+}
+
+Task<void> Job::State::apply_resume_requests(runtime::StopToken stop) {
+  std::map<size_t, int64_t> pending;  // by dataflow
+  ResumeRequest choice;
+  for (const auto& [name, request] : resume_requests) {
+    const std::optional<size_t> dataflow = find_dataflow(name);
+    if (!dataflow || dataflows.progress().issues(*dataflow).has_resumed(request.id)) continue;
+    pending[*dataflow] = request.id;
+    if (request.from && request.id > choice.id) choice = request;
+  }
+  while (!pending.empty() && !stop.stop_requested()) {
+    const client::Patience patience{Deadline::at(now() + kResumeAttemptTimeMax), stop};
+    const Result<std::vector<SourceFeed::PassedGap>> gaps = co_await feed.pass_gaps(choice.from, patience);
+    if (gaps) {
+      for (const SourceFeed::PassedGap& gap : *gaps) report_gap(gap);
+      for (const auto& [dataflow, id] : pending) dataflows.progress().issues(dataflow).set_resumed(id);
+      break;
+    }
+    (void)co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
+  }
+}
+
+void Job::State::report_gap(const SourceFeed::PassedGap& gap) {
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
+    const auto is_input = [&](size_t source) {
+      return std::ranges::count(dataflows[dataflow].inputs(), sources[source].name) > 0;
+    };
+    if (std::ranges::none_of(gap.sources, is_input)) continue;
+    env.log.warning("\"{}\" continues after a gap in its input: {}", dataflows[dataflow].name(), gap.description);
+    dataflows.progress().issues(dataflow).add_gap(gap.description);
+    for (const size_t source : gap.sources) {
+      for (const auto& [partition, at] : gap.next)
+        dataflows[dataflow].on_repositioned({source, gap.topic, partition, at.next, at.epoch});
+    }
+  }
 }
 
 // Syncs everything that was written, unless a sync has failed: the result of another would be meaningless.

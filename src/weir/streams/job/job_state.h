@@ -41,6 +41,10 @@ struct Job::State {
 
   // Retries store_start_offsets() until it succeeds or `stop` is requested. Errors are fatal.
   Task<Result<void>> wait_for_start_offsets(runtime::StopToken stop);
+  // Applies the new ones among `resume_requests`, and retries until that succeeds or `stop` is requested. The next stored epoch
+  // has the positions, the gaps and the IDs of the requests.
+  Task<void> apply_resume_requests(runtime::StopToken stop);
+  void report_gap(const SourceFeed::PassedGap& gap);
   // Runs one epoch: reads records, computes and publishes the results, and writes the epoch's record. Errors are fatal.
   Task<Result<void>> run_epoch(runtime::StopToken stop);
   Task<Result<void>> read_records(runtime::StopToken stop);
@@ -101,6 +105,7 @@ struct Job::State {
   std::vector<SourceFeed::Input> taken;  // not yet passed to the dataflows
   std::vector<Table*> tables;            // the tables of all dataflows, in order
 
+  ResumeRequests resume_requests;
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
   uint64_t records = 0;             // records in published epochs

@@ -192,8 +192,8 @@ TEST(Job, reads_a_range_of_a_topic) {
   }
 }
 
-// Property: if continuing would skip records or count others in their place, the job stops and reports the fix. Fails if it
-// continues silently.
+// Property: if continuing would skip records or count others in their place, the job stops and reports the cause. Fails if
+// it continues silently.
 TEST(Job, stops_when_unread_records_are_lost) {
   for (const bool is_recreated : {false, true}) {
     JobWorld at;
@@ -207,11 +207,12 @@ TEST(Job, stops_when_unread_records_are_lost) {
     if (!is_recreated) at.server.topic("shop").partitions[0].start = 20;
     at.start();
     ASSERT_TRUE(at.wait([&] { return at.life->outcome.has_value(); }));
-    const std::string message = at.stop().error().message();
+    const Error error = at.stop().error();
+    const std::string& message = error.message();
     EXPECT_TRUE(
         message.starts_with(is_recreated ? "topic \"shop\" was deleted and recreated" : "shop-0: offset 10 is out of range"))
         << message;
-    EXPECT_TRUE(message.ends_with("drop and recreate the objects that read it to start from the available records")) << message;
+    EXPECT_EQ(error.code(), is_recreated ? ErrorCode::kUnknownTopicId : ErrorCode::kOffsetOutOfRange);
   }
 }
 

@@ -21,6 +21,14 @@ size_t records_of(std::string_view row) {
   return static_cast<size_t>(record::BatchHeader::unchecked(batch_of(row)).record_count());
 }
 
+record::Records records_in(ByteView bytes) {
+  const Result<record::BatchView> batch = record::BatchView::parse(bytes);
+  WEIR_ASSERT(batch, batch.error().message());  // BatchOutbox::finish() built it
+  Result<record::Records> records = record::Records::in_place(*batch);
+  WEIR_ASSERT(records, records.error().message());  // without compression
+  return *records;
+}
+
 }  // namespace
 
 BatchOutbox::BatchOutbox(OutboxRecords records) : Outbox(records) {}
@@ -48,9 +56,10 @@ void BatchOutbox::begin(uint64_t epoch) {
   if (!next_writer_) return;
   writer_ = std::exchange(next_writer_, std::nullopt);
   sequences_.assign(writer_->ends.size(), 0);
+  const bool is_other_topic = topic() != writer_->topic;
   metadata_.put(kSinkTopicNote, uuid_bytes(writer_->topic));
   for (size_t i = 0; i < writer_->ends.size(); ++i) update_safe_offset(PartitionIndex(static_cast<int32_t>(i)), writer_->ends[i]);
-  reassign_sequences();
+  reassign_sequences(is_other_topic);
 }
 
 void BatchOutbox::update_safe_offset(PartitionIndex partition, Offset offset) {
@@ -60,7 +69,7 @@ void BatchOutbox::update_safe_offset(PartitionIndex partition, Offset offset) {
 }
 
 // Assigns the batches in flight to the new producer. They get new numbers, so they wait for the next durable epoch.
-void BatchOutbox::reassign_sequences() {
+void BatchOutbox::reassign_sequences(bool repartitions) {
   std::vector<std::pair<PartitionIndex, Bytes>> batches;
   std::vector<uint64_t> numbers;
   batches_.scan({}, [&](std::string_view key, std::string_view row) {
@@ -74,10 +83,21 @@ void BatchOutbox::reassign_sequences() {
   ready_.clear();
   for (auto& [partition, batch] : batches) {
     const auto at = static_cast<size_t>(partition.value());
-    WEIR_ASSERT(at < sequences_.size(), at, sequences_.size());  // topics never lose partitions
+    if (repartitions || at >= sequences_.size()) {
+      append_records_of(batch);
+      continue;
+    }
     record::set_producer(batch, writer_->identity.id, writer_->identity.epoch, sequences_[at]);
     sequences_[at] = record::sequence_after(sequences_[at], record::BatchHeader::unchecked(batch).last_offset_delta() + 1);
     store(partition, std::move(batch));
+  }
+}
+
+void BatchOutbox::append_records_of(ByteView batch) {
+  record::Records records = records_in(batch);
+  for (auto next = records.next(); next && *next; next = records.next()) {
+    const record::Record& one = **next;
+    append_to_batch(one.key, one.value, one.headers.list(), one.timestamp);
   }
 }
 
@@ -218,11 +238,8 @@ void BatchOutbox::for_each_unsent_key(FunctionRef<void(std::string_view key)> vi
     return true;
   });
   batches_.scan_all([&](std::string_view, std::string_view row) {
-    const Result<record::BatchView> batch = record::BatchView::parse(batch_of(row));
-    WEIR_ASSERT(batch, batch.error().message());  // finish() built it
-    Result<record::Records> records = record::Records::in_place(*batch);
-    WEIR_ASSERT(records, records.error().message());  // without compression
-    for (auto next = records->next(); next && *next; next = records->next()) {
+    record::Records records = records_in(batch_of(row));
+    for (auto next = records.next(); next && *next; next = records.next()) {
       if ((*next)->key) visit(as_text(*(*next)->key));
     }
     return true;

@@ -14,7 +14,7 @@
 // - waiting: Outbox::waiting_key() -> timestamp, '+' or '-', value.
 // - batches: batch number -> partition, batch.
 // - notes (metadata): "topic" -> the topic ID; 'p' and the partition -> the offset from which recovery searches the partition for
-//   unacknowledged batches.
+//   unacknowledged batches. OutputNotes adds further rows.
 #pragma once
 
 #include <deque>
@@ -42,6 +42,7 @@ class BatchOutbox final : public Outbox {
   void add(std::string key, std::optional<std::string> value) override;
   bool prepare_step(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &batches_, &metadata_}; }
+  Table& notes() override { return metadata_; }
   void on_restored() override;
   bool needs_sync() const override { return !unsynced_.empty(); }
   void on_durable(uint64_t epoch) override;
@@ -106,7 +107,8 @@ class BatchOutbox final : public Outbox {
   void finish(PartitionIndex partition);
   void store(PartitionIndex partition, Bytes batch);
   void erase_batch(uint64_t number);
-  void reassign_sequences();
+  void reassign_sequences(bool repartitions);
+  void append_records_of(ByteView batch);
   void update_safe_offset(PartitionIndex partition, Offset offset);
 
   Table waiting_{"waiting", Table::Order::kSorted};

@@ -6,7 +6,6 @@
 
 #include "weir/client/admin.h"
 #include "weir/streams/job/job.h"
-#include "weir/streams/sink/sink_topic.h"
 
 namespace weir::streams {
 
@@ -43,6 +42,7 @@ IdempotentSinkWriter::IdempotentSinkWriter(runtime::Environment& env, client::Cl
       sink_(sink),
       outbox_(*sink.batch_outbox()),
       job_(job),
+      monitor_(cluster, sink),
       planted_blind_(planted_blind),
       producer_(cluster, sink.definition().topic) {}
 
@@ -56,9 +56,11 @@ Task<void> IdempotentSinkWriter::run(runtime::StopToken stop) {
   while (!stop.stop_requested()) {
     const Result<void> ended = co_await send_all(stop);
     if (stop.stop_requested() || job_.replica_status().is_fenced) co_return;
+    const bool is_loss = ended.error().code() == ErrorCode::kOffsetOutOfRange;
     const bool is_retriable = client::reaction_to(ended.error().code()) != client::Reaction::kFail;
-    if (!is_retriable || ++failures_ >= kFailuresBeforeReport) report_error(ended.error());
-    const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
+    if (is_loss || !is_retriable || ++failures_ >= kFailuresBeforeReport) report_error(ended.error());
+    Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
+    if (is_loss) pause = OutputMonitor::kCheckInterval;
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);
   }
 }
@@ -69,6 +71,7 @@ Task<Result<void>> IdempotentSinkWriter::acknowledge_stored(Patience patience) {
     from[pending.partition] = outbox_.safe_offset(pending.partition);
   if (from.empty()) co_return Result<void>();
   WEIR_CO_TRY(const auto tails, co_await producer_.read_tails(std::move(from), patience));
+  std::map<PartitionIndex, Offset> ends;
   for (bool any = true; any;) {
     any = false;
     for (const BatchOutbox::PendingBatch& pending : outbox_.next()) {
@@ -77,6 +80,7 @@ Task<Result<void>> IdempotentSinkWriter::acknowledge_stored(Patience patience) {
       if (!next_offset) continue;
       // Earlier batches of the producer may have been acknowledged with the same offset. The offset never decreases.
       outbox_.acknowledge(pending, *next_offset);
+      ends[pending.partition] = *next_offset;
       // A broker also rejects a batch that a previous owner of the job has sent, followed by several others. That owner may
       // still send the remaining batches, so they must keep their producer ID and sequences.
       rejected_partitions_.erase(pending.partition);
@@ -84,12 +88,12 @@ Task<Result<void>> IdempotentSinkWriter::acknowledge_stored(Patience patience) {
     }
   }
   job_.wake();
-  co_return Result<void>();
+  co_return co_await monitor_.on_acknowledged(std::move(ends), patience.stop);
 }
 
 Task<Result<void>> IdempotentSinkWriter::open(Patience patience) {
   const std::string& name = sink_.definition().topic;
-  WEIR_CO_TRY(const client::TopicPtr topic, co_await cluster_.topic(name, patience));
+  WEIR_CO_TRY(const client::TopicPtr topic, co_await monitor_.open(outbox_.topic(), patience));
   WEIR_CO_TRY(const client::ProducerIdentity identity, co_await client::new_producer_identity(cluster_, patience));
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(name, {}, client::kLatest, patience));
@@ -132,7 +136,12 @@ Result<void> IdempotentSinkWriter::handle_results(const PendingBatches& pending_
 Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
   const auto patience = [&] { return Patience{Deadline::at(env_.executor.now() + kSinkRequestTimeout), stop}; };
   SinkOwnershipCheck ownership(job_);
-  WEIR_CO_CHECK(co_await lookup_sink_topic(cluster_, sink_.definition(), outbox_.topic(), patience()));
+  WEIR_CO_TRY(const client::TopicPtr topic, co_await monitor_.open(outbox_.topic(), patience()));
+  // The batches in flight may be for a topic, or a partition, whose loss the user has accepted.
+  const auto lacks_partition = [&](const BatchOutbox::PendingBatch& one) { return topic->partition(one.partition) == nullptr; };
+  const bool is_replaced = sink_.output_notes().is_accepted_topic(topic->id) &&
+                           (outbox_.topic() != topic->id || std::ranges::any_of(outbox_.next(), lacks_partition));
+  if (is_replaced) WEIR_CO_CHECK(co_await open(patience()));
   if (!planted_blind_) WEIR_CO_CHECK(co_await acknowledge_stored(patience()));
   if (planted_blind_ && !outbox_.is_open()) WEIR_CO_CHECK(co_await open(patience()));
   for (;;) {
@@ -152,13 +161,21 @@ Task<Result<void>> IdempotentSinkWriter::send_all(runtime::StopToken stop) {
       rejected_partitions_.clear();
       failures_ = 0;
       transient_error_.reset();
-      WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
+      WEIR_CO_CHECK(co_await monitor_.wait(&outbox_.wakeups(), stop));
       continue;
     }
     std::vector<client::ReadyBatch> batches;
     for (const BatchOutbox::PendingBatch& pending : pending_batches) batches.push_back({pending.partition, pending.bytes});
     const auto results = co_await producer_.send(std::move(batches), patience(), &ownership);
-    WEIR_CO_CHECK(handle_results(pending_batches, results));
+    std::map<PartitionIndex, Offset> ends;
+    for (size_t i = 0; i < results.size(); ++i) {
+      if (results[i].code == ErrorCode::kNone) ends[pending_batches[i].partition] = results[i].next;
+    }
+    // This precedes the acknowledgements, so that one epoch stores both.
+    const Result<void> checked = co_await monitor_.on_acknowledged(std::move(ends), stop);
+    const Result<void> handled = handle_results(pending_batches, results);
+    WEIR_CO_CHECK(checked);
+    WEIR_CO_CHECK(handled);
   }
 }
 

@@ -11,7 +11,7 @@
 // Errors: all are reported by transient_error(), and stall only this sink.
 // - Retriable errors (no broker, no leader) are retried with backoff.
 // - A batch that a broker rejects is retried every kRejectedRetryDelay.
-// - A recreated topic does not contain the records that were already sent, so nothing more is sent to it.
+// - If the topic has lost acknowledged records, nothing more is sent to it until the sink is resumed (output_monitor.h).
 #pragma once
 
 #include <optional>
@@ -19,6 +19,7 @@
 #include <string>
 
 #include "weir/client/replay_producer.h"
+#include "weir/streams/sink/output_monitor.h"
 #include "weir/streams/sink/sink_writer.h"
 #include "weir/streams/sink/topic_sink.h"
 
@@ -53,6 +54,7 @@ class IdempotentSinkWriter final : public SinkWriter {
   TopicSink& sink_;
   BatchOutbox& outbox_;
   Job& job_;
+  OutputMonitor monitor_;
   const bool planted_blind_;
   client::ReplayProducer producer_;
   // The partitions that reject the current producer, and the last batch that may have been sent before the rejection. Once the

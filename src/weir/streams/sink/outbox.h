@@ -41,6 +41,8 @@ class Outbox {
   virtual bool prepare_step(TimestampMs now) = 0;
 
   virtual std::vector<Table*> tables() = 0;
+  // The table `notes`, which is one of tables().
+  virtual Table& notes() = 0;
   virtual void on_restored() = 0;
   virtual bool needs_sync() const = 0;
   virtual void on_durable(uint64_t epoch) = 0;

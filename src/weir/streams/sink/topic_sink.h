@@ -26,6 +26,7 @@
 #include "weir/streams/graph.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/sink/batch_outbox.h"
+#include "weir/streams/sink/output_notes.h"
 #include "weir/streams/sink/sink_definition.h"
 #include "weir/streams/sink/sink_keys.h"
 #include "weir/streams/sink/txn_outbox.h"
@@ -43,6 +44,10 @@ class TopicSink final : public Dataflow {
   TxnOutbox* txn_outbox() { return txn_outbox_; }
 
   void set_schema_ids(SchemaIds ids) { outbox_->set_schema_ids(ids); }
+  OutputNotes output_notes() const { return OutputNotes(outbox_->notes()); }
+  // The ID of the sink's last ResumeRequest, or 0. Set it before the writer starts.
+  int64_t resume_id() const { return resume_id_; }
+  void set_resume_id(int64_t id) { resume_id_ = id; }
 
   // Takes over one of the kRanges ranges of the keys that `replaced` has written to the same topic. Call it for each range, and
   // then inherit(), before the first epoch and while the job of `replaced` is not running.
@@ -101,6 +106,7 @@ class TopicSink final : public Dataflow {
   BatchOutbox* batch_outbox_ = nullptr;  // one of these two aliases outbox_
   TxnOutbox* txn_outbox_ = nullptr;
   SinkKeys keys_;
+  int64_t resume_id_ = 0;
   bool is_initialized_ = false;
   bool has_caught_up_ = false;
   const std::vector<Batch> no_changes_;

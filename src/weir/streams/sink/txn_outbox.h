@@ -13,7 +13,7 @@
 // - waiting: the record's key, or a sequence number if records have no key -> timestamp, '+' or '-', value.
 // - load (the current transaction): the record's index -> key size (4 bytes), key, and the row from `waiting`.
 // - notes (metadata): "load" -> the number of the last transaction; "writer" -> Writer; 'p' and the partition -> an offset above
-//   the records of all acknowledged transactions, up to which a backup copies the partition.
+//   the records of all acknowledged transactions, up to which a backup copies the partition. OutputNotes adds further rows.
 #pragma once
 
 #include <deque>
@@ -34,6 +34,7 @@ class TxnOutbox final : public Outbox {
   void add(std::string key, std::optional<std::string> value) override;
   bool prepare_step(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &transaction_, &metadata_}; }
+  Table& notes() override { return metadata_; }
   void on_restored() override;
   bool needs_sync() const override { return unsynced_epoch_.has_value(); }
   void on_durable(uint64_t epoch) override;
@@ -48,7 +49,7 @@ class TxnOutbox final : public Outbox {
 
   // The rest of the public interface is for the sink writer.
   //
-  // The permanent identity of the sink's writer: a unique ID, and the ID of the topic.
+  // The identity of the sink's writer: a permanent unique ID, and the ID of the topic.
   struct Writer {
     Uuid id;
     Uuid topic;

@@ -8,7 +8,6 @@
 #include "weir/client/admin.h"
 #include "weir/streams/job/durable_epoch.h"
 #include "weir/streams/job/job.h"
-#include "weir/streams/sink/sink_topic.h"
 #include "weir/streams/sink/sink_transactions.h"
 
 namespace weir::streams {
@@ -40,7 +39,7 @@ uint64_t number_in(std::string_view text) {
 }  // namespace
 
 TxnSinkWriter::TxnSinkWriter(runtime::Environment& env, client::Cluster& cluster, TopicSink& sink, Job& job)
-    : env_(env), cluster_(cluster), sink_(sink), outbox_(*sink.txn_outbox()), job_(job) {}
+    : env_(env), cluster_(cluster), sink_(sink), outbox_(*sink.txn_outbox()), job_(job), monitor_(cluster, sink) {}
 
 Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
   while (!stop.stop_requested()) {
@@ -56,30 +55,32 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
     }
     if (stop.stop_requested() || job_.replica_status().is_fenced) co_return;
     const bool is_fenced = is_transaction_fenced(ended.error().code());
+    const bool is_loss = ended.error().code() == ErrorCode::kOffsetOutOfRange;
     const bool is_retriable = is_fenced || client::reaction_to(ended.error().code()) != client::Reaction::kFail;
-    if (!is_retriable || ++failures_ >= kTxnFailuresBeforeReport) {
+    if (is_loss || !is_retriable || ++failures_ >= kTxnFailuresBeforeReport) {
       const bool is_known = transient_error_ && transient_error_->message() == ended.error().message();
       transient_error_ = ended.error();
       if (!is_known) env_.log.warning("sink {} cannot write; retrying: {}", sink_.name(), ended.error().describe());
     }
-    const Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
+    Duration pause = is_retriable ? cluster_.options().retry_backoff.after(std::max(1, failures_)) : kRejectedRetryDelay;
+    if (is_loss) pause = OutputMonitor::kCheckInterval;
     (void)co_await sleep_until(env_.executor, env_.executor.now() + pause, stop);
     // Either this process or the one that fenced it no longer owns the job. Only the owner can store an epoch.
     if (is_fenced && !co_await make_epoch_durable(&env_.executor, &job_, next_epoch_of(job_), Deadline::never(), stop)) co_return;
   }
 }
 
-// Checks the topic, and on first use stores the writer's permanent identity.
+// Checks the topic, and stores the writer's identity on first use and for a new topic.
 Task<Result<void>> TxnSinkWriter::open(runtime::StopToken stop) {
   const Patience patience{Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop};
   const std::optional<TxnOutbox::Writer> writer = outbox_.writer();
-  WEIR_CO_TRY(
-      const client::TopicPtr topic,
-      co_await lookup_sink_topic(cluster_, sink_.definition(), writer ? std::optional(writer->topic) : std::nullopt, patience));
-  if (writer) co_return Result<void>();
-  outbox_.open({.id = {env_.random.word(), env_.random.word()}, .topic = topic->id});
+  WEIR_CO_TRY(const client::TopicPtr topic,
+              co_await monitor_.open(writer ? std::optional(writer->topic) : std::nullopt, patience));
+  if (writer && writer->topic == topic->id) co_return Result<void>();
+  outbox_.open({.id = writer ? writer->id : Uuid{env_.random.word(), env_.random.word()}, .topic = topic->id});
   job_.wake();
-  while (!outbox_.writer()) WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
+  while (!outbox_.writer() || outbox_.writer()->topic != topic->id)
+    WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
   co_return Result<void>();
 }
 
@@ -96,24 +97,30 @@ Task<Result<void>> TxnSinkWriter::write_all(client::Transaction* transaction, ru
                                                                 {Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
     if (was_committed) {
       WEIR_CO_TRY(TxnOutbox::Ends ends, co_await partition_ends({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
-      outbox_.acknowledge(std::move(ends));
+      WEIR_CO_CHECK(co_await acknowledge(std::move(ends), stop));
     }
-    job_.wake();
   }
   for (;;) {
     const std::optional<uint64_t> number = outbox_.ready();
     if (!number) {
       failures_ = 0;
       transient_error_.reset();
-      WEIR_CO_CHECK(co_await outbox_.wakeups().wait(env_.executor, Deadline::never(), stop));
+      WEIR_CO_CHECK(co_await monitor_.wait(&outbox_.wakeups(), stop));
       continue;
     }
     WEIR_CO_TRY(TxnOutbox::Ends ends,
                 co_await write_transaction(transaction, *number, {Deadline::at(env_.executor.now() + kTimeout), stop}));
-    outbox_.acknowledge(std::move(ends));
-    job_.wake();
+    WEIR_CO_CHECK(co_await acknowledge(std::move(ends), stop));
     WEIR_CO_CHECK(co_await transaction->begin({Deadline::at(env_.executor.now() + kTxnRequestTimeout), stop}));
   }
+}
+
+// The monitor comes first, so that one epoch stores its positions and the acknowledgement.
+Task<Result<void>> TxnSinkWriter::acknowledge(TxnOutbox::Ends ends, runtime::StopToken stop) {
+  const Result<void> checked = co_await monitor_.on_acknowledged(ends, stop);
+  outbox_.acknowledge(std::move(ends));
+  job_.wake();
+  co_return checked;
 }
 
 Task<Result<TxnOutbox::Ends>> TxnSinkWriter::partition_ends(Patience patience) {

@@ -16,10 +16,11 @@
 // - Retriable errors are retried with backoff.
 // - A writer that was fenced initializes its ID again, but only after the job has stored another epoch, which proves ownership.
 // - A transaction that a broker rejects is retried every kRejectedRetryDelay.
-// - A recreated topic does not contain the records that were already sent, so nothing more is sent to it.
+// - If the topic has lost acknowledged records, nothing more is sent to it until the sink is resumed (output_monitor.h).
 #pragma once
 
 #include "weir/client/transaction.h"
+#include "weir/streams/sink/output_monitor.h"
 #include "weir/streams/sink/sink_writer.h"
 #include "weir/streams/sink/topic_sink.h"
 
@@ -41,6 +42,7 @@ class TxnSinkWriter final : public SinkWriter {
  private:
   runtime::Task<Result<void>> open(runtime::StopToken stop);
   runtime::Task<Result<void>> write_all(client::Transaction* transaction, runtime::StopToken stop);
+  runtime::Task<Result<void>> acknowledge(TxnOutbox::Ends ends, runtime::StopToken stop);
   runtime::Task<Result<TxnOutbox::Ends>> partition_ends(client::Patience patience);
   runtime::Task<Result<TxnOutbox::Ends>> write_transaction(client::Transaction* transaction, uint64_t number,
                                                            client::Patience patience);
@@ -51,6 +53,7 @@ class TxnSinkWriter final : public SinkWriter {
   TopicSink& sink_;
   TxnOutbox& outbox_;
   Job& job_;
+  OutputMonitor monitor_;
   int failures_ = 0;
   std::optional<Error> transient_error_;
 };

@@ -74,6 +74,8 @@ class SourceWatermark {
 
   // Adds a partition and returns its index, which is stable.
   size_t add(int64_t delay_us, TimestampUs newest = kNoTime);
+  // Invalidates all indexes. The watermark stays.
+  void remove_partitions() { partitions_.clear(); }
   PartitionWatermark& operator[](size_t number) { return partitions_[number]; }
   const PartitionWatermark& operator[](size_t number) const { return partitions_[number]; }
   // Restores the stored watermark after a restart.

@@ -5,8 +5,8 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/prefetch.h"
-#include "weir/client/admin.h"
 #include "weir/streams/source/error_policy.h"
+#include "weir/streams/source/topic_bounds.h"
 #include "weir/streams/source/topic_reader.h"
 
 namespace weir::streams {
@@ -100,20 +100,9 @@ Task<Result<void>> SourceFeed::find_start_offsets(Topic* topic, client::Patience
   const Result<client::TopicPtr> found = co_await readers_.cluster().topic(name, patience);
   if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition) co_return Result<void>();
   if (!found) co_return fail(found.error());
-  client::Admin admin(readers_.cluster());
-  constexpr client::Isolation kIsolation = client::Isolation::kReadCommitted;
-  // The end offsets are listed first, so that a record that arrives between the two requests is not skipped.
-  WEIR_CO_TRY(auto offsets, co_await admin.list_offsets(name, {}, client::kLatest, patience, kIsolation));
-  if (topic->start->since_ms) {
-    const int64_t since_ms = std::max<int64_t>(*topic->start->since_ms, 0);  // negative values have special meanings
-    WEIR_CO_TRY(const auto by_time, co_await admin.list_offsets(name, {}, since_ms, patience, kIsolation));
-    for (const client::PartitionOffset& first : by_time) {
-      const auto end = std::ranges::find(offsets, first.partition, &client::PartitionOffset::partition);
-      if (end != offsets.end() && first.offset != kNoOffset) end->offset = first.offset;
-    }
-  }
+  WEIR_CO_TRY(const LogPositions starts, co_await positions_at_time(&readers_.cluster(), name, topic->start->since_ms, patience));
   topic->scan.id = (*found)->id;
-  for (const client::PartitionOffset& start : offsets) state(*topic, start.partition).taken.next = start.offset;
+  for (const auto& [partition, start] : starts) state(*topic, partition).taken = start;
   co_return Result<void>();
 }
 
@@ -223,7 +212,7 @@ size_t SourceFeed::buffered_bytes() const {
 }
 
 std::vector<StoredPosition> SourceFeed::positions() const {
-  std::vector<StoredPosition> positions;
+  std::vector<StoredPosition> positions = removed_positions_;
   for (size_t source = 0; source < sources_.size(); ++source) {
     const std::optional<size_t> index = topic_of(source);
     if (!index) continue;

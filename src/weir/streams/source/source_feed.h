@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/streams/resume_request.h"
 #include "weir/streams/source/partition_watermark.h"
 #include "weir/streams/source/topic_readers.h"
 #include "weir/streams/source/topic_subscription.h"
@@ -46,6 +47,16 @@ class SourceFeed {
   // If true, find_start_offsets() must succeed before start().
   bool needs_start_offsets() const;
   runtime::Task<Result<void>> find_start_offsets(client::Patience patience);
+  struct PassedGap {
+    std::vector<size_t> sources;
+    Uuid topic;
+    size_t partition_count = 0;
+    LogPositions next;  // of the affected partitions
+    std::string description;
+  };
+  // Moves the positions past the gaps of all topics (topic_gap.h), or after an error changes nothing. A topic that needs a
+  // position which `from` does not provide stays as it is, so take() fails. Call it before start().
+  runtime::Task<Result<std::vector<PassedGap>>> pass_gaps(std::optional<ResumePosition> from, client::Patience patience);
   void start();
 
   struct Input {
@@ -70,7 +81,8 @@ class SourceFeed {
   // The totals of all sources, for the columns that this job reads.
   const SourceCounts& counts() const { return counts_; }
 
-  // The positions after the taken records. A position whose offset is kNoOffset only records that the start was determined.
+  // The positions after the taken records. A position whose offset is kNoOffset only records that the start was determined,
+  // or that a partition no longer exists.
   std::vector<StoredPosition> positions() const;
   // Adopts new partitions and positions from the readers, and reports to the watermarks which partitions are read to their end.
   void update();
@@ -105,7 +117,7 @@ class SourceFeed {
     bool has_metadata = false;
     bool has_start = false;            // it has a start that is stored as positions
     std::optional<ScanRange> start;    // that start, until the positions are known
-    std::optional<Error> start_error;  // why they are not known
+    std::optional<Error> start_error;  // why they are not known, or why pass_gaps() has failed
     std::optional<Error> stop;         // a source has reached a record at which it stops
     TopicProgress last_progress;       // used while there is no reader
     // The job may never reach the end of a busy topic. Catch-up is therefore measured against a snapshot of the end offsets (the
@@ -123,6 +135,9 @@ class SourceFeed {
     bool has_reached_target() const;
   };
   runtime::Task<Result<void>> find_start_offsets(Topic* topic, client::Patience patience);
+  runtime::Task<Result<std::optional<PassedGap>>> find_way_past_gap(const Topic* topic, std::optional<ResumePosition> from,
+                                                                    client::Patience patience);
+  void move_past(Topic& topic, const PassedGap& gap);
   PartitionState& state(Topic& topic, PartitionIndex partition);
   // Takes the first chunk of the queue, or its part before a record at which a source stops.
   static DecodedChunkPtr take_chunk(Topic& topic);
@@ -134,6 +149,7 @@ class SourceFeed {
   const std::vector<SourceDefinition>& sources_;
   std::vector<SourceWatermark>& watermarks_;
   std::vector<std::unique_ptr<Topic>> topics_;
+  std::vector<StoredPosition> removed_positions_;  // they replace the stored positions of partitions that no longer exist
   size_t next_topic_ = 0;
   SourceCounts counts_;
   std::string failed_topic_;

@@ -15,8 +15,6 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kRecreateHint = "drop and recreate the objects that read it to start from the available records";
-
 client::ConsumerOptions topic_consumer_options(const ScanRange& range) {
   constexpr Duration kEndWait = 5ms;
   client::ConsumerOptions options;
@@ -83,6 +81,13 @@ void TopicConsumer::apply_metadata(const client::Topic* metadata) {
   }
   if (!scan_.id.is_zero() && !metadata->id.is_zero() && scan_.id != metadata->id) return fail_topic_recreated();
   scan_.id = metadata->id;
+  // This does not end the consumer, because the metadata may be outdated.
+  for (const auto& [partition, at] : partitions_) {
+    if (!at.has_fixed_position || metadata->partition(partition) != nullptr) continue;
+    metadata_error_ = Error(ErrorCode::kUnknownTopicOrPartition,
+                            fmt::format("topic \"{}\" no longer has partition {}; if it was restored, use ALTER ... RESUME FROM",
+                                        scan_.topic, partition));
+  }
   for (const client::Partition& partition : metadata->partitions) {
     if (scan_.range.partition && *scan_.range.partition != partition.index.value()) continue;
     PartitionState& at = state(partition.index);
@@ -168,8 +173,7 @@ void TopicConsumer::on_partition_error(const Error& error) {
   PartitionState& state = partitions_.at(partition);
   if (error.code() == ErrorCode::kUnknownTopicId) return fail_topic_recreated();
   if (error.code() == ErrorCode::kOffsetOutOfRange && state.has_fixed_position) {
-    return end(error.code(),
-               fmt::format("{}: unread records were deleted, or the log was truncated; {}", error.message(), kRecreateHint));
+    return end(error.code(), fmt::format("{}: unread records were deleted, or the log was truncated", error.message()));
   }
   // If nothing was read yet, the log start offset has moved: start again from there. All other errors are transient.
   if (error.code() == ErrorCode::kOffsetOutOfRange) {
@@ -184,7 +188,7 @@ void TopicConsumer::on_partition_error(const Error& error) {
 }
 
 void TopicConsumer::fail_topic_recreated() {
-  end(ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and recreated; {}", scan_.topic, kRecreateHint));
+  end(ErrorCode::kUnknownTopicId, fmt::format("topic \"{}\" was deleted and recreated", scan_.topic));
 }
 
 void TopicConsumer::end(ErrorCode code, std::string reason) {

@@ -1,0 +1,129 @@
+#include "weir/streams/source/topic_bounds.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "weir/client/admin.h"
+#include "weir/client/epoch_ends.h"
+
+namespace weir::streams {
+
+using runtime::Task;
+
+namespace {
+
+Result<LogPositions> checked_resume_offsets(const InputGap& input, const std::map<int32_t, int64_t>& offsets) {
+  const std::string& topic = input.topic.name;
+  LogPositions positions;
+  for (const auto& [index, offset] : offsets) {
+    const PartitionIndex partition(index);
+    if (!input.gap.next.contains(partition))
+      return fail(ErrorCode::kInvalidArgument, fmt::format("topic \"{}\" has no gap in partition {}", topic, index));
+    const PartitionBounds& bounds = input.topic.partitions.at(partition);
+    if (Offset(offset) < bounds.start || Offset(offset) > bounds.end) {
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("offset {} is out of range: partition {} of topic \"{}\" starts at {} and ends at {}", offset,
+                              index, topic, bounds.start, bounds.end));
+    }
+    positions[partition].next = Offset(offset);
+  }
+  for (const auto& [partition, next] : input.gap.next) {
+    if (!positions.contains(partition))
+      return fail(ErrorCode::kInvalidArgument, fmt::format("missing offset for partition {} of topic \"{}\"", partition, topic));
+  }
+  return positions;
+}
+
+}  // namespace
+
+Task<Result<TopicBounds>> read_topic_ends(client::Cluster* cluster, std::string topic, LogPositions positions,
+                                          client::Patience patience) {
+  WEIR_CO_TRY(client::TopicPtr metadata, co_await cluster->topic(topic, patience));
+  std::vector<PartitionIndex> partitions;
+  for (const auto& [partition, position] : positions) {
+    if (metadata->partition(partition) != nullptr) partitions.push_back(partition);
+  }
+  std::vector<client::PartitionOffset> ends;
+  if (!partitions.empty()) {
+    client::Admin admin(*cluster);
+    WEIR_CO_TRY(ends, co_await admin.list_offsets(topic, std::move(partitions), client::kLatest, patience));
+    WEIR_CO_TRY(metadata, co_await cluster->topic(topic, patience));  // it may have been refreshed
+  }
+  TopicBounds bounds{.name = topic, .id = metadata->id, .partition_count = metadata->partitions.size()};
+  std::map<PartitionIndex, LeaderEpoch> epochs;
+  for (const client::PartitionOffset& end : ends) {
+    const client::Partition* const partition = metadata->partition(end.partition);
+    if (partition == nullptr) continue;
+    const LeaderEpoch current = std::max(end.leader_epoch, partition->leader_epoch);
+    bounds.partitions[end.partition] = {.end = end.offset, .leader_epoch = current};
+    // The high watermark of a new leader may lag, but the end of an epoch does not.
+    const LogPosition& position = positions.at(end.partition);
+    const bool is_in_doubt = position.epoch < current || (position.epoch == current && end.offset < position.next);
+    if (position.epoch != kNoLeaderEpoch && is_in_doubt) epochs[end.partition] = position.epoch;
+  }
+  const auto epoch_ends = co_await client::find_epoch_ends(cluster, metadata, std::move(epochs), patience);
+  if (!epoch_ends) {
+    cluster->forget(topic);
+    co_return fail(epoch_ends.error());
+  }
+  for (const auto& [partition, found] : *epoch_ends) bounds.partitions.at(partition).epoch_end = {found.end, found.epoch};
+  co_return bounds;
+}
+
+Task<Result<std::optional<InputGap>>> find_input_gap(client::Cluster* cluster, std::string topic, Uuid id, LogPositions positions,
+                                                     client::Patience patience) {
+  if (positions.empty()) co_return std::optional<InputGap>();
+  cluster->forget(topic);
+  const Result<client::TopicPtr> metadata = co_await cluster->topic(topic, patience);
+  if (!metadata && metadata.error().code() == ErrorCode::kUnknownTopicOrPartition) co_return std::optional<InputGap>();
+  if (!metadata) co_return fail(metadata.error());
+  LogPositions all = positions;
+  for (const client::Partition& partition : (*metadata)->partitions) all.try_emplace(partition.index);
+  WEIR_CO_TRY(TopicBounds bounds, co_await read_topic_ends(cluster, topic, std::move(all), patience));
+  client::Admin admin(*cluster);
+  WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic, {}, client::kEarliest, patience));
+  for (const client::PartitionOffset& start : starts) {
+    if (const auto found = bounds.partitions.find(start.partition); found != bounds.partitions.end())
+      found->second.start = start.offset;
+  }
+  std::optional<TopicGap> gap = gap_between(id, positions, bounds);
+  if (!gap) co_return std::optional<InputGap>();
+  co_return std::optional(InputGap{std::move(bounds), std::move(*gap)});
+}
+
+Task<Result<LogPositions>> resolve_resume_position(client::Cluster* cluster, const InputGap* input, ResumePosition from,
+                                                   client::Patience patience) {
+  using Kind = ResumePosition::Kind;
+  if (from.kind == Kind::kOffsets) co_return checked_resume_offsets(*input, from.offsets);
+  LogPositions positions;
+  if (from.kind != Kind::kEarliest) {
+    const std::optional<int64_t> since_ms = from.kind == Kind::kTimestamp ? std::optional(from.since_ms) : std::nullopt;
+    WEIR_CO_TRY(positions, co_await positions_at_time(cluster, input->topic.name, since_ms, patience));
+    std::erase_if(positions, [&](const auto& one) { return !input->gap.next.contains(one.first); });
+  }
+  for (const auto& [partition, next] : input->gap.next)
+    positions.try_emplace(partition, LogPosition{input->topic.partitions.at(partition).start, kNoLeaderEpoch});
+  co_return positions;
+}
+
+Task<Result<LogPositions>> positions_at_time(client::Cluster* cluster, std::string topic, std::optional<int64_t> since_ms,
+                                             client::Patience patience) {
+  client::Admin admin(*cluster);
+  constexpr client::Isolation kIsolation = client::Isolation::kReadCommitted;
+  // The end offsets are listed first, so that a record that arrives between the two requests is not skipped.
+  WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience, kIsolation));
+  LogPositions positions;
+  for (const client::PartitionOffset& end : ends) positions[end.partition].next = end.offset;
+  if (!since_ms) co_return positions;
+  const int64_t time = std::max<int64_t>(*since_ms, 0);  // negative values have special meanings
+  WEIR_CO_TRY(const auto by_time, co_await admin.list_offsets(topic, {}, time, patience, kIsolation));
+  for (const client::PartitionOffset& first : by_time) {
+    if (positions.contains(first.partition) && first.offset != kNoOffset) positions[first.partition].next = first.offset;
+  }
+  co_return positions;
+}
+
+}  // namespace weir::streams
