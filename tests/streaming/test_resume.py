@@ -1,6 +1,5 @@
 """Views, sinks and alerts whose topics lose records or are replaced: they stop, continue after RESUME, and report the gap."""
 
-import shutil
 import signal
 
 from support.cluster import ClusterTest
@@ -29,20 +28,6 @@ def recreate(node, topic, partitions=1):
     node.create_topic(topic, partitions)
 
 
-def save_logs(node):
-    node.pause()
-    shutil.copytree(node.work / "data/log", node.work / "saved")
-    node.resume()
-
-
-def restore_logs(node):
-    """The broker loses all that it has stored since save_logs(). The SQL state stays."""
-    node.stop(signal.SIGKILL)
-    shutil.rmtree(node.work / "data/log")
-    (node.work / "saved").rename(node.work / "data/log")
-    node.start()
-
-
 class ResumeTest(ClusterTest):
     def shows(self, node, query, *rows):
         self.eventually(lambda: node.psql(query).stdout.splitlines(), list(rows))
@@ -64,13 +49,13 @@ class ResumeTest(ClusterTest):
         node.query(OBJECTS, "CREATE MATERIALIZED VIEW twice AS SELECT 2 * n AS n FROM total")
         node.query("CREATE ALERT seen AS SELECT id FROM events WHERE id = 21 NOTIFY email(to => 'a@example.com', subject => 'x')")
         send(node, 1, 10)
-        save_logs(node)
+        node.save_logs()
         send(node, 11, 20)
         self.shows(node, "SELECT * FROM twice", "40")
         self.eventually(lambda: [row["offset"] for row in node.objects()["seen"].get("offsets", [])], [20])
         node.query("ALTER ALERT seen PAUSE")
         node.query("ALTER MATERIALIZED VIEW total PAUSE", RESUME)  # makes the state durable
-        restore_logs(node)
+        node.restore_logs()
         send(node, 21, 35)
         self.warns(node, "total", f"{RESUME} continues")
         self.assertIn("truncated from offset 20 to 10", node.psql(RESUME).stderr)
@@ -151,11 +136,11 @@ class ResumeTest(ClusterTest):
         expect_records(5, 5)
         for_both("PAUSE")
         send(broker, 6, 10)
-        save_logs(broker)
+        broker.save_logs()
         for_both("RESUME")
         expect_records(10, 10)
         runner.stop()
-        restore_logs(broker)
+        broker.restore_logs()
         broker.produce("plain", [{"key": str(number), "value": {"id": 0}} for number in range(40)])
         send(broker, 101, 140, "atomic")
         runner.start()

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -84,6 +85,18 @@ class Node(Server):
 
     def restart(self, how=signal.SIGKILL):
         self.stop(how)
+        self.start()
+
+    def save_logs(self):
+        self.pause()
+        shutil.copytree(self.work / "data/log", self.work / "saved")
+        self.resume()
+
+    def restore_logs(self):
+        """The broker loses all that it has stored since save_logs(). The SQL state stays."""
+        self.stop(signal.SIGKILL)
+        shutil.rmtree(self.work / "data/log")
+        (self.work / "saved").rename(self.work / "data/log")
         self.start()
 
     def request(self, path, body=None):

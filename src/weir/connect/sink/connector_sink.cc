@@ -23,6 +23,24 @@ constexpr uint64_t kCommitSpillShare = 4;
 // A connector's memory is counted in these units, because each change takes an epoch.
 constexpr size_t kConnectorBytesUnit = 1 << 20;
 
+// In place of an input's index: the source was moved past a gap, after the batches before this entry.
+constexpr uint64_t kHeldPosition = UINT64_MAX;
+
+std::string held_position(const streams::Position& position) {
+  return streams::big_endian(kHeldPosition) + streams::big_endian(uint64_t{0}) +
+         streams::big_endian(static_cast<uint64_t>(position.partition.value())) +
+         streams::big_endian(static_cast<uint64_t>(position.next.value())) + position.topic.text();
+}
+
+void rewind_to_held_position(SourceOffsets& offsets, std::string_view stored) {
+  const auto number = [stored](size_t index) {
+    return streams::from_big_endian<uint64_t>(stored.substr(index * sizeof(uint64_t)));
+  };
+  const std::optional<Uuid> topic = Uuid::parse(stored.substr(4 * sizeof(uint64_t)));
+  WEIR_ASSERT(topic.has_value());
+  offsets.rewind(*topic, static_cast<int32_t>(number(2)), static_cast<int64_t>(number(3)));
+}
+
 }  // namespace
 
 // If the options are invalid, the writer reports it and no commit is ever due.
@@ -77,7 +95,13 @@ void ConnectorSink::on_restored() {
 }
 
 void ConnectorSink::on_repositioned(const streams::Position& position) {
-  if (resumed_inputs_.empty() || !outbox_.has_base()) return;
+  if (resumed_inputs_.empty()) return;
+  if (!outbox_.has_base() || held_.size() > 0) {
+    const std::string stored = held_position(position);
+    held_.put(streams::big_endian(first_held_ + held_.size()), stored);
+    held_bytes_ += stored.size();
+    return;
+  }
   if (!offsets_) offsets_ = SourceOffsets::parse(outbox_.offsets());
   offsets_->rewind(position.topic, position.partition.value(), position.next.value());
   has_new_offsets_ = has_new_offsets_ || !offsets_->text().empty();
@@ -159,11 +183,16 @@ Step ConnectorSink::release_held_input() {
   const std::optional<std::string_view> stored = held_.find(key);
   WEIR_ASSERT(stored.has_value(), first_held_, held_.size());
   const auto input = streams::from_big_endian<uint64_t>(*stored);
-  const columnar::Batch rows = read_batch(stored->substr(sizeof input), resumed_inputs_.at(input).schema);
-  if (process_new_rows(input, rows) == Step::kMoreOutput) return Step::kMoreOutput;
+  if (input == kHeldPosition) {
+    rewind_to_held_position(*offsets_, *stored);
+    has_new_offsets_ = has_new_offsets_ || !offsets_->text().empty();
+  } else {
+    const columnar::Batch rows = read_batch(stored->substr(sizeof input), resumed_inputs_.at(input).schema);
+    if (process_new_rows(input, rows) == Step::kMoreOutput) return Step::kMoreOutput;
+    held_rows_ -= rows.rows;
+  }
   released_bytes_ += stored->size();
   held_bytes_ -= stored->size();
-  held_rows_ -= rows.rows;
   held_.erase(key);
   ++first_held_;
   return Step::kMoreOutput;

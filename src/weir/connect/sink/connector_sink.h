@@ -8,6 +8,8 @@
 // Shard: runs on the job's shard, except for change(), which does not touch the outbox.
 //
 // Format: the tables of the plan and of the outbox, and "held input": a sequence number -> the input's index, and a batch.
+// After a gap, an entry can instead have UINT64_MAX, zero rows, and the partition, offset and topic ID at which the source
+// continued.
 #pragma once
 
 #include <deque>
