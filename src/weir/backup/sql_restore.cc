@@ -192,7 +192,7 @@ void SqlRestore::translate_positions(uint64_t id, JobState& state) {
       if (!sources_[id].contains(source.name)) continue;
       warn(
           fmt::format("job {} will stop, because the backup lacks the next records of topic \"{}\" for source \"{}\"\n"
-                      "drop and create the objects that read the source to start from the available records",
+                      "continue the objects that read the source with ALTER ... RESUME FROM",
                       id, source.topic, source.name));
       continue;
     }
@@ -212,8 +212,9 @@ Task<Result<void>> SqlRestore::translate_sinks(uint64_t id, JobState* state) {
     StoredOutbox& outbox = sink->second;
     const BackupTopic* const topic = saved_topic(outbox.topic());
     if (topic == nullptr) {
-      warn(fmt::format("sink \"{}\" cannot write, because the backup lacks its topic\ndrop the sink and create it again",
-                       entry.name));
+      warn(fmt::format(
+          "sink \"{}\" cannot write, because the backup lacks its topic\ncreate the topic, then run ALTER SINK ... RESUME",
+          entry.name));
       continue;
     }
     for (const BackupPartition& partition : topic->partitions) {
