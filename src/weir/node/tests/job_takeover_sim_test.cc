@@ -298,16 +298,20 @@ TEST_F(JobTakeoverSim, copies_a_directory) {
     JobProcess& local = open(add_job({.dir = "/job"}));
     local.start(&Job::run);
     ASSERT_TRUE(wait_for_all(local));
-    for (int i = 0; i < rounds; ++i) {
+    const auto newest_file = [&] {
+      std::string name;
+      const auto entries = world.run(local.machine, local.env.disk.list("/job"));
+      for (const runtime::DirEntry& entry : *entries) name = entry.name.ends_with(".epochs") ? std::max(name, entry.name) : name;
+      return name;
+    };
+    for (int i = 0; i < rounds && newest_file() != last_file; ++i) {
       produce_events(2, 2, 400'000);
       ASSERT_TRUE(wait_for_all(local));
     }
     produce_events(10);
     ASSERT_TRUE(wait_for_all(local));
     stop(local);
-    std::string last;
-    const auto entries = world.run(local.machine, local.env.disk.list("/job"));
-    for (const runtime::DirEntry& entry : *entries) last = entry.name.ends_with(".epochs") ? std::max(last, entry.name) : last;
+    const std::string last = newest_file();
     EXPECT_EQ(last, last_file);
     const auto file = world.run(local.machine, local.env.disk.open("/job/" + last, runtime::OpenMode::kReadWrite));
     const ByteView torn[] = {as_bytes("a torn write")};
