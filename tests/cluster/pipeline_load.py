@@ -1,6 +1,6 @@
 """Loads for SQL, change capture, the schema registry and MQTT, each with a check of its results.
 
-A load writes 0, 1, 2, ... and never repeats a write. A write that has failed may have taken effect; one that was acknowledged must.
+A load writes 0, 1, 2, ... and never repeats a write. A failed write may have taken effect; an acknowledged one must.
 """
 
 import http.client
@@ -145,7 +145,8 @@ class ChangeCapture(Writer):
         for statement in (
             f"CREATE SOURCE shop WITH ({connector}, tables = 'orders')",
             "CREATE SOURCE changes (after jsonb) WITH (topic = 'shop.public.orders')",
-            f"CREATE SINK copied AS SELECT (after ->> 'id')::int AS id FROM changes WITH ({connector}, commit_interval = '200 ms')",
+            f"CREATE SINK copied AS SELECT (after ->> 'id')::int AS id FROM changes "
+            f"WITH ({connector}, commit_interval = '200 ms')",
         ):
             post(cluster.nodes[0], "/sql", statement)
         self.start()
