@@ -142,6 +142,7 @@ ApiResult<void> parse_parameters(std::string_view query, Call& call) {
       if (number && *number >= 0) (name == "offset" ? call.offset : call.limit) = static_cast<size_t>(*number);
     } else if (name == "format") {
       if (value != "serialized") expected = "serialized";
+      call.is_serialized = true;
     } else if (is_one_of(name, {"deleted", "deletedOnly", "latestOnly", "permanent", "normalize", "verbose", "force",
                                 "defaultToGlobal", "fetchMaxId"})) {
       value = ascii_lower(value);

@@ -103,6 +103,7 @@ struct Call {
   std::vector<http::Field> parameters;
   size_t offset = 0;  // of the requested page of a list
   size_t limit = SIZE_MAX;
+  bool is_serialized = false;  // format=serialized
   codec::JsonValue body;
   SchemaSource source;  // from the body of a POST
 

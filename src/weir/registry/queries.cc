@@ -41,7 +41,7 @@ Reply subject_names_reply(const Call& call, const VersionList& versions) {
 }
 
 ApiResult<SchemaSource> formatted_source(const Subjects& subjects, const Call& call, SchemaSource source) {
-  if (call.parameter("format").empty() || source.type != schema::SchemaType::kProtobuf) return source;
+  if (!call.is_serialized || source.type != schema::SchemaType::kProtobuf) return source;
   const Result<SchemaPtr> parsed = subjects.parse(source);
   if (!parsed) return reject(ApiCode::kInvalidSchema, "the stored schema cannot be parsed: " + parsed.error().message());
   source.text = (*parsed)->serialized_text();

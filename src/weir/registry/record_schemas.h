@@ -29,6 +29,9 @@ class RecordSchemas {
   // Set if the registry could not be read, as opposed to lacking a schema.
   const std::optional<Error>& read_error() const { return read_error_; }
 
+  // Whether no key or value has a prefix.
+  bool empty() const { return schemas_.empty(); }
+
   // `data` is a key or value of the records. Null if it has no prefix.
   std::optional<DecodedData> decode(const std::optional<ByteView>& data) const;
 

@@ -1,5 +1,8 @@
 #include "weir/registry/registry.h"
 
+#include <set>
+#include <utility>
+
 #include <fmt/format.h>
 
 #include "weir/client/reaction.h"
@@ -31,6 +34,21 @@ class CallerPermissions final : public Permissions {
  private:
   const auth::AccessControl* access_control_;
   const auth::Caller& caller_;
+};
+
+// Remembers the decisions of `source`, so that a call that was evaluated once can be evaluated again on another thread.
+class RecordedPermissions final : public Permissions {
+ public:
+  explicit RecordedPermissions(const Permissions& source) : source_(&source) {}
+  void stop_recording() { source_ = nullptr; }
+  bool allows(auth::Permission permission, std::string_view topic) const override {
+    if (source_ != nullptr && source_->allows(permission, topic)) allowed_.emplace(permission, topic);
+    return allowed_.contains({permission, std::string(topic)});
+  }
+
+ private:
+  const Permissions* source_;
+  mutable std::set<std::pair<auth::Permission, std::string>> allowed_;
 };
 
 client::NewTopic new_schemas_topic() {
@@ -73,21 +91,29 @@ class Registry::Store {
   void request_stop() { stop_.request_stop(); }
 
   // Catches up and evaluates `call`, if it is not null. Writes nothing.
-  Task<Result<ApiResult<Reply>>> evaluate(const Call* call, client::Isolation end_by, client::Patience patience) {
+  Task<Result<ApiResult<Reply>>> evaluate(Call* call, client::Isolation end_by, client::Patience patience) {
     WEIR_CO_CHECK(co_await read_lock_.acquire(executor_, 1, patience.deadline, patience.stop));
     const runtime::HeldPermit held(read_lock_);
     WEIR_CO_TRY(const client::TopicPtr topic, co_await find_topic(patience));
     if (topic == nullptr) reader_.reset();
     if (topic != nullptr) WEIR_CO_CHECK(co_await reader_.catch_up(topic, end_by, patience));
     if (call == nullptr) co_return ApiResult<Reply>();
-    const auto run = [this, call] { return call->route->evaluate(reader_.subjects(), *call); };
-    if (call->route->method != "POST") co_return run();
-    // Parsing and comparing schemas would delay the broker.
-    co_return co_await cluster_.environment().offload.run(executor_, run);
+    if (call->route->method == "POST") co_return co_await evaluate_offloaded(call);
+    if (!call->is_serialized) co_return call->route->evaluate(reader_.subjects(), *call);
+    // Permissions can be checked only on this shard. Without its format, the call checks the same ones and parses nothing.
+    RecordedPermissions permissions(*call->permissions);
+    const Permissions* const callers = std::exchange(call->permissions, &permissions);
+    call->is_serialized = false;
+    ApiResult<Reply> reply = call->route->evaluate(reader_.subjects(), *call);
+    call->is_serialized = true;
+    permissions.stop_recording();
+    if (reply) reply = co_await evaluate_offloaded(call);
+    call->permissions = callers;
+    co_return reply;
   }
 
   // Evaluates `call` as the only writer of the cluster, and commits its records.
-  Task<Result<ApiResult<Reply>>> change(const Call* call, client::Patience patience) {
+  Task<Result<ApiResult<Reply>>> change(Call* call, client::Patience patience) {
     WEIR_CO_CHECK(co_await write_lock_.acquire(executor_, 1, patience.deadline, patience.stop));
     const runtime::HeldPermit held(write_lock_);
     WEIR_CO_CHECK(co_await prepare_topic(patience));
@@ -106,6 +132,12 @@ class Registry::Store {
   }
 
  private:
+  // Parsing and comparing schemas would delay the broker.
+  Task<ApiResult<Reply>> evaluate_offloaded(const Call* call) {
+    const auto run = [this, call] { return call->route->evaluate(reader_.subjects(), *call); };
+    return cluster_.environment().offload.run(executor_, run);
+  }
+
   // Null if the topic does not exist. The controller confirms that, because this node's metadata may be behind.
   Task<Result<client::TopicPtr>> find_topic(client::Patience patience) {
     const std::string name(kSchemasTopic);
@@ -138,7 +170,7 @@ class Registry::Store {
 
   // begin() fences every earlier writer and ends its transaction. If commit() succeeds, no other writer has begun since, so the
   // records were computed from the latest state.
-  Task<Result<ApiResult<Reply>>> change_once(const Call* call, client::Transaction* transaction, client::Patience patience) {
+  Task<Result<ApiResult<Reply>>> change_once(Call* call, client::Transaction* transaction, client::Patience patience) {
     WEIR_CO_CHECK(co_await transaction->begin(patience));
     WEIR_CO_TRY(ApiResult<Reply> reply, co_await evaluate(call, client::Isolation::kReadUncommitted, patience));
     if (!reply || reply->records.empty()) co_return reply;
@@ -183,7 +215,7 @@ Task<http::Response> Registry::handle(auth::Caller caller, http::Request request
   const auto respond = [](const ApiError& error) { return error_response(static_cast<int32_t>(error.code), error.message); };
   const CallerPermissions permissions(access_control_, caller);
   const std::string target = request.target.substr(kRootPath.size());
-  const ApiResult<Call> call = parse_call(request, target, permissions);
+  ApiResult<Call> call = parse_call(request, target, permissions);
   if (!call) co_return respond(call.error());
   const std::string action(call->route->action);
   const std::string resource = http::sanitize_utf8(request.method + " " + target);

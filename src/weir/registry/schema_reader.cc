@@ -44,6 +44,7 @@ Task<Result<SchemaPtr>> SchemaReader::by_id(int32_t id, client::Patience patienc
   runtime::Executor& executor = state.cluster.environment().executor;
   WEIR_CO_CHECK(co_await state.lock.acquire(executor, 1, patience.deadline, patience.stop));
   const runtime::HeldPermit held(state.lock);
+  if (const auto cached = state.parsed.find(id); cached != state.parsed.end()) co_return cached->second;
   if (state.topic_error && executor.now() < state.topic_error_until) co_return fail(*state.topic_error);
   if (executor.now() >= state.unknown_until) {
     state.unknown.clear();
@@ -70,7 +71,9 @@ Task<Result<SchemaPtr>> SchemaReader::by_id(int32_t id, client::Patience patienc
     state.parsed.clear();
     state.parsed_bytes = 0;
   }
-  const Result<SchemaPtr>& parsed = state.parsed.emplace(id, subjects.parse(versions.front()->source)).first->second;
+  const auto parse = [&] { return subjects.parse(versions.front()->source); };
+  Result<SchemaPtr> parsed = co_await state.cluster.environment().offload.run(executor, parse);
+  state.parsed.emplace(id, parsed);
   if (parsed) state.parsed_bytes += schema::expanded_bytes_of(**parsed);
   co_return parsed;
 }

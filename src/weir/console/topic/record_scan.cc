@@ -122,7 +122,7 @@ class RecordScan {
       if (batch) {
         const registry::RecordSchemas schemas =
             co_await registry::RecordSchemas::find(&schemas_, batch->records, schema_patience_);
-        take(*batch, schemas, wanted);
+        co_await take(*batch, schemas, wanted);
       }
       std::erase_if(wanted, [&](const auto& one) {
         const std::optional<Offset> position = consumer_->position(topic_, one.first);
@@ -135,14 +135,14 @@ class RecordScan {
     co_return Result<void>();
   }
 
-  void take(const client::ConsumedBatch& batch, const registry::RecordSchemas& schemas,
-            const std::map<PartitionIndex, OffsetRange>& wanted) {
+  Task<void> take(const client::ConsumedBatch& batch, const registry::RecordSchemas& schemas,
+                  const std::map<PartitionIndex, OffsetRange>& wanted) {
     const auto span = wanted.find(batch.partition);
-    if (span == wanted.end()) return;
+    if (span == wanted.end()) co_return;
     std::deque<RecordPreview>& records = buffers_.at(batch.partition).records;
     for (const record::Record& record : batch.records) {
       if (record.offset < span->second.begin || record.offset >= span->second.end) continue;
-      RecordPreview preview = preview_record(batch.partition, record, schemas, bytes_max_);
+      RecordPreview preview = co_await preview_record(cluster_.environment(), batch.partition, record, schemas, bytes_max_);
       if (is_backward_)
         records.push_front(std::move(preview));
       else
@@ -170,14 +170,18 @@ Task<Result<ScannedRecords>> scan_records(client::Cluster* cluster, registry::Sc
 
 }  // namespace
 
-RecordPreview preview_record(PartitionIndex partition, const record::Record& record, const registry::RecordSchemas& schemas,
-                             size_t bytes_max) {
-  return {.partition = partition,
-          .offset = record.offset,
-          .time = record.timestamp,
-          .key = preview_of(record.key, schemas, bytes_max),
-          .value = preview_of(record.value, schemas, bytes_max),
-          .bytes = record.value ? record.value->size() : 0};
+Task<RecordPreview> preview_record(runtime::Environment& environment, PartitionIndex partition, const record::Record& record,
+                                   const registry::RecordSchemas& schemas, size_t bytes_max) {
+  const auto preview = [&] {
+    return RecordPreview{.partition = partition,
+                         .offset = record.offset,
+                         .time = record.timestamp,
+                         .key = preview_of(record.key, schemas, bytes_max),
+                         .value = preview_of(record.value, schemas, bytes_max),
+                         .bytes = record.value ? record.value->size() : 0};
+  };
+  if (schemas.empty()) co_return preview();
+  co_return co_await environment.offload.run(environment.executor, preview);
 }
 
 Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,

@@ -35,9 +35,9 @@ struct RecordPreview {
   size_t bytes = 0;  // the size of the stored value
 };
 
-// The key and the value are truncated to `bytes_max`.
-RecordPreview preview_record(PartitionIndex partition, const record::Record& record, const registry::RecordSchemas& schemas,
-                             size_t bytes_max);
+// The key and the value are truncated to `bytes_max`. They are decoded on another thread, because a small record can expand.
+Task<RecordPreview> preview_record(runtime::Environment& environment, PartitionIndex partition, const record::Record& record,
+                                   const registry::RecordSchemas& schemas, size_t bytes_max);
 
 // The offsets from `begin` up to, but excluding, `end`.
 struct OffsetRange {

@@ -301,7 +301,7 @@ Task<http::Response> TopicRoutes::record(http::Request request) {
     co_return http::json_error(404, gone);
   const record::Record& record = (*batch)->records.front();
   const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&schemas_, {&record, 1}, patience());
-  const RecordPreview preview = preview_record(span->first, record, schemas, SIZE_MAX);
+  const RecordPreview preview = co_await preview_record(cluster_.environment(), span->first, record, schemas, SIZE_MAX);
   codec::JsonWriter json;
   add_record_fields(json.begin_object(), preview);
   if (const auto exact = base64_unless_shown(record.key, preview.key.schema_id.has_value())) json.field("key_base64", *exact);
