@@ -30,6 +30,10 @@ def peak_mib(pid):
     return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) // 1024
 
 
+def cpu_ticks(path):
+    return sum(map(int, Path(path, "stat").read_text().rpartition(")")[2].split()[11:13]))
+
+
 def avro_row(**fields):
     return json.dumps({"type": "record", "name": "Row", "fields": [{"name": k, "type": v} for k, v in fields.items()]})
 
@@ -57,6 +61,26 @@ class Expansion(NodeTest):
 
         self.assertEqual(self.api.register("body", "{}", guid=[0] * 20_000), "error 422")
         self.assertLess(peak_mib(self.node.process.pid), 300)
+
+    def test_large_schemas_do_not_occupy_the_broker(self):
+        """Property: other threads parse schemas and decode records. Fails if the broker's event loop does that work."""
+        messages = "".join(f"message M{i} {{ int32 a = 1; string b = 2; }}" for i in range(10_000))
+        large = self.api.register("large", f'syntax = "proto3"; {messages}', schemaType="PROTOBUF")
+        nulls = self.api.register("nulls", json.dumps({"type": "array", "items": "null"}))
+        topics = {"large": [prefix(large) + b"\0\x08\x07"], "nulls": [prefix(nulls) + varint(2 * 50_000) + b"\0"] * 200}
+        for topic, values in topics.items():
+            self.node.create_topic(topic)
+            produce(self.node, topic, values)
+        process = f"/proc/{self.node.process.pid}"
+        loop = f"{process}/task/{self.node.process.pid}"
+        for path in (
+            f"/registry/schemas/ids/{large}?format=serialized",
+            "/api/topics/large/records",
+            "/api/topics/nulls/records?limit=200",
+        ):
+            in_loop, in_process = cpu_ticks(loop), cpu_ticks(process)
+            self.assertNotIn("_error", json.dumps(self.node.request(path)))
+            self.assertLess(cpu_ticks(loop) - in_loop, (cpu_ticks(process) - in_process) / 2, path)
 
     def test_avro_arrays(self):
         """Property: an array that expands is a bad field, and other rows are read. Fails if it is built, or read in silence."""
@@ -120,10 +144,10 @@ class StalledUploads(MqttTest):
         self.assertEqual({client.receive()[0] for client in announcing}, {0x40})
 
     def test_http(self):
-        """Property: stalled uploads make room for new connections. Fails if they keep all of them until their timeout."""
+        """Property: uploads that hardly advance make room for new connections. Fails if each byte counts as progress."""
         self.start()
         self.node.create_topic("t")
-        head = b"POST /topics/t HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 1000\r\n"
+        head = b"POST /topics/t HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n"
         uploads = []
         for _ in range(256):
             uploads.append(self.enterContext(socket.create_connection(("127.0.0.1", self.node.port + 2), WAIT_SECONDS)))
@@ -131,9 +155,11 @@ class StalledUploads(MqttTest):
             self.assertIn(b"100 Continue", uploads[-1].recv(100))
 
         def is_served():
+            for upload in uploads:
+                upload.sendall(b"1\r\n \r\n")
             with contextlib.suppress(OSError):
                 return self.node.request("/views") is not None
 
         self.eventually(is_served)
-        uploads[1].sendall(b"{}".ljust(1000))
-        self.assertIn(b"200 OK", uploads[1].recv(100))
+        uploads[-1].sendall(b"2\r\n{}\r\n0\r\n\r\n")
+        self.assertIn(b"200 OK", uploads[-1].recv(100))

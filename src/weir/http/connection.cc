@@ -19,8 +19,10 @@ constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr Duration kDrainTime = 2s;
 // A client may half-close right after its request and still read the response, so fast handlers are not cancelled.
 constexpr Duration kDisconnectGrace = 1s;
-// After this time without data, the upload of a streamed body counts as idle, and can be closed to admit another connection.
+// The upload of a streamed body counts as idle, and can be closed to admit another connection, once the node has waited this
+// long for its next kBodyProgressBytes.
 constexpr Duration kStalledBodyGrace = 2s;
+constexpr size_t kBodyProgressBytes = 1 << 10;
 
 std::string_view reason_phrase(int status) {
   switch (status) {
@@ -127,6 +129,7 @@ Task<bool> Connection::receive() {
   }
   disarm();
   idle_since_.reset();
+  body_progress_ = {};
   co_return true;
 }
 
@@ -150,9 +153,11 @@ Task<Result<std::string>> Connection::next() {
   executor_.arm(*this, executor_.now() + Server::kIdleTimeout);
   if (buffer_.size() < kBodyStepBytes) buffer_.resize(kBodyStepBytes);
   while (parser_.error_status() == 0 && !parser_.has_piece() && !parser_.is_complete()) {
-    idle_since_ = executor_.now() + kStalledBodyGrace;
+    const MonoTime began = executor_.now();
+    idle_since_ = began + (kStalledBodyGrace - body_progress_.waited);
     const bool received = co_await read_more();
     idle_since_.reset();
+    body_progress_.waited += executor_.now() - began;
     if (!received) co_return fail(ErrorCode::kConnectionClosed);
   }
   disarm();
@@ -160,7 +165,10 @@ Task<Result<std::string>> Connection::next() {
     const bool is_too_large = parser_.error_status() == 413;
     co_return fail(is_too_large ? ErrorCode::kMessageTooLarge : ErrorCode::kInvalidRequest, parser_.error_text());
   }
-  co_return parser_.take_piece();
+  std::string piece = parser_.take_piece();
+  body_progress_.bytes += piece.size();
+  if (body_progress_.bytes >= kBodyProgressBytes) body_progress_ = {};
+  co_return piece;
 }
 
 Task<Response> Connection::respond(Exchange& exchange) {

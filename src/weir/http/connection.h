@@ -33,6 +33,11 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
     bool is_rejected = false;  // the parser rejected it, so no handler ran
     bool in_pieces = false;
   };
+  // Of a streamed body, since it last made enough progress.
+  struct BodyProgress {
+    size_t bytes = 0;
+    Duration waited{0};
+  };
   void on_fire() override { stream_->close(); }
   runtime::Task<Result<std::string>> next() override;
   runtime::Task<void> serve_requests();
@@ -54,6 +59,7 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   RequestParser parser_;
   Bytes buffer_;
   std::optional<MonoTime> idle_since_;
+  BodyProgress body_progress_;
   bool has_sent_continue_ = false;  // 100 Continue was sent for this request
   Bytes ahead_;                     // bytes from read_ahead(); never larger than buffer_
   bool is_handling_ = false;        // a handler that watches Request::gone is running
