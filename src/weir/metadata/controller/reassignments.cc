@@ -29,7 +29,8 @@ size_t target_replication_factor(const Partition& partition) {
 
 Result<PartitionUpdate> moved_to(const MetadataImage& image, const Partition& partition, const Replicas& target,
                                  bool may_resize) {
-  WEIR_CHECK(check_assignment(image, target, std::nullopt));
+  // Unlike in Kafka, a partition that names an unregistered broker can be reordered, which weir cluster elect depends on.
+  if (!std::ranges::is_permutation(target, partition.replicas)) WEIR_CHECK(check_assignment(image, target, std::nullopt));
   if (!may_resize && target.size() != target_replication_factor(partition)) {
     return fail(ErrorCode::kInvalidReplicationFactor,
                 fmt::format("the reassignment would change the replication factor from {} to {}",

@@ -71,6 +71,16 @@ TEST(Reassignments, reassigning_to_the_original_replicas_completes) {
   cluster.expect({1, 2, 3}, {}, {});
 }
 
+// Property: replicas can be reordered, but not added, on an unregistered broker. Fails if weir cluster elect cannot choose one.
+TEST(Reassignments, unregistered_replicas_can_be_reordered) {
+  MoveCluster cluster;
+  cluster.in_sync({1, 2});
+  cluster.apply({UnregisterBrokerRecord{BrokerId(3), BrokerEpoch(3)}});
+  EXPECT_EQ(cluster.move(Ids{2, 1, 3}), ErrorCode::kNone);
+  cluster.expect({2, 1, 3}, {}, {});
+  EXPECT_EQ(cluster.move(Ids{2, 4, 3}), ErrorCode::kInvalidReplicaAssignment);
+}
+
 // Property: requests that are invalid or would lose records are rejected.
 TEST(Reassignments, invalid_requests_are_rejected) {
   MoveCluster cluster;
