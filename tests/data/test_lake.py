@@ -41,6 +41,29 @@ class Lake(LakeTest):
         self.expect_each_event_once()
         self.eventually(lambda: sorted(map(str, (self.directory / "t/data").iterdir())), sorted(data_files(self.table())))
 
+    def test_gaps(self):
+        """Property: after RESUME, the table gets the records that reuse offsets. Fails if they count as already written."""
+        self.create_sink()
+        self.produce(10)
+        self.node.save_logs()
+        self.produce(100)
+        self.wait_for_rows(self.produced)
+        self.node.sql("ALTER SINK out PAUSE")
+        self.node.restore_logs()
+        self.produce(200)
+        self.assertIn("truncated", self.node.psql("ALTER SINK out RESUME").stderr)
+        self.expect_each_event_once()
+
+        self.node.sql("ALTER SINK out PAUSE")
+        self.node.command("topic", "delete", "events")
+        self.node.create_topic("events")
+        self.produce(20)
+        self.node.sql("ALTER SINK out RESUME FROM EARLIEST")
+        self.node.restart()
+        self.produce(1)
+        self.expect_each_event_once()
+        self.eventually(lambda: self.node.query("SELECT name, input_gaps FROM weir.gaps"), ["out|2"])
+
     def test_interval(self):
         """Property: rows wait for commit_interval across a kill, and commit_size ends the wait. Fails if waiting rows were
         lost."""
