@@ -3,13 +3,16 @@
 import json
 import os
 import shutil
+from pathlib import Path
 
 import load
 from cases import case
 from cases_growth import join, voters
 from cases_health import attempt, finds
 from cases_restarts import create_topic, start
+from cases_seeds import DedicatedCluster
 from cases_views import await_answer
+from confluent_kafka import Producer
 from nodes import WeirCluster
 from power import PoweredCluster
 from support.waiting import WAIT_SECONDS, eventually
@@ -17,6 +20,8 @@ from support.waiting import WAIT_SECONDS, eventually
 PARTITIONS = 6
 RECORDS = 10
 INTERNAL_PARTITIONS = 2
+LARGE_RECORDS = 60
+LARGE_RECORD_BYTES = 500_000
 
 
 def partitions_of(node, topic):
@@ -48,6 +53,26 @@ def two_of_three_return_after_a_power_failure(cluster, _):
     eventually(lambda: {one["topic"] for one in leaderless(cluster)} <= {"unflushed"}, what="internal topics have leaders")
     cluster.weir("cluster", "elect", "--yes")
     load.await_copies(cluster.bootstrap(), "unflushed", copies=2)
+
+
+@case(made=PoweredCluster, smoke=False)
+def large_logs_lead_after_a_power_failure(cluster, _):
+    """Two of three nodes elect leaders automatically also for logs that they recover in the background."""
+    start(cluster, INTERNAL_PARTITIONS)
+    *returning, lost = cluster.nodes
+    create_topic(lost, "large", [lost, *returning])
+    load.await_copies(cluster.bootstrap(), "large")
+    producer = Producer({"bootstrap.servers": cluster.bootstrap(), "enable.idempotence": True})
+    for _ in range(LARGE_RECORDS):
+        producer.produce("large", bytes(LARGE_RECORD_BYTES))
+    assert producer.flush(WAIT_SECONDS) == 0
+    cluster.cut_power(*cluster.nodes)
+    for node in returning:
+        Path(node.data, "log", "recovery-point-offset-checkpoint").unlink()
+    cluster.start(*returning)
+    load.await_copies(cluster.bootstrap(), "large", copies=2)
+    assert load.end_of(cluster.bootstrap(), "large") == LARGE_RECORDS
+    assert all("in the background" in node.log for node in returning)
 
 
 @case(made=WeirCluster, seconds=5)
@@ -118,6 +143,30 @@ def a_removed_node_stays_removed(cluster, _):
     shutil.rmtree(removed.data)
     cluster.start(removed)
     cluster.await_voters()
+
+
+@case(made=DedicatedCluster, seconds=10)
+def a_removed_controller_stays_removed(cluster, _):
+    """A dedicated controller that is removed while it runs does not take the vacant vote, also after a restart."""
+    cluster.add()
+    cluster.start()
+    removed = cluster.seeds[-1]
+    marker = os.path.join(removed.data, "log", "weir-voter")
+    eventually(lambda: os.path.exists(marker), what="the controller records its vote")
+
+    def expect_observer():
+        eventually(lambda: "this controller was removed from the quorum" in removed.log[removed.log_start :])
+        assert voters(cluster) == [1, 2]
+
+    cluster.weir("cluster", "remove", removed.number, "--yes")
+    expect_observer()
+    cluster.stop(removed)
+    cluster.start(removed)
+    expect_observer()
+    cluster.stop(removed)
+    os.remove(marker)
+    cluster.start(removed)
+    eventually(lambda: voters(cluster), [1, 2, 3])
 
 
 @case(made=WeirCluster, smoke=False)

@@ -60,7 +60,7 @@ Task<void> watch_provider(server::IdentityProvider* provider, runtime::StopToken
 
 }  // namespace
 
-Broker::Broker(NodeContext& context, Directories& directories, const Controller& controller, ListenerCertificates& certificates)
+Broker::Broker(NodeContext& context, Directories& directories, Controller& controller, ListenerCertificates& certificates)
     : context_(context),
       directories_(directories),
       controller_(controller),
@@ -241,6 +241,7 @@ Task<Result<void>> Broker::serve_as_controller() {
   co_await metadata.subscribe(*authorizer_);
   co_await metadata.subscribe(*server_);
   server_->accept(false);  // the owner's socket
+  co_await controller_.join_quorum();
   co_await wait_for_seeds(&context_, &metadata.quorum());
   co_return Result<void>();
 }

@@ -28,7 +28,7 @@ namespace weir::node {
 
 class Broker final : public Component, public metadata::RegistrationObserver, public CordonObserver {
  public:
-  Broker(NodeContext& context, Directories& directories, const Controller& controller, ListenerCertificates& certificates);
+  Broker(NodeContext& context, Directories& directories, Controller& controller, ListenerCertificates& certificates);
   ~Broker() override;
 
   Task<Result<void>> check() override;
@@ -59,7 +59,7 @@ class Broker final : public Component, public metadata::RegistrationObserver, pu
 
   NodeContext& context_;
   Directories& directories_;
-  const Controller& controller_;
+  Controller& controller_;
   ListenerCertificates& certificates_;
   runtime::Environment coordinator_environment_;
   runtime::Environment server_environment_;

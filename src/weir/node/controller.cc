@@ -103,7 +103,7 @@ Task<Result<void>> Controller::open() {
   WEIR_CO_CHECK(co_await check_not_second_cluster());
   metadata::ServiceOptions service;
   service.quorum = options.quorum;
-  if (directories_.incarnation().may_be_removed()) service.quorum.wants_vote = false;
+  if (directories_.incarnation().may_be_removed() || !options.is_broker) service.quorum.wants_vote = false;
   service.quorum.foreign_observer = this;
   service.quorum.dir = options.logs.dirs.front();
   service.quorum.identity = options.to_controllers.identity;
@@ -122,8 +122,15 @@ Task<Result<void>> Controller::open() {
   co_return check_join_target();
 }
 
+Task<void> Controller::join_quorum() {
+  voter_file_ = std::make_unique<VoterFile>(context_, metadata_->quorum());
+  co_await voter_file_->open();
+  co_await metadata_->subscribe(*voter_file_);
+}
+
 Task<Result<void>> Controller::stop() {
   if (metadata_ == nullptr) co_return Result<void>();
+  if (voter_file_ != nullptr) metadata_->unsubscribe(*voter_file_);
   if (is_second_cluster_) {
     const NodeOptions& options = context_.options;
     runtime::Disk& disk = context_.environment.disk;

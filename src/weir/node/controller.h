@@ -10,6 +10,7 @@
 #include "weir/metadata/service.h"
 #include "weir/node/component.h"
 #include "weir/node/directories.h"
+#include "weir/node/join/voter_file.h"
 
 namespace weir::node {
 
@@ -21,6 +22,8 @@ class Controller final : public Component, private raft::ForeignClusterObserver 
   Task<Result<void>> stop() override;
 
   metadata::MetadataService& metadata() const { return *metadata_; }
+  // For a dedicated controller, once it has caught up: asks for a vote, unless the node was removed.
+  Task<void> join_quorum();
 
  private:
   Task<Result<void>> check_can_bootstrap() const;
@@ -31,6 +34,7 @@ class Controller final : public Component, private raft::ForeignClusterObserver 
   NodeContext& context_;
   const Directories& directories_;
   std::unique_ptr<metadata::MetadataService> metadata_;
+  std::unique_ptr<VoterFile> voter_file_;
   TimestampMs formatted_at_ = 0;
   std::string foreign_cluster_id_;  // of the latest request from another cluster
   size_t foreign_requests_ = 0;     // consecutive requests from that cluster

@@ -137,6 +137,7 @@ struct QuorumDescription {
   std::vector<Voter> voter_set;  // with the endpoints of each
   // This node leads or receives responses from the leader. If not, `leader` may name a node that has failed.
   bool has_leader_contact = false;
+  bool is_committed_voter = false;  // this node, with its directory, is in the last voter set that it has applied
 };
 
 class Quorum {
@@ -159,6 +160,7 @@ class Quorum {
 
   // From now on this node asks to be made a voter while there are fewer than three; else it only follows.
   virtual void seek_vote() = 0;
+  virtual void stop_seeking_vote() {}
   // Reports the registered brokers, from which a leader chooses voters (voter_changes.h).
   virtual void set_members(const std::vector<Member>& members) {}
 

@@ -42,6 +42,7 @@ class Core {
 
   // Makes this node request to be added as a voter.
   void enable_auto_join() { state_.auto_join = true; }
+  void disable_auto_join() { state_.auto_join = false; }
 
   void set_members(const std::vector<Member>& members) { state_.members.update(members); }
 

@@ -34,6 +34,7 @@ class Replica final : public Quorum, private runtime::Timer {
 
   runtime::Task<Result<void>> ready(rpc::Patience patience) override;
   void seek_vote() override;
+  void stop_seeking_vote() override;
   void set_members(const std::vector<Member>& members) override { core_->set_members(members); }
   bool leads() const override { return leader_epoch_.has_value(); }
   std::optional<runtime::Endpoint> leader_endpoint() const override;

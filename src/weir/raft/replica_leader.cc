@@ -35,6 +35,8 @@ void Replica::seek_vote() {
   post_event(Tick());
 }
 
+void Replica::stop_seeking_vote() { core_->disable_auto_join(); }
+
 Task<Result<Offset>> Replica::append_all(std::vector<std::vector<Bytes>> batches) {
   if (const auto error = unavailable_error()) co_return fail(*error);
   if (!core_->is_serving() || leader_epoch_ != core_->epoch()) {
@@ -91,6 +93,7 @@ QuorumDescription Replica::describe() const {
   description.kraft_version = applier_.control().kraft_version;
   description.high_watermark = core_->high_watermark();
   description.voter_set = core_->log().voters().voters();
+  description.is_committed_voter = VoterSet(applier_.control().voters).contains({options_.node_id, options_.directory_id});
   const MonoTime now = environment_.executor.now();
   const TimestampMs wall = environment_.clock.wall_ms();
   const auto wall_of = [&](MonoTime when) { return wall - (now - when) / 1ms; };

@@ -186,11 +186,6 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
       fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until a third joins\n");
   }
-  if (const client::QuorumReplica* const voter = state.quorum.voter(id);
-      voter != nullptr && state.broker(id) == nullptr && state.quorum.is_caught_up(*voter)) {
-    command::report_warning(
-        fmt::format("controller {} is running and may join the quorum again by itself; stop it before you remove it", id));
-  }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();
   WEIR_CO_CHECK(co_await execute_removal(context, std::move(moves), id, state.broker(id) != nullptr, is_voter, jobs.is_member));
