@@ -76,9 +76,7 @@ Task<Result<void>> SourceTask::attempt() {
   client::Transaction transaction(cluster_, source_transaction_options(spec_.name));
   transaction_ = &transaction;
   Result<std::vector<std::string>> topics = co_await take_over();
-  Result<std::unique_ptr<SourceConnector>> connector =
-      topics ? make_source_connector(context_, {spec_.name, cluster_.cluster_id()}, spec_.options)
-             : fail(source_write_error(topics.error()));
+  Result<std::unique_ptr<SourceConnector>> connector = topics ? make_connector() : fail(source_write_error(topics.error()));
   Result<void> ended;
   if (connector) {
     ended = co_await (*connector)->open({checkpoint_.position, spec_.tables, this, this}, within(kSourceRequestTimeMax));
@@ -98,6 +96,11 @@ Task<Result<void>> SourceTask::attempt() {
   co_await transaction.close();
   transaction_ = nullptr;
   co_return ended;
+}
+
+Result<std::unique_ptr<SourceConnector>> SourceTask::make_connector() {
+  if (spec_.connector_override != nullptr) return spec_.connector_override->make_connector();
+  return make_source_connector(context_, {spec_.name, cluster_.cluster_id()}, spec_.options);
 }
 
 Task<Result<void>> SourceTask::wait_for_turn() {

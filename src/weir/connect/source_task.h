@@ -27,10 +27,18 @@ class Transaction;
 
 namespace weir::connect {
 
+// For tests: replaces the connector that the options of a source name.
+class SourceOverride {
+ public:
+  virtual ~SourceOverride() = default;
+  virtual std::unique_ptr<SourceConnector> make_connector() = 0;
+};
+
 struct SourceSpec {
   std::string name;
   streams::ConnectorOptions options;
-  std::vector<SourceTable> tables;  // as in SourceStart; the entry of a source without tables has no columns
+  std::vector<SourceTable> tables;               // as in SourceStart; the entry of a source without tables has no columns
+  SourceOverride* connector_override = nullptr;  // outlives the task
 };
 
 // Decides which member of a group runs a source.
@@ -64,6 +72,7 @@ class SourceTask final : private CommittedRecords, private SourceFence {
   // These return only with an error.
   Task<Result<void>> attempt();
   Task<Result<void>> copy(SourceConnector* connector);
+  Result<std::unique_ptr<SourceConnector>> make_connector();
   // Resolves once this task may take the transactional ID.
   Task<Result<void>> wait_for_turn();
   // Takes the transactional ID, reads the checkpoint and commits it under this task's name. Returns the IDs of the topics.
