@@ -53,4 +53,5 @@ weir_add_planted_bugs(chains 500 zombie_epoch stable_too_high late_end_hits_next
 weir_add_planted_bugs(views 200 position_before_state send_before_sync resend_blindly)
 weir_add_planted_bugs(topic_log 200 count_every_link trust_acknowledgement apply_partial_frame trust_log_start trim_before_naming)
 weir_add_planted_bugs(takeovers 200 send_before_sync)
-weir_add_planted_bugs(power 50 unflushed_sink unflushed_transactions)
+weir_add_planted_bugs(power 50 unflushed_sink unflushed_transactions
+  unflushed_schemas unflushed_qos1 unflushed_qos2 new_packet_id unflushed_changes unflushed_checkpoints)

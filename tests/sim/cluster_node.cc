@@ -28,6 +28,10 @@ void ClusterNode::boot() {
   options.quorum.wants_vote = true;
   if (id_ != 1) options.join = {{"n1", secret_.empty() ? kNodeBrokerPort : kNodeControllerPort}};
   if (!secret_.empty()) speak_tls(options);
+  if (serves_http_and_mqtt_) {
+    options.http = node::HttpOptions{.bind = {machine_.name(), kHttpPort}};
+    options.mqtt = node::HttpOptions{.bind = {machine_.name(), kMqttPort}};
+  }
   machine_.spawn(&ClusterNode::run, machine_.environment(), std::move(options), this, stop_->token());
 }
 

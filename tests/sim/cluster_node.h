@@ -12,6 +12,9 @@ namespace weir::sim {
 
 class ClusterNode {
  public:
+  static constexpr uint16_t kHttpPort = 8080;
+  static constexpr uint16_t kMqttPort = 1883;
+
   ClusterNode(runtime::SimWorld& world, int id, metadata::StaticConfig config = {});
 
   runtime::Endpoint endpoint() const;
@@ -20,7 +23,8 @@ class ClusterNode {
   bool is_up() const { return machine_.is_up(); }
 
   void boot();
-  // Call it before the first boot.
+  // Call these before the first boot.
+  void serve_http_and_mqtt() { serves_http_and_mqtt_ = true; }
   void speak_tls_by(const auth::Secret& secret) { secret_ = secret; }
   // Like `weir cluster invite`.
   static runtime::Task<auth::Secret> invite(runtime::Environment env);
@@ -40,6 +44,7 @@ class ClusterNode {
   runtime::SimNode& machine_;
   std::unique_ptr<runtime::StopSource> stop_;
   auth::Secret secret_;  // empty: nodes use plaintext
+  bool serves_http_and_mqtt_ = false;
 };
 
 }  // namespace weir::sim

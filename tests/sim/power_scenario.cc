@@ -1,14 +1,19 @@
 // Scenario "power": three Weir nodes and the machine of a SQL job lose power together, several times. A producer writes to a
 // topic that is always flushed. A copier forwards its records in transactions, and the job counts them, reports the count
-// externally and copies them with a sink. With every second seed, everything but the first topic has weir.flush.on.ack=auto.
+// externally and copies them with a sink. The schema registry, MQTT and change capture have their own loads (power_load.h).
+// With every second seed, everything but the first topic and the MQTT topics has weir.flush.on.ack=auto.
 #include "power_scenario.h"
 
 #include <algorithm>
+#include <array>
 
 #include "chaos.h"
 #include "cluster_node.h"
 #include "committed_reader.h"
 #include "copier.h"
+#include "power_capture.h"
+#include "power_mqtt.h"
+#include "power_registry.h"
 #include "views_job.h"
 #include "weir/runtime/sim/core.h"
 
@@ -32,7 +37,11 @@ constexpr unsigned kPowerRepeatPercent = 25;
 class PowerRun {
  public:
   explicit PowerRun(const RunRequest& request)
-      : world_(request.seed, without_other_faults(draw_options(request.seed, request.sink != nullptr))),
+      : registry_(request),
+        mqtt_qos1_(request, 1),
+        mqtt_qos2_(request, 2),
+        capture_(request),
+        world_(request.seed, without_other_faults(draw_options(request.seed, request.sink != nullptr))),
         faults_(world_.stream("power", "faults")),
         policy_(request.seed % 2 == 0 ? "true" : "auto") {
     world_.trace_to(request.sink);
@@ -57,7 +66,10 @@ class PowerRun {
   }
 
   RunReport run() {
-    for (const auto& node : nodes_) node->boot();
+    for (const auto& node : nodes_) {
+      node->serve_http_and_mqtt();
+      node->boot();
+    }
     world_.run_for(kPowerClusterStart);
     start_clients();
     for (int cut = 0; cut < kPowerCuts && await_progress(); ++cut) {
@@ -99,6 +111,7 @@ class PowerRun {
     copier_ = &world_.add_node("copier");
     job_ = &world_.add_node("job");
     restart_job();
+    for (PowerLoad* load : loads_) load->start(world_, {nodes_[0]->endpoint(), nodes_[1]->endpoint(), nodes_[2]->endpoint()});
   }
 
   void restart_job() {
@@ -109,13 +122,15 @@ class PowerRun {
     job_->spawn(&run_views, job_->environment(), &views_, false, runtime::StopToken(), &on_job_end_);
   }
 
-  // The copier and the job lose power too in half of the cuts. Otherwise they continue with what the brokers have told them.
+  // The copier, the job and the source each lose power too in half of the cuts. Otherwise they continue with what the brokers
+  // have told them.
   void cut_power() {
     world_.reached(policy_ == "true" ? "power: all nodes lost power with the default flush policy"
                                      : "power: all nodes lost power with weir.flush.on.ack=auto");
     const LoseUnsynced losses = faults_.chance(50) ? LoseUnsynced::kAll : LoseUnsynced::kBySeed;
     for (const auto& node : nodes_) node->lose(losses, random_time(kPowerOutageMax));
     if (faults_.chance(50)) restart_job();
+    if (faults_.chance(50)) capture_.power_cycle();
     if (faults_.chance(50)) {
       world_.crash(*copier_);
       world_.restart(*copier_);
@@ -123,9 +138,14 @@ class PowerRun {
     }
   }
 
-  // Waits until the copier and the job have processed a record that is produced after this call.
+  // Waits until the copier and the job have processed a record that is produced after this call, and each load has progressed.
   bool await_progress() {
     const uint64_t sent = writer_.acknowledged + writer_.in_flight_max;
+    std::vector<uint64_t> before;
+    for (const PowerLoad* load : loads_) before.push_back(load->acknowledged());
+    for (size_t i = 0; i < loads_.size(); ++i) {
+      if (!await(loads_[i]->name() + " continues", [&] { return loads_[i]->acknowledged() > before[i]; })) return false;
+    }
     return await("the producer continues", [&] { return writer_.acknowledged > sent; }) &&
            await("the copier continues", [&] { return committed_.seen_count() > sent; }) &&
            await("the job continues", [&] { return views_.told > sent; });
@@ -133,6 +153,10 @@ class PowerRun {
 
   void check() {
     writer_.stop = true;
+    for (PowerLoad* load : loads_) load->request_stop();
+    for (const PowerLoad* load : loads_) {
+      if (!await(load->name() + " has checked its results", [load] { return load->is_checked(); })) return;
+    }
     if (!await("the producer has all responses", [this] { return writer_.stopped; })) return;
     const std::optional<LogContent> orders = content_of(orders_);
     if (!orders) return;
@@ -173,7 +197,7 @@ class PowerRun {
 
   // Returns false after a violation. The copier is started again whenever it has ended.
   template <typename Condition>
-  bool await(const char* what, Condition condition) {
+  bool await(std::string_view what, Condition condition) {
     const auto is_met = [&] { return violation() != nullptr || condition(); };
     const MonoTime deadline = world_.now() + kPowerRecoveryMax;
     while (!is_met() && world_.now() < deadline) {
@@ -189,6 +213,9 @@ class PowerRun {
   const Violation* violation() const {
     for (const Topic* topic : {&orders_, &shipped_, &copies_}) {
       if (topic->violation() != nullptr) return topic->violation();
+    }
+    for (const PowerLoad* load : loads_) {
+      if (load->violation()) return &*load->violation();
     }
     if (committed_.violation()) return &*committed_.violation();
     return views_.violation ? &*views_.violation : nullptr;
@@ -206,6 +233,11 @@ class PowerRun {
   CommittedReader reader_{.topic = &shipped_, .history = &committed_};
   ViewsUnderTest views_;
   std::function<void(bool)> on_job_end_;
+  RegistryLoad registry_;
+  MqttLoad mqtt_qos1_;
+  MqttLoad mqtt_qos2_;
+  CaptureLoad capture_;
+  const std::array<PowerLoad*, 4> loads_{&registry_, &mqtt_qos1_, &mqtt_qos2_, &capture_};
   std::vector<std::unique_ptr<ClusterNode>> nodes_;
   SimWorld world_;  // declared after the state that its tasks use
   Prng faults_;

@@ -28,8 +28,8 @@ constexpr Scenario kScenarios[] = {
      kTopicLogBugs, kTopicLogPoints, &run_topic_log},
     {"takeovers", "like views, with the state in a topic, while two processes take the job from each other", kTakeoverBugs,
      kTakeoverPoints, &run_takeovers_scenario},
-    {"power", "transactions, a view, its notifications and a sink stay exact when all three nodes lose power at once", kPowerBugs,
-     kPowerPoints, &run_power},
+    {"power", "transactions, a view, notifications, a sink, change capture, schemas and MQTT messages survive a power failure of all nodes",
+     kPowerBugs, kPowerPoints, &run_power},
 };
 }  // namespace
 
