@@ -15,6 +15,7 @@
 #include "power_mqtt.h"
 #include "power_registry.h"
 #include "views_job.h"
+#include "weir/client/transaction.h"
 #include "weir/runtime/sim/core.h"
 
 namespace weir::sim {
@@ -32,6 +33,7 @@ constexpr Duration kPowerProduceMean = 300ms;
 constexpr Duration kPowerOutageMax = 2s;
 constexpr Duration kPowerLoadTimeMax = 3s;  // between the recovery and the next power failure
 constexpr Duration kPowerRecoveryMax = 180s;
+constexpr Duration kPowerCoordinatorDelayMax = 5s;  // after the producer has resumed
 constexpr unsigned kPowerRepeatPercent = 25;
 
 class PowerRun {
@@ -109,6 +111,7 @@ class PowerRun {
     clients.spawn(&write_to_broker, clients.environment(), &orders_, &writer_);
     clients.spawn(&read_committed, clients.environment(), &reader_);
     copier_ = &world_.add_node("copier");
+    probe_ = &world_.add_node("probe");
     job_ = &world_.add_node("job");
     restart_job();
     for (PowerLoad* load : loads_) load->start(world_, {nodes_[0]->endpoint(), nodes_[1]->endpoint(), nodes_[2]->endpoint()});
@@ -143,12 +146,29 @@ class PowerRun {
     const uint64_t sent = writer_.acknowledged + writer_.in_flight_max;
     std::vector<uint64_t> before;
     for (const PowerLoad* load : loads_) before.push_back(load->acknowledged());
+    if (!await("the producer continues", [&] { return writer_.acknowledged > sent; })) return false;
+    check_coordinator();
     for (size_t i = 0; i < loads_.size(); ++i) {
       if (!await(loads_[i]->name() + " continues", [&] { return loads_[i]->acknowledged() > before[i]; })) return false;
     }
-    return await("the producer continues", [&] { return writer_.acknowledged > sent; }) &&
-           await("the copier continues", [&] { return committed_.seen_count() > sent; }) &&
+    return await("the copier continues", [&] { return committed_.seen_count() > sent; }) &&
            await("the job continues", [&] { return views_.told > sent; });
+  }
+
+  // Transactions resume soon after plain writes. Fails if a coordinator backs off because it was elected with too small an ISR.
+  void check_coordinator() {
+    const auto begun =
+        world_.try_run(*probe_, begin_transaction(probe_->environment(), orders_.broker), kPowerCoordinatorDelayMax);
+    if (!begun.value_or(false)) views_.violate("slow-coordinator", "no transaction can begin 5 s after the producer has resumed");
+  }
+
+  static runtime::Task<bool> begin_transaction(runtime::Environment env, runtime::Endpoint broker) {
+    client::Cluster cluster(env, {.bootstrap = {std::move(broker)}});
+    client::Transaction transaction(cluster, {.id = "probe"});
+    const Result<void> begun = co_await transaction.begin({Deadline::never(), {}});
+    co_await transaction.close();
+    co_await cluster.shut_down();
+    co_return begun.has_value();
   }
 
   void check() {
@@ -243,6 +263,7 @@ class PowerRun {
   Prng faults_;
   std::string policy_;
   SimNode* copier_ = nullptr;
+  SimNode* probe_ = nullptr;
   SimNode* job_ = nullptr;
 };
 

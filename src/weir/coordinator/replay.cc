@@ -9,6 +9,7 @@ using runtime::Task;
 
 constexpr size_t kDecompressedBytesMax = 256 << 20;  // of one batch
 constexpr Duration kCommitPatience = std::chrono::seconds(30);
+constexpr Duration kIsrCheckInterval = 50ms;
 constexpr size_t kRecordsPerTurn = 500;  // about a millisecond
 
 class Replay {
@@ -16,16 +17,12 @@ class Replay {
   Replay(const ReplayPlace& place, ReplayListener& listener) : place_(place), listener_(listener) {}
 
   Task<Result<void>> run() {
-    runtime::Executor& executor = place_.environment.executor;
     const auto& [topic, index] = place_.partition;
     const replication::PartitionRef partition = place_.partitions.find(topic, index);
     if (!partition) co_return fail(ErrorCode::kKafkaStorageError, "the log is not available on this broker");
     at_ = partition->log_start_offset();
     const Offset end = partition->log_end_offset();
-    if (at_ < end) {
-      const Deadline patience = Deadline::at(executor.now() + kCommitPatience);
-      WEIR_CO_CHECK(co_await partition->wait_committed(end.prev(), place_.epoch, patience));
-    }
+    if (at_ < end) WEIR_CO_CHECK(co_await wait_committed(&*partition, end.prev()));
     while (at_ < end && !listener_.is_over()) {
       const Offset before = at_;
       constexpr auto kAll = replication::Isolation::kReadUncommitted;
@@ -40,6 +37,19 @@ class Replay {
   }
 
  private:
+  // After all replicas have crashed, the new leader is alone in the ISR until its followers have fetched.
+  Task<Result<void>> wait_committed(replication::Partition* partition, Offset last) {
+    runtime::Executor& executor = place_.environment.executor;
+    const Deadline deadline = Deadline::at(executor.now() + kCommitPatience);
+    while (!listener_.is_over()) {
+      const Result<void> committed = co_await partition->wait_committed(last, place_.epoch, deadline);
+      const bool lacks_replicas = !committed && committed.error().code() == ErrorCode::kNotEnoughReplicasAfterAppend;
+      if (!lacks_replicas || executor.now() >= deadline.when) co_return committed;
+      (void)co_await runtime::sleep_until(executor, executor.now() + kIsrCheckInterval);
+    }
+    co_return Result<void>();
+  }
+
   Task<Result<void>> take_slice(SharedBytes slice) {
     for (ByteView rest = slice.view(); !rest.empty() && !listener_.is_over();) {
       WEIR_CO_TRY(const record::BatchView batch, record::BatchView::parse(rest));
