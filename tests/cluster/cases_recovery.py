@@ -45,7 +45,11 @@ def two_of_three_return_after_a_power_failure(cluster, _):
     load.await_copies(cluster.bootstrap(), "flushed")
     load.write(cluster.bootstrap(), "flushed", RECORDS, PARTITIONS)
     load.make_topic(cluster.bootstrap(), "unflushed", PARTITIONS, **{"weir.flush.on.ack": "false"})
+    load.await_copies(cluster.bootstrap(), "unflushed")
+    cluster.weir("consume", "flushed", "--group", "readers", "-n", 1)
     cluster.cut_power(*cluster.nodes)
+    for node in returning:  # a checkpoint can reach the disk before unflushed records
+        Path(node.data, "log", "replication-offset-checkpoint").write_text("0\n1\nunflushed 0 10\n")
     cluster.start(*returning)
     load.await_copies(cluster.bootstrap(), "flushed", copies=2)
     assert count_records(cluster, "flushed") == RECORDS * PARTITIONS
@@ -53,6 +57,8 @@ def two_of_three_return_after_a_power_failure(cluster, _):
     eventually(lambda: {one["topic"] for one in leaderless(cluster)} <= {"unflushed"}, what="internal topics have leaders")
     cluster.weir("cluster", "elect", "--yes")
     load.await_copies(cluster.bootstrap(), "unflushed", copies=2)
+    for node in returning:
+        assert "high watermark" in node.log and "NOT_ENOUGH_REPLICAS_AFTER_APPEND" not in node.log, node.log_tail()
 
 
 @case(made=PoweredCluster, smoke=False)
@@ -68,7 +74,7 @@ def large_logs_lead_after_a_power_failure(cluster, _):
     assert producer.flush(WAIT_SECONDS) == 0
     cluster.cut_power(*cluster.nodes)
     for node in returning:
-        Path(node.data, "log", "recovery-point-offset-checkpoint").unlink()
+        Path(node.data, "log", "recovery-point-offset-checkpoint").unlink(missing_ok=True)
     cluster.start(*returning)
     load.await_copies(cluster.bootstrap(), "large", copies=2)
     assert load.end_of(cluster.bootstrap(), "large") == LARGE_RECORDS

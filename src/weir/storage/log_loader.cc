@@ -325,7 +325,7 @@ Task<Result<void>> LogLoader::load_one(LoadJob& job) {
   WEIR_CO_CHECK(check_not_loaded(job.partition));  // both may have been opened concurrently
   const Checkpoint& cleaned = dir.checkpoint(kCleanerFile);
   if (const auto row = cleaned.find(job.partition); row != cleaned.end()) CleanableLog(*log).set_cleaned_end(row->second);
-  if (log->end_offset() < recovery.high_watermark) dir.mark_records_lost();
+  if (log->end_offset() < recovery.high_watermark) dir.mark_records_lost(job.topic_id);
   logs_.add(job.partition, {std::move(log), job.topic_id, job.dir});
   co_return Result<void>();
 }

@@ -79,6 +79,7 @@ struct DirectoryInfo {
   bool is_full = false;                // records from clients are rejected for lack of space
   bool is_cordoned = false;            // listed in cordoned.log.dirs
   JournalCounts journal;
+  std::vector<Uuid> lost_topics = {};  // the topic of each loss; zero for one that may concern any topic
 };
 
 class LogManager {

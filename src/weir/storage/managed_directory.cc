@@ -36,11 +36,12 @@ DirectoryInfo ManagedDirectory::info() const {
           properties_.directory_id,
           previous_shutdown_.found,
           previous_shutdown_.broker_epoch,
-          has_lost_records_,
+          !lost_topics_.empty(),
           health_.failure(),
           health_.is_full(),
           is_cordoned_,
-          journal_ == nullptr ? JournalCounts() : journal_->counts()};
+          journal_ == nullptr ? JournalCounts() : journal_->counts(),
+          lost_topics_};
 }
 
 std::string ManagedDirectory::path_of(const TopicPartition& partition) const {
@@ -82,7 +83,8 @@ Task<Result<void>> ManagedDirectory::open() {
   WEIR_CO_CHECK(co_await replay_journal(environment_, *volume_, path(), was_clean()));
   // The loss counts at every start until the controller has heard of it, which a clean shutdown with a broker epoch proves.
   if (previous_shutdown_.broker_epoch < 0) {
-    WEIR_CO_TRY(has_lost_records_, co_await has_corrupt_journal(disk, path()));
+    WEIR_CO_TRY(const bool is_corrupt, co_await has_corrupt_journal(disk, path()));
+    if (is_corrupt) mark_records_lost();
   }
   if (options_.journal_bytes > 0) journal_ = std::make_unique<Journal>(environment_, health_, *volume_);
   health_.journal = journal_.get();

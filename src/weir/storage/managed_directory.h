@@ -83,7 +83,7 @@ class ManagedDirectory final : private RecoveryPointWriter {
   // The checkpointed high watermark of a log that loading did not find here; 0 if there is none.
   Offset missing_high_watermark(const TopicPartition& partition) const;
   void mark_found(const TopicPartition& partition) { missing_.erase(partition); }
-  void mark_records_lost() { has_lost_records_ = true; }
+  void mark_records_lost(Uuid topic = {}) { lost_topics_.push_back(topic); }
 
   // Fsyncs the whole file system.
   Task<Result<void>> sync_volume() { return volume_->sync(); }
@@ -105,7 +105,7 @@ class ManagedDirectory final : private RecoveryPointWriter {
   std::unique_ptr<Journal> journal_;
   SpareFile spare_;
   CleanShutdown previous_shutdown_;
-  bool has_lost_records_ = false;
+  std::vector<Uuid> lost_topics_;
   bool is_cordoned_ = false;
   std::map<std::string_view, Checkpoint> checkpoints_;  // by file name
   Checkpoint missing_;

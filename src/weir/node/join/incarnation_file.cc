@@ -17,6 +17,13 @@ constexpr std::string_view kIncarnationFile = "weir-incarnation";
 constexpr uint64_t kIncarnationFileBytesMax = 64 << 20;  // more than two million topics
 constexpr Duration kRecoveryPollInterval = 50ms;
 
+// The loss of unflushed records is no sign of a faulty disk.
+bool has_lost_flushed_records(const Incarnation& previous, const storage::LogManager& logs) {
+  return std::ranges::any_of(logs.directories(), [&](const storage::DirectoryInfo& directory) {
+    return std::ranges::any_of(directory.lost_topics, [&](Uuid topic) { return topic.is_zero() || previous.has_flushed(topic); });
+  });
+}
+
 }  // namespace
 
 IncarnationFile::IncarnationFile(NodeContext& context, const storage::LogManager& logs)
@@ -31,7 +38,7 @@ Task<void> IncarnationFile::open() {
 }
 
 Task<void> IncarnationFile::record_damage() {
-  if (!previous_ || std::ranges::none_of(logs_.directories(), &storage::DirectoryInfo::has_lost_records)) co_return;
+  if (!previous_ || !has_lost_flushed_records(*previous_, logs_)) co_return;
   const Incarnation unflushed{.epoch = previous_->epoch};
   if (std::exchange(*previous_, unflushed) != unflushed) co_await write(unflushed);
 }
@@ -83,7 +90,7 @@ Task<Result<void>> IncarnationFile::await_recovery(const metadata::MetadataServi
 
 void IncarnationFile::add_intact_topics(const metadata::MetadataImage& image,
                                         protocol::BrokerRegistrationRequest& request) const {
-  if (!previous_ || std::ranges::any_of(logs_.directories(), &storage::DirectoryInfo::has_lost_records)) return;
+  if (!previous_ || has_lost_flushed_records(*previous_, logs_)) return;
   request.weir_intact_epoch = previous_->epoch.value();
   for (const auto& [id, topic] : image.topics_by_id) {
     size_t assigned = 0;

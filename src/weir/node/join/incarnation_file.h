@@ -30,7 +30,7 @@ class IncarnationFile final : public metadata::MetadataSubscriber {
 
   // Reads the previous run's file. One that is malformed counts as missing.
   runtime::Task<void> open();
-  // Marks all topics as unflushed if a directory has lost records. The next start would no longer detect the loss.
+  // Marks all topics as unflushed if a directory has lost flushed records. The next start would no longer detect the loss.
   runtime::Task<void> record_damage();
 
   // Whether the node is a broker that has been registered before, and may have been removed since. Such a node asks for a vote
