@@ -9,6 +9,7 @@
 #include "weir/base/text.h"
 #include "weir/http/fetch.h"
 #include "weir/registry/records.h"
+#include "weir/registry/topic_reader.h"
 #include "weir/schema/limits.h"
 #include "weir/tls/dialer.h"
 
@@ -121,6 +122,10 @@ Task<Result<streams::RegisteredSchema>> RegistryClient::fetch(const streams::Reg
 
 Task<Result<streams::RegisteredSchema>> RegistryClient::by_id(streams::RegistryLocation registry, int32_t id,
                                                               client::Patience patience) {
+  if (registry.url.empty()) {
+    const bool is_replaced = co_await registry::is_schemas_topic_replaced(&context_.cluster, &own_topic_, patience);
+    if (is_replaced) cache_.clear();
+  }
   const std::pair key(fmt::format("{} {} {}", registry.url, registry.user, registry.password), id);
   if (const auto cached = cache_.find(key); cached != cache_.end()) co_return streams::RegisteredSchema{id, cached->second};
   WEIR_CO_TRY(streams::RegisteredSchema found, co_await fetch(&registry, fmt::format("/schemas/ids/{}", id), patience));

@@ -48,6 +48,7 @@ class RegistryClient final : public streams::SchemaRegistries {
 
   EngineContext& context_;
   registry::Registry own_;
+  Uuid own_topic_;
   std::map<std::pair<std::string, int32_t>, std::shared_ptr<const schema::Schema>> cache_;  // by URL and login, and ID
 };
 

@@ -15,6 +15,7 @@ namespace weir::registry {
 namespace {
 
 constexpr Duration kErrorLifetime = 1s;
+constexpr Duration kTopicCheckInterval = 1s;
 constexpr Duration kTopicErrorLifetime = 5s;
 // At most this many unknown IDs cause a read per kErrorLifetime. Binary data that only looks like a prefix has many.
 constexpr size_t kUnknownIdsMax = 100;
@@ -33,6 +34,8 @@ struct SchemaReader::State {
   MonoTime unknown_until;
   std::optional<Error> topic_error;
   MonoTime topic_error_until;
+  Uuid topic_id;
+  MonoTime topic_checked_until;
 };
 
 SchemaReader::SchemaReader(client::Cluster& cluster) : state_(std::make_unique<State>(cluster)) {}
@@ -40,10 +43,21 @@ SchemaReader::~SchemaReader() = default;
 
 Task<Result<SchemaPtr>> SchemaReader::by_id(int32_t id, client::Patience patience) {
   State& state = *state_;
-  if (const auto cached = state.parsed.find(id); cached != state.parsed.end()) co_return cached->second;
   runtime::Executor& executor = state.cluster.environment().executor;
+  if (const auto cached = state.parsed.find(id); cached != state.parsed.end() && executor.now() < state.topic_checked_until)
+    co_return cached->second;
   WEIR_CO_CHECK(co_await state.lock.acquire(executor, 1, patience.deadline, patience.stop));
   const runtime::HeldPermit held(state.lock);
+  if (executor.now() >= state.topic_checked_until) {
+    const bool is_replaced = co_await is_schemas_topic_replaced(&state.cluster, &state.topic_id, patience);
+    state.topic_checked_until = executor.now() + kTopicCheckInterval;
+    if (is_replaced) {
+      state.reader.reset();
+      state.parsed.clear();
+      state.parsed_bytes = 0;
+      state.unknown.clear();
+    }
+  }
   if (const auto cached = state.parsed.find(id); cached != state.parsed.end()) co_return cached->second;
   if (state.topic_error && executor.now() < state.topic_error_until) co_return fail(*state.topic_error);
   if (executor.now() >= state.unknown_until) {

@@ -1,6 +1,7 @@
 #include "weir/registry/topic_reader.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -17,6 +18,14 @@ constexpr Duration kIdleBeforeReload = std::chrono::minutes(10);
 constexpr Duration kPositionCheckInterval = 2ms;
 
 }  // namespace
+
+Task<bool> is_schemas_topic_replaced(client::Cluster* cluster, Uuid* known, client::Patience patience) {
+  const std::string name(kSchemasTopic);
+  const auto found = co_await cluster->refresh({name}, cluster->one_attempt(patience));
+  if (!found || found->empty()) co_return false;
+  const Uuid id = found->front()->id;
+  co_return std::exchange(*known, id) != id;
+}
 
 void TopicReader::reset() {
   subjects_ = Subjects();

@@ -16,6 +16,10 @@ namespace weir::registry {
 
 using runtime::Task;
 
+// Updates `known` to the ID of _schemas. Returns whether it has changed, so that a schema ID may stand for another schema.
+// Returns false if no broker responds.
+Task<bool> is_schemas_topic_replaced(client::Cluster* cluster, Uuid* known, client::Patience patience);
+
 class TopicReader {
  public:
   explicit TopicReader(client::Cluster& cluster) : cluster_(cluster) {}
