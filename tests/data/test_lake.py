@@ -54,8 +54,9 @@ class Lake(LakeTest):
         self.assertIn("truncated", self.node.psql("ALTER SINK out RESUME").stderr)
         self.expect_each_event_once()
 
-        self.node.sql("ALTER SINK out PAUSE")
         self.node.command("topic", "delete", "events")
+        self.wait_for_status("retrying|failed")
+        self.node.sql("ALTER SINK out PAUSE")
         self.node.create_topic("events")
         self.produce(20)
         self.node.sql("ALTER SINK out RESUME FROM EARLIEST")

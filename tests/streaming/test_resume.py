@@ -67,6 +67,40 @@ class ResumeTest(ClusterTest):
         self.warns(node, "twice", 'reads view "total", which continued after 1 gap')
         self.shows(node, "SELECT name, input_gaps FROM weir.gaps ORDER BY 1", "seen|1", "total|1", "twice|1")
 
+    def test_a_new_partition_loses_records(self):
+        """Property: unread records of a partition that was added meanwhile are a gap. Fails if it is read from its log start."""
+        broker = self.start_node()
+        broker.create_topic("events")
+        runner = self.start_runner(broker, OBJECTS)
+        send(broker, 1, 10)
+        self.shows(runner, "SELECT n FROM total", "10")
+        runner.stop(signal.SIGTERM)
+        broker.command("topic", "alter", "events", "--partitions", "2")
+        broker.produce("events", [{"partition": 1, "value": {"id": number}} for number in range(10)])
+        broker.command("topic", "delete-records", "events", "--before", "5")
+        runner.start()
+        self.warns(runner, "total", f"{RESUME} continues")
+        self.assertIn("partition 1: offsets 0 to 4 were deleted", runner.psql(RESUME).stderr)
+        self.shows(runner, "SELECT n FROM total", "15")
+
+    def test_a_position_applies_to_the_replaced_topic(self):
+        """Property: another input with a gap continues at its first remaining record. Fails if FROM LATEST skips its records."""
+        node = self.start_node()
+        for topic in ("events", "others"):
+            node.create_topic(topic)
+            node.query(f"CREATE SOURCE {topic} (id bigint) WITH (topic = '{topic}')")
+            send(node, 1, 10, topic)
+        both = "(SELECT id FROM events UNION ALL SELECT id FROM others) AS ids"
+        node.query(f"CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM {both}")
+        self.shows(node, "SELECT * FROM total", "20")
+        node.query("ALTER MATERIALIZED VIEW total PAUSE")
+        send(node, 11, 110)
+        node.command("topic", "delete-records", "events", "--before", "11")
+        recreate(node, "others")
+        send(node, 1, 10, "others")
+        node.query(f"{RESUME} FROM LATEST")
+        self.shows(node, "SELECT * FROM total", "119")
+
     def test_the_user_chooses_the_position_in_a_recreated_topic(self):
         """Property: RESUME needs FROM, which moves only the named object. Fails if records are counted twice unasked."""
         node = self.start_node()

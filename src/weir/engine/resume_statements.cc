@@ -68,12 +68,15 @@ Task<Result<void>> check_resume_position(ResumeContext context, const std::vecto
                    "no topic that it reads directly has a gap, so FROM does not apply; use RESUME without FROM");
   }
   if (from.kind != streams::ResumePosition::Kind::kOffsets) co_return Result<void>();
-  if (gaps->size() > 1) {
+  const auto needs_position = [](const streams::InputGap& input) { return input.gap.needs_position(); };
+  const auto replaced = std::ranges::count_if(*gaps, needs_position);
+  if (gaps->size() > 1 && replaced != 1) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    "FROM OFFSETS is ambiguous, because several topics have a gap; use EARLIEST, LATEST or TIMESTAMP");
   }
+  const streams::InputGap& chosen = replaced == 1 ? *std::ranges::find_if(*gaps, needs_position) : gaps->front();
   const Result<streams::LogPositions> positions = co_await streams::resolve_resume_position(
-      &context.engine.cluster, &gaps->front(), std::move(from), context.engine.patience(kGapCheckTimeMax));
+      &context.engine.cluster, &chosen, std::move(from), context.engine.patience(kGapCheckTimeMax));
   if (!positions) co_return fail(SqlState::kInvalidParameterValue, positions.error().message());
   co_return Result<void>();
 }
@@ -166,6 +169,8 @@ void add_resume_hint(const Objects& objects, const ObjectEntry& entry, streams::
     hint = position_choices(entry);
   else if (code == ErrorCode::kUnknownTopicId)
     hint = "resume the view that reads this topic";
+  else if (code == ErrorCode::kUnknownTopicOrPartition)
+    hint = fmt::format("create the topic, then run {}", resume_statement(entry));
   if (!hint.empty()) status.failure = Error(code, fmt::format("{}; {}", status.failure->message(), hint));
 }
 

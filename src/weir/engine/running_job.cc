@@ -267,6 +267,9 @@ std::optional<connect::Status> RunningJob::connector_sink_status(std::string_vie
   if (const std::optional<Error> reason = stop_reason(name)) {
     status.state = is_paused() ? connect::State::kPaused : connect::State::kFailed;
     if (!reason_mentions_pause(name)) status.last_error = reason->message();
+  } else if (const auto waits = status.state == connect::State::kRunning ? job_->status(name).failure : std::nullopt) {
+    status.state = connect::State::kRetrying;  // its input is unavailable
+    status.last_error = waits->message();
   }
   return status;
 }
@@ -298,7 +301,8 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
   for (size_t i = 0; i < writers_.size() && !status.failure; ++i) {
     if (sinks_[i]->name() != dataflow) continue;
     status.failure = writers_[i]->transient_error();
-    if (status.failure && status.failure->code() == ErrorCode::kOffsetOutOfRange)
+    if (status.failure &&
+        (status.failure->code() == ErrorCode::kOffsetOutOfRange || status.failure->code() == ErrorCode::kUnknownTopicOrPartition))
       status.failed_topic = sinks_[i]->definition().topic;
   }
   if (const streams::TopicSink* const writes = sink(dataflow)) {

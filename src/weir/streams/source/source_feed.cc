@@ -67,7 +67,7 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
     if (!index) continue;
     Topic& topic = *topics_[*index];
     topic.start.reset();
-    if (stored.position.next == kNoOffset) continue;
+    if (stored.position.next == kNoOffset && stored.position.topic.is_zero()) continue;
     PartitionState& at = state(topic, stored.position.partition);
     topic.scan.id = stored.position.topic;
     at.taken = {stored.position.next, stored.position.epoch};
@@ -219,7 +219,9 @@ std::vector<StoredPosition> SourceFeed::positions() const {
     const Topic& topic = *topics_[*index];
     const size_t before = positions.size();
     for (const auto& [partition, state] : topic.partitions) {
-      if (state.taken.next == kNoOffset) continue;
+      // The last partition tells which ones are added later.
+      const bool is_last = positions.size() > before && partition == topic.partitions.rbegin()->first;
+      if (state.taken.next == kNoOffset && !is_last) continue;
       positions.push_back({{source, topic.scan.id, partition, state.taken.next, state.taken.epoch},
                            watermarks_[source][state.watermark_index].newest()});
     }

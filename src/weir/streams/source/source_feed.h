@@ -82,7 +82,7 @@ class SourceFeed {
   const SourceCounts& counts() const { return counts_; }
 
   // The positions after the taken records. A position whose offset is kNoOffset only records that the start was determined,
-  // or that a partition no longer exists.
+  // that a partition no longer exists, or, with a topic ID, that the last partition has not been read yet.
   std::vector<StoredPosition> positions() const;
   // Adopts new partitions and positions from the readers, and reports to the watermarks which partitions are read to their end.
   void update();
@@ -135,8 +135,6 @@ class SourceFeed {
     bool has_reached_target() const;
   };
   runtime::Task<Result<void>> find_start_offsets(Topic* topic, client::Patience patience);
-  runtime::Task<Result<std::optional<PassedGap>>> find_way_past_gap(const Topic* topic, std::optional<ResumePosition> from,
-                                                                    client::Patience patience);
   void move_past(Topic& topic, const PassedGap& gap);
   PartitionState& state(Topic& topic, PartitionIndex partition);
   // Takes the first chunk of the queue, or its part before a record at which a source stops.

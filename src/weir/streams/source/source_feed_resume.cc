@@ -23,19 +23,53 @@ std::string resume_position_text(const ResumePosition& from) {
   return {};
 }
 
+Task<Result<std::optional<SourceFeed::PassedGap>>> find_way_past_gap(client::Cluster* cluster, const InputGap* input,
+                                                                     std::optional<ResumePosition> from,
+                                                                     client::Patience patience) {
+  using PassedGap = SourceFeed::PassedGap;
+  if (input->gap.needs_position() && !from) co_return std::optional<PassedGap>();
+  PassedGap passed{.sources = {},
+                   .topic = input->topic.id,
+                   .partition_count = input->topic.partition_count,
+                   .next = input->gap.next,
+                   .description = input->gap.description};
+  if (from) {
+    Result<LogPositions> chosen = co_await resolve_resume_position(cluster, input, *from, patience);
+    if (!chosen && chosen.error().code() == ErrorCode::kInvalidArgument) co_return std::optional<PassedGap>();
+    if (!chosen) co_return fail(chosen.error());
+    passed.next = std::move(*chosen);
+    passed.description += "; resumed from " + resume_position_text(*from);
+  }
+  co_return std::optional(std::move(passed));
+}
+
 }  // namespace
 
 Task<Result<std::vector<SourceFeed::PassedGap>>> SourceFeed::pass_gaps(std::optional<ResumePosition> from,
                                                                        client::Patience patience) {
-  std::vector<std::pair<Topic*, PassedGap>> found;
+  const auto failed = [](Topic& topic, const Error& error) {
+    topic.start_error = error.within("cannot check the offsets of topic \"" + topic.scan.topic + "\"");
+    return fail(error);
+  };
+  std::vector<std::pair<Topic*, InputGap>> inputs;
   for (const std::unique_ptr<Topic>& topic : topics_) {
-    Result<std::optional<PassedGap>> gap = co_await find_way_past_gap(topic.get(), from, patience);
+    LogPositions positions;
+    for (const auto& [partition, at] : topic->partitions) positions[partition] = at.taken;
+    Result<std::optional<InputGap>> input =
+        co_await find_input_gap(&readers_.cluster(), topic->scan.topic, topic->scan.id, std::move(positions), patience);
+    if (!input) co_return failed(*topic, input.error());
     topic->start_error.reset();
-    if (!gap) {
-      topic->start_error = gap.error().within("cannot check the offsets of topic \"" + topic->scan.topic + "\"");
-      co_return fail(gap.error());
-    }
-    if (*gap) found.emplace_back(topic.get(), std::move(**gap));
+    if (*input) inputs.emplace_back(topic.get(), std::move(**input));
+  }
+  // A position that was chosen for a replaced topic must not skip or repeat the records of another one.
+  const bool is_any_replaced = std::ranges::any_of(inputs, [](const auto& one) { return one.second.gap.needs_position(); });
+  std::vector<std::pair<Topic*, PassedGap>> found;
+  for (const auto& [topic, input] : inputs) {
+    const bool is_chosen = input.gap.needs_position() || !is_any_replaced;
+    Result<std::optional<PassedGap>> gap =
+        co_await find_way_past_gap(&readers_.cluster(), &input, is_chosen ? from : std::nullopt, patience);
+    if (!gap) co_return failed(*topic, gap.error());
+    if (*gap) found.emplace_back(topic, std::move(**gap)).second.sources = topic->sources;
   }
   std::vector<PassedGap> passed;
   for (auto& [topic, gap] : found) {
@@ -43,32 +77,6 @@ Task<Result<std::vector<SourceFeed::PassedGap>>> SourceFeed::pass_gaps(std::opti
     passed.push_back(std::move(gap));
   }
   co_return passed;
-}
-
-Task<Result<std::optional<SourceFeed::PassedGap>>> SourceFeed::find_way_past_gap(const Topic* topic,
-                                                                                 std::optional<ResumePosition> from,
-                                                                                 client::Patience patience) {
-  LogPositions positions;
-  for (const auto& [partition, at] : topic->partitions) {
-    if (at.taken.next != kNoOffset) positions[partition] = at.taken;
-  }
-  client::Cluster* const cluster = &readers_.cluster();
-  WEIR_CO_TRY(const std::optional<InputGap> input,
-              co_await find_input_gap(cluster, topic->scan.topic, topic->scan.id, std::move(positions), patience));
-  if (!input || (input->gap.needs_position() && !from)) co_return std::optional<PassedGap>();
-  PassedGap passed{.sources = topic->sources,
-                   .topic = input->topic.id,
-                   .partition_count = input->topic.partition_count,
-                   .next = input->gap.next,
-                   .description = input->gap.description};
-  if (from) {
-    Result<LogPositions> chosen = co_await resolve_resume_position(cluster, &*input, *from, patience);
-    if (!chosen && chosen.error().code() == ErrorCode::kInvalidArgument) co_return std::optional<PassedGap>();
-    if (!chosen) co_return fail(chosen.error());
-    passed.next = std::move(*chosen);
-    passed.description += "; resumed from " + resume_position_text(*from);
-  }
-  co_return std::optional(std::move(passed));
 }
 
 // The partitions are added again, because one that no longer exists would hold back the watermark.

@@ -80,6 +80,10 @@ Task<Result<std::optional<InputGap>>> find_input_gap(client::Cluster* cluster, s
   const Result<client::TopicPtr> metadata = co_await cluster->topic(topic, patience);
   if (!metadata && metadata.error().code() == ErrorCode::kUnknownTopicOrPartition) co_return std::optional<InputGap>();
   if (!metadata) co_return fail(metadata.error());
+  // As in TopicConsumer, partitions that were added start at offset 0.
+  for (int32_t index = positions.rbegin()->first.value() + 1; index < std::ssize((*metadata)->partitions); ++index)
+    positions[PartitionIndex(index)].next = Offset(0);
+  std::erase_if(positions, [](const auto& one) { return one.second.next == kNoOffset; });
   LogPositions all = positions;
   for (const client::Partition& partition : (*metadata)->partitions) all.try_emplace(partition.index);
   WEIR_CO_TRY(TopicBounds bounds, co_await read_topic_ends(cluster, topic, std::move(all), patience));

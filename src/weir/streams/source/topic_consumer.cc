@@ -88,10 +88,21 @@ void TopicConsumer::apply_metadata(const client::Topic* metadata) {
                             fmt::format("topic \"{}\" no longer has partition {}; if it was restored, use ALTER ... RESUME FROM",
                                         scan_.topic, partition));
   }
+  add_new_partitions(*metadata);
   for (const client::Partition& partition : metadata->partitions) {
     if (scan_.range.partition && *scan_.range.partition != partition.index.value()) continue;
     PartitionState& at = state(partition.index);
     if (!at.is_assigned && !at.is_finished) assign(partition.index, at);
+  }
+}
+
+// A partition that was added after reading began starts at offset 0, so that the deletion of its first records is noticed.
+void TopicConsumer::add_new_partitions(const client::Topic& metadata) {
+  if (partitions_.empty() || !scan_.reads_all_records()) return;
+  for (int32_t index = partitions_.rbegin()->first.value() + 1; index < std::ssize(metadata.partitions); ++index) {
+    PartitionState& at = state(PartitionIndex(index));
+    at.position.next = Offset(0);
+    at.has_fixed_position = true;
   }
 }
 

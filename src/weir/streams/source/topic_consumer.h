@@ -32,6 +32,11 @@ struct TopicScan {
   Uuid id = {};  // zero if not known yet
   ScanRange range = {};
   bool waits_if_missing = true;
+
+  bool reads_all_records() const {
+    return !range.partition && !range.offset && !range.end && !range.since_ms && !range.stops_at_log_end &&
+           !range.starts_at_log_end;
+  }
 };
 
 // Consecutive records of one partition.
@@ -83,6 +88,7 @@ class TopicConsumer {
   };
   static runtime::Task<void> refresh_metadata(TopicConsumer* self);
   void apply_metadata(const client::Topic* metadata);
+  void add_new_partitions(const client::Topic& metadata);
   void assign(PartitionIndex partition, PartitionState& state);
   PartitionState& state(PartitionIndex partition);
   void trim_to_range(client::ConsumedBatch& batch);

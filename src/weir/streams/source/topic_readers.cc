@@ -37,11 +37,7 @@ std::optional<ReaderDistance> reader_distance(const TopicProgress& first, const 
   return distance;
 }
 
-bool is_shareable_scan(const TopicScan& scan) {
-  const ScanRange& range = scan.range;
-  return scan.waits_if_missing && !range.partition && !range.offset && !range.end && !range.since_ms && !range.stops_at_log_end &&
-         !range.starts_at_log_end;
-}
+bool is_shareable_scan(const TopicScan& scan) { return scan.waits_if_missing && scan.reads_all_records(); }
 
 void move_subscriptions(TopicReader& from, TopicReader& to) {
   while (!from.subscriptions().empty()) {
