@@ -184,7 +184,7 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
     show_throttle_plan(moves);
     print_job_removal(jobs, id);
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
-      fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until a third joins\n");
+      fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until another node becomes a voter\n");
   }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();

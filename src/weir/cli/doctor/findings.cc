@@ -28,11 +28,13 @@ void check_timestamp(std::string_view topic, TimestampMs youngest, TimestampMs n
          end == std::string::npos ? "increase retention: weir config set topic NAME retention.ms=N" : odd->substr(end + 1)});
   }
   if (youngest <= now + kAheadMaxMs) return;
+  constexpr int64_t kAheadShownMaxMs = 366 * 86'400'000LL;
   findings.push_back(
       {Severity::kWarning, about,
        fmt::format(
            "has a record with timestamp {}, {} ahead of the local clock; it is retained until retention.ms after that time",
-           iso_text(youngest), duration_text(Duration((youngest - now) * 1'000'000))),
+           iso_text(youngest),
+           youngest - now > kAheadShownMaxMs ? "more than a year" : duration_text(Duration((youngest - now) * 1'000'000))),
        "check the clocks of the producers, the brokers and this machine (timedatectl); set message.timestamp.after.max.ms to "
        "reject such records"});
 }

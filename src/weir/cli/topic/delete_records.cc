@@ -103,6 +103,8 @@ Task<Result<void>> delete_records(ClientContext& context, DeleteRecordsArgs args
     for (const auto& [partition, target] : targets) now.push_back({.partition = partition, .offset = target});
   } else if (!targets.empty()) {
     auto moved = co_await context.admin.delete_records(name, targets, context.patience());
+    if (!moved && moved.error().code() == ErrorCode::kPolicyViolation)
+      co_return fail(ErrorCode::kPolicyViolation, fmt::format("cannot delete records of topic \"{}\": its cleanup.policy does not include delete", name));
     if (!moved) {
       Error explained = co_await explain_topic_error(context, name, moved.error());
       co_return fail(std::move(explained));
