@@ -8,6 +8,7 @@
 
 #include "weir/admin/quorum.h"
 #include "weir/base/amounts.h"
+#include "weir/base/sink_id.h"
 
 namespace weir::admin {
 namespace {
@@ -66,6 +67,7 @@ void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {
   for (const std::string& warning : snapshot->warnings) findings.push_back(not_checked("cluster", warning));
   std::vector<const Group*> unknown;
   for (const Group& group : snapshot->groups) {
+    if (is_sink_id(group.name)) continue;  // it consumes nothing
     int64_t age_ms = 0;
     int64_t lag = 0;
     for (const auto& [key, partition] : group.partitions) {

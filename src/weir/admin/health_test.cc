@@ -44,8 +44,8 @@ TEST(AdminHealth, reports_topics_with_one_replica) {
 
 // Property: a group is stalled sooner without members, and an unknown lag is reported as such. Fails if it counts as no lag.
 TEST(AdminHealth, reports_stalled_and_unknown_groups) {
-  const auto finding = [](size_t members, std::optional<int64_t> lag_ms) {
-    Group group{.name = "g", .has_members = true, .has_offsets = true};
+  const auto finding = [](size_t members, std::optional<int64_t> lag_ms, const std::string& name = "g") {
+    Group group{.name = name, .has_members = true, .has_offsets = true};
     group.members.resize(members);
     group.partitions[{"t", PartitionIndex(0)}] = {Offset(1), Offset(0), Offset(5), 4, lag_ms, {}};
     Findings findings;
@@ -55,6 +55,7 @@ TEST(AdminHealth, reports_stalled_and_unknown_groups) {
   EXPECT_EQ(finding(0, kEmptyGroupStalledMs).about, "group g");
   EXPECT_EQ(finding(1, kEmptyGroupStalledMs).severity, Severity::kOk);
   EXPECT_EQ(finding(1, kActiveGroupStalledMs).about, "group g");
+  EXPECT_EQ(finding(0, kEmptyGroupStalledMs, "weir-sink-" + Uuid{1, 2}.text()).severity, Severity::kOk);
   EXPECT_TRUE(finding(1, std::nullopt).is_unknown);
 }
 

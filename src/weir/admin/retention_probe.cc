@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/sink_id.h"
 #include "weir/protocol/describe_log_dirs.h"
 
 namespace weir::admin {
@@ -113,7 +114,7 @@ class RetentionProbe {
 Task<Findings> check_cluster_retention(client::Cluster* cluster, const GroupsSnapshot* groups, std::vector<TopicReader> readers,
                                        runtime::StopToken stop) {
   for (const Group& group : groups->groups) {
-    if (group.type == "share") continue;
+    if (group.type == "share" || is_sink_id(group.name)) continue;
     const std::string about = "group " + group.name;
     for (const auto& [key, partition] : group.partitions) {
       if (!partition.committed || !partition.end || *partition.committed >= *partition.end) continue;

@@ -14,6 +14,7 @@
 #include "weir/backup/stall.h"
 #include "weir/backup/verify.h"
 #include "weir/base/crc32c.h"
+#include "weir/base/sink_id.h"
 #include "weir/client/admin_groups.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
@@ -61,6 +62,7 @@ class Backup {
       // Nothing half done stays, and no directory that was made for it.
       (void)co_await disk_.remove_all(args_.dir + "/topics");
       (void)co_await disk_.remove_all(args_.dir + "/sql");
+      (void)co_await disk_.remove(path(kChecksumName));
       (void)co_await disk_.remove(path(kUnfinishedName));
       if (made_directory_) {
         const auto left = co_await disk_.list(args_.dir);
@@ -127,7 +129,9 @@ class Backup {
     });
     WEIR_CO_TRY(const auto partial, co_await warn_about_open_transactions(&context_, std::move(unstable_), ends_read));
     warnings_.insert(warnings_.end(), partial.begin(), partial.end());
-    WEIR_CO_CHECK(co_await write_file_atomically(disk_, path(kManifestName), to_bytes(manifest_text(manifest_))));
+    const std::string text = manifest_text(manifest_);
+    WEIR_CO_CHECK(co_await write_file_atomically(disk_, path(kChecksumName), to_bytes(manifest_checksum(text) + "\n")));
+    WEIR_CO_CHECK(co_await write_file_atomically(disk_, path(kManifestName), to_bytes(text)));
     WEIR_CO_CHECK(co_await disk_.remove(path(kUnfinishedName)));
     co_return co_await disk_.sync_directory(args_.dir);
   }
@@ -161,7 +165,7 @@ class Backup {
     client::GroupAdmin groups(context_.cluster);
     WEIR_CO_TRY(const auto listed, co_await groups.list(context_.patience()));
     for (const client::ListedGroup& group : listed) {
-      if (is_group_of_sink(group.name)) continue;
+      if (is_sink_id(group.name)) continue;
       const auto offsets = co_await groups.offsets(group.name, context_.patience());
       if (!offsets) co_return fail(offsets.error().within(fmt::format("offsets of group \"{}\"", group.name)));
       if (offsets->empty()) continue;

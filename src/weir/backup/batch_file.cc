@@ -50,4 +50,14 @@ Task<Result<std::optional<record::BatchView>>> BatchFile::next() {
   co_return std::optional<record::BatchView>(*batch);
 }
 
+Result<void> for_each_record(const record::BatchView& batch, codec::Codecs& codecs, FunctionRef<void(const record::Record&)> visit) {
+  Bytes scratch;
+  WEIR_TRY(record::Records records, record::Records::open(batch, codecs, BatchFile::kBatchBytesMax, scratch));
+  for (;;) {
+    WEIR_TRY(const std::optional<record::Record> one, records.next());
+    if (!one) return {};
+    visit(*one);
+  }
+}
+
 }  // namespace weir::backup

@@ -6,7 +6,9 @@
 #include <memory>
 #include <optional>
 
+#include "weir/base/function_ref.h"
 #include "weir/record/batch.h"
+#include "weir/record/record.h"
 #include "weir/runtime/disk.h"
 
 namespace weir::backup {
@@ -38,5 +40,8 @@ class BatchFile {
   bool at_end_ = false;
   uint32_t crc_ = 0;
 };
+
+// Errors: kCorruptMessage.
+Result<void> for_each_record(const record::BatchView& batch, codec::Codecs& codecs, FunctionRef<void(const record::Record&)> visit);
 
 }  // namespace weir::backup

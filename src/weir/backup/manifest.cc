@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/crc32c.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/json_text.h"
 
@@ -181,6 +182,12 @@ std::string manifest_text(const Manifest& manifest) {
     out += "]}";
   }
   return out + "\n  ]" + (manifest.sql ? ",\n  \"sql\": " + sql_section_text(*manifest.sql) : "") + "\n}\n";
+}
+
+std::string manifest_checksum(std::string_view text) { return fmt::format("{} {:08x}", text.size(), crc32c(as_bytes(text))); }
+
+bool is_damaged_manifest(std::string_view text, std::string_view checksum) {
+  return checksum.starts_with(fmt::format("{} ", text.size())) && !checksum.starts_with(manifest_checksum(text));
 }
 
 Result<Manifest> parse_manifest(std::string_view text) {

@@ -17,6 +17,7 @@
 namespace weir::backup {
 
 inline constexpr std::string_view kManifestName = "backup.json";
+inline constexpr std::string_view kChecksumName = "backup.json.crc";
 inline constexpr std::string_view kUnfinishedName = "unfinished";
 
 struct BackupPartition {
@@ -72,6 +73,10 @@ struct Manifest {
 };
 
 std::string manifest_text(const Manifest& manifest);
+// The content of kChecksumName for the manifest `text`.
+std::string manifest_checksum(std::string_view text);
+// A manifest of another size counts as edited, not damaged: a truncated one cannot be parsed.
+bool is_damaged_manifest(std::string_view text, std::string_view checksum);
 // Errors: kInvalidArgument, a sentence.
 Result<Manifest> parse_manifest(std::string_view text);
 

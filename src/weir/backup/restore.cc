@@ -13,12 +13,15 @@
 #include <fmt/format.h>
 
 #include "weir/backup/batch_file.h"
+#include "weir/backup/existing_topics.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
+#include "weir/backup/schema_restore.h"
 #include "weir/backup/sql_backup.h"
 #include "weir/backup/sql_restore.h"
 #include "weir/backup/target_check.h"
 #include "weir/backup/verify.h"
+#include "weir/base/sink_id.h"
 #include "weir/base/terminal_text.h"
 #include "weir/client/admin_groups.h"
 #include "weir/codec/json_writer.h"
@@ -58,6 +61,7 @@ class Restore {
 
   Task<Result<void>> run() {
     WEIR_CO_TRY(manifest_, co_await read_manifest(disk_, args_.dir));
+    if (const Result<void> read = co_await schemas_.prepare(&manifest_); !read) co_return fail(with_nothing_changed(read.error()));
     WEIR_CO_CHECK(choose_topics());
     WEIR_CO_CHECK(co_await sql_.prepare());
     WEIR_CO_CHECK(co_await check_target());
@@ -75,6 +79,7 @@ class Restore {
       co_return Result<void>();
     }
     began_ = context_.env.executor.now();
+    WEIR_CO_CHECK(co_await schemas_.restore());
     Result<void> done;
     for (size_t i = 0; i < manifest_.topics.size() && done; ++i) done = co_await make_topic(manifest_.topics[i]);
     if (!done) {
@@ -86,11 +91,11 @@ class Restore {
     progress_.finish();
     if (!done) {
       report(fmt::format("the restore is incomplete: {} of {} records were restored\n{}", count_text(records_), count_text(manifest_.records()),
-                         how_to_continue("--resume")));
+                         how_to_continue(done.error().code() == ErrorCode::kInvalidRequest ? "--overwrite" : "--resume")));
       co_return done;
     }
+    done = co_await set_positions();  // first, because --resume takes a topic with its final options for finished
     for (size_t i = 0; i < manifest_.topics.size() && done; ++i) done = co_await set_options_at_the_end(manifest_.topics[i]);
-    if (done) done = co_await set_positions();
     if (!done) {
       report(fmt::format("the restore is incomplete: the records were restored, but not all options and offsets\n{}", how_to_continue("--resume")));
       co_return done;
@@ -116,10 +121,13 @@ class Restore {
       if (std::ranges::find(names, name) != names.end()) continue;
       return fail(ErrorCode::kNotFound, fmt::format("topic \"{}\" is not in the backup{}", name, nearest_hint(name, names)));
     }
-    const auto is_chosen = [&](const std::string& name) { return args_.topics.empty() || std::ranges::find(args_.topics, name) != args_.topics.end(); };
+    const auto is_chosen = [&](const std::string& name) {
+      if (name == registry::kSchemasTopic && schemas_.is_merged()) return false;
+      return args_.topics.empty() || std::ranges::find(args_.topics, name) != args_.topics.end();
+    };
     std::erase_if(manifest_.topics, [&](const BackupTopic& topic) { return !is_chosen(topic.name); });
     for (BackupGroup& group : manifest_.groups) std::erase_if(group.positions, [&](const BackupPosition& one) { return !is_chosen(one.topic); });
-    std::erase_if(manifest_.groups, [&](const BackupGroup& group) { return group.positions.empty() || args_.no_groups || is_group_of_sink(group.name); });
+    std::erase_if(manifest_.groups, [&](const BackupGroup& group) { return group.positions.empty() || args_.no_groups || is_sink_id(group.name); });
     return {};
   }
 
@@ -154,25 +162,18 @@ class Restore {
     if (!found.findings.empty()) {
       co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt\n{}\nweir backup --verify {} lists all problems", found.findings.front(), args_.dir));
     }
-    WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_}));
+    WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_, schemas_}));
     for (const BackupTopic& topic : manifest_.topics) {
-      if (args_.resume && existing_.contains(topic.name)) WEIR_CO_CHECK(co_await check_resumable(topic));
+      if (!args_.resume || !existing_.contains(topic.name)) continue;
+      WEIR_CO_TRY(stages_[topic.name], co_await find_restore_stage(&context_, args_.dir, &topic));
+      if (is_finished(topic.name)) plan_.notes.push_back(fmt::format("topic \"{}\": already restored; it keeps its options and committed offsets", topic.name));
     }
+    if (args_.overwrite) WEIR_CO_CHECK(co_await check_no_producers(&context_, &existing_));
     WEIR_CO_TRY(producer_, co_await client::new_producer_identity(context_.cluster, context_.patience()));
     co_return Result<void>();
   }
 
-  Task<Result<void>> check_resumable(const BackupTopic& topic) {
-    WEIR_CO_TRY(const auto ends, co_await context_.admin.list_offsets(topic.name, {}, client::kLatest, context_.patience()));
-    for (size_t i = 0; i < ends.size() && i < topic.partitions.size(); ++i) {
-      const auto end = static_cast<uint64_t>(ends[i].offset.value());
-      if (end < topic.partitions[i].records) incomplete_.insert(topic.name);
-      if (end <= topic.partitions[i].records || topic.partitions[i].file.empty()) continue;
-      co_return fail(ErrorCode::kInvalidRequest, fmt::format("cannot resume: {}-{} ends at offset {} in the cluster and at {} in the backup\n"
-                                                             "use --overwrite to start over", topic.name, i, end, topic.partitions[i].records));
-    }
-    co_return Result<void>();
-  }
+  bool is_finished(const std::string& topic) const { return stages_.contains(topic) && stages_.at(topic) == RestoreStage::kFinished; }
 
   static Error with_nothing_changed(const Error& error) {
     if (error.code() == ErrorCode::kCancelled) return error;
@@ -198,7 +199,7 @@ class Restore {
     const bool exists = existing != existing_.end();
     if (exists && args_.resume) {
       // An earlier release may have begun the restore, with other options.
-      if (incomplete_.contains(topic.name)) co_return co_await set_options(topic.name, plan.restored, plan.loading);
+      if (stages_.at(topic.name) == RestoreStage::kRecords) co_return co_await set_options(topic.name, plan.restored, plan.loading);
       co_return Result<void>();
     }
     if (exists) WEIR_CO_CHECK(co_await context_.admin.delete_topic(topic.name, context_.patience()));
@@ -336,7 +337,7 @@ class Restore {
         error = Error(row.error_code, row.error_message.value_or(std::string(name_of(row.error_code))));
       } else if (row.base_offset.value() != base) {
         error = Error(ErrorCode::kInvalidRequest, fmt::format("a batch was appended at offset {} instead of {}; another producer is writing to the partition\n"
-                                                            "use --overwrite to start over", row.base_offset, base));
+                                                            "stop that producer first", row.base_offset, base));
       }
     }
     if (error && !flight->error) flight->error = std::move(error);
@@ -349,6 +350,7 @@ class Restore {
   }
 
   Task<Result<void>> set_options_at_the_end(const BackupTopic& topic) {
+    if (is_finished(topic.name)) co_return Result<void>();
     const TopicPlan& plan = plan_.topics.at(topic.name);
     co_return co_await set_options(topic.name, plan.loading, plan.restored);
   }
@@ -366,6 +368,11 @@ class Restore {
       client::CommittedOffsets offsets;
       for (const BackupPosition& one : group.positions) {
         offsets[{one.topic, PartitionIndex(one.partition)}] = {.offset = Offset(translated(one)), .metadata = one.metadata};
+      }
+      if (args_.resume) {
+        WEIR_CO_TRY(const client::CommittedOffsets current, co_await groups.offsets(group.name, context_.patience()));
+        std::erase_if(offsets, [&](const auto& one) { return is_finished(one.first.topic) && current.contains(one.first); });
+        if (offsets.empty()) continue;
       }
       const auto done = co_await groups.set_offsets(group.name, std::move(offsets), context_.patience());
       if (!done) co_return fail(done.error().within(fmt::format("offsets of group \"{}\"", group.name)));
@@ -417,7 +424,8 @@ class Restore {
   Manifest manifest_;
   SqlRestore sql_{context_, args_, manifest_};
   std::map<std::string, Uuid> existing_;  // topics of the backup that were there already
-  std::set<std::string> incomplete_;      // those of them that lack records, with --resume
+  std::map<std::string, RestoreStage> stages_;  // of those topics, with --resume
+  SchemaRestore schemas_{context_, args_};
   RestorePlan plan_;
   std::vector<Job> jobs_;
   size_t next_job_ = 0;

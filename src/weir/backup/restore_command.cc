@@ -21,7 +21,8 @@ usage: weir restore DIR [options]
   --no-sql                    omit the SQL objects and their state
   --no-pause                  start all SQL objects at once; use it only if the original cluster no longer runs
   --replicas N                replication factor (default: as in the backup, limited to the number of brokers)
-  --config KEY=VALUE          set an option of every restored topic, such as retention.ms=-1; repeatable
+  --config [TOPIC:]KEY=VALUE  set an option of one topic, or of all but internal ones, such as retention.ms=-1;
+                              repeatable
   --dry-run                   make all checks, and show what would be restored
   --resume                    resume an interrupted restore
   --overwrite                 delete existing topics with the same names first

@@ -7,6 +7,8 @@
 // on one another wherever a restore begins, and a batch is the same batch each time it is sent.
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "weir/client/produce.h"
@@ -32,6 +34,9 @@ class OffsetMap {
  private:
   std::vector<OffsetRun> runs_;
 };
+
+// By topic and partition.
+using OffsetMaps = std::map<std::pair<std::string, int32_t>, OffsetMap>;
 
 struct Rewritten {
   SharedBytes bytes;  // empty when no record is left

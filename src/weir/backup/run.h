@@ -34,7 +34,7 @@ struct RestoreArgs {
   bool resume = false;
   bool dry_run = false;
   std::optional<int16_t> replicas;
-  std::vector<std::string> configs;  // KEY=VALUE, for every topic
+  std::vector<std::string> configs;  // [TOPIC:]KEY=VALUE
 };
 
 // Writes `args.dir`. Errors: kAlreadyExists (the directory is not empty), and those of cluster and disk. After an error nothing

@@ -15,7 +15,6 @@
 #include "weir/base/is_among.h"
 #include "weir/engine/failover/topic_names.h"
 #include "weir/runtime/private_file.h"
-#include "weir/streams/sink/sink_transactions.h"
 
 namespace weir::backup {
 
@@ -91,15 +90,6 @@ bool is_topic_of_sql_group(const std::string& topic, const std::string& group) {
   if (group.empty() || !topic.starts_with(names.job_prefix()))
     return !group.empty() && (topic == names.catalog() || topic == names.status());
   return topic.find_first_not_of("0123456789", names.job_prefix().size()) == std::string::npos;
-}
-
-bool is_group_of_sink(std::string_view group) {
-  const size_t id_bytes = Uuid().text().size();
-  const size_t fixed_bytes = streams::sink_transactional_id("", Uuid()).size();
-  if (group.size() <= fixed_bytes) return false;
-  const auto writer = Uuid::parse(group.substr(group.size() - id_bytes));
-  const std::string_view sink = group.substr(fixed_bytes - id_bytes - 1, group.size() - fixed_bytes);
-  return writer && streams::sink_transactional_id(sink, *writer) == group;
 }
 
 Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* context, std::string group, std::string dir,

@@ -20,10 +20,6 @@ inline constexpr std::string_view kCheckpointTopicPrefix = "__weir_source.";
 // Whether the topic belongs to the processes of `weir sql run --group`. False if `group` is empty.
 bool is_topic_of_sql_group(const std::string& topic, const std::string& group);
 
-// Whether a transactional sink records its progress in this group. A restored sink has a new group, so the old one would stay
-// behind with a growing lag.
-bool is_group_of_sink(std::string_view group);
-
 // Call it after the ends of `manifest->topics` are set, and before their records are copied. Sets Manifest::sql unless there is
 // no object, and returns what the user must know. Errors: those of read_sql().
 runtime::Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* context, std::string group, std::string dir,

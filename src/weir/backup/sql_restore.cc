@@ -9,9 +9,9 @@
 #include "weir/backup/job_state.h"
 #include "weir/backup/sql_backup.h"
 #include "weir/backup/sql_reader.h"
+#include "weir/backup/statement_offsets.h"
 #include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
-#include "weir/base/text.h"
 #include "weir/engine/failover/topic_names.h"
 #include "weir/engine/job_layout.h"
 #include "weir/placement/describe_group.h"
@@ -136,11 +136,12 @@ Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
     if (!restored) co_return fail(restored.error().within(fmt::format("the state of SQL job {}", origin)));
   }
   for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
-    if (!has_renumbered_source_ || !ascii_lower(entry.sql).contains("_offset")) continue;
+    if (!has_renumbered_source_ || !mentions_offset_column(entry.sql)) continue;
     warn(fmt::format(
         "{} \"{}\" may use _offset; stored rows keep the offsets of the original topic, whose records were renumbered",
         entry.kind, entry.name));
   }
+  translate_skip_offsets(offsets_, plan_.catalog.objects);
   WEIR_CO_CHECK(co_await store_catalog());
   if (manifest_.sql->group.empty()) co_await wait_for_nodes();
   co_return Result<void>();

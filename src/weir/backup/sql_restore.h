@@ -21,9 +21,6 @@ namespace weir::backup {
 
 class JobState;
 
-// By topic and partition.
-using OffsetMaps = std::map<std::pair<std::string, int32_t>, OffsetMap>;
-
 class SqlRestore {
  public:
   // The arguments outlive the object.

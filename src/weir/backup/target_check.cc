@@ -56,18 +56,24 @@ class TargetCheck {
 
   Task<Result<RestorePlan>> run() {
     WEIR_CO_TRY(const auto requested, command::parse_options(input_.args.configs));
-    for (const auto& [name, value] : requested) requested_[name] = value;
+    for (const auto& [name, value] : requested) {
+      const std::string topic = name.substr(0, name.find(':'));
+      if (topic != name && std::ranges::count(input_.manifest.topics, topic, &BackupTopic::name) == 0)
+        co_return fail(ErrorCode::kInvalidArgument, fmt::format("--config names topic \"{}\", which is not restored", topic));
+    }
     WEIR_CO_CHECK(co_await check_topic_permissions());
     co_await read_brokers();
     if (input_.args.overwrite && !input_.existing.empty() && has_broker_option("delete.topic.enable", "false"))
       co_return fail(ErrorCode::kTopicDeletionDisabled, "cannot overwrite topics, because delete.topic.enable is false");
     for (const BackupTopic& topic : input_.manifest.topics) {
+      requested_ = requested_configs(topic, {requested.begin(), requested.end()});
       const Result<void> planned = co_await plan_topic(&topic);
       if (!planned && planned.error().code() == ErrorCode::kPermissionDenied) co_return fail(planned.error());
       if (!planned) co_return fail(planned.error().within(fmt::format("topic \"{}\"", topic.name)));
     }
     for (const BackupGroup& group : input_.manifest.groups) WEIR_CO_CHECK(co_await check_group(&group));
     WEIR_CO_CHECK(co_await check_disk_space());
+    input_.schemas.describe(input_.records, messages_);
     plan_.notes = messages_.notes.lines();
     plan_.warnings = messages_.warnings.lines();
     co_return std::move(plan_);
@@ -116,12 +122,13 @@ class TargetCheck {
   Task<Result<void>> check_topic_permissions() {
     WEIR_CO_TRY(const client::ConnectionPtr broker, co_await context_.cluster.any_broker(context_.patience()));
     const bool is_supported = broker->version_of(protocol::ApiKey::kMetadata).value_or(0) >= kMetadataOperationsVersion;
-    if (!is_supported || input_.manifest.topics.empty()) co_return Result<void>();
+    if (!is_supported) co_return Result<void>();
     protocol::MetadataRequest request;
     request.allow_auto_topic_creation = false;
     request.include_topic_authorized_operations = true;
     request.topics.emplace();
     for (const BackupTopic& topic : input_.manifest.topics) request.topics->emplace_back().name = topic.name;
+    if (input_.schemas.is_merged()) request.topics->emplace_back().name = registry::kSchemasTopic;
     std::set<std::string> with_offsets;
     for (const BackupGroup& group : input_.manifest.groups) {
       for (const BackupPosition& position : group.positions) with_offsets.insert(position.topic);
@@ -134,7 +141,8 @@ class TargetCheck {
         co_return require_operation(0, kDescribeOperation, "topic", name);
       WEIR_CO_CHECK(require_operation(allowed, kWriteOperation, "topic", name));
       WEIR_CO_CHECK(require_operation(allowed, kAlterConfigsOperation, "topic", name));
-      if (with_offsets.contains(name)) WEIR_CO_CHECK(require_operation(allowed, kReadOperation, "topic", name));
+      if (with_offsets.contains(name) || (input_.args.resume && input_.existing.contains(name)))
+        WEIR_CO_CHECK(require_operation(allowed, kReadOperation, "topic", name));
       if (input_.args.overwrite && input_.existing.contains(name))
         WEIR_CO_CHECK(require_operation(allowed, kDeleteOperation, "topic", name));
     }
@@ -284,7 +292,10 @@ class TargetCheck {
     const auto described = co_await admin.describe(group->name, context_.patience());
     if (!described && described.error().code() == ErrorCode::kGroupAuthorizationFailed)
       co_return require_operation(0, kReadOperation, "group", group->name);
-    if (!described && described.error().code() != ErrorCode::kGroupIdNotFound) co_return fail(described.error());
+    if (!described && described.error().code() != ErrorCode::kGroupIdNotFound) {
+      co_return fail(described.error().code(), fmt::format("cannot check group \"{}\": {}\nrun weir doctor, or {}", group->name,
+                                                           described.error().describe(), kHint));
+    }
     if (described && described->is_in_use()) {
       co_return fail(ErrorCode::kNonEmptyGroup,
                      fmt::format("cannot restore the offsets of group \"{}\", which has {}\nstop its consumers, or {}",
@@ -334,13 +345,13 @@ class TargetCheck {
 
   ClientContext& context_;
   RestoreInput input_;
-  TopicConfigs requested_;
   std::vector<client::Broker> live_brokers_;
   size_t broker_count_ = 0;
   std::vector<TopicConfigs> broker_options_;
   RestorePlan plan_;
   PlanMessages messages_;
   // Of the topic that is being planned.
+  TopicConfigs requested_;
   std::string probe_name_;
   int32_t partitions_ = 0;
   int16_t replicas_ = 0;

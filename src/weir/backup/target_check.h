@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/backup/run.h"
+#include "weir/backup/schema_restore.h"
 #include "weir/backup/topic_plan.h"
 
 namespace weir::backup {
@@ -23,6 +24,7 @@ struct RestoreInput {
   const Manifest& manifest;
   const std::map<std::string, RecordSummary>& records;  // by topic
   const std::map<std::string, Uuid>& existing;          // the topics of the backup that the cluster has
+  const SchemaRestore& schemas;
 };
 
 // Errors: kInvalidArgument for a malformed --config; kPermissionDenied; kNonEmptyGroup; the error with which the cluster would

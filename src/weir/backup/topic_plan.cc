@@ -8,6 +8,7 @@
 
 #include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
+#include "weir/base/weir_topics.h"
 
 namespace weir::backup {
 namespace {
@@ -88,7 +89,7 @@ void warn_about_defaults(const BackupTopic& topic, const TopicPlan& plan, const 
   constexpr std::string_view kCause = "the backup does not record the defaults of the original cluster";
   if (!plan.restored.contains("cleanup.policy") && has_policy(plan, defaults, "compact")) {
     warnings.add(topic.name, fmt::format("{}, so records are compacted under this cluster's default cleanup.policy\n"
-                                         "to keep them, restore with --config cleanup.policy=delete",
+                                         "to keep them, restore with --config TOPIC:cleanup.policy=delete",
                                          kCause));
   }
   if (!has_policy(plan, defaults, "delete")) return;
@@ -130,6 +131,22 @@ void apply_broker_options(const std::vector<TopicConfigs>& brokers, TargetDefaul
     }
   }
   for (auto& [name, values] : found) defaults[name] = std::move(values);
+}
+
+TopicConfigs requested_configs(const BackupTopic& topic, const TopicConfigs& all) {
+  TopicConfigs configs;
+  for (const auto& [name, value] : all) {
+    if (name.starts_with(topic.name + ":")) configs[name.substr(topic.name.size() + 1)] = value;
+    if (!name.contains(':') && !has_managed_replicas(topic.name)) configs.emplace(name, value);
+  }
+  // The retention of a topic that was only compacted had no effect, and must not gain one unless it is requested too.
+  const std::pair<std::string, std::string> compact("cleanup.policy", "compact");
+  const bool was_compacted =
+      is_among(topic.configs, compact) || is_among(topic.inherited_configs.value_or(SavedConfigs()), compact);
+  const auto policy = configs.find("cleanup.policy");
+  if (was_compacted && policy != configs.end() && policy->second.contains("delete"))
+    configs.insert({{"retention.ms", "-1"}, {"retention.bytes", "-1"}});
+  return configs;
 }
 
 TopicConfigs restored_configs(const BackupTopic& topic, const TargetDefaults& defaults, const TopicConfigs& requested,
@@ -204,7 +221,8 @@ void describe_plan(const BackupTopic& topic, const TopicPlan& plan, const Target
   }
   for (const auto& [name, value] : topic.inherited_configs.value_or(SavedConfigs())) {
     const auto own = plan.restored.find(name);
-    if (own != plan.restored.end() && own->second == normalized_config(name, value)) {
+    if (own != plan.restored.end() && own->second == normalized_config(name, value) &&
+        !is_target_default(defaults, name, value)) {
       messages.notes.add(topic.name,
                          fmt::format("{}={}, a default of the original cluster, is now a topic override", name, own->second));
     } else if (own == plan.restored.end() && is_among(kDurabilityOptions, name) && defaults.contains(name) &&
@@ -225,8 +243,8 @@ void describe_plan(const BackupTopic& topic, const TopicPlan& plan, const Target
   }
   if (records.without_key > 0 && has_policy(plan, defaults, "compact")) {
     messages.warnings.add(topic.name, fmt::format("compaction will delete {} without a key\n"
-                                                  "to prevent that, restore with --config cleanup.policy=delete",
-                                                  counted(records.without_key, "record")));
+                                                  "to prevent that, restore with --config {}:cleanup.policy=delete",
+                                                  counted(records.without_key, "record"), topic.name));
   }
 }
 

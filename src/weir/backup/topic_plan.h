@@ -22,6 +22,7 @@ struct RecordSummary {
   uint64_t batch_bytes_max = 0;          // an upper bound for the batches that a restore sends
   int64_t oldest_timestamp = INT64_MAX;  // INT64_MAX if no record has one
   uint64_t without_key = 0;
+  std::set<int32_t> schema_ids = {};  // the first ones that prefixes of keys and values name
 };
 
 struct TopicPlan {
@@ -48,6 +49,9 @@ struct PlanMessages {
 // Replaces the defaults that the options of the brokers determine. Each element has the options of one broker.
 void apply_broker_options(const std::vector<TopicConfigs>& brokers, TargetDefaults& defaults);
 
+// Selects the options of --config that apply to `topic`. The keys of `all` are KEY or TOPIC:KEY. Internal topics get only the
+// latter.
+TopicConfigs requested_configs(const BackupTopic& topic, const TopicConfigs& all);
 // Returns the topic's own overrides, the original's defaults that decide which records are kept or accepted if they differ in the
 // target, and `requested`, which takes precedence.
 TopicConfigs restored_configs(const BackupTopic& topic, const TargetDefaults& defaults, const TopicConfigs& requested,

@@ -9,6 +9,7 @@
 #include "weir/backup/sql_backup.h"
 #include "weir/base/text_file.h"
 #include "weir/record/record.h"
+#include "weir/schema/schema.h"
 
 namespace weir::backup {
 
@@ -28,6 +29,12 @@ Result<uint64_t> restored_batch_bytes(const record::BatchView& batch, size_t unp
   OffsetMap unused;
   WEIR_TRY(const Rewritten rewritten, rewrite_batch(batch, first, 0, {ProducerId(0), ProducerEpoch(0)}, codecs, unused));
   return rewritten.bytes.size();
+}
+
+void add_schema_id(const std::optional<ByteView>& data, RecordSummary& summary) {
+  constexpr size_t kSchemaIdsMax = 1000;  // other binary data can look like a prefix
+  if (!data || summary.schema_ids.size() == kSchemaIdsMax) return;
+  if (const auto prefix = schema::read_prefix(as_text(*data))) summary.schema_ids.insert(prefix->id);
 }
 
 // What is wrong with the file of a partition; nothing when it is whole.
@@ -57,6 +64,8 @@ Task<std::string> look_at_partition(runtime::Disk& disk, std::string dir, Backup
       if ((*one)->offset.value() < next) co_return fmt::format("offset {} is out of order after offset {}", (*one)->offset, next - 1);
       next = (*one)->offset.value() + 1;
       ++count;
+      add_schema_id((*one)->key, *summary);
+      add_schema_id((*one)->value, *summary);
       if (!(*one)->key) ++summary->without_key;
       if ((*one)->timestamp >= 0) summary->oldest_timestamp = std::min<int64_t>(summary->oldest_timestamp, (*one)->timestamp);
     }
@@ -77,6 +86,12 @@ Task<Result<Manifest>> read_manifest(runtime::Disk& disk, std::string dir) {
     const auto unfinished = co_await disk.stat(fmt::format("{}/{}", dir, kUnfinishedName));
     co_return fail(ErrorCode::kNotFound, unfinished ? fmt::format("the backup in {} is incomplete\nrun it again: weir backup --to {}", dir, dir)
                                                     : fmt::format("{} is not a backup: backup.json does not exist", dir));
+  }
+  const auto checksum = co_await runtime::read_file(disk, fmt::format("{}/{}", dir, kChecksumName), kManifestBytesMax);
+  if (!checksum && checksum.error().code() != ErrorCode::kNotFound) co_return fail(checksum.error());
+  if (checksum && is_damaged_manifest(as_text(*text), as_text(*checksum))) {
+    co_return fail(ErrorCode::kCorruptMessage,
+                   fmt::format("{0}/{1} is corrupt: its checksum does not match\nif you have edited it, delete {0}/{2}", dir, kManifestName, kChecksumName));
   }
   WEIR_CO_TRY(const std::string manifest, text_of_file(std::string(as_text(*text))));
   co_return parse_manifest(manifest);

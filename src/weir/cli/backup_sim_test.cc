@@ -1,6 +1,7 @@
 // weir backup and weir restore against a whole node, in the simulator.
 #include <gtest/gtest.h>
 
+#include "weir/backup/existing_topics.h"
 #include "weir/backup/run.h"
 #include "weir/backup/verify.h"
 #include "weir/client/consumer.h"
@@ -121,7 +122,9 @@ struct BackupWorld {
   bool begin() {
     if (!node::start_node(world, broker, node::simulated_node(), run)) return false;
     machine.spawn(&tell_story, machine.environment(), &story);
-    return world.run_until_true([&] { return story.is_backed_up || story.is_over; }, 10min);
+    if (!world.run_until_true([&] { return story.is_backed_up || story.is_over; }, 10min)) return false;
+    world.run_for(backup::kProducerWatchTime);
+    return true;
   }
   void end() {
     world.run_until_true([&] { return story.is_over; }, 30min);

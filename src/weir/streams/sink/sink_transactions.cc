@@ -2,28 +2,19 @@
 
 #include <algorithm>
 
-#include <fmt/core.h>
-
+#include "weir/base/sink_id.h"
 #include "weir/client/admin_transactions.h"
 
 namespace weir::streams {
 namespace {
 
-constexpr std::string_view kSinkTransactionPrefix = "weir-";
 constexpr Duration kSinkAbortTimeMax = 10s;
-
-bool is_sink_transactional_id(std::string_view id) {
-  const size_t suffix = 1 + Uuid().text().size();
-  if (!id.starts_with(kSinkTransactionPrefix) || id.size() <= kSinkTransactionPrefix.size() + suffix) return false;
-  id.remove_prefix(id.size() - suffix);
-  return id.starts_with('-') && Uuid::parse(id.substr(1)).has_value();
-}
 
 runtime::Task<Result<void>> fence_sink_writers(client::Cluster* cluster, std::string topic, client::Patience patience) {
   client::TransactionAdmin admin(*cluster);
   WEIR_CO_TRY(const std::vector<client::ListedTransaction> listed, co_await admin.list(std::nullopt, patience));
   for (const client::ListedTransaction& one : listed) {
-    if (!client::is_open_state(one.state) || !is_sink_transactional_id(one.id)) continue;
+    if (!client::is_open_state(one.state) || !is_sink_id(one.id)) continue;
     WEIR_CO_TRY(const client::TransactionDescription open, co_await admin.describe(one.id, patience));
     if (std::ranges::count(open.partitions, topic, &client::PartitionKey::topic) > 0)
       WEIR_CO_CHECK(co_await admin.fence(open, patience));
@@ -32,10 +23,6 @@ runtime::Task<Result<void>> fence_sink_writers(client::Cluster* cluster, std::st
 }
 
 }  // namespace
-
-std::string sink_transactional_id(std::string_view sink, Uuid writer) {
-  return fmt::format("{}{}-{}", kSinkTransactionPrefix, sink, writer.text());
-}
 
 runtime::Task<void> abort_sink_transactions(client::Cluster* cluster, std::string topic, runtime::StopToken stop) {
   runtime::Environment& env = cluster->environment();

@@ -5,10 +5,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/sink_id.h"
 #include "weir/client/admin.h"
 #include "weir/streams/job/durable_epoch.h"
 #include "weir/streams/job/job.h"
-#include "weir/streams/sink/sink_transactions.h"
 
 namespace weir::streams {
 
@@ -45,7 +45,7 @@ Task<void> TxnSinkWriter::run(runtime::StopToken stop) {
   while (!stop.stop_requested()) {
     Result<void> ended = co_await open(stop);
     if (ended) {
-      const std::string id = sink_transactional_id(sink_.name(), outbox_.writer()->id);
+      const std::string id = sink_id(sink_.name(), outbox_.writer()->id);
       client::Transaction transaction(cluster_, {.id = id, .timeout = kTimeout, .producer = {}});
       ended = co_await write_all(&transaction, stop);
       const Patience patience{Deadline::at(env_.executor.now() + kLastAbortTimeMax), {}};
