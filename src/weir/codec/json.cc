@@ -132,12 +132,13 @@ std::string json_string(std::string_view text) {
       case '\t': out += "\\t"; break;
       default:
         if (static_cast<unsigned char>(c) < 0x20)
-          out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+          out.append(c < 0x10 ? "\\u000" : "\\u001").push_back("0123456789abcdef"[c & 0xf]);
         else
           out += c;
     }
   }
-  return out + "\"";
+  out += '"';
+  return out;
 }
 
 std::string json_text_of(const JsonValue& value) {

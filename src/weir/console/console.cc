@@ -5,15 +5,15 @@
 namespace weir::console {
 
 Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeSampler& sampler,
-                 ConsoleUser user)
+                 RecordBudget& record_budget, ConsoleUser user)
     : sampler_(sampler),
       user_(std::move(user)),
       lists_(engine, cluster, sampler.history(), user_),
       sql_(sql),
       alert_routes_(engine),
-      firing_routes_(engine, cluster),
+      firing_routes_(engine, cluster, record_budget),
       job_routes_(engine),
-      topic_routes_(cluster),
+      topic_routes_(cluster, record_budget),
       dashboard_routes_(engine),
       cluster_routes_(cluster, engine),
       live_(env, engine, lists_, user_),

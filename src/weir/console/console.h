@@ -1,6 +1,6 @@
 // The HTTP API behind the web console: routes for views, alerts, topics and the node (docs/http.md).
 //
-//   console = std::make_unique<Console>(environment, cluster, engine, sql, sampler, user);
+//   console = std::make_unique<Console>(environment, cluster, engine, sql, sampler, record_budget, user);
 //   console->add_routes(router);
 //   ...                                     // server.request_stop(), and its serve() returns
 //   co_await console->close();
@@ -27,7 +27,7 @@ namespace weir::console {
 class Console {
  public:
   Console(runtime::Environment& env, client::Cluster& cluster, EngineReader& engine, SqlRoutes& sql, NodeSampler& sampler,
-          ConsoleUser user);
+          RecordBudget& record_budget, ConsoleUser user);
 
   void add_routes(http::Router& router);
   Task<void> close();

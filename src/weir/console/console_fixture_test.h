@@ -133,7 +133,8 @@ struct ConsoleTest : testing::Test {
   FakeAccessControl access_control;
   NodeSampler sampler{environment, node_info};
   LocalSqlRoutes sql_routes{environment, engine};
-  Console console{environment, cluster, engine, sql_routes, sampler, {access_control, {}}};
+  RecordBudget record_budget;
+  Console console{environment, cluster, engine, sql_routes, sampler, record_budget, {access_control, {}}};
   http::Router router{http::CsrfGuard({"server"}), &plain};
   SingleUserHandler user_handler{router};
   FakeProvider provider;

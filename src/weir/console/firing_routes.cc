@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <tuple>
 
 #include <fmt/format.h>
@@ -16,11 +17,13 @@
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/json_scan.h"
+#include "weir/runtime/task_group.h"
 
 namespace weir::console {
 namespace {
 
 constexpr Duration kRecordsTimeout = 3s;
+constexpr size_t kFiringValuesBytesMax = 64 << 20;  // as JSON; each record has an equal share
 
 void add_firing(std::string& out, const alert::Firing& firing) {
   const engine::ViewRows rows = rows_of_firings({&firing, 1});
@@ -61,10 +64,70 @@ class FiringList final : public JsonList {
   size_t next_ = 0;
 };
 
+struct FiringRecord {
+  std::string topic;
+  alert::Evidence evidence;
+  std::string value = "null";  // JSON
+  std::string error = {};      // if a limit on size or time omits the value
+};
+
 // Valid JSON is embedded as is; anything else becomes a string.
-std::string json_of_value(const std::optional<std::string>& value) {
-  if (!value) return "null";
-  return intake::check_json(*value) ? *value : codec::json_string(http::sanitize_utf8(*value));
+Result<std::string> json_of_value(const VisitedRecord& visited, size_t bytes_max) {
+  if (visited.error != nullptr) return fail(*visited.error);
+  if (!visited.record.value) return "null";
+  const std::optional<registry::DecodedData> decoded = visited.decode(visited.record.value);
+  const std::string_view text = decoded && decoded->json ? std::string_view(*decoded->json) : as_text(*visited.record.value);
+  if (text.size() <= bytes_max && intake::check_json(text)) return std::string(text);
+  if (text.size() <= bytes_max && escaped_json_bytes(text) <= bytes_max) return codec::json_string(http::sanitize_utf8(text));
+  return fail(record_limit_error("the JSON form of the value", bytes_max));
+}
+
+// Reads records of one partition.
+Task<void> read_firing_values(RecordSource source, std::vector<FiringRecord*> records, size_t bytes_max) {
+  RecordReader reader(source, records.front()->topic, kRecordsTimeout, kRecordsTimeout / 2);
+  for (FiringRecord* record : records) {
+    const RecordSelection selection{record->evidence.partition, {record->evidence.offset, record->evidence.offset.next()}};
+    const auto convert = [&](const VisitedRecord& visited) -> Result<void> {
+      WEIR_TRY(record->value, json_of_value(visited, bytes_max));
+      return {};
+    };
+    const Result<void> read = co_await reader.read(selection, convert);
+    if (read) continue;
+    if (read.error().code() == ErrorCode::kOutputTooLarge) record->error = read.error().message();
+    if (read.error().code() == ErrorCode::kDeadlineExceeded) record->error = "timed out; use weir consume";
+  }
+}
+
+// Oldest first. Partitions are read concurrently, so that an unavailable one does not hide the others.
+Task<std::vector<FiringRecord>> read_firing_records(RecordSource source, const alert::Firing* firing) {
+  std::vector<FiringRecord> records;
+  for (const alert::Evidence& evidence : firing->evidence) {
+    if (evidence.topic < firing->topics.size()) records.push_back({firing->topics[evidence.topic], evidence});
+  }
+  std::ranges::sort(records, {}, [](const FiringRecord& one) {
+    return std::tuple(one.evidence.time, one.evidence.partition, one.evidence.offset);
+  });
+  std::map<std::pair<size_t, PartitionIndex>, std::vector<FiringRecord*>> partitions;
+  for (FiringRecord& record : records) {
+    if (!record.topic.empty()) partitions[{record.evidence.topic, record.evidence.partition}].push_back(&record);
+  }
+  runtime::TaskGroup reads(source.cluster.environment().executor);
+  for (const auto& [partition, some] : partitions)
+    reads.spawn(&read_firing_values, source, some, kFiringValuesBytesMax / records.size());
+  (void)co_await reads.join();
+  co_return records;
+}
+
+std::string firing_details(const alert::Firing& firing, const std::vector<FiringRecord>& records) {
+  codec::JsonWriter json;
+  json.begin_object().key("records").begin_array();
+  for (const auto& [topic, evidence, value, error] : records) {
+    json.begin_object().field("topic", topic).field("partition", evidence.partition);
+    json.field("offset", evidence.offset).field("time", evidence.time / 1000).key("value").raw(value);
+    if (!error.empty()) json.field("error", error);
+    json.end_object();
+  }
+  return json.end_array().key("messages").raw(messages_of(firing, true)).end_object().take();
 }
 
 }  // namespace
@@ -104,38 +167,17 @@ Task<http::Response> FiringRoutes::get(http::Request request) {
   }
   const auto firing = co_await engine_.firing(id);
   if (!firing) co_return http::json_error(firing.error());
-  const std::string records = co_await records_of(*firing);
+  registry::SchemaReader schemas(cluster_);
+  const RecordSource source{cluster_, schemas, budget_};
+  const std::vector<FiringRecord> records = co_await read_firing_records(source, &*firing);
   std::string json;
   add_firing(json, *firing);
-  codec::JsonWriter details;
-  details.begin_object().key("records").raw(records).key("messages").raw(messages_of(*firing, true)).end_object();
-  append_fields(json, details.take());
-  co_return http::json_response(std::move(json));
-}
-
-// Oldest first.
-Task<std::string> FiringRoutes::records_of(alert::Firing firing) {
-  std::ranges::sort(firing.evidence, {},
-                    [](const alert::Evidence& one) { return std::tuple(one.time, one.partition, one.offset); });
-  std::vector<std::map<RecordPosition, std::optional<std::string>>> values(firing.topics.size());
-  for (size_t topic = 0; topic < firing.topics.size(); ++topic) {
-    std::vector<RecordPosition> places;
-    for (const alert::Evidence& evidence : firing.evidence) {
-      if (evidence.topic == topic) places.emplace_back(evidence.partition, evidence.offset);
-    }
-    if (firing.topics[topic].empty() || places.empty()) continue;
-    values[topic] = co_await read_records(cluster_, firing.topics[topic], places, kRecordsTimeout);
-  }
-  codec::JsonWriter json;
-  json.begin_array();
-  for (const alert::Evidence& evidence : firing.evidence) {
-    if (evidence.topic >= values.size()) continue;
-    const auto value = values[evidence.topic].find({evidence.partition, evidence.offset});
-    json.begin_object().field("topic", firing.topics[evidence.topic]).field("partition", evidence.partition);
-    json.field("offset", evidence.offset).field("time", evidence.time / 1000);
-    json.key("value").raw(value == values[evidence.topic].end() ? "null" : json_of_value(value->second)).end_object();
-  }
-  co_return json.end_array().take();
+  const auto add_details = [&] {
+    append_fields(json, firing_details(*firing, records));
+    return Result<void>();
+  };
+  const Result<void> added = co_await budget_.offload(cluster_.environment(), add_details);
+  co_return added ? budget_.respond(std::move(json)) : http::json_error(added.error());
 }
 
 }  // namespace weir::console

@@ -1,10 +1,11 @@
 // GET /api/firings and /api/firings/ID: docs/http.md, "Firings".
 //
-// Owner: Console. Both references must outlive it.
+// Owner: Console. The references must outlive it.
 #pragma once
 
 #include "weir/client/cluster.h"
 #include "weir/console/engine_reader.h"
+#include "weir/console/record_budget.h"
 #include "weir/http/router.h"
 
 namespace weir::console {
@@ -14,16 +15,17 @@ class FiringRoutes {
   static constexpr size_t kFiringsDefault = 100;
   static constexpr size_t kFiringsMax = 1'000'000;
 
-  FiringRoutes(EngineReader& engine, client::Cluster& cluster) : engine_(engine), cluster_(cluster) {}
+  FiringRoutes(EngineReader& engine, client::Cluster& cluster, RecordBudget& budget)
+      : engine_(engine), cluster_(cluster), budget_(budget) {}
   void add_routes(http::Router& router);
 
  private:
   Task<http::Response> list(http::Request request);
   Task<http::Response> get(http::Request request);
-  Task<std::string> records_of(alert::Firing firing);
 
   EngineReader& engine_;
   client::Cluster& cluster_;
+  RecordBudget& budget_;
 };
 
 }  // namespace weir::console

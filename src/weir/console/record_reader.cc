@@ -1,65 +1,170 @@
 #include "weir/console/record_reader.h"
 
-#include <set>
+#include <algorithm>
+#include <deque>
+#include <utility>
 
-#include "weir/client/consumer.h"
-#include "weir/registry/record_schemas.h"
+#include <fmt/format.h>
+
+#include "weir/client/admin.h"
+#include "weir/client/fetch_session.h"
+#include "weir/client/reaction.h"
+#include "weir/record/batches.h"
 
 namespace weir::console {
 namespace {
 
-// A record within this many offsets arrives with the next fetch anyway, so no seek is needed.
-constexpr int64_t kSeekThreshold = 200;
+constexpr int32_t kRecordFetchBytes = 256 << 10;  // the first batch is returned whatever its size
+constexpr size_t kInlineBytesMax = 64 << 10;      // of a batch or record that is processed on the event loop
 
-client::ConsumerOptions record_reader_options() {
-  client::ConsumerOptions options;
-  options.wait_max = 100ms;
-  options.partition_bytes_max = 16 << 10;  // the first batch is returned whatever its size
-  options.prefetch_bytes = 1;
-  options.reset = client::Start::Kind::kBeginning;  // if retention deleted a record, continue with the next
-  return options;
+size_t stored_bytes_of(const record::Record& record) {
+  return record.key.value_or(ByteView()).size() + record.value.value_or(ByteView()).size() + record.headers.bytes().size();
 }
 
-client::Start at_offset(Offset offset) { return {.kind = client::Start::Kind::kOffset, .value = offset.value()}; }
+// Errors: kOutputTooLarge if the batch has more than `bytes_max` without compression.
+Result<std::vector<record::Record>> select_records(const record::BatchView& batch, const RecordSelection& selection,
+                                                   size_t bytes_max, Bytes& scratch) {
+  if (batch.body().size() > bytes_max) return fail(ErrorCode::kOutputTooLarge);
+  if (!batch.crc_matches())
+    return fail(ErrorCode::kCorruptMessage, fmt::format("checksum mismatch in the batch at offset {}", batch.base_offset()));
+  codec::Codecs codecs;
+  WEIR_TRY(record::Records records, record::Records::open(batch, codecs, bytes_max, scratch));
+  std::deque<record::Record> selected;
+  while (selection.takes_last || selected.size() < selection.count) {
+    WEIR_TRY(const std::optional<record::Record> one, records.next());
+    if (!one || one->offset >= selection.range.end) break;
+    if (one->offset >= selection.range.begin) selected.push_back(*one);
+    if (selected.size() > selection.count) selected.pop_front();
+  }
+  return std::vector<record::Record>(selected.begin(), selected.end());
+}
+
+// Empty records with the offsets of a batch that is not read.
+std::vector<record::Record> select_placeholders(const record::BatchView& batch, const RecordSelection& selection) {
+  const int64_t begin = std::max(batch.base_offset(), selection.range.begin).value();
+  const int64_t end = std::min(batch.last_offset().next(), selection.range.end).value();
+  const int64_t count = std::min(end - begin, static_cast<int64_t>(selection.count));
+  std::vector<record::Record> records;
+  for (int64_t i = 0; i < count; ++i) {
+    records.emplace_back().offset = Offset((selection.takes_last ? end - count : begin) + i);
+    records.back().timestamp = batch.max_timestamp();
+  }
+  return records;
+}
+
+protocol::FetchRequest record_fetch_request(const std::string& topic, const RecordSelection& selection) {
+  protocol::FetchRequest request;
+  request.topics.emplace_back().topic = topic;
+  auto& partition = request.topics.back().partitions.emplace_back();
+  partition.partition = selection.partition;
+  partition.fetch_offset = selection.range.begin;
+  partition.partition_max_bytes = kRecordFetchBytes;
+  return request;
+}
 
 }  // namespace
 
-runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
-                                                                                 std::vector<RecordPosition> positions,
-                                                                                 Duration timeout) {
-  std::map<RecordPosition, std::optional<std::string>> found;
-  std::map<PartitionIndex, std::set<Offset>> wanted;
-  for (const auto& [partition, offset] : positions) wanted[partition].insert(offset);
+std::optional<registry::DecodedData> VisitedRecord::decode(std::optional<ByteView> data) const {
+  if (!data || data->size() <= kRecordDecodedBytesMax) return schemas.decode(data);
+  const std::optional<schema::Prefix> prefix = schema::read_prefix(as_text(*data));
+  if (!prefix) return std::nullopt;
+  return registry::DecodedData{prefix->id, fail(record_limit_error("the data to decode", kRecordDecodedBytesMax))};
+}
 
-  const client::Patience patience{Deadline::at(cluster.environment().executor.now() + timeout), {}};
-  registry::SchemaReader schema_reader(cluster);
-  client::Consumer consumer(cluster, record_reader_options());
-  for (const auto& [partition, offsets] : wanted) consumer.assign(topic, partition, at_offset(*offsets.begin()));
-  while (!wanted.empty()) {
-    const Result<std::optional<client::ConsumedBatch>> batch = co_await consumer.poll(patience);
-    if (batch && !*batch) break;  // timed out
-    if (!batch && batch.error().code() == ErrorCode::kCancelled) break;
-    if (!batch) continue;  // one partition failed and is paused; the others continue
-    const auto offsets = wanted.find((*batch)->partition);
-    if (offsets == wanted.end() || (*batch)->records.empty()) continue;
-    const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&schema_reader, (*batch)->records, patience);
-    for (const record::Record& record : (*batch)->records) {
-      if (!offsets->second.contains(record.offset)) continue;
-      auto value = record.value ? std::optional(std::string(as_text(*record.value))) : std::nullopt;
-      if (const auto decoded = schemas.decode(record.value); decoded && decoded->json) value = *decoded->json;
-      found.emplace(RecordPosition{(*batch)->partition, record.offset}, value);
-    }
-    const Offset last = (*batch)->records.back().offset;
-    offsets->second.erase(offsets->second.begin(), offsets->second.upper_bound(last));
-    if (offsets->second.empty()) {
-      consumer.unassign(topic, offsets->first);
-      wanted.erase(offsets);
-    } else if (offsets->second.begin()->value() > last.value() + kSeekThreshold) {
-      consumer.assign(topic, offsets->first, at_offset(*offsets->second.begin()));
+RecordReader::RecordReader(RecordSource source, std::string topic, Duration timeout, Duration schema_timeout)
+    : source_(source),
+      environment_(source.cluster.environment()),
+      topic_(std::move(topic)),
+      patience_{Deadline::at(environment_.executor.now() + timeout), {}},
+      schema_patience_{Deadline::at(environment_.executor.now() + schema_timeout), {}},
+      lane_(source.cluster.own_lane()) {}
+
+Result<void> RecordReader::check_deadline() const {
+  if (environment_.executor.now() >= patience_.deadline.when) return fail(ErrorCode::kDeadlineExceeded);
+  return {};
+}
+
+runtime::Task<Result<void>> RecordReader::read(RecordSelection selection, Visitor visit) {
+  for (int failures = 0; selection.range.begin < selection.range.end && selection.count > 0;) {
+    const Result<void> fetched = co_await fetch(selection, visit);
+    if (fetched) continue;
+    const ErrorCode code = fetched.error().code();
+    const bool is_final = code == ErrorCode::kCorruptMessage || code == ErrorCode::kUnknownTopicOrPartition;
+    if (is_final || client::reaction_to(code) == client::Reaction::kFail) co_return fetched;
+    source_.cluster.forget(topic_);
+    const Error timeout(code, fmt::format("timed out reading partition {} of topic \"{}\"; try again later, or use weir consume",
+                                          selection.partition, topic_));
+    WEIR_CO_CHECK(co_await source_.cluster.back_off(failures++, timeout, patience_));
+  }
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Visitor& visit) {
+  WEIR_CO_CHECK(check_deadline());
+  WEIR_CO_TRY(const client::TopicPtr topic, co_await source_.cluster.topic(topic_, patience_));
+  const client::Partition* const partition = topic->partition(left.partition);
+  if (partition == nullptr || partition->leader == kNoBroker) co_return fail(ErrorCode::kLeaderNotAvailable);
+  WEIR_CO_TRY(const auto connection, co_await source_.cluster.broker(partition->leader, lane_, patience_));
+  WEIR_CO_CHECK(co_await source_.budget.batches().acquire(environment_.executor, 1, patience_.deadline));
+  const runtime::HeldPermit held(source_.budget.batches());
+  WEIR_CO_TRY(protocol::FetchResponse response, co_await connection->call(record_fetch_request(topic_, left), patience_,
+                                                                          client::FetchSession::kTopicIdVersion - 1));
+  if (response.error_code != ErrorCode::kNone) co_return fail(response.error_code);
+  // The response to a throttled client is empty.
+  if (response.responses.empty() || response.responses.front().partitions.empty()) co_return fail(ErrorCode::kRequestTimedOut);
+  auto& data = response.responses.front().partitions.front();
+  const Offset from = left.range.begin;
+  if (data.error_code == ErrorCode::kOffsetOutOfRange) {  // skips what retention has deleted
+    client::Admin admin(source_.cluster);
+    const std::vector<PartitionIndex> partitions(1, left.partition);
+    WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic_, partitions, client::kEarliest, patience_));
+    left.range.begin = !starts.empty() && starts.front().offset > from ? starts.front().offset : left.range.end;
+    co_return Result<void>();
+  }
+  if (data.error_code != ErrorCode::kNone) co_return fail(data.error_code);
+  const SharedBytes bytes = data.records.joined();
+  for (record::Batches batches(bytes.view()); left.range.begin < left.range.end && left.count > 0;) {
+    WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, batches.next());
+    if (!batch) break;
+    if (batch->v2() == nullptr)
+      co_return fail(ErrorCode::kUnsupportedForMessageFormat, "message formats older than Kafka 0.11 are not supported");
+    if (!batch->v2()->is_control()) WEIR_CO_CHECK(co_await read_batch(*batch->v2(), left, visit));
+    left.range.begin = std::max(left.range.begin, batch->next_offset());
+  }
+  if (data.high_watermark == from) left.range.begin = left.range.end;
+  if (left.range.begin == from) co_return fail(ErrorCode::kRequestTimedOut);
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> RecordReader::read_batch(record::BatchView batch, RecordSelection& left, const Visitor& visit) {
+  co_await runtime::yield(environment_.executor);
+  WEIR_CO_CHECK(check_deadline());
+  Bytes scratch;
+  Result<std::vector<record::Record>> records = select_records(batch, left, kInlineBytesMax, scratch);
+  const auto is_too_large = [&] { return !records && records.error().code() == ErrorCode::kOutputTooLarge; };
+  const auto select = [&] {
+    records = select_records(batch, left, kRecordBatchBytesMax, scratch);
+    return Result<void>();
+  };
+  if (is_too_large()) WEIR_CO_CHECK(co_await source_.budget.offload(environment_, select));
+  std::optional<Error> error;
+  if (is_too_large()) {
+    error = record_limit_error("the uncompressed size of the record's batch", kRecordBatchBytesMax);
+    records = select_placeholders(batch, left);
+  }
+  if (!records) co_return fail(records.error());
+  const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&source_.schemas, *records, schema_patience_);
+  for (const record::Record& record : *records) {
+    WEIR_CO_CHECK(check_deadline());
+    const auto run = [&] { return visit({record, schemas, error ? &*error : nullptr}); };
+    if (schemas.empty() && stored_bytes_of(record) <= kInlineBytesMax) {
+      WEIR_CO_CHECK(run());
+    } else {  // with a schema, even a small record can expand
+      WEIR_CO_CHECK(co_await source_.budget.offload(environment_, run));
     }
   }
-  co_await consumer.close();
-  co_return found;
+  if (!left.takes_last) left.count -= records->size();
+  co_return Result<void>();
 }
 
 }  // namespace weir::console

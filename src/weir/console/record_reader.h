@@ -1,22 +1,87 @@
-// Reads individual records by offset, such as those that caused a firing.
+// Reads the records of a topic for HTTP, within the node's RecordBudget. client::Consumer is not suitable, because it
+// decompresses on the event loop, which also serves Kafka clients.
+//
+// Owner: one request. The constructor arguments must outlive it. Calls must not overlap.
+//
+// Errors: those of the cluster; kDeadlineExceeded.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "weir/client/cluster.h"
+#include "weir/console/record_budget.h"
+#include "weir/registry/record_schemas.h"
 
 namespace weir::console {
 
-using RecordPosition = std::pair<PartitionIndex, Offset>;
+// The offsets from `begin` up to, but excluding, `end`.
+struct OffsetRange {
+  Offset begin;
+  Offset end;
+};
 
-// Returns the values of the records that still exist and arrive within the time limit. A value with a schema registry's
-// prefix is JSON if it can be decoded. `cluster` must outlive the call.
-runtime::Task<std::map<RecordPosition, std::optional<std::string>>> read_records(client::Cluster& cluster, std::string topic,
-                                                                                 std::vector<RecordPosition> positions,
-                                                                                 Duration timeout);
+struct RecordSource {
+  client::Cluster& cluster;
+  registry::SchemaReader& schemas;
+  RecordBudget& budget;
+};
+
+// Valid only while it is visited.
+struct VisitedRecord {
+  const record::Record& record;
+  const registry::RecordSchemas& schemas;
+  const Error* error;  // if set, the batch is too large, and `record` has only an offset and the timestamp of the batch
+
+  // RecordSchemas::decode, up to kRecordDecodedBytesMax.
+  std::optional<registry::DecodedData> decode(std::optional<ByteView> data) const;
+};
+
+struct RecordSelection {
+  PartitionIndex partition;
+  OffsetRange range;
+  size_t count = 1;  // records other than the first or last `count` of the range may be skipped
+  bool takes_last = false;
+};
+
+class RecordReader {
+ public:
+  // May be called on another thread. An error ends the read.
+  class Visitor {
+   public:
+    // Borrows `fn`.
+    template <typename Fn>
+    Visitor(const Fn& fn)
+        : fn_(&fn),
+          call_([](const void* erased, const VisitedRecord& record) { return (*static_cast<const Fn*>(erased))(record); }) {}
+    Result<void> operator()(const VisitedRecord& record) const { return call_(fn_, record); }
+
+   private:
+    const void* fn_;
+    Result<void> (*call_)(const void*, const VisitedRecord&);
+  };
+
+  // `timeout` applies to all reads together. Schemas are awaited only for `schema_timeout`.
+  RecordReader(RecordSource source, std::string topic, Duration timeout, Duration schema_timeout);
+  RecordReader(const RecordReader&) = delete;
+  RecordReader& operator=(const RecordReader&) = delete;
+  ~RecordReader() { source_.cluster.give_back(lane_); }
+
+  // Visits the records that still exist, in the order of their offsets.
+  runtime::Task<Result<void>> read(RecordSelection selection, Visitor visit);
+
+ private:
+  // These remove what they have read from `left`.
+  runtime::Task<Result<void>> fetch(RecordSelection& left, const Visitor& visit);
+  runtime::Task<Result<void>> read_batch(record::BatchView batch, RecordSelection& left, const Visitor& visit);
+  Result<void> check_deadline() const;
+
+  RecordSource source_;
+  runtime::Environment& environment_;
+  std::string topic_;
+  client::Patience patience_;
+  client::Patience schema_patience_;
+  rpc::Lane lane_;
+};
 
 }  // namespace weir::console

@@ -8,7 +8,7 @@ UserContext::UserContext(const SharedServices& services, auth::Caller caller)
     : backends_(services.backends.backends_for(caller)),
       cluster_(services.environment, backends_.client),
       node_pages_(services.plain, {services.access_control, caller}),
-      console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.sampler,
+      console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.sampler, *services.record_budget,
                {services.access_control, caller}),
       intake_(cluster_),
       router_(http::CsrfGuard(services.names), &node_pages_),

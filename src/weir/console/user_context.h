@@ -50,6 +50,7 @@ struct SharedServices {
   NodeSampler& sampler;
   http::Handler& plain;  // the node's status pages
   HostNames names;
+  std::shared_ptr<RecordBudget> record_budget = std::make_shared<RecordBudget>();
 };
 
 class UserContext final : public http::Handler {

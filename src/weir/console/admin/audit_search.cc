@@ -47,8 +47,9 @@ struct AuditEntryFilter {
 
 // An invalid record is listed whatever the filter is, because it may be the result of tampering.
 bool add_audit_entry(codec::JsonWriter& json, const RecordPreview& stored, const AuditEntryFilter& filter) {
-  if (!stored.value.text) return false;  // the writer also stores records without a value
-  const Result<codec::JsonValue> record = codec::parse_json(*stored.value.text);
+  if (!stored.value.text && stored.error.empty()) return false;  // the writer also stores records without a value
+  const Result<codec::JsonValue> record =
+      stored.error.empty() ? codec::parse_json(*stored.value.text) : fail(ErrorCode::kOutputTooLarge, stored.error);
   if (record && !filter.matches(*record)) return false;
   json.begin_object().field("offset", std::to_string(stored.offset.value()));
   if (record) {
@@ -91,13 +92,14 @@ ManagementResult get_audit_entries(const ManagementCall* call) {
   if (before >= 0) unread.end = std::min(unread.end, Offset(before));
 
   registry::SchemaReader schemas(call->cluster);
+  RecordBudget budget;  // its own, so that readers of other topics cannot delay the audit log
+  const RecordSource source{call->cluster, schemas, budget};
   codec::JsonWriter json;
   json.begin_object().field("enabled", true).key("entries").begin_array();
   for (int step = 0; step < kAuditScanStepsMax && remaining > 0 && unread.begin < unread.end; ++step) {
     OffsetRanges ranges;
     ranges[partition] = unread;
-    WEIR_CO_TRY(const ScannedRecords scanned,
-                co_await scan_backward(&call->cluster, &schemas, topic, std::move(ranges), kAuditScanStep, SIZE_MAX));
+    WEIR_CO_TRY(const ScannedRecords scanned, co_await scan_backward(source, topic, std::move(ranges), kAuditScanStep, SIZE_MAX));
     unread.end = scanned.next.at(partition);
     for (const RecordPreview& record : scanned.records) {
       if (!add_audit_entry(json, record, filter) || --remaining > 0) continue;

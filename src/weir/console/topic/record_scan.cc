@@ -4,16 +4,11 @@
 #include <deque>
 #include <tuple>
 
-#include <fmt/format.h>
-
-#include "weir/client/consumer.h"
-
 namespace weir::console {
 namespace {
 
 constexpr Duration kWalkTimeMax = 10s;
-constexpr Duration kPollTimeout = 100ms;  // how often the end of a range is checked while no records arrive
-constexpr int64_t kStepMin = 8;           // the fewest offsets read from a partition at once
+constexpr int64_t kStepMin = 8;  // the fewest offsets read from a partition at once
 
 // The buffered records of a partition, and the range that remains to be read.
 struct PartitionBuffer {
@@ -25,10 +20,10 @@ struct PartitionBuffer {
 };
 using PartitionBuffers = std::map<PartitionIndex, PartitionBuffer>;
 
-DataPreview preview_of(std::optional<ByteView> bytes, const registry::RecordSchemas& schemas, size_t bytes_max) {
+DataPreview preview_of(std::optional<ByteView> bytes, const VisitedRecord& visited, size_t bytes_max) {
   DataPreview preview;
   if (!bytes) return preview;
-  const std::optional<registry::DecodedData> decoded = schemas.decode(bytes);
+  const std::optional<registry::DecodedData> decoded = visited.decode(bytes);
   if (decoded) preview.schema_id = decoded->schema_id;
   if (decoded && decoded->json) bytes = as_bytes(*decoded->json);
   if (decoded && !decoded->json) preview.decode_error = decoded->json.error().message();
@@ -41,22 +36,17 @@ DataPreview preview_of(std::optional<ByteView> bytes, const registry::RecordSche
 
 class RecordScan {
  public:
-  RecordScan(client::Cluster& cluster, registry::SchemaReader& schemas, std::string topic, bool is_backward, size_t bytes_max)
-      : cluster_(cluster), schemas_(schemas), topic_(std::move(topic)), is_backward_(is_backward), bytes_max_(bytes_max) {
-    client::ConsumerOptions options;
-    options.wait_max = 100ms;
-    options.partition_bytes_max = 256 << 10;
-    options.prefetch_bytes = 1;
-    options.reset = client::Start::Kind::kBeginning;  // if retention deleted a range, it is skipped
-    consumer_.emplace(cluster, options);
-  }
+  // The last read may start just before kWalkTimeMax. Records are listed even if their schemas are unavailable.
+  RecordScan(RecordSource source, std::string topic, bool is_backward, size_t bytes_max)
+      : cluster_(source.cluster),
+        reader_(source, std::move(topic), 2 * kWalkTimeMax, kWalkTimeMax / 2),
+        is_backward_(is_backward),
+        bytes_max_(bytes_max) {}
 
   Task<Result<ScannedRecords>> run(OffsetRanges spans, size_t limit) {
     const auto share = static_cast<int64_t>(limit / std::max<size_t>(spans.size(), 1));
     for (const auto& [partition, span] : spans) buffers_[partition] = {{}, span, std::max(kStepMin, share + share / 4)};
-    const Result<void> scanned = co_await fill_up(limit);
-    co_await consumer_->close();
-    if (!scanned) co_return fail(scanned.error());
+    WEIR_CO_CHECK(co_await fill_up(limit));
     for (const auto& [partition, buffer] : buffers_) {
       const bool has_more = !buffer.records.empty();
       const int64_t first = has_more ? buffer.records.front().offset.value() : 0;
@@ -74,7 +64,7 @@ class RecordScan {
     const MonoTime until = cluster_.environment().executor.now() + kWalkTimeMax;
     while (found_.records.size() < limit) {
       if (cluster_.environment().executor.now() >= until) break;  // return a partial page
-      WEIR_CO_CHECK(co_await read_missing());
+      WEIR_CO_CHECK(co_await read_missing(limit - found_.records.size() + 1));
       if (!std::ranges::all_of(buffers_, [](const auto& one) { return one.second.is_known(); })) continue;
       PartitionBuffer* const next = next_buffer();
       if (next == nullptr) break;
@@ -96,9 +86,9 @@ class RecordScan {
     return best;
   }
 
-  // Reads the next range of each partition whose buffer is empty.
-  Task<Result<void>> read_missing() {
-    std::map<PartitionIndex, OffsetRange> wanted;
+  // Reads the next range of each partition whose buffer is empty, and keeps `count` of its records. The page takes fewer, so the
+  // cursor never passes a record that was dropped.
+  Task<Result<void>> read_missing(size_t count) {
     for (auto& [partition, buffer] : buffers_) {
       if (buffer.is_known()) continue;
       OffsetRange& left = buffer.left;
@@ -108,90 +98,52 @@ class RecordScan {
       else
         left.begin = part.end = Offset(std::min(left.end.value(), left.begin.value() + buffer.step));
       buffer.step *= 2;  // compaction may have emptied a range
-      wanted.emplace(partition, part);
-      consumer_->assign(topic_, partition, {.kind = client::Start::Kind::kOffset, .value = part.begin.value()});
-    }
-    const Deadline deadline = Deadline::at(cluster_.environment().executor.now() + kWalkTimeMax);
-    while (!wanted.empty()) {
-      if (cluster_.environment().executor.now() >= deadline.when) {
-        co_return fail(ErrorCode::kDeadlineExceeded,
-                       fmt::format("timed out reading partition {} of topic \"{}\"", wanted.begin()->first, topic_));
-      }
-      const client::Patience patience{Deadline::at(cluster_.environment().executor.now() + kPollTimeout), {}};
-      WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch, co_await consumer_->poll(patience));
-      if (batch) {
-        const registry::RecordSchemas schemas =
-            co_await registry::RecordSchemas::find(&schemas_, batch->records, schema_patience_);
-        co_await take(*batch, schemas, wanted);
-      }
-      std::erase_if(wanted, [&](const auto& one) {
-        const std::optional<Offset> position = consumer_->position(topic_, one.first);
-        // Transaction markers and compacted offsets yield no records.
-        const bool is_read = (position && *position >= one.second.end) || consumer_->end_heard(topic_, one.first);
-        if (is_read) consumer_->unassign(topic_, one.first);
-        return is_read;
-      });
+      const RecordSelection selection{partition, part, count, is_backward_};
+      std::deque<RecordPreview>& records = buffer.records;
+      const auto keep = [&](const VisitedRecord& visited) {
+        records.insert(is_backward_ ? records.begin() : records.end(), preview_record(selection.partition, visited, bytes_max_));
+        if (records.size() > count) records.pop_back();
+        return Result<void>();
+      };
+      WEIR_CO_CHECK(co_await reader_.read(selection, keep));
     }
     co_return Result<void>();
   }
 
-  Task<void> take(const client::ConsumedBatch& batch, const registry::RecordSchemas& schemas,
-                  const std::map<PartitionIndex, OffsetRange>& wanted) {
-    const auto span = wanted.find(batch.partition);
-    if (span == wanted.end()) co_return;
-    std::deque<RecordPreview>& records = buffers_.at(batch.partition).records;
-    for (const record::Record& record : batch.records) {
-      if (record.offset < span->second.begin || record.offset >= span->second.end) continue;
-      RecordPreview preview = co_await preview_record(cluster_.environment(), batch.partition, record, schemas, bytes_max_);
-      if (is_backward_)
-        records.push_front(std::move(preview));
-      else
-        records.push_back(std::move(preview));
-    }
-  }
-
   client::Cluster& cluster_;
-  registry::SchemaReader& schemas_;
-  // Ends before the scan does, so that records are listed even if their schemas are unavailable.
-  client::Patience schema_patience_{Deadline::at(cluster_.environment().executor.now() + kWalkTimeMax / 2), {}};
-  std::string topic_;
+  RecordReader reader_;
   bool is_backward_;
   size_t bytes_max_;
-  std::optional<client::Consumer> consumer_;
   PartitionBuffers buffers_;
   ScannedRecords found_;
 };
 
-Task<Result<ScannedRecords>> scan_records(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                          OffsetRanges spans, size_t limit, bool is_backward, size_t bytes_max) {
-  RecordScan scan(*cluster, *schemas, std::move(topic), is_backward, bytes_max);
+Task<Result<ScannedRecords>> scan_records(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
+                                          bool is_backward, size_t bytes_max) {
+  RecordScan scan(source, std::move(topic), is_backward, bytes_max);
   co_return co_await scan.run(std::move(spans), limit);
 }
 
 }  // namespace
 
-Task<RecordPreview> preview_record(runtime::Environment& environment, PartitionIndex partition, const record::Record& record,
-                                   const registry::RecordSchemas& schemas, size_t bytes_max) {
-  const auto preview = [&] {
-    return RecordPreview{.partition = partition,
-                         .offset = record.offset,
-                         .time = record.timestamp,
-                         .key = preview_of(record.key, schemas, bytes_max),
-                         .value = preview_of(record.value, schemas, bytes_max),
-                         .bytes = record.value ? record.value->size() : 0};
-  };
-  if (schemas.empty()) co_return preview();
-  co_return co_await environment.offload.run(environment.executor, preview);
+RecordPreview preview_record(PartitionIndex partition, const VisitedRecord& visited, size_t bytes_max) {
+  const record::Record& record = visited.record;
+  return {.partition = partition,
+          .offset = record.offset,
+          .time = record.timestamp,
+          .key = preview_of(record.key, visited, bytes_max),
+          .value = preview_of(record.value, visited, bytes_max),
+          .bytes = record.value ? record.value->size() : 0,
+          .error = visited.error != nullptr ? visited.error->message() : ""};
 }
 
-Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                           OffsetRanges spans, size_t limit, size_t bytes_max) {
-  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, true, bytes_max);
+Task<Result<ScannedRecords>> scan_backward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
+                                           size_t bytes_max) {
+  return scan_records(source, std::move(topic), std::move(spans), limit, true, bytes_max);
 }
 
-Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                          OffsetRanges spans, size_t limit) {
-  return scan_records(cluster, schemas, std::move(topic), std::move(spans), limit, false, kPreviewBytes);
+Task<Result<ScannedRecords>> scan_forward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit) {
+  return scan_records(source, std::move(topic), std::move(spans), limit, false, kPreviewBytes);
 }
 
 }  // namespace weir::console

@@ -10,8 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/client/cluster.h"
-#include "weir/registry/record_schemas.h"
+#include "weir/console/record_reader.h"
 
 namespace weir::console {
 
@@ -32,18 +31,13 @@ struct RecordPreview {
   TimestampMs time = kNoTimestamp;
   DataPreview key;
   DataPreview value;
-  size_t bytes = 0;  // the size of the stored value
+  size_t bytes = 0;   // the size of the stored value
+  std::string error;  // why the key, the value and the size are missing
 };
 
-// The key and the value are truncated to `bytes_max`. They are decoded on another thread, because a small record can expand.
-Task<RecordPreview> preview_record(runtime::Environment& environment, PartitionIndex partition, const record::Record& record,
-                                   const registry::RecordSchemas& schemas, size_t bytes_max);
+// The key and the value are truncated to `bytes_max`.
+RecordPreview preview_record(PartitionIndex partition, const VisitedRecord& visited, size_t bytes_max);
 
-// The offsets from `begin` up to, but excluding, `end`.
-struct OffsetRange {
-  Offset begin;
-  Offset end;
-};
 using OffsetRanges = std::map<PartitionIndex, OffsetRange>;
 
 using PartitionOffsets = std::map<PartitionIndex, Offset>;
@@ -55,10 +49,9 @@ struct ScannedRecords {
 };
 
 // The newest `limit` records of `spans`, newest first. Keys and values are truncated to `bytes_max`.
-Task<Result<ScannedRecords>> scan_backward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                           OffsetRanges spans, size_t limit, size_t bytes_max = kPreviewBytes);
+Task<Result<ScannedRecords>> scan_backward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
+                                           size_t bytes_max = kPreviewBytes);
 // The oldest `limit` records, oldest first.
-Task<Result<ScannedRecords>> scan_forward(client::Cluster* cluster, registry::SchemaReader* schemas, std::string topic,
-                                          OffsetRanges spans, size_t limit);
+Task<Result<ScannedRecords>> scan_forward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit);
 
 }  // namespace weir::console

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/base/utf8.h"
 #include "weir/client/admin.h"
-#include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/view_routes.h"
 #include "weir/http/json_response.h"
@@ -51,7 +51,7 @@ Result<PartitionOffsets> parse_offsets(std::string_view name, std::string_view t
 }
 
 std::optional<std::string> sanitized(const std::optional<std::string>& bytes) {
-  return bytes ? std::optional(http::sanitize_utf8(*bytes)) : std::nullopt;
+  return bytes && !is_utf8(*bytes) ? std::optional(http::sanitize_utf8(*bytes)) : bytes;
 }
 
 void add_decoding_fields(codec::JsonWriter& json, const std::string& name, const DataPreview& data) {
@@ -65,12 +65,12 @@ void add_record_fields(codec::JsonWriter& json, const RecordPreview& record) {
   json.field("key", sanitized(record.key.text)).field("value", sanitized(record.value.text)).field("bytes", record.bytes);
   add_decoding_fields(json, "key", record.key);
   add_decoding_fields(json, "value", record.value);
+  if (!record.error.empty()) json.field("error", record.error);
 }
 
-// The stored bytes, if the text in the response differs from them.
-std::optional<std::string> base64_unless_shown(std::optional<ByteView> stored, bool is_decoded) {
-  if (!stored || (!is_decoded && http::sanitize_utf8(as_text(*stored)) == as_text(*stored))) return std::nullopt;
-  return base64_encode(*stored);
+// Whether the text in the response differs from the stored bytes.
+bool needs_base64(std::optional<ByteView> stored, bool is_decoded) {
+  return stored && (is_decoded || !is_utf8(as_text(*stored)));
 }
 
 void add_headers(codec::JsonWriter& json, const record::Headers& headers) {
@@ -78,10 +78,40 @@ void add_headers(codec::JsonWriter& json, const record::Headers& headers) {
   for (const record::Header& header : headers.list()) {
     const auto value = header.value ? std::optional(std::string(as_text(*header.value))) : std::nullopt;
     json.begin_array().value(http::sanitize_utf8(header.key)).value(sanitized(value));
-    if (const auto exact = base64_unless_shown(header.value, false)) json.value(*exact);
+    if (needs_base64(header.value, false)) json.value(base64_encode(*header.value));
     json.end_array();
   }
   json.end_array();
+}
+
+// The size of the strings in the JSON of a record.
+size_t record_json_bytes(const record::Record& record, const RecordPreview& preview) {
+  size_t bytes = 0;
+  const auto add = [&](std::string_view text, ByteView stored, bool is_decoded) {
+    bytes += escaped_json_bytes(text) + (needs_base64(stored, is_decoded) ? (stored.size() + 2) / 3 * 4 : 0);
+  };
+  if (record.key) add(*preview.key.text, *record.key, preview.key.schema_id.has_value());
+  if (record.value) add(*preview.value.text, *record.value, preview.value.schema_id.has_value());
+  for (const record::Header& header : record.headers.list()) {
+    bytes += escaped_json_bytes(header.key);
+    if (header.value) add(as_text(*header.value), *header.value, false);
+  }
+  return bytes;
+}
+
+Result<std::string> whole_record_json(PartitionIndex partition, const VisitedRecord& visited) {
+  const record::Record& record = visited.record;
+  if (visited.error != nullptr) return fail(*visited.error);
+  if (record.headers.count() > kRecordHeadersMax) return fail(record_limit_error("the record", kRecordHeadersMax, "headers"));
+  const RecordPreview preview = preview_record(partition, visited, SIZE_MAX);
+  if (record_json_bytes(record, preview) > kRecordJsonBytesMax)
+    return fail(record_limit_error("the JSON form of the record", kRecordJsonBytesMax));
+  codec::JsonWriter json;
+  add_record_fields(json.begin_object(), preview);
+  if (needs_base64(record.key, preview.key.schema_id.has_value())) json.field("key_base64", base64_encode(*record.key));
+  if (needs_base64(record.value, preview.value.schema_id.has_value())) json.field("value_base64", base64_encode(*record.value));
+  add_headers(json, record.headers);
+  return json.end_object().take();
 }
 
 }  // namespace
@@ -256,9 +286,9 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     const Offset at = std::clamp(place == offsets.end() ? Offset(*offset) : place->second, span.begin, span.end);
     (is_backward ? span.end : span.begin) = at;
   }
-  const Result<ScannedRecords> scanned = is_backward
-                                             ? co_await scan_backward(&cluster_, &schemas_, name, std::move(*found), limit)
-                                             : co_await scan_forward(&cluster_, &schemas_, name, std::move(*found), limit);
+  const RecordSource source{cluster_, schemas_, budget_};
+  const Result<ScannedRecords> scanned = is_backward ? co_await scan_backward(source, name, std::move(*found), limit)
+                                                     : co_await scan_forward(source, name, std::move(*found), limit);
   if (!scanned) co_return http::json_error(scanned.error());
   codec::JsonWriter json;
   json.begin_object().key("records").begin_array();
@@ -266,6 +296,7 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     codec::JsonWriter line;
     add_record_fields(line.begin_object(), record);
     json.raw("\n" + line.end_object().take());  // one record per line
+    co_await runtime::yield(cluster_.environment().executor);
   }
   json.end_array();
   const std::string next = format_offsets(scanned->next);
@@ -275,7 +306,7 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     json.field("from", next).field("end_reached", scanned->is_exhausted);
     json.field("is_over", scanned->is_exhausted);  // the former name of "end_reached"
   }
-  co_return http::json_response(json.end_object().take());
+  co_return budget_.respond(json.end_object().take());
 }
 
 // One record, untruncated and with its headers.
@@ -292,23 +323,16 @@ Task<http::Response> TopicRoutes::record(http::Request request) {
   if (span == found->end() || *offset < span->second.begin.value() || *offset >= span->second.end.value())
     co_return http::json_error(404, gone);
 
-  client::Consumer consumer(cluster_, {.wait_max = 100ms, .partition_bytes_max = 16 << 10, .prefetch_bytes = 1});
-  consumer.assign(name, span->first, {.kind = client::Start::Kind::kOffset, .value = *offset});
-  const Result<std::optional<client::ConsumedBatch>> batch = co_await consumer.poll(patience());
-  co_await consumer.close();
-  if (!batch) co_return http::json_error(batch.error());
-  if (!*batch || (*batch)->records.empty() || (*batch)->records.front().offset.value() != *offset)
-    co_return http::json_error(404, gone);
-  const record::Record& record = (*batch)->records.front();
-  const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&schemas_, {&record, 1}, patience());
-  const RecordPreview preview = co_await preview_record(cluster_.environment(), span->first, record, schemas, SIZE_MAX);
-  codec::JsonWriter json;
-  add_record_fields(json.begin_object(), preview);
-  if (const auto exact = base64_unless_shown(record.key, preview.key.schema_id.has_value())) json.field("key_base64", *exact);
-  if (const auto exact = base64_unless_shown(record.value, preview.value.schema_id.has_value()))
-    json.field("value_base64", *exact);
-  add_headers(json, record.headers);
-  co_return http::json_response(json.end_object().take());
+  RecordReader reader({cluster_, schemas_, budget_}, name, 2 * kTopicTimeout, kTopicTimeout);
+  const RecordSelection selection{span->first, {Offset(*offset), Offset(*offset + 1)}};
+  std::string json;
+  const auto convert = [&](const VisitedRecord& visited) -> Result<void> {
+    WEIR_TRY(json, whole_record_json(selection.partition, visited));
+    return {};
+  };
+  const Result<void> read = co_await reader.read(selection, convert);
+  if (!read) co_return http::json_error(read.error());
+  co_return json.empty() ? http::json_error(404, gone) : budget_.respond(std::move(json));
 }
 
 }  // namespace weir::console

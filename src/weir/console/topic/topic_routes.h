@@ -1,6 +1,6 @@
 // GET /api/topics/NAME and the routes for its records (docs/http.md, "Records of a topic").
 //
-// Owner: Console. `cluster` must outlive it.
+// Owner: Console. Both references must outlive it.
 #pragma once
 
 #include "weir/client/cluster.h"
@@ -15,7 +15,7 @@ class TopicRoutes {
   static constexpr size_t kRecordsMax = 1000;
   static constexpr size_t kBucketsMax = 200;
 
-  explicit TopicRoutes(client::Cluster& cluster) : cluster_(cluster), schemas_(cluster) {}
+  TopicRoutes(client::Cluster& cluster, RecordBudget& budget) : cluster_(cluster), schemas_(cluster), budget_(budget) {}
   void add_routes(http::Router& router);
 
  private:
@@ -34,6 +34,7 @@ class TopicRoutes {
 
   client::Cluster& cluster_;
   registry::SchemaReader schemas_;
+  RecordBudget& budget_;
 };
 
 }  // namespace weir::console
