@@ -56,10 +56,11 @@ struct ProtoField {
 };
 
 struct ProtoMessage {
-  std::string name;                // the full name
-  std::vector<ProtoField> fields;  // ordered by number
-  std::vector<uint32_t> nested;    // in the order that message indexes count
-  bool is_map_entry = false;       // its two fields are the key and the value
+  std::string name;                        // the full name
+  std::vector<ProtoField> fields;          // ordered by number
+  std::vector<uint32_t> nested;            // in the order that message indexes count
+  std::vector<uint32_t> without_presence;  // the indexes of the fields that JSON has even if they are unset
+  bool is_map_entry = false;               // its two fields are the key and the value
   bool is_imported = false;
   bool is_built_in = false;  // from a file that Weir provides, so its fields are known
 

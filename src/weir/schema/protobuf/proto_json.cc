@@ -92,8 +92,8 @@ Result<WireFields> read_wire_fields(const ProtoMessage& message, WireValues part
         fields.known[number].push_back(value);
       } else if (field != nullptr && field->is_repeated && !field->is_message() && wire_type == WireType::kDelimited) {
         Reader packed(value.bytes);
-        while (packed.remaining() > 0)
-          fields.known[number].push_back(read_wire_value(packed, static_cast<uint32_t>(wire_type_of(field->type)), 0));
+        while (packed.remaining() > 0) read_wire_value(packed, static_cast<uint32_t>(wire_type_of(field->type)), 0);
+        if (!value.bytes.empty()) fields.known[number].push_back(value);  // unpacked, each byte could take a WireValue
         if (packed.failed()) in.fail();
       } else {
         fields.unknown.insert(number);
@@ -142,13 +142,15 @@ class ProtoDecoder {
       if (is_written) return {};
     }
     json.begin_object();
-    for (const ProtoField& field : type.fields) {
-      if (field.has_presence && !fields.known.contains(field.number)) {
-        ++skipped_;
-        continue;
-      }
+    // Only the fields that are written are visited, so the size of the JSON bounds the time.
+    auto implicit = type.without_presence.begin();
+    for (auto set = fields.known.begin(); set != fields.known.end() || implicit != type.without_presence.end();) {
+      const bool is_implicit =
+          implicit != type.without_presence.end() && (set == fields.known.end() || type.fields[*implicit].number <= set->first);
+      const ProtoField& field = is_implicit ? type.fields[*implicit++] : *type.field(set->first);
+      const bool is_set = set != fields.known.end() && set->first == field.number;
       json.key(field.name);
-      WEIR_CHECK(values(field, fields.all(field.number), depth));
+      WEIR_CHECK(values(field, is_set ? WireValues((set++)->second) : WireValues(), depth));
     }
     if (!fields.unknown.empty()) json.key("@unknown_fields").array(fields.unknown);
     json.end_object();
@@ -159,7 +161,7 @@ class ProtoDecoder {
 
  private:
   Result<void> check_size() const {
-    if (json.size() + skipped_ > bytes_max_) return json_too_large(bytes_max_);
+    if (json.size() > bytes_max_) return json_too_large(bytes_max_);
     return {};
   }
 
@@ -194,11 +196,22 @@ class ProtoDecoder {
     else
       json.begin_array();
     for (const WireValue& one : all)
-      WEIR_CHECK(is_map ? map_entry(file_.messages[field.target], one, depth) : single(field, {&one, 1}, depth));
+      WEIR_CHECK(is_map ? map_entry(file_.messages[field.target], one, depth) : elements(field, one, depth));
     if (is_map)
       json.end_object();
     else
       json.end_array();
+    return {};
+  }
+
+  // One occurrence of a repeated field. A number has bytes only if it is a packed list.
+  Result<void> elements(const ProtoField& field, const WireValue& value, size_t depth) {
+    const WireType type = wire_type_of(field.type);
+    if (value.bytes.empty() || type == WireType::kDelimited || type == WireType::kGroup) return single(field, {&value, 1}, depth);
+    for (Reader packed(value.bytes); packed.remaining() > 0;) {
+      const WireValue one = read_wire_value(packed, static_cast<uint32_t>(type), 0);
+      WEIR_CHECK(single(field, {&one, 1}, depth));
+    }
     return {};
   }
 
@@ -251,7 +264,6 @@ class ProtoDecoder {
 
   const ProtoFile& file_;
   size_t bytes_max_;
-  size_t skipped_ = 0;  // unset fields, which take time but produce no output
 };
 
 }  // namespace

@@ -324,6 +324,9 @@ class ProtoModelBuilder {
       message.fields.push_back(std::move(field));
     }
     std::ranges::sort(message.fields, {}, &ProtoField::number);
+    for (size_t i = 0; i < message.fields.size(); ++i) {
+      if (!message.fields[i].has_presence) message.without_presence.push_back(static_cast<uint32_t>(i));
+    }
     return message;
   }
 
