@@ -4,6 +4,7 @@
 #include <expected>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "weir/auth/access_control.h"
@@ -84,6 +85,9 @@ class Permissions {
 // The topic whose ACLs govern a subject: its name without a final "-key" or "-value".
 std::string_view topic_of_subject(std::string_view subject);
 
+// The first schemas that a call parsed: its own, and usually the latest version. A registration needs each several times.
+using ParsedSchemas = std::vector<std::pair<SchemaSource, SchemaPtr>>;
+
 struct Call;
 
 struct ApiRoute {
@@ -105,7 +109,8 @@ struct Call {
   size_t limit = SIZE_MAX;
   bool is_serialized = false;  // format=serialized
   codec::JsonValue body;
-  SchemaSource source;  // from the body of a POST
+  SchemaSource source;              // from the body of a POST
+  ParsedSchemas* parsed = nullptr;  // a cache, if set
 
   std::string_view parameter(std::string_view name) const;
   bool flag(std::string_view name) const;

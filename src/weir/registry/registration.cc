@@ -21,10 +21,24 @@ struct Candidate {
   SchemaSource source;
   SchemaPtr parsed;
   bool is_normalized = false;
+  ParsedSchemas* cache = nullptr;
 };
 
+// A schema with references is not cached, because they can change between two evaluations of a call.
+Result<SchemaPtr> parse_cached(const Subjects& subjects, const SchemaSource& source, ParsedSchemas* cache) {
+  constexpr size_t kCachedSchemasMax = 2;
+  if (cache == nullptr || !source.references.empty()) return subjects.parse(source);
+  for (const auto& [known, parsed] : *cache) {
+    if (known == source) return parsed;
+  }
+  Result<SchemaPtr> parsed = subjects.parse(source);
+  if (parsed && cache->size() < kCachedSchemasMax) cache->emplace_back(source, *parsed);
+  return parsed;
+}
+
 ApiResult<Candidate> candidate_of(const Subjects& subjects, const Call& call, bool allows_deleted_references) {
-  Candidate candidate{call.source, nullptr, call.flag("normalize") || subjects.config(call.subject).normalize.value_or(false)};
+  Candidate candidate{call.source, nullptr, call.flag("normalize") || subjects.config(call.subject).normalize.value_or(false),
+                      call.parsed};
   for (SchemaReference& reference : candidate.source.references) {
     const bool with_deleted = allows_deleted_references && reference.version != kLatestVersion;
     const ApiResult<const SubjectVersion*> target = find_version(subjects, reference.subject, reference.version, with_deleted);
@@ -35,7 +49,7 @@ ApiResult<Candidate> candidate_of(const Subjects& subjects, const Call& call, bo
     }
     reference.version = (*target)->number;
   }
-  Result<SchemaPtr> parsed = subjects.parse(candidate.source);
+  Result<SchemaPtr> parsed = parse_cached(subjects, candidate.source, candidate.cache);
   if (!parsed) return reject(ApiCode::kInvalidSchema, "Invalid schema: " + parsed.error().message());
   candidate.parsed = std::move(*parsed);
   candidate.source.text = candidate.is_normalized ? candidate.parsed->normalized_text() : candidate.parsed->text();
@@ -48,7 +62,7 @@ bool is_same_schema(const Subjects& subjects, const Candidate& candidate, const 
   if (stored.type != candidate.source.type || !std::ranges::is_permutation(stored.references, candidate.source.references))
     return false;
   if (stored.text == candidate.source.text) return true;
-  const Result<SchemaPtr> parsed = subjects.parse(stored);
+  const Result<SchemaPtr> parsed = parse_cached(subjects, stored, candidate.cache);
   if (!parsed) return false;
   if (candidate.is_normalized || stored.type == schema::SchemaType::kAvro)
     return (*parsed)->normalized_text() == candidate.parsed->normalized_text();
@@ -73,7 +87,7 @@ std::vector<std::string> conflicts_with(const Subjects& subjects, const Candidat
   if (level == "NONE") return reasons;
   for (size_t i = earlier.size(); i-- > 0 && reasons.empty();) {
     const int32_t number = earlier[i]->number;
-    const Result<SchemaPtr> old = subjects.parse(earlier[i]->source);
+    const Result<SchemaPtr> old = parse_cached(subjects, earlier[i]->source, candidate.cache);
     if (!old) return {fmt::format("version {} cannot be parsed: {}", number, old.error().message())};
     if (!level.starts_with("FORWARD")) {
       for (const std::string& reason : candidate.parsed->incompatibilities(**old))

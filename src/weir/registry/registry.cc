@@ -60,10 +60,15 @@ client::NewTopic new_schemas_topic() {
 ApiResult<Reply> flatten_store_error(Result<ApiResult<Reply>> outcome) {
   if (outcome) return std::move(*outcome);
   const ErrorCode code = outcome.error().code();
+  if (code == ErrorCode::kDeadlineExceeded) {
+    const std::string& cause = outcome.error().message();
+    return reject(ApiCode::kStoreTimeout, fmt::format("the request timed out (limit {} seconds): topic {} is unavailable, or the "
+                                                      "registry is busy with large schemas{}; try again",
+                                                      kRequestTimeout / 1s, kSchemasTopic,
+                                                      cause.empty() || cause.contains(name_of(code)) ? "" : " (" + cause + ")"));
+  }
   const bool is_too_large = code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge;
-  return reject(is_too_large                           ? ApiCode::kSchemaTooLarge
-                : code == ErrorCode::kDeadlineExceeded ? ApiCode::kStoreTimeout
-                                                       : ApiCode::kStoreError,
+  return reject(is_too_large ? ApiCode::kSchemaTooLarge : ApiCode::kStoreError,
                 fmt::format("cannot use topic {}: {}", kSchemasTopic, outcome.error().describe()));
 }
 
@@ -98,7 +103,7 @@ class Registry::Store {
     if (topic == nullptr) reader_.reset();
     if (topic != nullptr) WEIR_CO_CHECK(co_await reader_.catch_up(topic, end_by, patience));
     if (call == nullptr) co_return ApiResult<Reply>();
-    if (call->route->method == "POST") co_return co_await evaluate_offloaded(call);
+    if (call->route->method == "POST") co_return co_await evaluate_offloaded(call, end_by);
     if (!call->is_serialized) co_return call->route->evaluate(reader_.subjects(), *call);
     // Permissions can be checked only on this shard. Without its format, the call checks the same ones and parses nothing.
     RecordedPermissions permissions(*call->permissions);
@@ -107,7 +112,7 @@ class Registry::Store {
     ApiResult<Reply> reply = call->route->evaluate(reader_.subjects(), *call);
     call->is_serialized = true;
     permissions.stop_recording();
-    if (reply) reply = co_await evaluate_offloaded(call);
+    if (reply) reply = co_await evaluate_offloaded(call, end_by);
     call->permissions = callers;
     co_return reply;
   }
@@ -133,8 +138,14 @@ class Registry::Store {
 
  private:
   // Parsing and comparing schemas would delay the broker.
-  Task<ApiResult<Reply>> evaluate_offloaded(const Call* call) {
-    const auto run = [this, call] { return call->route->evaluate(reader_.subjects(), *call); };
+  Task<ApiResult<Reply>> evaluate_offloaded(Call* call, client::Isolation end_by) {
+    call->parsed = &parsed_;
+    const auto run = [this, call, end_by] {
+      ApiResult<Reply> reply = call->route->evaluate(reader_.subjects(), *call);
+      const bool is_evaluated_again = reply && !reply->records.empty() && end_by == client::Isolation::kReadCommitted;
+      if (!is_evaluated_again) parsed_.clear();
+      return reply;
+    };
     return cluster_.environment().offload.run(executor_, run);
   }
 
@@ -188,7 +199,8 @@ class Registry::Store {
   client::Cluster& cluster_;
   runtime::Executor& executor_;
   TopicReader reader_;
-  runtime::Semaphore read_lock_{1};   // guards reader_
+  ParsedSchemas parsed_;
+  runtime::Semaphore read_lock_{1};   // guards reader_ and parsed_
   runtime::Semaphore write_lock_{1};  // keeps the requests of this node from fencing each other
   runtime::StopSource stop_;
 };
