@@ -30,7 +30,8 @@ constexpr std::string_view kTypes[] = {"application/json",
                                        "application/x-www-form-urlencoded",
                                        ""};
 constexpr Duration kDeliveryTimeout = 30s;
-constexpr Duration kSendTimeout = 30s;  // for the topic's leaders, or for buffer space
+constexpr Duration kSendTimeout = 30s;       // for the topic's leaders, or for buffer space
+constexpr size_t kCsvStepBytes = 128 << 10;  // of the JSON that is converted at once
 
 client::ProducerOptions producer_options() {
   client::ProducerOptions options;
@@ -88,44 +89,70 @@ Result<RecordRules> rules_of(const http::Request& request, std::optional<codec::
   return rules;
 }
 
+struct CsvStep {
+  std::vector<std::pair<std::string, size_t>> rows;  // as JSON, with their lines
+  Result<bool> has_more = true;                      // or the error after the rows
+};
+
+CsvStep convert_csv_step(codec::CsvConverter& csv) {
+  CsvStep step;
+  for (size_t bytes = 0; bytes < kCsvStepBytes; bytes += step.rows.back().first.size()) {
+    const Result<std::optional<std::string_view>> text = csv.next();
+    if (!text) return {std::move(step.rows), fail(text.error())};
+    if (!*text) return {std::move(step.rows), false};
+    step.rows.emplace_back(**text, csv.line());
+  }
+  return step;
+}
+
 // The state of one request.
 struct IngestRequest {
   client::Producer& producer;
   runtime::Executor& executor;
+  runtime::Offload& offload;
   std::string topic;
   RecordRules rules;
   RecordSplitter splitter;
   std::unique_ptr<codec::CsvConverter> csv;  // if set, it replaces the splitter
   DeliveryTracker deliveries;
 
-  // An empty piece ends the body.
-  void add(std::string_view piece) {
-    if (csv == nullptr) {
-      piece.empty() ? splitter.end() : splitter.add(piece);
-    } else if (const Result<void> added = csv->add(piece); !added) {
-      deliveries.reject_line(added.error(), csv->line());
-    }
-  }
-  size_t line() const { return csv != nullptr ? csv->line() : splitter.line(); }
+  // Sends every record that `piece` completes, up to the first failure. An empty piece ends the body.
+  Task<void> add(std::string_view piece) { return csv != nullptr ? add_csv(piece) : add_json(piece); }
 
-  // Sends every complete record received so far. Returns false after a failure.
-  Task<bool> send_all() {
+  Task<void> add_json(std::string_view piece) {
+    piece.empty() ? splitter.end() : splitter.add(piece);
     for (;;) {
-      const Result<std::optional<std::string_view>> text = csv != nullptr ? csv->next() : splitter.next();
-      if (!text) deliveries.reject_next(text.error(), line());
-      if (deliveries.has_failed()) co_return false;
-      if (!*text) co_return true;
-      const Result<ParsedRecord> record = read_record(**text, rules);
-      if (!record) {
-        deliveries.reject_next(record.error(), line());
-        co_return false;
-      }
-      co_await send(*record);
-      while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.wait_for_oldest(executor);
+      const Result<std::optional<std::string_view>> text = splitter.next();
+      if (!text) deliveries.reject_next(text.error(), splitter.line());
+      if (deliveries.has_failed() || !*text) co_return;
+      co_await send(**text, splitter.line());
     }
   }
 
-  Task<void> send(const ParsedRecord& record) {
+  // Another thread converts CSV, because one piece can release all inspected rows, and each repeats the column names.
+  Task<void> add_csv(std::string_view piece) {
+    const auto inspect = [&] { return csv->add(piece); };
+    const auto convert = [&] { return convert_csv_step(*csv); };
+    const Result<void> added = co_await offload.run(executor, inspect);
+    if (!added) deliveries.reject_line(added.error(), csv->line());
+    while (!deliveries.has_failed()) {
+      const CsvStep step = co_await offload.run(executor, convert);
+      for (const auto& [text, line] : step.rows) {
+        co_await send(text, line);
+        if (deliveries.has_failed()) co_return;
+      }
+      if (!step.has_more) deliveries.reject_next(step.has_more.error(), csv->line());
+      if (!step.has_more.value_or(false)) co_return;
+    }
+  }
+
+  Task<void> send(std::string_view json, size_t line) {
+    const Result<ParsedRecord> parsed = read_record(json, rules);
+    if (!parsed) {
+      deliveries.reject_next(parsed.error(), line);
+      co_return;
+    }
+    const ParsedRecord& record = *parsed;
     const auto bytes_of = [](const std::optional<std::string>& text) {
       return text ? std::optional(as_bytes(*text)) : std::nullopt;
     };
@@ -143,6 +170,7 @@ struct IngestRequest {
       deliveries.add_in_flight(std::move(*delivery));
     else
       deliveries.reject_next(delivery.error());
+    while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.wait_for_oldest(executor);
   }
 };
 
@@ -183,21 +211,21 @@ Task<http::Response> Intake::produce(http::Request request) {
   const ProducerPtr producer = producer_;
   IngestRequest ingest{.producer = *producer,
                        .executor = executor,
+                       .offload = cluster_.environment().offload,
                        .topic = topic,
                        .rules = *rules,
                        .splitter = RecordSplitter(!is_in_lines(request)),
                        .csv = *csv ? std::make_unique<codec::CsvConverter>(**csv) : nullptr,
                        .deliveries = DeliveryTracker(topic)};
   bool is_empty = true;
-  for (bool continues = true, is_over = false; continues && !is_over;) {
+  for (bool is_over = false; !is_over && !ingest.deliveries.has_failed();) {
     const Result<std::string> piece = co_await http::next_piece(request);
     is_over = piece && piece->empty();
     is_empty = is_empty && is_over;
     if (piece)
-      ingest.add(*piece);
+      co_await ingest.add(*piece);
     else
       ingest.deliveries.reject_next(piece.error());
-    continues = co_await ingest.send_all();
     co_await runtime::yield(executor);
   }
   if (*csv && is_empty) co_return http::json_error(400, "the request body is empty; send a header and rows");
