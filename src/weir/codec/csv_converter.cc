@@ -177,7 +177,13 @@ Result<void> CsvConverter::add(std::string_view piece) {
   WEIR_CHECK(inspect(inspected));
   bytes_to_inspect_ -= inspected.size();
   if (bytes_to_inspect_ > 0) return {};
-  if (first_pass_.columns().empty()) return fail(ErrorCode::kInvalidArgument, "no table was found at the start of the input");
+  if (first_pass_.columns().empty()) {
+    return fail(
+        ErrorCode::kInvalidArgument,
+        fmt::format(
+            "the header and the first rows do not end within {} MiB; a closing quote may be missing, or the lines are empty",
+            kInspectedBytes >> 20));
+  }
   return choose_types();
 }
 
