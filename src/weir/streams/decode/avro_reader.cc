@@ -207,7 +207,7 @@ std::vector<AvroReader::Step> AvroReader::plan_fields(uint32_t type, size_t pare
 void AvroReader::start(std::string_view payload) {
   in_ = Reader(as_bytes(payload));
   values_left_ = bytes_left_ = bytes_max_ = schema::json_bytes_max(payload.size());
-  has_too_many_values_ = false;
+  has_too_many_values_ = is_too_deep_ = false;
 }
 
 Result<void> AvroReader::end() const {
@@ -216,6 +216,7 @@ Result<void> AvroReader::end() const {
         fmt::format("the Avro data exceeds the limit of {} values for a record of this size, or was written with another schema",
                     bytes_max_));
   }
+  if (is_too_deep_) return schema::nested_too_deeply();
   if (in_.failed()) return schema::invalid("the Avro data is truncated, or was written with another schema");
   if (in_.remaining() > 0)
     return schema::invalid(fmt::format("the Avro data has {} bytes after the end of the value", in_.remaining()));
@@ -255,7 +256,10 @@ void AvroReader::skip(uint32_t type, size_t depth) {
     default: break;
   }
   const size_t cost = node.kind == AvroKind::kRecord ? schema_.types[type].fields.size() : 0;
-  if (depth > schema::kDepthMax) in_.fail();
+  if (depth > schema::kDepthMax && !in_.failed()) {
+    is_too_deep_ = true;
+    in_.fail();
+  }
   if (cost > values_left_) fail_too_large();
   if (in_.failed()) return;
   values_left_ -= cost;

@@ -100,6 +100,7 @@ class AvroReader {
   Reader in_{ByteView()};
   uint64_t values_left_ = 0;  // a block can declare any number of items that take no bytes
   bool has_too_many_values_ = false;
+  bool is_too_deep_ = false;
   size_t bytes_max_ = 0;  // of the columns of one record that can be larger than their encoding
   size_t bytes_left_ = 0;
 };
