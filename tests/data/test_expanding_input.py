@@ -1,15 +1,18 @@
 """Small schemas and records that expand, and stalled uploads, do not exhaust a node or block its other clients."""
 
+import base64
 import contextlib
+import http.client
 import json
 import re
 import resource
 import select
 import socket
 import struct
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kafka_support import produce
+from kafka_support import Producer, connection, produce
 from mqtt_support import MqttTest
 from registry_support import Client
 from support.node import NodeTest
@@ -44,6 +47,94 @@ class Expansion(NodeTest):
         resource.prlimit(self.node.process.pid, resource.RLIMIT_DATA, (2048 * MIB, 2048 * MIB))
         self.api = Client(self.node.url + "/registry")
 
+    def produce_compressed(self, topic, *batches):
+        producer = Producer(connection(self.node) | {"compression.type": "zstd", "message.max.bytes": 200 * MIB})
+        for record in batches:
+            producer.produce(topic, **(record if isinstance(record, dict) else {"value": record}))
+            self.assertEqual(producer.flush(WAIT_SECONDS), 0)
+
+    def send(self, path, csv=None):
+        """Returns the response before its body is read."""
+        client = http.client.HTTPConnection("127.0.0.1", self.node.port + 2, timeout=WAIT_SECONDS)
+        self.addCleanup(client.close)
+        client.request("POST" if csv else "GET", path, csv, {"Content-Type": "text/csv"} if csv else {})
+        return self.enterContext(client.getresponse())
+
+    @contextlib.contextmanager
+    def mostly_offloaded(self):
+        process = f"/proc/{self.node.process.pid}"
+        loop = f"{process}/task/{self.node.process.pid}"
+        in_loop, in_process = cpu_ticks(loop), cpu_ticks(process)
+        yield
+        self.assertLess(cpu_ticks(loop) - in_loop, (cpu_ticks(process) - in_process) / 2)
+
+    def test_records_above_the_limits(self):
+        """Property: each limit is named, and other records are listed. Fails if a record is expanded before it is measured."""
+        text = self.api.register("text", '"string"')
+        control = b"\1" * 24 * MIB
+        records = [prefix(text) + varint(2 * len(control)) + control, {"headers": [("h", control)]}, bytes(65 * MIB)]
+        self.produce_compressed("t", *records, {"headers": [("", b"")] * 100_001}, b"small")
+        with self.mostly_offloaded(), ThreadPoolExecutor(12) as pool:
+            responses = list(pool.map(self.send, [f"/api/topics/t/records/0/{i % 4}" for i in range(12)]))
+        for response, limit in zip(responses, [128 * MIB, 128 * MIB, 64 * MIB, 100_000] * 3, strict=True):
+            self.assertEqual(response.status, 413)
+            self.assertRegex(json.load(response)["error"], f"limit of {limit} .*weir consume")
+        listed = self.node.request("/api/topics/t/records?offset=0")["records"]
+        self.assertEqual(["error" in record for record in listed], [False, False, True, False, False])
+        self.assertIn(f"limit of {16 * MIB}", listed[0]["value_decode_error"])
+        self.assertEqual(listed[4]["value"], "small")
+        self.assertLess(peak_mib(self.node.process.pid), 600)
+
+    def test_large_records(self):
+        """Property: 16 MiB are returned whole, but not to any number of stalled clients. Fails if responses are not counted."""
+        value = bytes(range(32)) * (MIB // 2 - 1) + b"\xff" * 32
+        self.produce_compressed("t", value, b"small")
+        with self.mostly_offloaded():
+            responses = [self.send("/api/topics/t/records/0/0") for _ in range(3)]
+        self.assertEqual([response.status for response in responses], [200, 200, 503])
+        self.assertEqual(self.node.request("/api/topics/t/records/0/1")["value"], "small")
+        record = json.load(responses[0])
+        self.assertTrue(record["value"] == value.decode(errors="replace") and base64.b64decode(record["value_base64"]) == value)
+        self.assertEqual(self.send("/api/topics/t/records/0/0").status, 200)
+
+    def test_records_of_a_firing(self):
+        """Property: a value above its share is flagged, and the others are returned. Fails if values have no limit."""
+        self.node.create_topic("t")
+        self.node.query("CREATE SOURCE t (id int) WITH (topic = 't', format = 'json')")
+        rows = "SELECT id, count(*) AS n FROM t GROUP BY id HAVING count(*) >= 40"
+        self.node.query(f"CREATE ALERT a AS {rows} KEY (id) DELAY '1 hour' NOTIFY email(to => 'a@b.example')")
+        self.produce_compressed("t", json.dumps({"id": 1, "pad": "x" * 2 * MIB}), *['{"id":1}'] * 39)
+        self.eventually(lambda: len(self.node.request("/api/firings")["firings"]), 1)
+        records = self.node.request("/api/firings/" + self.node.request("/api/firings")["firings"][0]["id"])["records"]
+        self.assertEqual([record["value"] for record in records], [None] + [{"id": 1}] * 39)
+        self.assertIn(f"limit of {64 * MIB // 40} bytes", records[0]["error"])
+
+    def test_wide_oneof(self):
+        """Property: unset fields are neither printed nor counted. Fails if they count towards the limit of the JSON."""
+        members = "".join(f"int32 f{i} = {i};" for i in range(2, 1000))
+        item = f"message Item {{ int32 a = 1; oneof one {{ {members} }} repeated int32 z = 1000; }}"
+        text = f'syntax = "proto3"; message Row {{ repeated Item items = 1; }} {item}'
+        schema_id = self.api.register("t-value", text, schemaType="PROTOBUF")
+        self.produce_compressed("t", prefix(schema_id) + b"\0" + b"\n\2\x10\7" * 20_000)
+        record = self.node.request("/api/topics/t/records/0/0")
+        self.assertIsNone(record.get("value_decode_error"))
+        self.assertEqual(record["value"].count('{"a":0,"f2":7,"z":[]}'), 20_000)
+
+    def test_deep_avro(self):
+        """Property: SQL names the limit on nesting. Fails if the record is reported as truncated."""
+        schema_id = self.api.register("t-value", avro_row(next=["null", "Row"]))
+        self.produce_compressed("t", prefix(schema_id) + b"\2" * 500 + b"\0")
+        self.node.query("CREATE SOURCE t WITH (topic = 't', format = 'avro')")
+        self.assertIn("nesting exceeds the limit of 100 levels", self.node.psql("SELECT * FROM t").stderr)
+
+    def test_csv(self):
+        """Property: another thread converts CSV, and an unclosed quote is named. Fails if the event loop converts the rows."""
+        self.node.create_topic("t")
+        table = ",".join(f"c{i}" for i in range(300)) + "\n" + ("1," * 299 + "1\n") * 3000
+        with self.mostly_offloaded():
+            self.assertEqual(json.load(self.send("/topics/t", table))["stored"], 3000)
+        self.assertRegex(json.load(self.send("/topics/t", 'a,b\n"' + "x\n" * 8 * MIB))["error"], "line 2.*closing quote")
+
     def test_schemas(self):
         """Property: each schema gets an ID or an error within little memory. Fails if a name or reference is copied often."""
         fields = "".join(f"int32 f{i}={i};" for i in range(1, 15_000))
@@ -71,16 +162,13 @@ class Expansion(NodeTest):
         for topic, values in topics.items():
             self.node.create_topic(topic)
             produce(self.node, topic, values)
-        process = f"/proc/{self.node.process.pid}"
-        loop = f"{process}/task/{self.node.process.pid}"
         for path in (
             f"/registry/schemas/ids/{large}?format=serialized",
             "/api/topics/large/records",
             "/api/topics/nulls/records?limit=200",
         ):
-            in_loop, in_process = cpu_ticks(loop), cpu_ticks(process)
-            self.assertNotIn("_error", json.dumps(self.node.request(path)))
-            self.assertLess(cpu_ticks(loop) - in_loop, (cpu_ticks(process) - in_process) / 2, path)
+            with self.subTest(path), self.mostly_offloaded():
+                self.assertNotIn("_error", json.dumps(self.node.request(path)))
 
     def test_avro_arrays(self):
         """Property: an array that expands is a bad field, and other rows are read. Fails if it is built, or read in silence."""
