@@ -12,7 +12,7 @@ import struct
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kafka_support import Producer, connection, produce
+from kafka_support import Consumer, Producer, TopicPartition, connection, produce
 from mqtt_support import MqttTest
 from registry_support import Client
 from support.node import NodeTest
@@ -84,6 +84,14 @@ class Expansion(NodeTest):
         self.assertIn(f"limit of {16 * MIB}", listed[0]["value_decode_error"])
         self.assertEqual(listed[4]["value"], "small")
         self.assertLess(peak_mib(self.node.process.pid), 600)
+
+    def test_lookup_by_timestamp(self):
+        """Property: a lookup finds a batch that expands. Fails if the broker decompresses all of it."""
+        self.produce_compressed("t", {"value": b"small", "timestamp": 1000}, {"value": bytes(190 * MIB), "timestamp": 3000})
+        before = peak_mib(self.node.process.pid)
+        with contextlib.closing(Consumer(connection(self.node) | {"group.id": "unused"})) as consumer:
+            self.assertEqual(consumer.offsets_for_times([TopicPartition("t", 0, 2000)], WAIT_SECONDS)[0].offset, 1)
+        self.assertLess(peak_mib(self.node.process.pid) - before, 180)
 
     def test_large_records(self):
         """Property: 16 MiB are returned whole, but not to any number of stalled clients. Fails if responses are not counted."""

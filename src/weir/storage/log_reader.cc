@@ -10,7 +10,7 @@
 namespace weir::storage {
 namespace {
 
-constexpr size_t kDecompressedBytesMax = size_t{1} << 30;  // of one batch during a timestamp lookup
+constexpr size_t kDecompressedBytesMax = 64 << 20;  // of one batch during a timestamp lookup
 
 std::unexpected<Error> out_of_range(Offset from, Offset start, Offset end) {
   return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is out of range [{}, {}]", from, start, end));
@@ -33,13 +33,27 @@ void add_slice(ReadResult& result, const SharedBytes& bytes) {
 Result<std::optional<TimestampOffset>> first_at(const record::AnyBatch& batch, TimestampMs target, Offset from, Offset below,
                                                 codec::Codecs& codecs) {
   Bytes scratch;
-  WEIR_TRY(const std::vector<record::Record> records, record::read_records(batch, codecs, kDecompressedBytesMax, scratch));
-  for (const record::Record& record : records) {
-    if (record.offset >= below) break;
-    if (record.timestamp >= target && record.offset >= from)
-      return TimestampOffset{record.timestamp, record.offset, batch.leader_epoch()};
+  std::optional<TimestampOffset> found;
+  const auto check = [&](const record::Record& record) {
+    if (!found && record.timestamp >= target && record.offset >= from && record.offset < below)
+      found = TimestampOffset{record.timestamp, record.offset, batch.leader_epoch()};
+  };
+  if (batch.v2() == nullptr) {
+    WEIR_TRY(const std::vector<record::Record> legacy, record::read_records(batch, codecs, kDecompressedBytesMax, scratch));
+    std::ranges::for_each(legacy, check);
+    return found;
   }
-  return std::nullopt;
+  Result<record::Records> records = record::Records::open(*batch.v2(), codecs, kDecompressedBytesMax, scratch);
+  // A consumer that starts at the beginning of the batch misses no record.
+  if (!records && records.error().code() == ErrorCode::kOutputTooLarge)
+    return TimestampOffset{batch.max_timestamp(), std::max(from, batch.first_offset()), batch.leader_epoch()};
+  if (!records) return fail(records.error());
+  while (!found) {
+    WEIR_TRY(const std::optional<record::Record> record, records->next());
+    if (!record) break;
+    check(*record);
+  }
+  return found;
 }
 
 }  // namespace
