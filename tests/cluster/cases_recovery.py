@@ -12,7 +12,6 @@ from cases_health import attempt, finds
 from cases_restarts import create_topic, start
 from cases_seeds import DedicatedCluster
 from cases_views import await_answer
-from confluent_kafka import Producer
 from nodes import WeirCluster
 from power import PoweredCluster
 from support.waiting import WAIT_SECONDS, eventually
@@ -20,8 +19,6 @@ from support.waiting import WAIT_SECONDS, eventually
 PARTITIONS = 6
 RECORDS = 10
 INTERNAL_PARTITIONS = 2
-LARGE_RECORDS = 60
-LARGE_RECORD_BYTES = 500_000
 
 
 def partitions_of(node, topic):
@@ -59,26 +56,6 @@ def two_of_three_return_after_a_power_failure(cluster, _):
     load.await_copies(cluster.bootstrap(), "unflushed", copies=2)
     for node in returning:
         assert "high watermark" in node.log and "NOT_ENOUGH_REPLICAS_AFTER_APPEND" not in node.log, node.log_tail()
-
-
-@case(made=PoweredCluster, smoke=False)
-def large_logs_lead_after_a_power_failure(cluster, _):
-    """Two of three nodes elect leaders automatically also for logs that they recover in the background."""
-    start(cluster, INTERNAL_PARTITIONS)
-    *returning, lost = cluster.nodes
-    create_topic(lost, "large", [lost, *returning])
-    load.await_copies(cluster.bootstrap(), "large")
-    producer = Producer({"bootstrap.servers": cluster.bootstrap(), "enable.idempotence": True})
-    for _ in range(LARGE_RECORDS):
-        producer.produce("large", bytes(LARGE_RECORD_BYTES))
-    assert producer.flush(WAIT_SECONDS) == 0
-    cluster.cut_power(*cluster.nodes)
-    for node in returning:
-        Path(node.data, "log", "recovery-point-offset-checkpoint").unlink(missing_ok=True)
-    cluster.start(*returning)
-    load.await_copies(cluster.bootstrap(), "large", copies=2)
-    assert load.end_of(cluster.bootstrap(), "large") == LARGE_RECORDS
-    assert all("in the background" in node.log for node in returning)
 
 
 @case(made=WeirCluster, seconds=5)

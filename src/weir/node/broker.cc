@@ -212,7 +212,6 @@ Task<Result<void>> Broker::serve() {
   // Dynamic broker configuration applies from here on.
   const metadata::ConfigContext configured{*metadata.image(), options.static_config, options.server.node_id};
   WEIR_CO_CHECK(co_await directories_.load(broker_number_set(configured, "num.recovery.threads.per.data.dir")));
-  WEIR_CO_CHECK(co_await directories_.incarnation().await_recovery(&metadata));
   WEIR_CO_CHECK(directories_.incarnation().check_not_removed(*metadata.image()));
   WEIR_CO_CHECK(co_await join_cluster());
   server_->accept(false);

@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::string_view kIncarnationFile = "weir-incarnation";
 constexpr uint64_t kIncarnationFileBytesMax = 64 << 20;  // more than two million topics
-constexpr Duration kRecoveryPollInterval = 50ms;
 
 // The loss of unflushed records is no sign of a faulty disk.
 bool has_lost_flushed_records(const Incarnation& previous, const storage::LogManager& logs) {
@@ -55,37 +54,6 @@ Result<void> IncarnationFile::check_not_removed(const metadata::MetadataImage& i
                           "to add this machine again, empty its data directory and start it with --join{}",
                           self, broker == nullptr ? "" : ", and its ID now belongs to another data directory",
                           broker == nullptr ? ", or delete " + path_ : ""));
-}
-
-bool IncarnationFile::is_recovering_complete_replica(const metadata::MetadataImage& image) const {
-  const BrokerId self = context_.options.server.node_id;
-  for (const auto& [id, topic] : image.topics_by_id) {
-    if (!previous_ || !previous_->has_flushed(id)) continue;
-    bool is_recovering = false;
-    bool is_complete = false;
-    for (const auto& [index, partition] : topic->partitions) {
-      is_recovering = is_recovering || logs_.is_recovering(topic->name, index);
-      const bool is_listed = std::ranges::count(partition->isr, self) + std::ranges::count(partition->elr, self) > 0;
-      is_complete = is_complete || (is_listed && partition->replicas.size() > 1);
-    }
-    if (is_recovering && is_complete) return true;
-  }
-  return false;
-}
-
-// After the crash of one node, the wait ends when the controller fences it.
-Task<Result<void>> IncarnationFile::await_recovery(const metadata::MetadataService* metadata) {
-  runtime::Executor& executor = context_.environment.executor;
-  const auto must_wait = [&] {
-    return metadata->image()->feature_level(metadata::kElrFeature) > 0 && is_recovering_complete_replica(*metadata->image());
-  };
-  if (must_wait()) context_.environment.log.info("waiting for the recovery of in-sync replicas before registering");
-  while (must_wait()) {
-    const MonoTime next = executor.now() + kRecoveryPollInterval;
-    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, next, context_.abort_source.token()));
-  }
-  co_await record_damage();
-  co_return Result<void>();
 }
 
 void IncarnationFile::add_intact_topics(const metadata::MetadataImage& image,

@@ -39,8 +39,6 @@ class IncarnationFile final : public metadata::MetadataSubscriber {
   // Errors: kBrokerIdNotRegistered.
   Result<void> check_not_removed(const metadata::MetadataImage& image) const;
 
-  // Waits for the background recovery of the logs that may hold the only complete replica. Errors: kCancelled.
-  runtime::Task<Result<void>> await_recovery(const metadata::MetadataService* metadata);
   // Lists the topics whose replicas on this broker have lost no acknowledged record since its previous registration.
   void add_intact_topics(const metadata::MetadataImage& image, protocol::BrokerRegistrationRequest& request) const;
 
@@ -49,7 +47,6 @@ class IncarnationFile final : public metadata::MetadataSubscriber {
   runtime::Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override;
 
  private:
-  bool is_recovering_complete_replica(const metadata::MetadataImage& image) const;
   runtime::Task<void> write(Incarnation incarnation);
 
   NodeContext& context_;
