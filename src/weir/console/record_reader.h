@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "weir/base/function_ref.h"
 #include "weir/client/cluster.h"
 #include "weir/console/record_budget.h"
 #include "weir/registry/record_schemas.h"
@@ -47,19 +48,7 @@ struct RecordSelection {
 class RecordReader {
  public:
   // May be called on another thread. An error ends the read.
-  class Visitor {
-   public:
-    // Borrows `fn`.
-    template <typename Fn>
-    Visitor(const Fn& fn)
-        : fn_(&fn),
-          call_([](const void* erased, const VisitedRecord& record) { return (*static_cast<const Fn*>(erased))(record); }) {}
-    Result<void> operator()(const VisitedRecord& record) const { return call_(fn_, record); }
-
-   private:
-    const void* fn_;
-    Result<void> (*call_)(const void*, const VisitedRecord&);
-  };
+  using Visitor = FunctionRef<Result<void>(const VisitedRecord&)>;
 
   // `timeout` applies to all reads together. Schemas are awaited only for `schema_timeout`.
   RecordReader(RecordSource source, std::string topic, Duration timeout, Duration schema_timeout);

@@ -62,10 +62,10 @@ ApiResult<Reply> flatten_store_error(Result<ApiResult<Reply>> outcome) {
   const ErrorCode code = outcome.error().code();
   if (code == ErrorCode::kDeadlineExceeded) {
     const std::string& cause = outcome.error().message();
-    return reject(ApiCode::kStoreTimeout, fmt::format("the request timed out (limit {} seconds): topic {} is unavailable, or the "
-                                                      "registry is busy with large schemas{}; try again",
-                                                      kRequestTimeout / 1s, kSchemasTopic,
-                                                      cause.empty() || cause.contains(name_of(code)) ? "" : " (" + cause + ")"));
+    return reject(ApiCode::kStoreTimeout,
+                  fmt::format("the request timed out (limit {} seconds): topic {} is unavailable, or the "
+                              "registry is busy with large schemas{}; try again",
+                              kRequestTimeout / 1s, kSchemasTopic, cause.empty() ? "" : " (" + cause + ")"));
   }
   const bool is_too_large = code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge;
   return reject(is_too_large ? ApiCode::kSchemaTooLarge : ApiCode::kStoreError,

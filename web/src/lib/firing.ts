@@ -25,6 +25,7 @@ export interface Cause {
   offset: number;
   time: number | null;
   value: Value;
+  error?: string; // why the value is missing
 }
 export interface Message {
   id: string;

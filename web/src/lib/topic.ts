@@ -8,6 +8,7 @@ export interface Message {
   key: string | null;
   value: string | null; // truncated in lists
   bytes?: number;
+  error?: string; // why the key and the value are missing
 }
 export interface FullMessage extends Message {
   headers: [name: string, value: string | null, base64?: string][];

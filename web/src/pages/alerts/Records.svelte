@@ -6,8 +6,8 @@
   let { records }: { records: Cause[] } = $props();
 
   let open = $state<number | null>(null);
-  const rest_of = ({ value }: Cause): string => {
-    if (value == null) return 'deleted by retention';
+  const rest_of = ({ value, error }: Cause): string => {
+    if (value == null) return error ?? 'deleted by retention';
     if (typeof value !== 'object' || Array.isArray(value)) return text_of(value);
     return Object.entries(value)
       .map(([name, field]) => `${name} ${typeof field === 'object' ? JSON.stringify(field) : String(field)}`)
@@ -38,7 +38,7 @@
         <tr>
           <td class="w" colspan="4">
             <p class="note">{record.topic}, partition {record.partition}, offset {count(record.offset)}</p>
-            <pre class="code">{typeof record.value === 'string' ? record.value : JSON.stringify(record.value, null, 2)}</pre>
+            <pre class="code">{typeof record.value === 'string' ? record.value : (record.error ?? JSON.stringify(record.value, null, 2))}</pre>
           </td>
         </tr>
       {/if}

@@ -124,7 +124,7 @@
           <td class="pad m">{when(message.time)}</td>
           {#if !is_narrow}<td class="m muted">{message.partition} : {count(message.offset)}</td>{/if}
           <td class="m" class:muted={message.key == null}>{message.key ?? 'null'}</td>
-          <td class="m" class:muted={message.value == null}>{message.value?.slice(0, 300) ?? 'null'}</td>
+          <td class="m" class:muted={message.value == null}>{message.value?.slice(0, 300) ?? message.error ?? 'null'}</td>
         {/snippet}
       </VirtualTable>
     </section>
