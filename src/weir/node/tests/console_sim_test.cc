@@ -78,15 +78,24 @@ Task<void> look(Environment env, Seen* seen) {
   seen->topics = shown(topics, seen->errors);
   seen->groups = shown(readers, seen->errors);
 
-  const std::vector<console::RecordPosition> places{{PartitionIndex(0), Offset(0)},
-                                                    {PartitionIndex(0), Offset(49)},
-                                                    {PartitionIndex(1), Offset(3)},
-                                                    {PartitionIndex(1), Offset(1000)}};
+  const std::vector<std::pair<PartitionIndex, Offset>> places{{PartitionIndex(0), Offset(0)},
+                                                              {PartitionIndex(0), Offset(49)},
+                                                              {PartitionIndex(1), Offset(3)},
+                                                              {PartitionIndex(1), Offset(1000)}};
   const MonoTime began = env.executor.now();
-  const auto records = co_await console::read_records(cluster, "clicks", places, 3s);
+  registry::SchemaReader schemas(cluster);
+  console::RecordBudget budget;
+  for (const auto& [partition, offset] : places) {
+    const auto keep = [&](const console::VisitedRecord& one) {
+      seen->records.push_back(
+          fmt::format("{}:{} {}", partition, one.record.offset, as_text(one.record.value.value_or(ByteView()))));
+      return Result<void>();
+    };
+    console::RecordReader reader({cluster, schemas, budget}, "clicks", 3s, 1s);
+    const Result<void> read = co_await reader.read({partition, {offset, offset.next()}}, keep);
+    if (!read) seen->errors.push_back(read.error().describe());
+  }
   seen->reading = env.executor.now() - began;
-  for (const auto& [place, value] : records)
-    seen->records.push_back(fmt::format("{}:{} {}", place.first, place.second, value.value_or("null")));
   co_await cluster.shut_down();
   seen->done = true;
 }
