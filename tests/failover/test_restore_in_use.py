@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 import subprocess
 import urllib.request
 from pathlib import Path
@@ -69,6 +70,8 @@ class RestoreInUse(NodeTest):
         self.assertIn("already restored", node.command("restore", self.backup, "--resume"))
         self.assertEqual(configs_of(node, "t")["retention.bytes"], "123456789")
         self.assertEqual(node.command("consume", "t", "--group", "g", "-n", "1"), "c\n")
+        node.command("topic", "delete-records", "t", "--before", "3")
+        self.assertIn("stays empty", node.run("restore", self.backup, "--resume").stderr)
 
     def test_producer_and_damaged_manifest(self):
         """Property: both are found before a topic is deleted. Fails if the restore deletes the topic and then fails."""
@@ -110,6 +113,9 @@ class RestoreInUse(NodeTest):
         self.assertIn("decoded incorrectly", target.run("restore", self.backup, "--topic", "pay", "--dry-run").stderr)
         target.query("CREATE SOURCE own WITH (topic = 'own', format = 'avro')")
         self.assertEqual((target.query("SELECT x FROM own"), decoded(target, "own")["x"]), (["2"], 2))
+        for query in ("", "?permanent=true"):
+            registry(target, "DELETE", "/subjects/own-value" + query)
+        self.expect_rejected(target, "schema ID 1 was deleted permanently")
         target.command("topic", "delete", "_schemas")
         target.command("restore", self.backup)
         target.query("CREATE SOURCE pay WITH (topic = 'pay', format = 'avro')")
@@ -137,3 +143,27 @@ class RestoreInUse(NodeTest):
         self.assertEqual(target.query("SELECT sum(n) FROM events"), ["6"])
         target.produce_lines("events", ['{"n": 8}'])
         self.eventually(lambda: target.psql("SELECT * FROM total").stdout.split(), ["14"])
+
+    def test_gaps_stay_visible(self):
+        """Property: a view stops if one partition lacks its next records, and the printed statement continues it exactly.
+        Fails if it continues silently because the last partition is intact, or because the gap is in an added one."""
+        node = self.node
+        for topic, partitions, damaged, before in (("first", 2, 0, 15), ("added", 1, 1, 5)):
+            node.create_topic(topic, partitions)
+            produce(node, topic, [{"value": "{}"}] * 10, "--partition", "0")
+            node.query(f"CREATE SOURCE {topic} (n int) WITH (topic = '{topic}')")
+            view = f"MATERIALIZED VIEW of_{topic}"
+            node.query(f"CREATE {view} AS SELECT count(*) FROM {topic}", f"REFRESH {view}", f"ALTER {view} PAUSE")
+            if damaged == partitions:
+                node.command("topic", "alter", topic, "--partitions", "2")
+            produce(node, topic, [{"value": "{}"}] * 20, "--partition", str(damaged))
+            node.command("topic", "delete-records", topic, "-p", str(damaged), "--before", str(before))
+        node.command("backup", "--to", self.backup)
+        target = self.start_node(node_class=DefaultNode)
+        statements = re.findall(r'source "(\w+)"\n.*(RESUME FROM .*)', target.run("restore", self.backup).stderr)
+        self.assertEqual(sorted(topic for topic, _ in statements), ["added", "first"])
+        for topic, resume in statements:
+            self.eventually(lambda topic=topic: bool(target.objects()[f"of_{topic}"].get("offsets")))
+            self.assertIn("choose where to continue", target.psql(f"ALTER MATERIALIZED VIEW of_{topic} RESUME").stderr)
+            target.query(f"ALTER MATERIALIZED VIEW of_{topic} {resume}")
+            self.eventually(lambda topic=topic: target.psql(f"SELECT * FROM of_{topic}").stdout.split(), ["25"])

@@ -121,6 +121,9 @@ Task<Result<RestoreStage>> find_restore_stage(ClientContext* context, std::strin
                    fmt::format("cannot resume: {}-{} has other records than the backup\n{}", topic->name, i, kHint));
   }
   if (lacks_records) co_return RestoreStage::kRecords;
+  WEIR_CO_TRY(const auto starts, co_await context->admin.list_offsets(topic->name, {}, client::kEarliest, context->patience()));
+  constexpr auto kOffset = &client::PartitionOffset::offset;
+  if (!is_empty && std::ranges::equal(starts, ends, {}, kOffset, kOffset)) co_return RestoreStage::kEmptied;
   const client::Resource resource{client::ResourceType::kTopic, topic->name};
   WEIR_CO_TRY(const auto configs, co_await context->admin.describe_configs(resource, context->patience()));
   const auto is_lifted = [&](std::string_view name) {

@@ -14,6 +14,7 @@ enum class RestoreStage : uint8_t {
   kRecords,   // some are missing
   kOptions,   // the topic still has the options under which its records were written
   kFinished,  // applications may have used it since
+  kEmptied,   // it ends where the backup does, but its records were deleted and cannot be compared
 };
 
 // Compares the last records of each partition with the backup in `dir`. Errors: kInvalidRequest if the topic has other records.

@@ -166,14 +166,17 @@ class Restore {
     for (const BackupTopic& topic : manifest_.topics) {
       if (!args_.resume || !existing_.contains(topic.name)) continue;
       WEIR_CO_TRY(stages_[topic.name], co_await find_restore_stage(&context_, args_.dir, &topic));
-      if (is_finished(topic.name)) plan_.notes.push_back(fmt::format("topic \"{}\": already restored; it keeps its options and committed offsets", topic.name));
+      if (stages_[topic.name] == RestoreStage::kEmptied)
+        plan_.warnings.push_back(fmt::format("topic \"{}\": stays empty, because its records were deleted\nto restore them, use --overwrite", topic.name));
+      else if (is_finished(topic.name))
+        plan_.notes.push_back(fmt::format("topic \"{}\": already restored; it keeps its options and committed offsets", topic.name));
     }
     if (args_.overwrite) WEIR_CO_CHECK(co_await check_no_producers(&context_, &existing_));
     WEIR_CO_TRY(producer_, co_await client::new_producer_identity(context_.cluster, context_.patience()));
     co_return Result<void>();
   }
 
-  bool is_finished(const std::string& topic) const { return stages_.contains(topic) && stages_.at(topic) == RestoreStage::kFinished; }
+  bool is_finished(const std::string& topic) const { return stages_.contains(topic) && stages_.at(topic) >= RestoreStage::kFinished; }
 
   static Error with_nothing_changed(const Error& error) {
     if (error.code() == ErrorCode::kCancelled) return error;

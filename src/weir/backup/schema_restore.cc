@@ -21,7 +21,7 @@ namespace {
 
 std::unexpected<Error> schema_conflict(std::string_view what) {
   return fail(ErrorCode::kAlreadyExists,
-              fmt::format("{} stands for another schema in this cluster than in the backup\n"
+              fmt::format("{} another schema in this cluster than in the backup\n"
                           "restore into another cluster; or, if no topic here needs its schemas, delete topic {} first",
                           what, kSchemasTopic));
 }
@@ -46,10 +46,19 @@ Task<Result<void>> SchemaRestore::prepare(const Manifest* manifest) {
   if (topic == manifest->topics.end() || topic->partitions.size() != 1) co_return Result<void>();
   if (!args_.topics.empty() && !is_among(args_.topics, topic->name)) {
     // Only for warnings. The user may lack the permission, and the rest of a damaged backup can be restored.
-    if (const Result<bool> read = co_await read_target(); read) (void)co_await read_saved(&*topic);
+    const Result<bool> read = co_await read_target();
+    is_target_known_ = read.has_value();
+    (void)co_await read_saved(&*topic);
     co_return Result<void>();
   }
-  WEIR_CO_TRY(is_merged_, co_await read_target());
+  const Result<bool> is_in_use = co_await read_target();
+  if (!is_in_use && is_in_use.error().code() == ErrorCode::kTopicAuthorizationFailed) {
+    co_return fail(ErrorCode::kPermissionDenied,
+                   fmt::format("the restore needs the \"read\", \"write\" and \"alter-configs\" permissions on topic \"{}\"\n"
+                               "an administrator can grant them with weir acl allow; or select other topics with --topic",
+                               kSchemasTopic));
+  }
+  WEIR_CO_TRY(is_merged_, is_in_use);
   if (!is_merged_) co_return Result<void>();
   WEIR_CO_CHECK(co_await read_saved(&*topic));
   co_return plan_merge();
@@ -63,12 +72,14 @@ Task<Result<bool>> SchemaRestore::read_target() {
   const auto policy = std::ranges::find(*configs, "cleanup.policy", &client::ConfigEntry::name);
   if (policy == configs->end() || policy->value != "compact") co_return false;
   WEIR_CO_TRY(const client::TopicPtr topic, co_await context_.cluster.topic(resource.name, context_.patience()));
+  target_topic_ = topic->id;
   const Result<void> read = co_await target_.catch_up(topic, client::Isolation::kReadCommitted, context_.patience());
   if (!read) co_return fail(read.error().within(fmt::format("cannot read topic \"{}\"", kSchemasTopic)));
   co_return true;
 }
 
 Task<Result<void>> SchemaRestore::read_saved(const BackupTopic* topic) {
+  saved_topic_ = topic->id;
   const BackupPartition& partition = topic->partitions.front();
   if (partition.file.empty()) co_return Result<void>();
   const auto apply = [&](const record::Record& record) {
@@ -101,19 +112,24 @@ bool SchemaRestore::has_same_schema(int32_t id) const {
 
 Result<void> SchemaRestore::plan_merge() {
   const registry::Subjects& target = target_.subjects();
-  if (saved_.highest_id() > target.highest_id()) added_.push_back(registry::highest_id_record(saved_.highest_id()));
+  // In the order of their IDs, so that none looks deleted after an interruption.
+  registry::VersionList versions = saved_.all();
+  std::ranges::sort(versions, {}, &SubjectVersion::id);
   std::set<std::string> subjects{""};  // with the global settings
-  for (const SubjectVersion* version : saved_.all()) {
+  for (const SubjectVersion* version : versions) {
     if (!target.with_id(version->id).empty() && !has_same_schema(version->id))
-      return schema_conflict(fmt::format("schema ID {}", version->id));
+      return schema_conflict(fmt::format("schema ID {} stands for", version->id));
+    if (target.with_id(version->id).empty() && version->id <= target.highest_id() && saved_topic_ != target_topic_)
+      return schema_conflict(fmt::format("schema ID {} was deleted permanently, and may have stood for", version->id));
     const SubjectVersion* const stored = target.find(version->subject, version->number);
     if (stored != nullptr && stored->id != version->id)
-      return schema_conflict(fmt::format("version {} of subject \"{}\"", version->number, version->subject));
+      return schema_conflict(fmt::format("version {} of subject \"{}\" stands for", version->number, version->subject));
     subjects.insert(version->subject);
     if (stored != nullptr && (!stored->is_deleted || version->is_deleted)) continue;
     added_.push_back(registry::version_record(*version));
     ++added_versions_;
   }
+  if (saved_.highest_id() > target.highest_id()) added_.push_back(registry::highest_id_record(saved_.highest_id()));
   for (const std::string& subject : subjects) {
     if (saved_.own_config(subject) != nullptr && target.own_config(subject) == nullptr)
       added_.push_back(registry::config_record(subject, *saved_.own_config(subject)));
@@ -136,9 +152,9 @@ void SchemaRestore::describe(const std::map<std::string, RecordSummary>& records
     const auto is_wrong = [this](int32_t id) { return !saved_.with_id(id).empty() && !has_same_schema(id); };
     const auto id = std::ranges::find_if(summary.schema_ids, is_wrong);
     if (id == summary.schema_ids.end()) continue;
-    const std::string_view problem = target_.subjects().with_id(*id).empty()
-                                         ? "this cluster lacks\nto restore the schemas, add --topic _schemas"
-                                         : "stands for another schema in this cluster, so they will be decoded incorrectly";
+    std::string_view problem = "stands for another schema in this cluster, so they will be decoded incorrectly";
+    if (target_.subjects().with_id(*id).empty()) problem = "this cluster lacks\nto restore the schemas, add --topic _schemas";
+    if (!is_target_known_) problem = "was not checked, because topic _schemas cannot be read";
     messages.warnings.add(topic, fmt::format("records have schema ID {}, which {}", *id, problem));
   }
 }

@@ -40,6 +40,9 @@ class SchemaRestore {
   const RestoreArgs& args_;
   registry::Subjects saved_;
   registry::TopicReader target_;
+  Uuid saved_topic_;
+  Uuid target_topic_;
+  bool is_target_known_ = true;
   bool is_merged_ = false;
   std::vector<registry::SchemasRecord> added_;
   size_t added_versions_ = 0;

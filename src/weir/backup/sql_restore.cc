@@ -54,6 +54,24 @@ Task<Result<void>> append_restored_catalog(chain::TopicLog* log, const engine::C
   co_return co_await log->append(std::move(frames), patience);
 }
 
+bool has_next_records(const BackupTopic& topic, const streams::Position& at) {
+  const auto index = static_cast<size_t>(at.partition.value());
+  if (index >= topic.partitions.size()) return false;
+  return at.next == kNoOffset ||
+         (Offset(topic.partitions[index].start) <= at.next && at.next <= Offset(topic.partitions[index].end));
+}
+
+// The first unread records in the restored topic, for RESUME FROM.
+std::string offsets_clause(const BackupTopic& topic, const std::vector<streams::Position>& positions, const OffsetMaps& offsets) {
+  std::string list;
+  for (const BackupPartition& partition : topic.partitions) {
+    const auto at = std::ranges::find(positions, PartitionIndex(partition.index), &streams::Position::partition);
+    const int64_t next = at == positions.end() ? 0 : offsets.at({topic.name, partition.index}).to_new(at->next.value());
+    list += fmt::format("{}{} = {}", list.empty() ? "" : ", ", partition.index, next);
+  }
+  return fmt::format(" OFFSETS ({})", list);
+}
+
 }  // namespace
 
 void SqlRestore::warn(std::string warning) {
@@ -177,31 +195,36 @@ Task<Result<void>> SqlRestore::restore_job(uint64_t id, uint64_t origin) {
   co_return Result<void>();
 }
 
-// A position that keeps its topic ID stops the job, as a topic that was recreated does.
 void SqlRestore::translate_positions(uint64_t id, JobState& state) {
-  for (auto& [key, stored] : state.positions) {
-    streams::Position& at = stored.position;
-    if (at.topic.is_zero()) continue;
-    const BackupTopic* const topic = saved_topic(at.topic);
-    const auto index = static_cast<size_t>(at.partition.value());
-    const bool has_partition = topic != nullptr && index < topic->partitions.size();
-    const int64_t next = at.next.value();
-    const bool is_continuous =
-        has_partition && (next < 0 || (topic->partitions[index].start <= next && next <= topic->partitions[index].end));
-    if (!is_continuous) {
-      const streams::LogCatalog::Source& source = state.source_of(at);
+  std::map<size_t, std::vector<streams::Position>> by_source;
+  for (const auto& [key, stored] : state.positions) {
+    if (!stored.position.topic.is_zero()) by_source[key.first].push_back(stored.position);
+  }
+  for (auto& [index, positions] : by_source) {
+    const BackupTopic* const topic = saved_topic(positions.back().topic);
+    // The job reads the partitions that were added since from offset 0.
+    for (int32_t added = positions.back().partition.value() + 1; topic != nullptr && added < std::ssize(topic->partitions);
+         ++added)
+      positions.push_back({index, topic->id, PartitionIndex(added), Offset(0), kNoLeaderEpoch});
+    if (topic == nullptr || !std::ranges::all_of(positions, [&](const auto& at) { return has_next_records(*topic, at); })) {
+      // Positions that keep their topic ID stop the job, as a topic that was recreated does.
+      const streams::LogCatalog::Source& source = state.source_of(positions.front());
       if (!sources_[id].contains(source.name)) continue;
       warn(
           fmt::format("job {} will stop, because the backup lacks the next records of topic \"{}\" for source \"{}\"\n"
-                      "continue the objects that read the source with ALTER ... RESUME FROM",
-                      id, source.topic, source.name));
+                      "continue the objects that read the source with ALTER ... RESUME FROM{}",
+                      id, source.topic, source.name, topic == nullptr ? "" : offsets_clause(*topic, positions, offsets_)));
       continue;
     }
-    const OffsetMap& map = offsets_[{topic->name, at.partition.value()}];
-    at.topic = topic_ids_.at(topic->name);
-    at.epoch = kNoLeaderEpoch;
-    if (next >= 0) at.next = Offset(map.to_new(next));
-    has_renumbered_source_ = has_renumbered_source_ || at.next.value() != next;
+    for (streams::Position& at : positions) {
+      const Offset saved = at.next;
+      at.topic = topic_ids_.at(topic->name);
+      at.epoch = kNoLeaderEpoch;
+      if (saved != kNoOffset) at.next = Offset(offsets_[{topic->name, at.partition.value()}].to_new(saved.value()));
+      has_renumbered_source_ = has_renumbered_source_ || at.next != saved;
+      if (const auto stored = state.positions.find({index, at.partition}); stored != state.positions.end())
+        stored->second.position = at;
+    }
   }
 }
 
