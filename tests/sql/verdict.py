@@ -45,7 +45,7 @@ def same_rows(theirs: Outcome, ours: Outcome, *, is_sorted: bool = False, is_exa
 
 @dataclass(frozen=True)
 class Difference:
-    """A difference that the manual states. `phrase` must occur in docs/sql.md or docs/sql-differences.md."""
+    """A difference that the manual states. `phrase` must occur in the SQL reference or docs/sql-differences.md."""
 
     phrase: str
     statement: str  # a regular expression

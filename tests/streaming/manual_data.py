@@ -1,4 +1,4 @@
-"""The records that test_manual.py gives to the examples of docs/sql.md, and the results that follow from them.
+"""The records that test_manual.py gives to the examples of the SQL reference, and the results that follow from them.
 
 The records are from 2026-03-29, a day of 23 hours in Berlin. Rows are written as psql prints them.
 """
@@ -186,7 +186,7 @@ RESULTS = {
     "DROP SINK revenue_out": Effect("SELECT currency FROM topics.shop.revenue GROUP BY 1", ["EUR", "USD"]),
     "DROP TABLE notes": Effect("SELECT author, word FROM topics.notes", ["shop|hat"]),
     "DROP MATERIALIZED VIEW good_customers": absent("good_customers", "products_sold", "customers_by_class"),
-    "DROP VIEW purchases CASCADE": absent("purchases", "sales_per_hour", "recent_customers"),
+    "DROP SOURCE shipments CASCADE": absent("shipments", "shipped_weight"),
     "EXPLAIN ANALYZE SELECT": r"group by currency",
     "EXPLAIN ANALYZE MATERIALIZED VIEW": r"group by currency",
     "SHOW STATISTICS FOR revenue": r"group by currency",

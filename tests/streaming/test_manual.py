@@ -1,4 +1,4 @@
-"""The examples of docs/sql.md, executed in order on a real node. Their records and results are in manual_data.py."""
+"""The examples of the SQL reference, executed in order on a real node. Their records and results are in manual_data.py."""
 
 import http.server
 import json
@@ -12,13 +12,16 @@ import manual_data as data
 from support.node import NodeTest
 from test_subscribe import Client
 
-MANUAL = Path(__file__).resolve().parents[2] / "docs/sql.md"
+DOCS = Path(__file__).resolve().parents[2] / "docs"
 # The only change to the examples: this address is replaced by a receiver of the test. E-mails go to the node's mail server.
 WEBHOOK = "https://crm.example/hesitant"
 
 
 def manual_statements():
-    blocks = re.findall(r"^```sql\n(.*?)^```$", MANUAL.read_text(), re.MULTILINE | re.DOTALL)
+    """The streaming queries run before the second half of sql.md, whose checks produce more records and close all windows."""
+    definitions, uses = (DOCS / "sql.md").read_text().split("\n### Queries\n")
+    manual = definitions + (DOCS / "sql-streaming.md").read_text() + uses + (DOCS / "sql-functions.md").read_text()
+    blocks = re.findall(r"^```sql\n(.*?)^```$", manual, re.MULTILINE | re.DOTALL)
     return [text.strip() for block in blocks for text in re.split(r"; *(?:--.*)?\n", block) if text.strip()]
 
 
