@@ -9,7 +9,7 @@ class Backup(ArchiveCase):
 
         Fails if the restore loses an object, its state, a schema or a connector's position, or translates an offset wrongly.
         """
-        # A restored PostgreSQL source takes a new snapshot (docs/operations.md), which has 11 rows.
+        # A restored PostgreSQL source takes a new snapshot (docs/backups.md), which has 11 rows.
         self.empty_topics.remove("shop.public.orders")
         for results in self.expected:
             results["rows change_counts"].remove('["r", 6]')
