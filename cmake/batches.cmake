@@ -6,7 +6,7 @@
 set(WEIR_CUTS_weir_cli config/)
 set(WEIR_CUTS_weir_columnar functions/ functions/r)
 set(WEIR_CUTS_weir_coordinator partition_writer)
-set(WEIR_CUTS_weir_engine failover/ file query_s)
+set(WEIR_CUTS_weir_engine ddl/ failover/ job/ query/query_s)
 set(WEIR_CUTS_weir_metadata controller/replica_placer)
 set(WEIR_CUTS_weir_node_test tests/)
 set(WEIR_CUTS_weir_protocol f metadata/)

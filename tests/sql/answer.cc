@@ -5,7 +5,7 @@
 #include <iostream>
 #include <string>
 
-#include "weir/engine/local_queries_test.h"
+#include "weir/engine/query/local_queries_test.h"
 
 int main(int count, char** arguments) {
   if (count != 2) {

@@ -7,10 +7,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/is_among.h"
-#include "weir/engine/connector_sources.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/local_files.h"
-#include "weir/engine/file_edit.h"
 
 namespace weir::backup {
 namespace {

@@ -13,7 +13,7 @@
 #include "weir/backup/sql_reader.h"
 #include "weir/base/crc32c.h"
 #include "weir/base/is_among.h"
-#include "weir/engine/failover/topic_names.h"
+#include "weir/engine/topic_names.h"
 #include "weir/runtime/private_file.h"
 
 namespace weir::backup {

@@ -10,7 +10,7 @@
 #include "weir/base/crc32c.h"
 #include "weir/chain/topic_log.h"
 #include "weir/engine/failover/directory_export.h"
-#include "weir/engine/failover/topic_names.h"
+#include "weir/engine/topic_names.h"
 #include "weir/runtime/private_file.h"
 #include "weir/streams/sink/outbox_rows.h"
 #include "weir/streams/state/recover.h"

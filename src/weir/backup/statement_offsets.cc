@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/engine/objects.h"
+#include "weir/engine/catalog/objects.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/streams/source/error_policy.h"
 

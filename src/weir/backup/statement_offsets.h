@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "weir/backup/rewrite.h"
-#include "weir/engine/objects_file.h"
+#include "weir/engine/catalog/objects_file.h"
 
 namespace weir::backup {
 

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
-#include "weir/engine/connector_report.h"
+#include "weir/engine/connector/connector_report.h"
 
 namespace weir::engine {
 namespace {

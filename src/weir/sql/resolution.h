@@ -1,8 +1,8 @@
 // What a statement needs to know from outside the catalog, such as the columns of a subject or of a database's tables.
 //
 // Binding performs no I/O. A binder that lacks such facts calls resolved(), which records a ResolveRequest and fails. The engine
-// authorizes the request, performs the I/O and prepares the text again (engine/statement_resolver.h). The Resolution is stored
-// with the object, so that the same statement is later planned without I/O.
+// authorizes the request, performs the I/O and prepares the text again (engine/ddl/statement_resolver.h). The Resolution is
+// stored with the object, so that the same statement is later planned without I/O.
 #pragma once
 
 #include <map>

@@ -5,10 +5,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/connector_sources.h"
+#include "weir/engine/catalog/rename_plan.h"
+#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/local_files.h"
 #include "weir/engine/failover/owner_requests.h"
-#include "weir/engine/rename_plan.h"
 
 namespace weir::engine {
 namespace {

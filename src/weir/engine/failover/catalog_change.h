@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "weir/engine/failover/catalog_state.h"
-#include "weir/engine/job_layout.h"
+#include "weir/engine/job/job_layout.h"
 #include "weir/placement/placement.h"
 
 namespace weir::engine {

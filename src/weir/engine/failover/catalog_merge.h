@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "weir/engine/catalog/objects.h"
 #include "weir/engine/failover/catalog_state.h"
-#include "weir/engine/objects.h"
 
 namespace weir::engine {
 

@@ -6,10 +6,10 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/change_plan.h"
+#include "weir/engine/catalog/change_plan.h"
+#include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/failover/unit_versions.h"
-#include "weir/engine/file_edit.h"
-#include "weir/engine/job_layout.h"
+#include "weir/engine/job/job_layout.h"
 
 namespace weir::engine {
 namespace {

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "weir/base/ids.h"
-#include "weir/engine/objects_file.h"
+#include "weir/engine/catalog/objects_file.h"
 #include "weir/streams/state/copy_log.h"
 
 namespace weir::engine {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/engine/job_manager.h"
+#include "weir/engine/job/job_manager.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::engine {

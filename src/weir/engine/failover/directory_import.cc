@@ -5,10 +5,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/connector_sources.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/catalog_merge.h"
 #include "weir/engine/failover/failover.h"
-#include "weir/engine/file_edit.h"
 
 namespace weir::engine {
 namespace {

@@ -13,8 +13,8 @@
 
 #include <string>
 
-#include "weir/engine/job_manager.h"
-#include "weir/engine/privileges.h"
+#include "weir/engine/catalog/privileges.h"
+#include "weir/engine/job/job_manager.h"
 
 namespace weir::engine {
 

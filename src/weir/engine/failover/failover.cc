@@ -5,10 +5,10 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/connector_sources.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/privileges.h"
+#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/job_reports.h"
-#include "weir/engine/file_edit.h"
-#include "weir/engine/privileges.h"
 
 namespace weir::engine {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "weir/engine/failover/job_report.h"
+#include "weir/engine/job/job_report.h"
 
 namespace weir::engine {
 

@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/engine/connector_sinks.h"
+#include "weir/engine/connector/connector_sinks.h"
 
 namespace weir::engine {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/engine/connector_sources.h"
+#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/failover.h"
 #include "weir/engine/failover/job_health.h"
 #include "weir/engine/failover/status_topic.h"

@@ -13,8 +13,8 @@
 #include <string>
 #include <string_view>
 
-#include "weir/engine/failover/job_report.h"
-#include "weir/engine/job_manager.h"
+#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/job_report.h"
 
 namespace weir::engine {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "weir/engine/failover/shared_catalog.h"
-#include "weir/engine/job_manager.h"
+#include "weir/engine/job/job_manager.h"
 
 namespace weir::engine {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "weir/engine/change_plan.h"
+#include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/failover/catalog_state.h"
 
 namespace weir::streams {

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/engine/job_manager.h"
+#include "weir/engine/job/job_manager.h"
 
 namespace weir::engine {
 

@@ -6,8 +6,8 @@
 
 #include "weir/codec/json_writer.h"
 #include "weir/connect/stored_json.h"
-#include "weir/engine/connector_sources.h"
-#include "weir/engine/source_definition.h"
+#include "weir/engine/catalog/source_definition.h"
+#include "weir/engine/connector/connector_sources.h"
 
 namespace weir::engine {
 namespace {

@@ -14,7 +14,7 @@
 #include "weir/base/function_ref.h"
 #include "weir/chain/topic_log.h"
 #include "weir/engine/failover/catalog_state.h"
-#include "weir/engine/failover/topic_names.h"
+#include "weir/engine/topic_names.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::engine {

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "weir/connect/source_task.h"
-#include "weir/engine/connector_sources.h"
+#include "weir/engine/catalog/source_definition.h"
+#include "weir/engine/connector/connector_sources.h"
+#include "weir/engine/connector/running_source.h"
 #include "weir/engine/failover/failover.h"
 #include "weir/engine/failover/owner_requests.h"
-#include "weir/engine/running_source.h"
-#include "weir/engine/source_definition.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/resolution.h"
 

@@ -15,7 +15,7 @@
 
 #include "weir/base/callback.h"
 #include "weir/client/cluster.h"
-#include "weir/engine/failover/job_report.h"
+#include "weir/engine/job/job_report.h"
 
 namespace weir::client {
 class Consumer;

@@ -9,8 +9,8 @@
 
 #include "weir/base/amounts.h"
 #include "weir/base/assert.h"
-#include "weir/engine/job_listing.h"
-#include "weir/engine/object_store.h"
+#include "weir/engine/catalog/object_store.h"
+#include "weir/engine/status/job_listing.h"
 #include "weir/engine/system/cluster_samples.h"
 #include "weir/engine/system/object_samples.h"
 #include "weir/engine/system/sampled_view.h"

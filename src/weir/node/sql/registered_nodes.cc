@@ -1,6 +1,6 @@
 #include "weir/node/sql/registered_nodes.h"
 
-#include "weir/engine/failover/topic_names.h"
+#include "weir/engine/topic_names.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/topic_config.h"
 

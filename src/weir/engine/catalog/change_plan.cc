@@ -1,0 +1,293 @@
+#include "weir/engine/catalog/change_plan.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/sql/resolution.h"
+#include "weir/streams/plan_properties.h"
+
+namespace weir::engine {
+namespace {
+
+// The maximum size of an alert's plan with the views of its job inlined. A larger alert subscribes to those views instead.
+constexpr size_t kInlinedStepsMax = 100'000;
+
+void use_logical_plan(sql::Prepared& prepared) {
+  if (auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) view->view.plan = view->object->logical_plan;
+  if (auto* const sink = std::get_if<sql::CreateSink>(&prepared.what)) sink->sink.plan = sink->object->logical_plan;
+  if (auto* const alert = std::get_if<sql::CreateAlert>(&prepared.what)) alert->plan = alert->object->logical_plan;
+}
+
+// The options of the materialized views that the dataflow `name` recomputes.
+std::string inlined_options_text(const sql::Catalog& catalog, const std::string& name,
+                                 const std::vector<std::string>& not_inlined) {
+  std::set<std::string> seen(not_inlined.begin(), not_inlined.end());
+  std::string text;
+  for (std::vector<std::string> open = catalog.find(name)->reads; !open.empty();) {
+    const sql::ObjectPtr read = catalog.find(open.back());
+    open.pop_back();
+    if (read == nullptr || !seen.insert(read->name).second) continue;
+    open.insert(open.end(), read->reads.begin(), read->reads.end());
+    const sql::StateOptions& options = read->state_options;
+    if (options == sql::StateOptions()) continue;
+    text +=
+        fmt::format("\n{} {} {} {}", read->name, options.ttl_us.value_or(0), options.lateness_us, options.emits_on_window_close);
+  }
+  return text;
+}
+
+// The result signature that the current planner gives these statements, or that of `dataflow` if the planner rejects them. It is
+// taken from the logical plans, because the text of a method depends on the positions of columns that it does not read.
+std::string current_signature(const DataflowDefinition& dataflow, const PlanRecipe& recipe) {
+  sql::Catalog catalog;
+  Definitions definitions;
+  for (const StoredStatement& statement : recipe.statements) {
+    catalog.set_resolutions(sql::stored_resolutions(statement.sql, statement.resolution));
+    Result<std::vector<sql::Prepared>> prepared = sql::prepare(statement.sql, catalog);
+    if (!prepared) return result_signature(dataflow);
+    for (sql::Prepared& one : *prepared) {
+      use_logical_plan(one);
+      definitions.add(one);
+    }
+  }
+  if (!definitions.has_dataflow(dataflow.name)) return result_signature(dataflow);
+  return result_signature(definitions.for_job(dataflow.name, recipe.not_inlined)) +
+         (recipe.not_inlined ? inlined_options_text(catalog, dataflow.name, *recipe.not_inlined) : "");
+}
+
+streams::ViewLayout layout_of_view(const DataflowDefinition& view) {
+  return streams::layout_of(std::get<streams::ViewDefinition>(view.definition));
+}
+
+bool have_same_options(const Objects& before, const Objects& next, std::string_view name) {
+  return before.catalog.find(name)->state_options == next.catalog.find(name)->state_options;
+}
+
+// Whether the last statement of `recipe` defines `name` with these columns under planner version `planner`.
+bool has_columns_under(int planner, std::string_view name, PlanRecipe recipe, const columnar::Schema& columns) {
+  recipe.statements.back().planner = planner;
+  const Result<DataflowDefinition> planned = plan_recipe(name, recipe);
+  return planned && *planned->plan()->schema == columns;
+}
+
+// A statement that is reworded without changing its result keeps its planner version. The catalog would otherwise describe a
+// plan with other properties than the one that runs.
+void keep_planner_versions(const Objects& before, ObjectsFile& file) {
+  const auto is_candidate = [&](const ObjectEntry& entry) {
+    const ObjectEntry* const old = before.entry(entry.name);
+    return old != nullptr && old->kind == entry.kind && old->planner < entry.planner && before.dataflow(entry.name) != nullptr;
+  };
+  if (std::ranges::none_of(file.objects, is_candidate)) return;
+  const Objects next = Objects::without_dataflows(file);
+  for (ObjectEntry& entry : file.objects) {
+    if (!is_candidate(entry) || !next.definitions.has_dataflow(entry.name) || !have_same_options(before, next, entry.name))
+      continue;
+    const ObjectEntry& old = *before.entry(entry.name);
+    const DataflowDefinition& running = *before.dataflow(entry.name);
+    const PlanRecipe pinned{before.statements_of(old), old.recipe.not_inlined};
+    const PlanRecipe current{next.current_statements_of(entry.name), old.recipe.not_inlined};
+    const DataflowDefinition wanted = next.definitions.for_job(entry.name, std::nullopt);
+    if (*wanted.plan()->schema != *running.plan()->schema ||
+        !has_columns_under(old.planner, entry.name, current, *running.plan()->schema))
+      continue;
+    if (current_signature(running, pinned) == current_signature(wanted, current)) entry.planner = old.planner;
+  }
+}
+
+// Whether the object reads a plain view, directly or through others, that a later planner version has planned.
+bool reads_newer_plain_view(const Objects& objects, const ObjectEntry& entry) {
+  std::set<std::string> seen;
+  for (std::vector<std::string> open = objects.catalog.find(entry.name)->reads; !open.empty();) {
+    const sql::ObjectPtr read = objects.catalog.find(open.back());
+    open.pop_back();
+    if (read == nullptr || read->kind != sql::ObjectKind::kView || !seen.insert(read->name).second) continue;
+    if (objects.entry(read->name)->planner > entry.planner) return true;
+    open.insert(open.end(), read->reads.begin(), read->reads.end());
+  }
+  return false;
+}
+
+// A dataflow that starts without state moves to the current planner, unless that would change its columns. It must move if it
+// reads a newer plain view, whose steps an earlier version may be unable to execute. Returns false if `file` is unchanged.
+bool upgrade_planner_versions(const ChangePlan& plan, ObjectsFile& file) {
+  bool is_changed = false;
+  for (ObjectEntry& entry : file.objects) {
+    if (entry.planner == sql::kPlannerVersion || !plan.new_dataflows.contains(entry.name)) continue;
+    const DataflowDefinition planned = plan.next.definitions.for_job(entry.name, std::nullopt);
+    const PlanRecipe recipe{plan.next.current_statements_of(entry.name)};
+    if (!reads_newer_plain_view(plan.next, entry) &&
+        !has_columns_under(sql::kPlannerVersion, entry.name, recipe, *planned.plan()->schema))
+      continue;
+    entry.planner = sql::kPlannerVersion;
+    is_changed = true;
+  }
+  return is_changed;
+}
+
+// Whether `plan` relies on the order of the changes of the view `rebuilt`, or on a key that it no longer has.
+bool relies_on_old_view(const streams::PlanNode& plan, const streams::ViewDefinition& rebuilt) {
+  const streams::PlanProperties* const old = assumed_properties(plan, rebuilt.name);
+  if (old == nullptr) return false;
+  if (relies_on_history(plan, rebuilt.name)) return true;
+  const streams::PlanProperties now = streams::properties_of(*rebuilt.plan);
+  return std::ranges::any_of(old->unique_keys, [&](const std::vector<size_t>& key) {
+    return !now.is_unique(key) && (key.empty() || !std::ranges::is_permutation(key, rebuilt.key));
+  });
+}
+
+class ChangePlanner {
+ public:
+  ChangePlanner(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us)
+      : before_(before), defined_(defined), now_us_(now_us), plan_{Objects::without_dataflows(std::move(file)), {}, {}} {}
+
+  Result<ChangePlan> plan() && {
+    for (const auto& [name, error] : plan_.next.invalid) {
+      if (defined_.contains(name) || !before_.invalid.contains(name)) return fail(error);
+    }
+    for (ObjectEntry& entry : plan_.next.file.objects) {
+      if (plan_.next.definitions.has_dataflow(entry.name)) place(entry);
+      forget_dataflow(entry);
+      mark_stale(entry);
+    }
+    for (const ObjectEntry& entry : before_.file.objects) {
+      const ObjectEntry* const now = plan_.next.entry(entry.name);
+      if (now == nullptr || now->kind != entry.kind)
+        plan_.changes.push_back({entry.name, entry.kind, ObjectChange::Action::kDropped});
+    }
+    plan_.next.plan_dataflows();
+    return std::move(plan_);
+  }
+
+ private:
+  const ObjectEntry* old_entry(const ObjectEntry& entry) const {
+    const ObjectEntry* const old = before_.entry(entry.name);
+    return old != nullptr && old->kind == entry.kind ? old : nullptr;
+  }
+
+  // A source has a dataflow only while it writes dead letters.
+  void forget_dataflow(ObjectEntry& entry) const {
+    const Definitions& now = plan_.next.definitions;
+    if (before_.dataflow(entry.name) == nullptr || now.source(entry.name) == nullptr || now.has_dataflow(entry.name)) return;
+    entry.job = 0;
+    entry.recipe = {};
+  }
+
+  void place(ObjectEntry& entry) {
+    const ObjectEntry* const old = old_entry(entry);
+    entry.recipe = {};
+    std::optional<PlanRecipe> recipe = old == nullptr ? std::nullopt : recipe_that_keeps_state(*old, entry);
+    if (!recipe) return start_fresh(entry, old);
+    entry.job = old->job;
+    entry.since_us = old->since_us;
+    entry.previous = old->previous;
+    entry.pause = old->pause;
+    entry.resume = old->resume;
+    entry.recipe = std::move(*recipe);
+  }
+
+  // Returns nullopt if the dataflow must be rebuilt.
+  std::optional<PlanRecipe> recipe_that_keeps_state(const ObjectEntry& old, const ObjectEntry& entry) const {
+    const DataflowDefinition* const running = before_.dataflow(old.name);
+    // An invalid dataflow that can be planned again continues from its state, unless its statement changes.
+    if (running == nullptr) return old.sql == entry.sql ? std::optional(old.recipe) : std::nullopt;
+    if (reads_rebuilt_view_of_own_job(old) || !have_same_options(before_, plan_.next, entry.name)) return std::nullopt;
+    if (old.recipe.not_inlined && is_too_large(entry.name, *old.recipe.not_inlined)) return std::nullopt;
+    const PlanRecipe unpinned{.not_inlined = old.recipe.not_inlined};
+    const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, unpinned.not_inlined);
+    if (running->is_view() && layout_of_view(wanted) != layout_of_view(*running)) return std::nullopt;
+    if (!can_follow_its_views(*running)) return std::nullopt;
+    if (state_signature(wanted) == state_signature(*running)) return unpinned;
+    if (old.planner != entry.planner) return std::nullopt;  // see keep_planner_versions()
+    // Queries are planned against the current statement's columns.
+    if (*wanted.plan()->schema != *running->plan()->schema) return std::nullopt;
+    const PlanRecipe pinned{before_.statements_of(old), unpinned.not_inlined};
+    const PlanRecipe current{plan_.next.current_statements_of(entry.name), unpinned.not_inlined};
+    if (current_signature(*running, pinned) == current_signature(wanted, current)) return pinned;
+    return std::nullopt;
+  }
+
+  // The follower of a rebuilt view receives the difference, in any order and with retractions.
+  bool can_follow_its_views(const DataflowDefinition& running) const {
+    return std::ranges::all_of(running.views, [&](const streams::ViewLayout& view) {
+      if (!plan_.new_dataflows.contains(view.name)) return true;
+      const DataflowDefinition rebuilt = plan_.next.definitions.for_job(view.name, std::nullopt);
+      return rebuilt.is_view() && layout_of_view(rebuilt) == view &&
+             !relies_on_old_view(*running.plan(), std::get<streams::ViewDefinition>(rebuilt.definition));
+    });
+  }
+
+  bool is_too_large(const std::string& name, const std::vector<std::string>& not_inlined) const {
+    return plan_.next.definitions.inlined_steps(name, not_inlined, kInlinedStepsMax) == kInlinedStepsMax;
+  }
+
+  bool reads_rebuilt_view_of_own_job(const ObjectEntry& old) const {
+    return std::ranges::any_of(before_.dataflow(old.name)->views, [&](const streams::ViewLayout& view) {
+      return plan_.new_dataflows.contains(view.name) && before_.entry(view.name)->job == old.job;
+    });
+  }
+
+  // Dataflows that the text does not name stay with the other members of their former job. They never join the job of a view that
+  // another statement created, because they would see the history of that view there.
+  uint64_t new_job_for(const ObjectEntry& entry, const ObjectEntry* old) {
+    const bool is_stated = old == nullptr || defined_.contains(entry.name);
+    const uint64_t group = is_stated ? 0 : old->job;
+    auto job = new_jobs_.find(group);
+    if (job == new_jobs_.end()) job = new_jobs_.emplace(group, plan_.next.file.next_job++).first;
+    if (old != nullptr) new_jobs_.emplace(old->job, job->second);
+    return job->second;
+  }
+
+  void start_fresh(ObjectEntry& entry, const ObjectEntry* old) {
+    entry.job = new_job_for(entry, old);
+    entry.since_us = old == nullptr ? 0 : now_us_;
+    entry.previous.reset();
+    entry.pause.reset();
+    entry.resume.reset();
+    plan_.new_dataflows.insert(entry.name);
+    if (old != nullptr && old->pause && old->pause->cause == Pause::Cause::kUser) entry.pause = old->pause;
+    const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);
+    if (running != nullptr && running->is_view())
+      entry.previous = old->previous.value_or(PreviousVersion{old->job, {before_.statements_of(*old), old->recipe.not_inlined}});
+    if (entry.kind != sql::name_of(sql::ObjectKind::kAlert)) return;
+    entry.recipe.not_inlined.emplace();
+    for (const ObjectEntry& earlier : plan_.next.file.objects) {
+      if (&earlier == &entry) break;
+      if (earlier.job != 0 && earlier.job != entry.job) entry.recipe.not_inlined->push_back(earlier.name);
+    }
+    if (is_too_large(entry.name, *entry.recipe.not_inlined)) entry.recipe.not_inlined.reset();
+  }
+
+  void mark_stale(const ObjectEntry& entry) {
+    using Action = ObjectChange::Action;
+    const ObjectEntry* const old = old_entry(entry);
+    const bool is_fresh = plan_.new_dataflows.contains(entry.name);
+    if (!is_fresh && !defined_.contains(entry.name)) return;
+    const Action action = old == nullptr                                                 ? Action::kCreated
+                          : is_fresh                                                     ? Action::kRebuilt
+                          : old->sql == entry.sql && old->resolution == entry.resolution ? Action::kKept
+                                                                                         : Action::kReplaced;
+    plan_.changes.push_back({entry.name, entry.kind, action});
+  }
+
+  const Objects& before_;
+  const Names& defined_;
+  const int64_t now_us_;
+  ChangePlan plan_;
+  std::map<uint64_t, uint64_t> new_jobs_;  // by former job; key 0 is the job of the text
+};
+
+}  // namespace
+
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us) {
+  keep_planner_versions(before, file);
+  // An upgrade can change the layout of a view, which rebuilds its followers. Each round upgrades at least one more object.
+  for (;;) {
+    WEIR_TRY(ChangePlan plan, ChangePlanner(before, file, defined, now_us).plan());
+    if (!upgrade_planner_versions(plan, file)) return plan;
+  }
+}
+
+}  // namespace weir::engine

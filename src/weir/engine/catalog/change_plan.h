@@ -1,0 +1,29 @@
+// Decides which dataflows keep their stored state after a DDL change, and which start in a new job. Performs no I/O.
+//
+// - A dataflow keeps its state if it computes the same rows as before. If necessary, it keeps its old plan too (PlanRecipe).
+// - A dataflow is rebuilt together with any view that it reads in the same job. A dataflow that subscribes to a view of another
+//   job keeps its state and receives the difference, unless the layout of that view changes, or a step relies on the view being
+//   append-only or in time order.
+// - A dataflow keeps its planner version as long as it keeps its state. When it is rebuilt, it moves to the current version.
+// - The new dataflows of one SQL text share a job. An alert recomputes the views of its own job and subscribes to all others.
+#pragma once
+
+#include <vector>
+
+#include "weir/engine/catalog/objects.h"
+#include "weir/engine/catalog/visible_objects.h"
+#include "weir/engine/object_change.h"
+
+namespace weir::engine {
+
+struct ChangePlan {
+  Objects next;
+  Names new_dataflows;                // dataflows that start without state
+  std::vector<ObjectChange> changes;  // one for each object that the text names or affects
+};
+
+// `file` holds the statements after the change. `defined` names the objects that the text creates or replaces.
+// Propagates the error from sql::prepare if the change makes an object invalid.
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us);
+
+}  // namespace weir::engine

@@ -1,0 +1,171 @@
+#include "weir/engine/catalog/default_topics.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/topic_name.h"
+#include "weir/client/admin.h"
+#include "weir/sql/binder/format_options.h"
+#include "weir/sql/parser/lexer.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/parser/print.h"
+#include "weir/sql/statement_rewrite.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kDefaultTopicRequestMax = 10s;
+constexpr Duration kUnusedTopicCheck = 5s;
+constexpr size_t kTableTopicsMax = 100'000;  // beyond it, the oldest are forgotten
+
+bool is_table_topic(const ObjectsFile& file, std::string_view topic) {
+  return std::ranges::find(file.table_topics, topic, &TableTopic::name) != file.table_topics.end();
+}
+
+// Tools such as dbt and ADBC qualify the name, and expect an empty table. The old rows would lack the IDs of append_only = false.
+bool asks_for_empty_table(const sql::SourceText& text, const sql::CreateTableStatement& table) {
+  const sql::Option* const append_only = sql::find_option(table.options, "append_only");
+  return (append_only != nullptr && append_only->value.text == "false") ||
+         std::ranges::any_of(sql::tokens_of(text.at(table.name.at)),
+                             [](const sql::Token& token) { return token.is_symbol("."); });
+}
+
+// A generated name occurs in the statement of every object that uses it, even of one that cannot be planned.
+bool is_named_in(const ObjectEntry& entry, std::string_view topic) {
+  const auto names_it = [&](const StoredStatement& statement) { return statement.sql.contains(topic); };
+  return entry.sql.contains(topic) || std::ranges::any_of(entry.recipe.statements, names_it) ||
+         (entry.previous && std::ranges::any_of(entry.previous->recipe.statements, names_it));
+}
+
+}  // namespace
+
+std::string generate_topic_name(runtime::Environment& env, std::string_view table) {
+  constexpr size_t kStemBytesMax = 200;
+  std::string stem(table.substr(0, kStemBytesMax));
+  std::ranges::replace_if(stem, [](char c) { return !is_topic_name_char(c); }, '_');
+  return fmt::format("{}-{:012x}", stem, env.random.word() >> 16);
+}
+
+std::string_view generated_topic_prefix(std::string_view topic) {
+  constexpr size_t kDigits = 12;
+  const size_t dash = topic.find_last_not_of("0123456789abcdef");
+  const bool is_generated = dash != std::string_view::npos && topic[dash] == '-' && topic.size() - dash - 1 == kDigits;
+  return is_generated ? topic.substr(0, dash + 1) : "";
+}
+
+// If the brokers do not answer, creating the table fails too.
+Task<DefaultTopics::Content> DefaultTopics::content_of(std::string topic) {
+  const client::Patience patience = context_.patience(kDefaultTopicRequestMax);
+  const Result<std::vector<client::TopicPtr>> found = co_await context_.cluster.refresh({topic}, patience);
+  if (found && found->empty()) co_return Content::kNoTopic;
+  if (!found) co_return Content::kRecords;
+  client::Admin admin(context_.cluster);
+  const auto starts = co_await admin.list_offsets(topic, {}, client::kEarliest, patience);
+  const auto ends = co_await admin.list_offsets(topic, {}, client::kLatest, patience);
+  constexpr auto kOffset = &client::PartitionOffset::offset;
+  co_return starts&& ends&& std::ranges::equal(*starts, *ends, {}, kOffset, kOffset) ? Content::kEmpty : Content::kRecords;
+}
+
+Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows, Choice* choice) {
+  const bool is_known = is_table_topic(store_.objects().file, table);
+  const Content content = co_await content_of(table);
+  const bool is_taken = old_rows == OldRows::kRenamed;
+  if (is_known && (is_taken || (content == Content::kRecords && old_rows == OldRows::kAvoid))) {
+    std::string topic = generate_topic_name(context_.env, table);
+    choice->topics.push_back({topic, true});
+    choice->notices[table] = fmt::format(
+        "table \"{0}\" is stored in the new topic \"{1}\", because topic \"{0}\" has the rows of a {2} table. To use those rows, "
+        "create it WITH (topic = '{0}')",
+        table, topic, is_taken ? "renamed" : "dropped");
+    co_return topic;
+  }
+  if (content == Content::kNoTopic) choice->topics.push_back({table});
+  if (content != Content::kRecords) co_return table;
+  if (is_known && old_rows == OldRows::kWarn) {
+    choice->warnings[table] = fmt::format(
+        "table \"{}\" has the rows of the dropped table with this name, because they are still in its topic. To start empty, "
+        "run TRUNCATE {}",
+        table, sql::print_name(table));
+  } else {
+    choice->notices[table] = fmt::format("table \"{0}\" contains the records that topic \"{0}\" already has", table);
+  }
+  co_return table;
+}
+
+Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Catalog* remaining, bool is_unit) {
+  const sql::SourceText text(sql);
+  sql::TokenStream in(text);
+  Choice choice;
+  size_t copied = 0;
+  std::set<std::string> gone;                 // the names that the text has dropped or renamed so far
+  std::map<std::string, std::string> topics;  // of the tables that it has created so far
+  for (auto next = sql::parse_statement(in); next && *next; next = sql::parse_statement(in)) {
+    const sql::Statement& statement = **next;
+    if (const auto* const drop = std::get_if<sql::DropStatement>(&statement.what)) {
+      for (const sql::Identifier& name : drop->names) gone.insert(name.text);
+    }
+    const auto* const table = std::get_if<sql::CreateTableStatement>(&statement.what);
+    if (table == nullptr || statement.is_explain || sql::find_option(table->options, "topic") != nullptr) continue;
+    const std::string& name = table->name.text;
+    const sql::ObjectPtr old = gone.erase(name) > 0 ? nullptr : store_.objects().catalog.find(name);
+    std::string& topic = topics[name];
+    if (old != nullptr) {
+      // A table that is replaced keeps a topic that it did not get by naming it.
+      if (topic.empty()) topic = is_table_topic(store_.objects().file, old->topic) ? old->topic : name;
+      if (table->creation != sql::CreateMode::kOrReplace && !is_unit) continue;
+    } else if (topic.empty()) {
+      const bool is_taken = std::ranges::any_of(remaining->all(), [&](const auto& other) {
+        return other.second->kind == sql::ObjectKind::kTable && other.second->topic == name && other.first != name &&
+               !gone.contains(other.first);
+      });
+      const OldRows old_rows = is_taken                             ? OldRows::kRenamed
+                               : is_unit                            ? OldRows::kAdopt
+                               : asks_for_empty_table(text, *table) ? OldRows::kAvoid
+                                                                    : OldRows::kWarn;
+      topic = co_await choose_new(name, old_rows, &choice);
+    }
+    if (topic == name) continue;
+    choice.sql.append(sql, copied, statement.at.begin - copied).append(sql::with_table_topic(text.at(statement.at), topic));
+    copied = statement.at.end;
+  }
+  choice.sql.append(sql, copied);
+  co_return choice;
+}
+
+void DefaultTopics::record(const std::vector<TableTopic>& created, ObjectsFile& next) {
+  std::vector<TableTopic>& topics = next.table_topics;
+  std::erase_if(topics, [&](const TableTopic& topic) { return deleted_.contains(topic.name); });
+  std::erase_if(deleted_, [&](const std::string& topic) { return !is_table_topic(store_.objects().file, topic); });
+  for (const TableTopic& topic : created) {
+    if (!is_table_topic(next, topic.name)) topics.push_back(topic);
+  }
+  if (topics.size() > kTableTopicsMax) topics.erase(topics.begin(), topics.end() - kTableTopicsMax);
+  next_check_ = {};
+}
+
+Task<void> DefaultTopics::delete_unused(runtime::StopToken stopping) {
+  runtime::Environment& env = context_.env;
+  if (env.executor.now() < next_check_) co_return;
+  next_check_ = env.executor.now() + kUnusedTopicCheck;
+  const ObjectsFile& file = store_.objects().file;
+  for (const TableTopic& topic : file.table_topics) {
+    if (!topic.is_generated || deleted_.contains(topic.name)) continue;
+    if (std::ranges::any_of(file.objects, [&](const ObjectEntry& entry) { return is_named_in(entry, topic.name); })) continue;
+    client::Admin admin(context_.cluster);
+    const client::Patience patience{Deadline::at(env.executor.now() + kDefaultTopicRequestMax), stopping};
+    const Result<void> done = co_await admin.delete_topic(topic.name, patience);
+    if (done || done.error().code() == ErrorCode::kUnknownTopicOrPartition) {
+      deleted_.insert(topic.name);
+      continue;
+    }
+    if (!stopping.stop_requested())
+      env.log.warning("cannot delete topic \"{}\" of a dropped table; will retry: {}", topic.name, done.error().describe());
+    next_check_ = env.executor.now() + 12 * kUnusedTopicCheck;
+    co_return;
+  }
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,228 @@
+#include "weir/engine/catalog/definitions.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+#include "weir/connect/sink/sink_factory.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/system_views.h"
+#include "weir/streams/decode/format_decoder.h"
+#include "weir/streams/encode/row_encoder.h"
+#include "weir/streams/plan_properties.h"
+#include "weir/streams/record_format.h"
+#include "weir/streams/sink/connector_sink_definition.h"
+#include "weir/streams/source/error_policy.h"
+#include "weir/streams/source/source_columns.h"
+#include "weir/streams/source/source_fields.h"
+
+namespace weir::engine {
+namespace {
+
+using streams::PlanNode;
+
+void collect_leaves(const PlanNode& plan, PlanNode::Kind kind, std::set<std::string>& names) {
+  if (plan.kind == kind && !plan.name.empty()) names.insert(plan.name);
+  for (const streams::PlanPtr& input : plan.inputs) collect_leaves(*input, kind, names);
+}
+
+std::set<std::string> leaves_of(const PlanNode& plan, PlanNode::Kind kind) {
+  std::set<std::string> names;
+  collect_leaves(plan, kind, names);
+  return names;
+}
+
+bool is_inlined_view(const PlanNode& step, const std::vector<std::string>& except) {
+  return step.kind == PlanNode::Kind::kView && !step.name.empty() && std::ranges::find(except, step.name) == except.end();
+}
+
+std::string field_text(const columnar::Field& field) { return fmt::format("{}::{}", field.name, columnar::name_of(field.type)); }
+
+std::string schema_text(const columnar::Schema& schema) {
+  std::string text;
+  for (const columnar::Field& field : schema.fields) text += " " + field_text(field);
+  return text;
+}
+
+// The options with which a source reads its topic, without the list of columns.
+std::string source_options_text(const streams::SourceDefinition& source) {
+  std::string text = fmt::format("\nsource {} of {} delay {} unit {} time {}{}", source.name, source.topic, source.delay_us,
+                                 static_cast<int>(source.time_unit),
+                                 source.time_column ? field_text(source.schema->fields[*source.time_column]) : "_timestamp",
+                                 source.is_plain ? " as text" : "");
+  for (const size_t column : source.key) text += " key " + field_text(source.schema->fields[column]);
+  text += streams::format_text(source.format.get());
+  if (source.range.starts_at_log_end) text += " start latest";
+  if (source.range.since_ms) text += fmt::format(" start {}", *source.range.since_ms);
+  return text;
+}
+
+// How the nested and computed columns among `columns` and the event time get their values, with the types of what they read.
+std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns) {
+  if (source.time_column) columns.push_back(*source.time_column);
+  columns = streams::with_dependencies(source, std::move(columns));
+  const std::string text = streams::fields_text(source, columns);
+  if (text.empty()) return text;
+  std::set<std::string> types;
+  for (const size_t column : columns) types.insert(field_text(source.schema->fields[column]));
+  return fmt::format("{}\nfrom {}", text, fmt::join(types, " "));
+}
+
+// The columns of `source` on which the rows of `dataflow` depend. With an ErrorPolicy, every column can make a record bad.
+std::vector<size_t> significant_columns(const DataflowDefinition& dataflow, const streams::SourceDefinition& source) {
+  std::vector<size_t> columns = streams::columns_read(*dataflow.plan(), source.name);
+  for (size_t column = 0; source.on_error != nullptr && column < source.declared; ++column) columns.push_back(column);
+  return columns;
+}
+
+// Everything that determines a dataflow's rows, except its sources.
+std::string dataflow_text(const DataflowDefinition& dataflow) {
+  std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema);
+  if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition)) {
+    text += fmt::format("\nalert delay {} cooldown {} key {}", alert->delay_us, alert->cooldown_us, fmt::join(alert->key, " "));
+  } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
+    text += fmt::format("\nsink to {}{}{}", sink->topic, sink->text ? " as text" : "",
+                        sink->is_transactional ? " in transactions" : "");
+    if (sink->connector != nullptr) text += "connector " + sink->connector->target_text() + connect::rows_of(*sink).layout_text();
+    if (sink->key) text += fmt::format(" key {}", fmt::join(*sink->key, " "));
+    text += streams::encoder_text(sink->encoder.get());
+  } else {
+    text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
+  }
+  for (const streams::ViewLayout& view : dataflow.views)
+    text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
+  return text;
+}
+
+}  // namespace
+
+alert::Definition alert_of(const sql::CreateAlert& made) {
+  alert::Definition definition{
+      .name = made.object->name,
+      .plan = made.plan,
+      .key = made.key,
+      .delay_us = made.delay_us,
+      .cooldown_us = made.cooldown_us,
+      .text = made.object->text,
+      .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit},
+  };
+  for (const sql::CreateAlert::Notification& notification : made.notifications) {
+    alert::Notification& added = definition.notifications.emplace_back();
+    added.kind = notification.is_email ? alert::Notification::Kind::kEmail : alert::Notification::Kind::kWebhook;
+    for (const auto& [name, text] : notification.arguments) added.arguments.push_back({name, text});
+  }
+  return definition;
+}
+
+const streams::PlanPtr& DataflowDefinition::plan() const {
+  if (const auto* const view = std::get_if<streams::ViewDefinition>(&definition)) return view->plan;
+  if (const auto* const sink = std::get_if<streams::SinkDefinition>(&definition)) return sink->plan;
+  return std::get<alert::Definition>(definition).plan;
+}
+
+const streams::ConnectorSinkDefinition* DataflowDefinition::connector() const {
+  const auto* const sink = std::get_if<streams::SinkDefinition>(&definition);
+  return sink == nullptr ? nullptr : sink->connector.get();
+}
+
+std::string state_signature(const DataflowDefinition& dataflow) {
+  std::string text = dataflow_text(dataflow) + "\n" + streams::state_text_of(*dataflow.plan());
+  for (const streams::SourceDefinition& source : dataflow.sources) {
+    text += source_options_text(source) + schema_text(*source.schema);
+    if (source.fields != nullptr) text += derived_columns_text(source, streams::columns_read(*dataflow.plan(), source.name));
+  }
+  return text;
+}
+
+std::string result_signature(const DataflowDefinition& dataflow) {
+  std::string text = dataflow_text(dataflow);
+  for (const streams::SourceDefinition& source : dataflow.sources) {
+    std::set<std::string> read;
+    const std::vector<size_t> columns = significant_columns(dataflow, source);
+    for (const size_t column : columns) read.insert(field_text(source.schema->fields[column]));
+    text += fmt::format("{} reads {}", source_options_text(source), fmt::join(read, " ")) + derived_columns_text(source, columns);
+  }
+  return text;
+}
+
+void Definitions::add(const sql::Prepared& prepared) {
+  if (const sql::ObjectPtr object = sql::object_of(prepared)) {
+    for (const auto& topic : object->topics) sources_[topic->name] = *topic;
+  }
+  if (const auto* const source = std::get_if<sql::CreateSource>(&prepared.what)) {
+    sources_[source->object->name] = source->source;
+    if (streams::has_error_action(source->source, streams::ErrorPolicy::Action::kDeadLetter))
+      dataflows_[source->object->name] = {source->object->name, streams::dead_letter_sink(source->source)};
+  } else if (const auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) {
+    dataflows_[view->object->name] = {view->object->name, view->view};
+  } else if (const auto* const made = std::get_if<sql::CreateAlert>(&prepared.what)) {
+    dataflows_[made->object->name] = {made->object->name, alert_of(*made)};
+  } else if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what)) {
+    dataflows_[sink->object->name] = {sink->object->name, sink->sink};
+  }
+}
+
+const streams::SourceDefinition* Definitions::source(std::string_view name) const {
+  const auto found = sources_.find(name);
+  return found == sources_.end() ? nullptr : &found->second;
+}
+
+const streams::SourceDefinition* Definitions::source_of_topic(std::string_view topic) const {
+  for (const auto& [name, source] : sources_) {
+    if (source.topic == topic && !name.starts_with(sql::kTopicsSchema) && !streams::may_read_change_events(source))
+      return &source;
+  }
+  return nullptr;
+}
+
+streams::PlanPtr Definitions::inlined(const streams::PlanPtr& plan, const std::vector<std::string>& except) const {
+  if (is_inlined_view(*plan, except) && has_dataflow(plan->name)) return inlined(dataflows_.at(plan->name).plan(), except);
+  auto copy = std::make_shared<PlanNode>(*plan);
+  for (streams::PlanPtr& input : copy->inputs) input = inlined(input, except);
+  return copy;
+}
+
+size_t Definitions::inlined_steps(std::string_view name, const std::vector<std::string>& not_inlined, size_t steps_max) const {
+  size_t steps = 0;
+  for (std::vector<const PlanNode*> open{dataflows_.find(name)->second.plan().get()}; !open.empty() && steps < steps_max;
+       ++steps) {
+    const PlanNode& step = *open.back();
+    open.pop_back();
+    if (is_inlined_view(step, not_inlined) && has_dataflow(step.name)) open.push_back(dataflows_.at(step.name).plan().get());
+    for (const streams::PlanPtr& input : step.inputs) open.push_back(input.get());
+  }
+  return steps;
+}
+
+DataflowDefinition Definitions::for_job(std::string_view name, const std::optional<std::vector<std::string>>& not_inlined) const {
+  const auto found = dataflows_.find(name);
+  WEIR_ASSERT(found != dataflows_.end(), name);
+  DataflowDefinition made = found->second;
+  if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.definition);
+  for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
+  for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
+    made.views.push_back(streams::layout_of(has_dataflow(followed)
+                                                ? std::get<streams::ViewDefinition>(dataflows_.at(followed).definition)
+                                                : sql::system_view_definition(followed)));
+  }
+  return made;
+}
+
+const streams::PlanProperties* assumed_properties(const PlanNode& plan, std::string_view view) {
+  for (std::vector<std::pair<const PlanNode*, bool>> open{{&plan, false}}; !open.empty();) {
+    const auto [step, is_below_method] = open.back();
+    open.pop_back();
+    if (step->name == view && is_below_method) return step->leaf_properties.get();
+    for (const streams::PlanPtr& input : step->inputs) open.emplace_back(input.get(), is_below_method || step->method != nullptr);
+  }
+  return nullptr;
+}
+
+bool relies_on_history(const PlanNode& plan, std::string_view view) {
+  const streams::PlanProperties* const assumed = assumed_properties(plan, view);
+  return assumed != nullptr && (assumed->is_append_only || !assumed->watermark_columns.empty());
+}
+
+}  // namespace weir::engine

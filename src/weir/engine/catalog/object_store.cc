@@ -1,0 +1,69 @@
+#include "weir/engine/catalog/object_store.h"
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/failover/catalog_state.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr size_t kObjectsFileBytesMax = size_t{64} << 20;
+// Larger, because earlier releases wrote files of any size.
+constexpr size_t kObjectsReadBytesMax = size_t{1} << 30;
+
+}  // namespace
+
+Task<Result<bool>> ObjectStore::open() {
+  runtime::Disk& disk = context_.env.disk;
+  const Result<runtime::DirEntry> existing = co_await disk.stat(context_.options.dir);
+  if (!existing && existing.error().code() == ErrorCode::kNotFound) co_return false;
+  WEIR_CO_CHECK(co_await lock_directory());
+  const Result<Bytes> bytes = co_await runtime::read_file(disk, path(), kObjectsReadBytesMax);
+  if (!bytes && bytes.error().code() == ErrorCode::kNotFound) co_return true;
+  if (!bytes) co_return fail(bytes.error());
+  if (is_catalog_copy(as_text(*bytes))) {
+    catalog_copy_ = as_text(*bytes);
+    co_return true;
+  }
+  Result<ObjectsFile> file = parse_objects_file(as_text(*bytes));
+  if (!file) co_return fail(file.error().within(path()));
+  if (apply_crashes(context_.options.crashed, *file)) {
+    // Stored before anything is planned, in case planning crashes too. If the write fails, the pause still applies to this run.
+    const Result<void> stored = co_await runtime::write_file_atomically(disk, path(), to_bytes(text_of(*file)));
+    if (!stored) context_.env.log.warning("cannot store the pause of crashed objects: {}", stored.error().describe());
+  }
+  objects_ = Objects::of(std::move(*file));
+  co_return true;
+}
+
+Task<Result<void>> ObjectStore::lock_directory() {
+  WEIR_CO_CHECK(co_await directory_turn_.acquire(context_.env.executor));
+  const runtime::HeldPermit turn(directory_turn_);
+  if (lock_ != nullptr) co_return Result<void>();
+  WEIR_CO_CHECK(co_await context_.env.disk.create_directories(context_.options.dir));
+  WEIR_CO_TRY(lock_, co_await context_.env.disk.lock(context_.options.dir + "/.lock"));
+  co_return Result<void>();
+}
+
+Result<void> ObjectStore::check_size(const ObjectsFile& next) const {
+  const size_t bytes = text_of(next).size();
+  if (bytes <= kObjectsFileBytesMax || bytes <= text_of(objects_.file).size()) return {};
+  return fail(
+      SqlState::kProgramLimitExceeded,
+      fmt::format("the statements of all objects would exceed {} MiB; drop some objects first", kObjectsFileBytesMax >> 20));
+}
+
+Task<Result<void>> ObjectStore::write_catalog_copy(std::string text) {
+  WEIR_CO_CHECK(co_await lock_directory());
+  co_return co_await runtime::write_file_atomically(context_.env.disk, path(), to_bytes(text));
+}
+
+Task<Result<void>> ObjectStore::commit(Objects next) {
+  WEIR_CO_CHECK(co_await runtime::write_file_atomically(context_.env.disk, path(), to_bytes(text_of(next.file))));
+  objects_ = std::move(next);
+  co_return Result<void>();
+}
+
+}  // namespace weir::engine

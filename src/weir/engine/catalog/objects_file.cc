@@ -1,0 +1,304 @@
+#include "weir/engine/catalog/objects_file.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+#include <fmt/format.h>
+
+#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
+#include "weir/engine/catalog/resolution_json.h"
+#include "weir/sql/catalog.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr uint64_t kVersion = 2;
+constexpr std::array<std::string_view, 4> kCauseNames = {"user", "memory", "crash", "crash_while_load"};  // by Pause::Cause
+// By ResumePosition::Kind.
+constexpr std::array<std::string_view, 4> kResumePositionNames = {"earliest", "latest", "timestamp", "offsets"};
+
+Result<std::string> text_field(const codec::JsonValue& object, std::string_view name) {
+  const codec::JsonValue* const field = object.field(name);
+  if (field == nullptr || field->kind != codec::JsonValue::Kind::kText) {
+    return fail(ErrorCode::kMalformedFile, fmt::format("field \"{}\" is missing or is not a string", name));
+  }
+  return field->text;
+}
+
+Result<uint64_t> number_field(const codec::JsonValue& object, std::string_view name) {
+  const codec::JsonValue* const field = object.field(name);
+  if (field == nullptr || !field->whole || *field->whole < 0) {
+    return fail(ErrorCode::kMalformedFile, fmt::format("field \"{}\" is missing or is not a non-negative integer", name));
+  }
+  return static_cast<uint64_t>(*field->whole);
+}
+
+Result<int> planner_field(const codec::JsonValue& object) {
+  WEIR_TRY(const uint64_t planner, number_field(object, "planner"));
+  return static_cast<int>(std::min<uint64_t>(planner, INT32_MAX));
+}
+
+// Writes the recipe as fields of the enclosing object.
+void write_recipe(const PlanRecipe& recipe, codec::JsonWriter& json) {
+  if (!recipe.statements.empty()) {
+    json.key("statements").begin_array();
+    for (const StoredStatement& one : recipe.statements) {
+      json.begin_object().field("sql", one.sql).field("planner", one.planner);
+      write_resolution(one.resolution, json);
+      json.end_object();
+    }
+    json.end_array();
+  }
+  if (recipe.not_inlined) json.key("not_inlined").array(*recipe.not_inlined);
+}
+
+Result<PlanRecipe> parse_recipe(const codec::JsonValue& object) {
+  PlanRecipe recipe;
+  if (const codec::JsonValue* const statements = object.field("statements")) {
+    for (const codec::JsonValue& item : statements->items) {
+      StoredStatement& statement = recipe.statements.emplace_back();
+      WEIR_TRY(statement.sql, text_field(item, "sql"));
+      WEIR_TRY(statement.planner, planner_field(item));
+      WEIR_TRY(statement.resolution, parse_resolution(item));
+    }
+  }
+  if (const codec::JsonValue* const names = object.field("not_inlined")) {
+    recipe.not_inlined.emplace();
+    for (const codec::JsonValue& name : names->items) recipe.not_inlined->push_back(name.text);
+  }
+  return recipe;
+}
+
+Result<Pause> parse_pause(const codec::JsonValue& object) {
+  WEIR_TRY(const std::string cause, text_field(object, "cause"));
+  const auto* const known = std::ranges::find(kCauseNames, cause);
+  if (known == kCauseNames.end()) return fail(ErrorCode::kMalformedFile, fmt::format("unknown pause cause \"{}\"", cause));
+  Pause pause{.cause = static_cast<Pause::Cause>(known - kCauseNames.begin()), .reason = {}};
+  WEIR_TRY(pause.reason, text_field(object, "reason"));
+  WEIR_TRY(pause.bytes, number_field(object, "bytes"));
+  return pause;
+}
+
+void write_resume(const streams::ResumeRequest& request, codec::JsonWriter& json) {
+  json.key("resume").begin_object().field("id", request.id);
+  if (request.from) {
+    json.field("from", kResumePositionNames[static_cast<size_t>(request.from->kind)]).field("since_ms", request.from->since_ms);
+    json.key("offsets").begin_array();
+    for (const auto& [partition, offset] : request.from->offsets)
+      json.begin_object().field("partition", partition).field("offset", offset).end_object();
+    json.end_array();
+  }
+  json.end_object();
+}
+
+Result<streams::ResumeRequest> parse_resume(const codec::JsonValue& object) {
+  WEIR_TRY(const uint64_t id, number_field(object, "id"));
+  streams::ResumeRequest request{.id = static_cast<int64_t>(id)};
+  if (object.field("from") == nullptr) return request;
+  WEIR_TRY(const std::string from, text_field(object, "from"));
+  const auto* const known = std::ranges::find(kResumePositionNames, from);
+  if (known == kResumePositionNames.end()) return fail(ErrorCode::kMalformedFile, fmt::format("unknown position \"{}\"", from));
+  WEIR_TRY(const uint64_t since_ms, number_field(object, "since_ms"));
+  streams::ResumePosition position{.kind = static_cast<streams::ResumePosition::Kind>(known - kResumePositionNames.begin()),
+                                   .since_ms = static_cast<int64_t>(since_ms)};
+  if (const codec::JsonValue* const offsets = object.field("offsets")) {
+    for (const codec::JsonValue& item : offsets->items) {
+      WEIR_TRY(const uint64_t partition, number_field(item, "partition"));
+      WEIR_TRY(const uint64_t offset, number_field(item, "offset"));
+      position.offsets[static_cast<int32_t>(partition)] = static_cast<int64_t>(offset);
+    }
+  }
+  request.from = std::move(position);
+  return request;
+}
+
+void write_silences(const std::vector<alert::Silence>& silences, codec::JsonWriter& json) {
+  if (silences.empty()) return;
+  json.key("silences").begin_array();
+  for (const alert::Silence& silence : silences) {
+    json.begin_object().field("since", silence.since_us).field("until", silence.until_us);
+    json.field("user", silence.user).field("comment", silence.comment).key("matches").begin_object();
+    for (const auto& [column, values] : silence.matches) json.key(column).array(values);
+    json.end_object().end_object();
+  }
+  json.end_array();
+}
+
+Result<void> parse_silences(const codec::JsonValue& list, std::vector<alert::Silence>& silences) {
+  for (const codec::JsonValue& item : list.items) {
+    alert::Silence& silence = silences.emplace_back();
+    WEIR_TRY(const uint64_t since, number_field(item, "since"));
+    WEIR_TRY(const uint64_t until, number_field(item, "until"));
+    silence.since_us = static_cast<int64_t>(since);
+    silence.until_us = static_cast<int64_t>(until);
+    WEIR_TRY(silence.user, text_field(item, "user"));
+    WEIR_TRY(silence.comment, text_field(item, "comment"));
+    const codec::JsonValue* const matches = item.field("matches");
+    if (matches == nullptr) return fail(ErrorCode::kMalformedFile, "field \"matches\" is missing");
+    for (const auto& match : matches->fields) {
+      silence.matches.push_back({match.name, {}});
+      for (const codec::JsonValue& value : match.value.items) silence.matches.back().values.push_back(value.text);
+    }
+  }
+  return {};
+}
+
+std::string entry_text(const ObjectEntry& entry) {
+  codec::JsonWriter json;
+  json.begin_object().field("unit", entry.unit).field("name", entry.name).field("kind", entry.kind).field("sql", entry.sql);
+  json.field("job", entry.job).field("since", entry.since_us).field("planner", entry.planner);
+  if (!entry.owner.empty()) json.field("owner", entry.owner).field("host", entry.host);
+  if (!entry.user.is_zero()) json.field("user", fmt::format("{}", entry.user));
+  if (!entry.origin.empty()) json.field("origin", entry.origin);
+  write_resolution(entry.resolution, json);
+  write_recipe(entry.recipe, json);
+  if (entry.previous) {
+    json.key("previous").begin_object().field("job", entry.previous->job);
+    write_recipe(entry.previous->recipe, json);
+    json.end_object();
+  }
+  if (!entry.comments.empty()) {
+    json.key("comments").begin_object();
+    for (const auto& [column, text] : entry.comments) json.field(column, text);
+    json.end_object();
+  }
+  write_silences(entry.silences, json);
+  if (entry.resume) write_resume(*entry.resume, json);
+  if (entry.pause) {
+    json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
+    json.field("reason", entry.pause->reason).field("bytes", entry.pause->bytes).end_object();
+  }
+  return json.end_object().take();
+}
+
+// The fields that version 2 added.
+Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entry) {
+  WEIR_TRY(entry.planner, planner_field(object));
+  WEIR_TRY(entry.recipe, parse_recipe(object));
+  WEIR_TRY(entry.resolution, parse_resolution(object));
+  if (object.field("origin") != nullptr) {
+    WEIR_TRY(entry.origin, text_field(object, "origin"));
+  }
+  if (const codec::JsonValue* const previous = object.field("previous")) {
+    entry.previous.emplace();
+    WEIR_TRY(entry.previous->job, number_field(*previous, "job"));
+    WEIR_TRY(entry.previous->recipe, parse_recipe(*previous));
+  }
+  if (const codec::JsonValue* const comments = object.field("comments")) {
+    for (const auto& comment : comments->fields) entry.comments[comment.name] = comment.value.text;
+  }
+  if (const codec::JsonValue* const silences = object.field("silences")) WEIR_CHECK(parse_silences(*silences, entry.silences));
+  if (const codec::JsonValue* const resume = object.field("resume")) {
+    WEIR_TRY(entry.resume, parse_resume(*resume));
+  }
+  if (const codec::JsonValue* const pause = object.field("pause")) {
+    WEIR_TRY(entry.pause, parse_pause(*pause));
+  }
+  return {};
+}
+
+// In version 1 an alert recomputes every view that it reads, and a view or a sink every view of another job.
+void convert_version_1(ObjectsFile& file) {
+  for (auto entry = file.objects.begin(); entry != file.objects.end(); ++entry) {
+    if (entry->job == 0) continue;
+    entry->recipe.not_inlined.emplace();
+    for (auto earlier = file.objects.begin(); earlier != entry && entry->kind != "alert"; ++earlier) {
+      if (earlier->job == entry->job) entry->recipe.not_inlined->push_back(earlier->name);
+    }
+  }
+}
+
+}  // namespace
+
+// One object per line, which JsonWriter cannot produce.
+std::string text_of(const ObjectsFile& file) {
+  std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)", kVersion, file.next_job);
+  std::string_view between = "\n";
+  for (const ObjectEntry& entry : file.objects) {
+    text += between;
+    text += entry_text(entry);
+    between = ",\n";
+  }
+  text += "\n]";
+  if (!file.table_topics.empty()) {
+    codec::JsonWriter json;
+    json.begin_array();
+    for (const TableTopic& topic : file.table_topics)
+      json.begin_object().field("name", topic.name).field("generated", topic.is_generated).end_object();
+    text += ",\"table_topics\":" + json.end_array().take();
+  }
+  return text + "}\n";
+}
+
+Result<void> check_planner_version(int planner) {
+  if (planner >= 1 && planner <= sql::kPlannerVersion) return {};
+  return fail(
+      ErrorCode::kUnsupportedVersion,
+      fmt::format("unsupported planner version {}; this release supports versions up to {}", planner, sql::kPlannerVersion));
+}
+
+Result<void> check_planner_versions(const ObjectsFile& file) {
+  for (const ObjectEntry& entry : file.objects) {
+    WEIR_CHECK(check_planner_version(entry.planner));
+    for (const StoredStatement& one : entry.recipe.statements) WEIR_CHECK(check_planner_version(one.planner));
+    if (!entry.previous) continue;
+    for (const StoredStatement& one : entry.previous->recipe.statements) WEIR_CHECK(check_planner_version(one.planner));
+  }
+  return {};
+}
+
+Result<ObjectsFile> parse_objects_file(std::string_view text) {
+  const Result<codec::JsonValue> parsed = codec::parse_json(text);
+  if (!parsed) return fail(ErrorCode::kMalformedFile, parsed.error().message());
+  WEIR_TRY(ObjectsFile file, parse_objects(*parsed));
+  WEIR_CHECK(check_planner_versions(file));
+  return file;
+}
+
+Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
+  WEIR_TRY(const uint64_t version, number_field(json, "version"));
+  if (version < 1 || version > kVersion) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("unsupported file version {}; this release reads versions up to {}", version, kVersion));
+  }
+  ObjectsFile file;
+  WEIR_TRY(file.next_job, number_field(json, "next_job"));
+  const codec::JsonValue* const objects = json.field("objects");
+  if (objects == nullptr || objects->kind != codec::JsonValue::Kind::kArray)
+    return fail(ErrorCode::kMalformedFile, "field \"objects\" is missing or is not an array");
+  for (const codec::JsonValue& object : objects->items) {
+    ObjectEntry entry;
+    WEIR_TRY(entry.unit, text_field(object, "unit"));
+    WEIR_TRY(entry.name, text_field(object, "name"));
+    WEIR_TRY(entry.kind, text_field(object, "kind"));
+    WEIR_TRY(entry.sql, text_field(object, "sql"));
+    WEIR_TRY(entry.job, number_field(object, "job"));
+    WEIR_TRY(const uint64_t since, number_field(object, "since"));
+    entry.since_us = static_cast<int64_t>(since);
+    if (object.field("owner") != nullptr) {
+      WEIR_TRY(entry.owner, text_field(object, "owner"));
+      WEIR_TRY(entry.host, text_field(object, "host"));
+    }
+    if (object.field("user") != nullptr) {
+      WEIR_TRY(const std::string user, text_field(object, "user"));
+      const std::optional<Uuid> id = Uuid::parse(user);
+      if (!id) return fail(ErrorCode::kMalformedFile, fmt::format("invalid user ID \"{}\"", user));
+      entry.user = *id;
+    }
+    if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));
+    file.objects.push_back(std::move(entry));
+  }
+  if (const codec::JsonValue* const topics = json.field("table_topics")) {
+    for (const codec::JsonValue& item : topics->items) {
+      TableTopic& topic = file.table_topics.emplace_back();
+      WEIR_TRY(topic.name, text_field(item, "name"));
+      topic.is_generated = item.field("generated") != nullptr && item.field("generated")->flag;
+    }
+  }
+  if (version == 1) convert_version_1(file);
+  return file;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,207 @@
+#include "weir/engine/catalog/privileges.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/system_views.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kTopicLookupTimeout = 30s;
+
+auth::Caller owner_of(const ObjectEntry& entry) {
+  const size_t colon = std::min(entry.owner.find(':'), entry.owner.size() - 1);
+  return {.principal = {.type = entry.owner.substr(0, colon), .name = entry.owner.substr(colon + 1)}, .host = entry.host};
+}
+
+// The privileges that one owner must have for objects to run: `required[i]` is for `objects[i]`.
+struct OwnerRequirements {
+  const ObjectEntry* first = nullptr;  // the owner's first object
+  std::vector<std::string> objects;    // including objects that only require the owner to exist
+  std::vector<RequiredPrivilege> required;
+};
+using RequirementsByOwner = std::map<std::tuple<std::string_view, std::string_view, Uuid>, OwnerRequirements>;
+
+// Adds the requirements of `entry` for the object `id`, which is `entry` itself or one of its readers.
+void add_requirements(const Objects& objects, const ObjectEntry& entry, const std::string& id, Names& done,
+                      RequirementsByOwner& requirements) {
+  if (!done.insert(entry.name).second) return;
+  const sql::ObjectPtr object = objects.catalog.find(entry.name);
+  // Only jobs and connectors run with their owners' permissions. The readers of a paused connector continue.
+  if (!entry.owner.empty() && (entry.job != 0 || (object->source_connector != nullptr && id == entry.name))) {
+    OwnerRequirements& owned = requirements[{entry.owner, entry.host, entry.user}];
+    if (owned.first == nullptr) owned.first = &entry;
+    std::vector<RequiredPrivilege> required = job_privileges(*object, objects.catalog);
+    if (required.empty()) required.push_back({auth::Permission::kDescribe, {}});
+    owned.objects.insert(owned.objects.end(), required.size(), id);
+    std::ranges::move(required, std::back_inserter(owned.required));
+  }
+  for (const std::string& name : object->reads) {
+    if (const ObjectEntry* const read = objects.entry(name)) add_requirements(objects, *read, id, done, requirements);
+  }
+}
+
+}  // namespace
+
+Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names) {
+  if (!is_restricted(*caller) || names.empty()) co_return Names(names.begin(), names.end());
+  std::vector<RequiredPrivilege> required;
+  for (const std::string& name : names) required.push_back({permission, name});
+  const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(*caller, std::move(required));
+  Names found;
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (may[i]) found.insert(std::move(names[i]));
+  }
+  co_return found;
+}
+
+Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<RequiredPrivilege> required) {
+  if (!is_restricted(*caller) || required.empty()) co_return Result<void>();
+  const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(*caller, required);
+  const auto missing = std::ranges::find(may, false);
+  if (missing == may.end()) co_return Result<void>();
+  co_return fail(permission_denied(*caller, required[static_cast<size_t>(missing - may.begin())]));
+}
+
+Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
+  VisibleObjects visible;
+  std::vector<std::string> alerts;
+  const std::string name = caller->principal.text();
+  std::optional<Uuid> id;
+  if (is_restricted(*caller) &&
+      std::ranges::find(store_.objects().file.objects, name, &ObjectEntry::owner) != store_.objects().file.objects.end())
+    id = co_await context_.options.authorizer->user_id(caller->principal);
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (entry.owner == name && is_same_user(entry.user, id)) visible.own.insert(entry.name);
+    if (entry.kind == "alert") alerts.push_back(entry.name);
+  }
+  visible.alterable_alerts = co_await allowed(caller, auth::Permission::kAlter, std::move(alerts));
+  visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));
+  // Every user sees the names and columns of the system views.
+  for (const auto& [reader, object] : store_.objects().catalog.all()) {
+    for (const std::string& read : object->reads) {
+      if (sql::is_system_view(store_.objects().catalog, read)) visible.describable.insert(read);
+    }
+  }
+  co_return visible;
+}
+
+Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* caller) {
+  sql::Catalog catalog = store_.objects().catalog;
+  if (is_restricted(*caller)) {
+    const VisibleObjects visible = co_await visible_objects(caller);
+    catalog = visible.filter(catalog);
+  }
+  if (!caller->principal.is_anonymous()) catalog.set_user(caller->principal.name);
+  co_return catalog;
+}
+
+Task<Result<Owners>> Privileges::owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
+  Owners owners;
+  owners.author.host = caller->host;
+  if (!caller->is_owner) owners.author.name = caller->principal.text();
+  if (is_restricted(*caller)) {
+    const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(caller->principal);
+    owners.author.user = id.value_or(kZeroUuid);  // the user was just deleted; no user has this ID
+  }
+  for (const sql::Prepared& one : *prepared) {
+    const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
+    if (change == nullptr) continue;
+    WEIR_CO_TRY(NewOwner new_owner, co_await new_owner_of(change, caller, &owners.author));
+    owners.new_owners.push_back(std::move(new_owner));
+  }
+  co_return owners;
+}
+
+// Objects run with their owner's permissions, so assigning an object to another user would escalate privileges.
+Task<Result<NewOwner>> Privileges::new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author) {
+  if (context_.options.authorizer == nullptr) {
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   "objects have no owners, because authentication is disabled on this node");
+  }
+  const bool is_to_caller = change->to.empty() || (!caller->is_owner && change->to == caller->principal.name);
+  const bool is_about_others = !is_to_caller || !change->from.empty();
+  if (is_about_others && is_restricted(*caller)) {
+    const bool may = co_await context_.options.authorizer->may_alter_cluster(*caller);
+    if (!may) {
+      co_return fail(ErrorCode::kTopicAuthorizationFailed,
+                     fmt::format("permission denied: {} is not authorized to alter the cluster, which is required to transfer "
+                                 "ownership to or from another user",
+                                 caller->principal.text()));
+    }
+  }
+  NewOwner found{.owner = *author, .old_owners = {}};
+  for (const std::string& name : change->from) {
+    const auth::Principal user{.name = name};
+    OldOwner old_owner{.name = name.empty() ? author->name : user.text(), .current_id = author->user};
+    if (!name.empty()) old_owner.current_id = co_await context_.options.authorizer->user_id(user);
+    found.old_owners.push_back(std::move(old_owner));
+  }
+  if (is_to_caller) co_return found;
+  const auth::Principal new_owner{.name = change->to};
+  const std::optional<Uuid> id = co_await context_.options.authorizer->user_id(new_owner);
+  if (!id) co_return fail(SqlState::kUndefinedObject, fmt::format("user \"{}\" does not exist; see weir user list", change->to));
+  found.owner = {.name = new_owner.text(), .host = "", .user = *id};
+  co_return found;
+}
+
+// The error is the same whether or not the topic exists, so that it does not reveal a hidden topic.
+Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller) {
+  for (const sql::Prepared& one : *prepared) {
+    const sql::ObjectPtr object = sql::object_of(one);
+    if (object == nullptr || one.is_skipped) continue;
+    const bool has_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink ||
+                           object->source_connector != nullptr || !object->parent.empty();
+    const std::vector<std::string> topics{has_topic ? object->topic : "", object->dead_letter_topic};
+    for (const std::string& topic : topics) {
+      if (topic.empty()) continue;
+      const client::Patience patience = context_.patience(kTopicLookupTimeout);
+      WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await context_.cluster.refresh({topic}, patience));
+      const Names may =
+          co_await allowed(caller, existing.empty() ? auth::Permission::kCreate : auth::Permission::kDescribe, {topic});
+      if (may.empty()) co_return fail(permission_denied(*caller, {auth::Permission::kCreate, topic}));
+    }
+  }
+  co_return Result<void>();
+}
+
+Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects(const Objects* objects) {
+  std::map<std::string, Error, std::less<>> found;
+  if (context_.options.authorizer == nullptr) co_return found;
+  if (objects == nullptr) objects = &store_.objects();
+  RequirementsByOwner requirements;
+  for (const ObjectEntry& entry : objects->file.objects) {
+    Names done;
+    if (entry.job != 0 || objects->catalog.find(entry.name)->source_connector != nullptr)
+      add_requirements(*objects, entry, entry.name, done, requirements);
+  }
+  const auto pause = [&](const std::string& id, std::string_view why) {
+    found.emplace(id, Error(ErrorCode::kTopicAuthorizationFailed, fmt::format("paused: {}", why)));
+  };
+  for (const auto& [owner, owned] : requirements) {
+    const auth::Caller caller = owner_of(*owned.first);
+    const std::optional<Uuid> current_id = co_await context_.options.authorizer->user_id(caller.principal);
+    const bool user_exists = is_same_user(owned.first->user, current_id);
+    const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(caller, owned.required);
+    for (size_t i = 0; i < may.size(); ++i) {
+      if (!user_exists) {
+        pause(owned.objects[i],
+              fmt::format("{}, the owner of this object or of a view that it reads, was removed{}; run REASSIGN OWNED BY {} TO "
+                          "... to assign a new owner",
+                          caller.principal.text(), current_id ? " (the current user of that name is a different user)" : "",
+                          as_identifier(caller.principal.name)));
+      } else if (!may[i] && !owned.required[i].name.empty()) {
+        RequiredPrivilege missing = owned.required[i];
+        missing.via_object.clear();
+        pause(owned.objects[i], permission_denied(caller, missing).message());
+      }
+    }
+  }
+  co_return found;
+}
+
+}  // namespace weir::engine

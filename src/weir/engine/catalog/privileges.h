@@ -1,0 +1,45 @@
+// Checks the permissions of callers and of the owners of objects against the node's ACLs.
+//
+// Owner: Engine, on its shard. Everything is allowed without EngineOptions::authorizer, and for the node's owner.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/engine/catalog/object_store.h"
+#include "weir/engine/catalog/owners.h"
+#include "weir/engine/catalog/required_privileges.h"
+#include "weir/engine/catalog/visible_objects.h"
+
+namespace weir::engine {
+
+class Privileges {
+ public:
+  Privileges(EngineContext& context, const ObjectStore& store) : context_(context), store_(store) {}
+
+  bool is_restricted(const auth::Caller& caller) const { return context_.options.authorizer != nullptr && !caller.is_owner; }
+  // The subset of `names` on which the caller has `permission`.
+  Task<Names> allowed(const auth::Caller* caller, auth::Permission permission, std::vector<std::string> names);
+  // Errors: kTopicAuthorizationFailed, for the first permission that is missing.
+  Task<Result<void>> require(const auth::Caller* caller, std::vector<RequiredPrivilege> required);
+  Task<VisibleObjects> visible_objects(const auth::Caller* caller);
+  // The catalog as the caller may see it.
+  Task<sql::Catalog> catalog_for(const auth::Caller* caller);
+  // Whether the caller may create the topics that `prepared` needs, and describe those that exist.
+  Task<Result<void>> check_topics(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
+  // The owners of the objects that the statements create and reassign. Errors: kInvalidArgument, kTopicAuthorizationFailed.
+  Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
+  // Views, sinks and alerts whose owners lack a permission, with the reason. The objects, by default those of the store, must
+  // not change during the call.
+  Task<std::map<std::string, Error, std::less<>>> unauthorized_objects(const Objects* objects = nullptr);
+
+ private:
+  Task<Result<NewOwner>> new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author);
+
+  EngineContext& context_;
+  const ObjectStore& store_;
+};
+
+}  // namespace weir::engine

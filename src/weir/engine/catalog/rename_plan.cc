@@ -1,0 +1,129 @@
+#include "weir/engine/catalog/rename_plan.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/statement_rewrite.h"
+
+namespace weir::engine {
+namespace {
+
+void rename_in_recipe(PlanRecipe& recipe, const std::string& from, const std::string& to) {
+  for (StoredStatement& statement : recipe.statements) statement.sql = sql::with_renamed_object(statement.sql, from, to);
+  if (recipe.not_inlined) std::ranges::replace(*recipe.not_inlined, from, to);
+}
+
+void rename_in_file(ObjectsFile& file, const std::string& from, const std::string& to, int64_t now_us) {
+  for (ObjectEntry& entry : file.objects) {
+    entry.sql = sql::with_renamed_object(entry.sql, from, to);
+    rename_in_recipe(entry.recipe, from, to);
+    if (entry.previous) rename_in_recipe(entry.previous->recipe, from, to);
+    if (entry.name != from) continue;
+    entry.name = to;
+    // A subscription to the new name must notice that it now means another view.
+    if (entry.kind == sql::name_of(sql::ObjectKind::kMaterializedView)) entry.since_us = now_us;
+    if (!entry.pause || entry.pause->cause != Pause::Cause::kUser) continue;
+    entry.pause.reset();  // its reason contains the name
+    apply_pauses({{"", sql::SetPaused{to}}}, file);
+  }
+}
+
+// The part of Dataflow::plan_text() that contains names.
+std::string named_plan_text(const DataflowDefinition& dataflow, const streams::PlanNode& plan) {
+  return dataflow.is_alert() ? streams::text_of(plan) : streams::state_text_of(plan);
+}
+
+std::unexpected<Error> rename_would_lose_state(const ObjectEntry& entry) {
+  return fail(SqlState::kObjectNotInPrerequisiteState,
+              fmt::format("cannot rename, because {} \"{}\" could not continue from its state; drop or replace it first",
+                          entry.kind, entry.name));
+}
+
+const DataflowDefinition* version_in(const Objects& objects, const std::string& name, bool is_previous) {
+  const auto& dataflows = is_previous ? objects.previous_dataflows : objects.dataflows;
+  const auto found = dataflows.find(name);
+  return found == dataflows.end() ? nullptr : &found->second;
+}
+
+// Verifies that one version of a dataflow has the same plan apart from names, and records how its job's log changes.
+Result<void> rename_version(const Objects& before, const ObjectEntry& old, bool is_previous, RenamePlan& plan) {
+  const DataflowDefinition* const was = version_in(before, old.name, is_previous);
+  if (was == nullptr) return {};
+  const std::string name = streams::renamed(old.name, plan.renames);
+  const DataflowDefinition* const now = version_in(plan.next, name, is_previous);
+  if (now == nullptr) return rename_would_lose_state(old);
+  streams::PlanPtr expected = was->plan();
+  for (const auto& [from, to] : plan.renames.names) expected = sql::with_renamed_leaves(expected, from, to);
+  streams::LogRenames::Replacement texts{named_plan_text(*was, *was->plan()), named_plan_text(*now, *now->plan())};
+  if (texts.second != named_plan_text(*was, *expected)) return rename_would_lose_state(old);
+  if (name == old.name && texts.first == texts.second) return {};
+  const uint64_t origin = is_previous ? old.previous->job : old.job;
+  auto job = std::ranges::find_if(plan.jobs, [&](const auto& one) { return one.second.origin == origin; });
+  if (job == plan.jobs.end()) job = plan.jobs.emplace(plan.next.file.next_job++, RenamePlan::Job{origin, plan.renames}).first;
+  job->second.renames.plans.emplace(name, std::move(texts));
+  return {};
+}
+
+}  // namespace
+
+bool is_rename(const sql::Prepared& prepared) { return std::holds_alternative<sql::RenameObject>(prepared.what); }
+
+Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Prepared>& prepared, int64_t now_us) {
+  RenamePlan plan;
+  for (const sql::Prepared& one : prepared) {
+    if (one.is_skipped) continue;
+    const auto& [from, to] = std::get<sql::RenameObject>(one.what);
+    // Recipes and logs may still have a dropped object with the new name.
+    plan.renames.names.emplace_back(to, fmt::format("{} (dropped {}-{})", to, now_us, plan.renames.names.size()));
+    plan.renames.names.emplace_back(from, to);
+  }
+  ObjectsFile file = before.file;
+  for (const auto& [from, to] : plan.renames.names) rename_in_file(file, from, to, now_us);
+  plan.next = Objects::of(std::move(file));
+  for (size_t i = 0; i < before.file.objects.size(); ++i) {
+    const ObjectEntry& old = before.file.objects[i];
+    const ObjectEntry& entry = plan.next.file.objects[i];
+    if (before.invalid.contains(old.name) ? entry.sql != old.sql : plan.next.invalid.contains(entry.name))
+      return rename_would_lose_state(old);
+    WEIR_CHECK(rename_version(before, old, false, plan));
+    if (old.previous) WEIR_CHECK(rename_version(before, old, true, plan));
+    // The table keeps its topic, so a new table with the old name needs another one.
+    std::vector<TableTopic>& topics = plan.next.file.table_topics;
+    const bool leaves_topic = entry.kind == "table" && entry.name != old.name && before.catalog.find(old.name)->topic == old.name;
+    if (leaves_topic && std::ranges::find(topics, old.name, &TableTopic::name) == topics.end()) topics.push_back({old.name});
+  }
+  for (const auto& [id, job] : plan.jobs) {
+    for (ObjectEntry& entry : plan.next.file.objects) {
+      if (entry.job == job.origin) entry.job = id;
+      if (entry.previous && entry.previous->job == job.origin) entry.previous->job = id;
+    }
+  }
+  return plan;
+}
+
+std::vector<std::string_view> split_at_renames(std::string_view text) {
+  const sql::SourceText source(text);
+  sql::TokenStream in(source);
+  std::vector<std::string_view> runs;
+  std::optional<bool> renames;
+  size_t begin = 0;
+  for (auto next = sql::parse_statement(in); next && *next; next = sql::parse_statement(in)) {
+    const bool is_renaming = std::holds_alternative<sql::RenameStatement>((*next)->what);
+    if (renames && *renames != is_renaming) {
+      runs.push_back(text.substr(begin, (*next)->at.begin - begin));
+      begin = (*next)->at.begin;
+    }
+    renames = is_renaming;
+  }
+  runs.push_back(text.substr(begin));
+  return runs;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,245 @@
+#include "weir/engine/catalog/required_privileges.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/engine/catalog/default_topics.h"
+#include "weir/registry/call.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/statement_rewrite.h"
+#include "weir/sql/system_views.h"
+#include "weir/streams/encode/row_encoder.h"
+#include "weir/streams/record_format.h"
+
+namespace weir::engine {
+namespace {
+
+using auth::Permission;
+using sql::ObjectKind;
+
+std::string_view verb_of(Permission permission) {
+  switch (permission) {
+    case Permission::kDescribe: return "describe";
+    case Permission::kRead: return "read";
+    case Permission::kWrite: return "write";
+    case Permission::kCreate: return "create";
+    case Permission::kDelete: return "delete";
+    case Permission::kAlter: return "alter";
+    case Permission::kDescribeConfigs: return "describe_configs";
+    case Permission::kAlterConfigs: return "alter_configs";
+  }
+  WEIR_UNREACHABLE(static_cast<int>(permission));
+}
+
+// The suffix with the `weir acl allow` command. Empty if a name would need quoting in a shell.
+std::string remedy(const auth::Principal& principal, const RequiredPrivilege& privilege) {
+  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@";
+  const auto is_word = [&](std::string_view text) { return text.find_first_not_of(kPlain) == std::string_view::npos; };
+  if (principal.type != auth::kUser || !is_word(principal.name) || !is_word(privilege.name)) return "";
+  if (privilege.is_on_cluster)
+    return fmt::format("; to grant the permission, run: weir acl allow {} describe cluster", principal.name);
+  // A generated name differs in each attempt.
+  const std::string_view prefix = generated_topic_prefix(privilege.name);
+  return fmt::format("; to grant the permission, run: weir acl allow {} {} topic {}", principal.name,
+                     verb_of(privilege.permission), prefix.empty() ? privilege.name : fmt::format("'{}*'", prefix));
+}
+
+bool is_topic_name(const sql::Object& object) {
+  const bool has_tables = object.source_connector != nullptr && object.plan == nullptr;
+  return (object.kind == ObjectKind::kSource && !has_tables) || object.kind == ObjectKind::kTable;
+}
+
+bool is_index_of_one_of(const sql::ObjectPtr& object, const std::vector<std::string>& views) {
+  return object != nullptr && object->kind == ObjectKind::kIndex && !object->reads.empty() &&
+         std::ranges::find(views, object->reads.front()) != views.end();
+}
+
+// A list of privileges without duplicates.
+class PrivilegeList {
+ public:
+  explicit PrivilegeList(const sql::Catalog& catalog) : catalog_(catalog) {}
+
+  void add(Permission permission, const std::string& name, const std::string& via_object = {}, bool is_on_cluster = false) {
+    const RequiredPrivilege privilege{permission, name, via_object == name ? std::string() : via_object, is_on_cluster};
+    if (std::ranges::find(required_, privilege) == required_.end()) required_.push_back(privilege);
+  }
+
+  void read(const std::vector<std::string>& names, const std::string& via_object = {}) {
+    for (const std::string& name : names) {
+      const sql::ObjectPtr object = catalog_.find(name);
+      // The catalog lacks the topics that stored queries name.
+      if (name.starts_with(sql::kTopicsSchema)) {
+        add(Permission::kRead, object != nullptr ? object->topic : name.substr(sql::kTopicsSchema.size()), via_object);
+        continue;
+      }
+      if (sql::is_system_view(catalog_, name)) add(Permission::kDescribe, name, via_object, true);
+      if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
+      const std::string& from = via_object.empty() ? name : via_object;
+      add(Permission::kRead, name, from);
+      if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
+      // Each plain view is expanded only once.
+      if (object->kind == ObjectKind::kView && followed_.insert(name).second) read(object->reads, from);
+    }
+  }
+
+  // Like read(), and adds everything that the relations are computed from.
+  void read_history(const std::vector<std::string>& names, const std::string& via_object = {}) {
+    read(names, via_object);
+    for (const std::string& name : names) {
+      const sql::ObjectPtr object = catalog_.find(name);
+      if (object != nullptr && !is_topic_name(*object) && replayed_.insert(name).second)
+        read_history(object->reads, via_object.empty() ? name : via_object);
+    }
+  }
+
+  // Adds the relations and topics that the object's definition names. Errors may name them: an owner can read the definition.
+  void add_dependencies(const sql::Object& object) {
+    read(object.reads);
+    add_source_topics(object);
+    if (object.kind == ObjectKind::kSink && !object.topic.empty()) add(Permission::kWrite, object.topic);
+    add_dead_letters(object);
+  }
+
+  void add_source_topics(const sql::Object& object) {
+    if (object.kind != ObjectKind::kSource) return;
+    if (is_topic_name(object)) add(Permission::kRead, object.topic);
+    if (object.source_connector == nullptr) return;
+    if (is_topic_name(object)) add(Permission::kWrite, object.topic);
+    for (const auto& [name, table] : catalog_.all()) {
+      if (table->parent == object.name) add(Permission::kWrite, table->topic);
+    }
+  }
+
+  // Dead letters are copies of the records, so the owner of a table must also be allowed to read them.
+  void add_dead_letters(const sql::Object& object) {
+    if (object.dead_letter_topic.empty()) return;
+    if (object.kind == ObjectKind::kTable) add(Permission::kRead, object.topic);
+    add(Permission::kWrite, object.dead_letter_topic);
+  }
+
+  // An external registry checks its own permissions.
+  void add_subjects(const streams::SinkDefinition& sink) {
+    if (sink.encoder == nullptr || !sink.encoder->format().registry.url.empty()) return;
+    for (const streams::SubjectSchema* const part : {&sink.encoder->key_schema(), &sink.encoder->value_schema()}) {
+      if (part->schema != nullptr) add(Permission::kWrite, std::string(registry::topic_of_subject(part->subject)));
+    }
+  }
+
+  void write(const sql::Object& table) {
+    add(Permission::kWrite, table.name);
+    add(Permission::kWrite, table.topic, table.name);
+  }
+
+  std::vector<RequiredPrivilege> take() { return std::move(required_); }
+
+ private:
+  const sql::Catalog& catalog_;
+  std::vector<RequiredPrivilege> required_;
+  std::set<std::string> followed_;
+  std::set<std::string> replayed_;
+};
+
+}  // namespace
+
+std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepared>& prepared, const sql::Catalog& before) {
+  sql::Catalog all = before;
+  for (const sql::Prepared& one : prepared) {
+    if (const sql::ObjectPtr made = sql::object_of(one); made != nullptr && !one.is_skipped) all.add(made);
+  }
+  PrivilegeList required(all);
+  for (const sql::Prepared& one : prepared) {
+    if (const sql::ObjectPtr made = sql::object_of(one)) {
+      required.add(Permission::kCreate, made->name);
+      if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
+      if (!one.is_skipped) required.add_source_topics(*made);
+      if (!one.is_skipped && made->kind == ObjectKind::kSink && !made->topic.empty())
+        required.add(Permission::kWrite, made->topic);
+      if (!one.is_skipped) required.add_dead_letters(*made);
+      if (const auto* const sink = std::get_if<sql::CreateSink>(&one.what)) required.add_subjects(sink->sink);
+      if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
+    } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
+      for (const std::string& name : drop->names) {
+        if (!is_index_of_one_of(all.find(name), drop->names)) required.add(Permission::kDelete, name);
+        if (const sql::ObjectPtr table = all.find(name); table != nullptr && !table->parent.empty())
+          required.add(Permission::kDelete, table->topic, name);
+      }
+      for (const std::string& name : drop->absent)
+        required.add(Permission::kDelete, name);  // otherwise IF EXISTS would reveal hidden objects
+    } else if (const auto* const change = std::get_if<sql::ChangeOwner>(&one.what)) {
+      for (const std::string& name : change->absent) required.add(Permission::kAlter, name);
+      for (const std::string& name : change->names) {
+        required.add(Permission::kAlter, name);
+        if (const sql::ObjectPtr given = all.find(name)) required.add_dependencies(*given);
+      }
+    } else if (const auto* const snapshot = std::get_if<sql::SnapshotTable>(&one.what)) {
+      required.add(Permission::kAlter, snapshot->source);
+    } else if (const auto* const pause = std::get_if<sql::SetPaused>(&one.what)) {
+      required.add(Permission::kAlter, pause->name);
+    } else if (const auto* const silence = std::get_if<sql::SetSilence>(&one.what)) {
+      required.add(Permission::kAlter, silence->name);
+    } else if (const auto* const test = std::get_if<sql::TestAlert>(&one.what)) {
+      required.add(test->unsaved ? Permission::kCreate : Permission::kAlter, test->name);
+    } else if (const auto* const comment = std::get_if<sql::SetComment>(&one.what)) {
+      required.add(Permission::kAlter, comment->name);
+    } else if (const auto* const rename = std::get_if<sql::RenameObject>(&one.what)) {
+      // ACLs apply to names, so the new name must not give access to rows that the caller could not read before.
+      required.add(Permission::kDelete, rename->from);
+      required.add(Permission::kCreate, rename->to);
+      if (one.is_skipped || all.find(rename->from) == nullptr) continue;
+      required.read({rename->from});
+      sql::rename_object(all, rename->from, rename->to);
+    } else if (const auto* const rows = std::get_if<sql::InsertRows>(&one.what)) {
+      // Uses the full catalog, because the statement's copy may have its topic redacted. A table that was dropped meanwhile is
+      // detected by the write.
+      const sql::ObjectPtr table = all.find(rows->table->name);
+      required.write(table == nullptr ? *rows->table : *table);
+    } else if (const auto* const query = std::get_if<sql::SelectRows>(&one.what);
+               query != nullptr && query->backtest != nullptr) {
+      required.read_history(one.reads);
+    }
+    required.read(one.reads);
+  }
+  return required.take();
+}
+
+std::vector<RequiredPrivilege> job_privileges(const sql::Object& object, const sql::Catalog& catalog) {
+  PrivilegeList required(catalog);
+  required.add_dependencies(object);
+  return required.take();
+}
+
+std::vector<RequiredPrivilege> read_privileges(std::string_view name, const sql::Catalog& catalog) {
+  PrivilegeList required(catalog);
+  required.read({std::string(name)});
+  return required.take();
+}
+
+void add_subject_privileges(const streams::RecordFormat& format, Permission permission,
+                            std::vector<RequiredPrivilege>& required) {
+  for (const std::string& subject : {format.value.subject, format.key_or_default().subject}) {
+    if (!subject.empty() && format.registry.url.empty())
+      required.push_back({permission, std::string(registry::topic_of_subject(subject))});
+  }
+}
+
+Error permission_denied(const auth::Caller& caller, const RequiredPrivilege& privilege) {
+  const std::string principal = caller.principal.text();
+  if (privilege.is_on_cluster) {
+    return {ErrorCode::kTopicAuthorizationFailed,
+            fmt::format("permission denied for \"{}\": {} is not authorized to describe the cluster{}",
+                        privilege.via_object.empty() ? privilege.name : privilege.via_object, principal,
+                        remedy(caller.principal, privilege))};
+  }
+  if (!privilege.via_object.empty()) {
+    return {ErrorCode::kTopicAuthorizationFailed,
+            fmt::format("permission denied for \"{}\": {} is not authorized to {} an underlying topic or object",
+                        privilege.via_object, principal, verb_of(privilege.permission))};
+  }
+  return {ErrorCode::kTopicAuthorizationFailed,
+          fmt::format("permission denied for \"{}\": {} is not authorized to {} it{}", privilege.name, principal,
+                      verb_of(privilege.permission), remedy(caller.principal, privilege))};
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,132 @@
+#include "weir/engine/ddl/change_report.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/engine/view_warnings.h"
+#include "weir/sql/binder/derived_columns.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planner/explain_growth.h"
+#include "weir/sql/system_views.h"
+
+namespace weir::engine {
+namespace {
+
+std::string described(const ObjectChange& change) { return fmt::format("{} \"{}\"", change.kind, change.name); }
+
+bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared>& prepared) {
+  return std::ranges::any_of(prepared, [&](const sql::Prepared& one) {
+    const auto* const drop = std::get_if<sql::DropObjects>(&one.what);
+    return drop != nullptr && std::ranges::find(drop->names, name) != drop->names.end();
+  });
+}
+
+// Empty unless the statement creates an alert that subscribes to views of other jobs.
+std::string followed_views_notice(const sql::Prepared& statement, const ChangePlan& plan) {
+  const auto* const alert = std::get_if<sql::CreateAlert>(&statement.what);
+  const DataflowDefinition* const dataflow = alert == nullptr ? nullptr : plan.next.dataflow(alert->object->name);
+  if (dataflow == nullptr || !plan.new_dataflows.contains(dataflow->name)) return "";
+  const auto is_sampled = [&](const streams::ViewLayout& view) { return sql::is_system_view(plan.next.catalog, view.name); };
+  if (std::ranges::all_of(dataflow->views, is_sampled)) return "";
+  return fmt::format(
+      "alert \"{}\" reads an existing view: it starts from the view's current rows and sees its successive states, not each "
+      "record. To evaluate each record, create the alert and the view together, or read the source",
+      dataflow->name);
+}
+
+// The view that `plan` reads and whose rows expire by its own ttl, or by that of a view below it. Empty if there is none. The
+// table of a lookup does not count, because only its current rows matter.
+std::string expiring_input_of(const streams::PlanNode& plan, const sql::Catalog& catalog) {
+  struct Visit {
+    const streams::PlanNode* step;
+    std::string view;  // the input of `plan` that the step belongs to
+  };
+  std::set<const streams::PlanNode*> seen;
+  for (std::vector<Visit> open{{&plan, ""}}; !open.empty();) {
+    auto [step, view] = std::move(open.back());
+    open.pop_back();
+    if (!seen.insert(step).second) continue;
+    for (size_t i = 0; i < (step->temporal ? 1 : step->inputs.size()); ++i) open.push_back({step->inputs[i].get(), view});
+    const sql::ObjectPtr read = step->name.empty() ? nullptr : catalog.find(step->name);
+    if (read == nullptr || read->physical_plan == nullptr) continue;
+    if (view.empty()) view = read->name;
+    if (read->state_options.ttl_us) return view;
+    open.push_back({read->physical_plan.get(), view});
+  }
+  return "";
+}
+
+// A view publishes only the net changes of an epoch, so its readers never see a row that appears and expires within one.
+std::string expiring_input_warning(const sql::Object& object, const sql::Catalog& catalog) {
+  if (object.physical_plan == nullptr || object.kind == sql::ObjectKind::kMaterializedView) return "";
+  const std::string view = expiring_input_of(*object.physical_plan, catalog);
+  if (view.empty()) return "";
+  return fmt::format(
+      "{} \"{}\" reads view \"{}\", whose rows expire by a ttl: it misses rows that expire before it reads them, as in a "
+      "backfill "
+      "or after downtime. To receive every row or window, give it its own query over the source",
+      name_of(object.kind), object.name, view);
+}
+
+std::string derived_columns_warning(const sql::Prepared& statement) {
+  const auto* const source = std::get_if<sql::CreateSource>(&statement.what);
+  if (source == nullptr || statement.is_skipped) return "";
+  const sql::ResolutionPtr& resolution = source->object->resolution;
+  return resolution == nullptr || resolution->relations.empty() ? "" : sql::derivation_warnings(resolution->relations.front());
+}
+
+// An object that keeps its state was reported when it was created.
+void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan, StatementResult& result) {
+  const sql::ObjectPtr created = sql::object_of(statement);
+  if (created == nullptr || statement.is_skipped || !plan.new_dataflows.contains(created->name)) return;
+  const sql::ObjectPtr object = plan.next.catalog.find(created->name);
+  append_warning(result.warning, warning_line(expiring_input_warning(*object, plan.next.catalog)));
+  const sql::GrowthMessage message = sql::growth_message_of(*object, plan.next.catalog);
+  append_warning(result.warning, warning_line(message.warning));
+  append_warning(result.notice, warning_line(message.notice));
+}
+
+}  // namespace
+
+void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
+                   std::vector<StatementResult>& results) {
+  for (size_t i = 0; i < prepared.size(); ++i) {
+    append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
+    append_warning(results[i].warning, derived_columns_warning(prepared[i]));
+    report_new_dataflow(prepared[i], plan, results[i]);
+  }
+  if (results.empty()) results.push_back({.tag = "", .text = ""});
+  StatementResult& last = results.back();
+  last.changes = plan.changes;
+  last.unit = options.unit;
+  std::vector<std::string> lossy;
+  std::vector<std::string> restarted;
+  std::vector<std::string> dropped;
+  for (const ObjectChange& change : plan.changes) {
+    if (change.loses_records) {
+      const auto starts_at_end = [](const streams::SourceDefinition& source) { return source.range.starts_at_log_end; };
+      const DataflowDefinition* const rebuilt = plan.next.dataflow(change.name);
+      (rebuilt != nullptr && std::ranges::any_of(rebuilt->sources, starts_at_end) ? restarted : lossy)
+          .push_back(described(change));
+    }
+    if (change.action == ObjectChange::Action::kDropped && !is_dropped_by_name(change.name, prepared))
+      dropped.push_back(described(change));
+  }
+  if (!lossy.empty()) {
+    append_warning(last.warning,
+                   fmt::format("rebuilding {} from topics that no longer have all of their records: the results will lack the "
+                               "deleted records",
+                               fmt::join(lossy, ", ")));
+  }
+  if (!restarted.empty()) {
+    append_warning(last.warning,
+                   fmt::format("rebuilding {} from a source with start = 'latest': the results will lack all earlier records",
+                               fmt::join(restarted, ", ")));
+  }
+  if (!dropped.empty() && !options.unit.empty())
+    append_warning(last.warning, fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,475 @@
+#include "weir/engine/ddl/ddl_executor.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+
+#include <fmt/format.h>
+
+#include "weir/alert/messages.h"
+#include "weir/base/sql_state.h"
+#include "weir/base/weir_topics.h"
+#include "weir/client/admin.h"
+#include "weir/engine/catalog/rename_plan.h"
+#include "weir/engine/connector/connector_sinks.h"
+#include "weir/engine/connector/connector_sources.h"
+#include "weir/engine/ddl/alert_silences.h"
+#include "weir/engine/ddl/change_report.h"
+#include "weir/engine/ddl/sink_schemas.h"
+#include "weir/engine/ddl/unit_name.h"
+#include "weir/engine/failover/alert_warnings.h"
+#include "weir/engine/failover/directory_import.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_reports.h"
+#include "weir/engine/failover/local_files.h"
+#include "weir/engine/failover/unit_versions.h"
+#include "weir/engine/job/resume_statements.h"
+#include "weir/engine/status/object_warnings.h"
+#include "weir/engine/table/table_topic.h"
+#include "weir/engine/view_warnings.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/planning_cancel.h"
+#include "weir/sql/session_time_zone.h"
+#include "weir/streams/dead_letter.h"
+#include "weir/streams/sink/key_compatibility.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
+constexpr Duration kPublishTimeMax = 5s;
+constexpr Duration kOffsetsTimeMax = 10s;
+constexpr Duration kStartupLoadReadTimeMax = 2s;
+constexpr Duration kOwnerCheck = 1s;
+constexpr Duration kConflictRetryTimeMax = 30s;
+constexpr std::string_view kRedactedPause =
+    "paused: its owner lacks a required permission";  // for users who may not see the object's inputs
+
+// The topic of the table or sink that a statement creates.
+std::optional<RowTopic> topic_of(const sql::Prepared& prepared) {
+  if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what); sink != nullptr && sink->sink.connector == nullptr)
+    return RowTopic{.name = sink->sink.topic, .has_key = sink->sink.key.has_value(), .partitions = sink->partitions};
+  const auto* const table = std::get_if<sql::CreateSource>(&prepared.what);
+  if (table == nullptr || table->object->kind != sql::ObjectKind::kTable) return std::nullopt;
+  return RowTopic{.name = table->source.topic,
+                  .has_key = !table->source.key.empty(),
+                  .keeps_all_rows = true,
+                  .partitions = table->partitions};
+}
+
+// The topics that a statement creates unless they exist.
+std::vector<RowTopic> topics_of(const sql::Prepared& prepared) {
+  std::vector<RowTopic> topics;
+  const sql::ObjectPtr object = sql::object_of(prepared);
+  if (prepared.is_skipped || object == nullptr) return topics;
+  if (std::optional<RowTopic> topic = topic_of(prepared)) topics.push_back(std::move(*topic));
+  if (!object->dead_letter_topic.empty())
+    topics.push_back({.name = object->dead_letter_topic, .message_bytes_max = streams::kDeadLetterTopicMessageBytes});
+  return topics;
+}
+
+// An alert that is stored already stays valid, even if a later release would reject its notifications.
+Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
+  for (const ObjectChange& change : plan.changes) {
+    const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
+    const ObjectEntry* const old = before.entry(change.name);
+    if (dataflow == nullptr || !dataflow->is_alert() || (old != nullptr && old->sql == plan.next.entry(change.name)->sql))
+      continue;
+    WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->definition)));
+  }
+  return {};
+}
+
+// The warning for a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
+std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const JobManager& jobs) {
+  const auto* const create = std::get_if<sql::CreateSink>(&prepared.what);
+  if (create == nullptr) return "";
+  const std::string& name = create->sink.name;
+  const auto change = std::ranges::find(plan.changes, name, &ObjectChange::name);
+  const DataflowDefinition* const dataflow = jobs.objects().dataflow(name);
+  if (change == plan.changes.end() || change->action != ObjectChange::Action::kRebuilt || dataflow == nullptr) return "";
+  const auto* const old = std::get_if<streams::SinkDefinition>(&dataflow->definition);
+  if (old == nullptr || !old->key || old->topic != create->sink.topic) return "";
+  // Only its owner knows whether the old sink has written anything.
+  const RunningJob* const job = jobs.serving(name);
+  const streams::TopicSink* const running = job == nullptr || job->is_follower() ? nullptr : job->sink(name);
+  if (running != nullptr ? streams::TopicSink(create->sink).can_inherit(*running)
+                         : streams::write_keys_to_one_topic(create->sink, *old))
+    return "";
+  return fmt::format(
+      "sink \"{}\" does not delete the keys that only its old query wrote to topic \"{}\": use a new topic if they must not "
+      "remain",
+      name, create->sink.topic);
+}
+
+// Whether retention or DeleteRecords has removed records. True if that cannot be determined.
+Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  const Result<std::vector<client::TopicPtr>> found = co_await cluster->refresh({topic}, patience);
+  if (found && found->empty()) co_return false;
+  client::Admin admin(*cluster);
+  const auto starts = co_await admin.list_offsets(topic, {}, client::kEarliest, patience);
+  co_return !starts ||
+      std::ranges::any_of(*starts, [](const client::PartitionOffset& start) { return start.offset.value() > 0; });
+}
+
+// Redacts an error that occurs only against the full catalog, because it concerns objects that the caller may not see. A
+// duplicate name is still reported: the caller is allowed to create that name.
+Error without_names(const Error& error) {
+  if (error.sql_state() == SqlState::kDuplicateTable || error.code() == ErrorCode::kCancelled) return error;
+  return {ErrorCode::kTopicAuthorizationFailed,
+          "permission denied: the change affects objects that you are not authorized to describe"};
+}
+
+bool is_known_version(const EngineContext& context, const std::string& file_name, std::string_view sql) {
+  if (!context.failover->is_active()) return false;
+  const UnitVersion version = find_unit_version(context.failover->catalog().latest(), sql);
+  if (version == UnitVersion::kCurrent) context.env.log.info("the group has loaded this version of {} already", file_name);
+  if (version == UnitVersion::kEarlier) {
+    context.env.log.warning(
+        "ignoring {}, because the group has loaded a later version; to go back to this one, use weir sql load", file_name);
+  }
+  return version != UnitVersion::kNew;
+}
+
+}  // namespace
+
+Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
+  for (size_t i = 0; i < text->prepared.size(); ++i) {
+    const sql::Prepared& one = text->prepared[i];
+    for (RowTopic& topic : topics_of(one)) {
+      if (is_sql_state_topic(topic.name))
+        co_return fail(SqlState::kReservedName,
+                       fmt::format("topic name \"{}\" is reserved for the state of SQL objects", topic.name));
+      const client::Patience patience = context_.patience(kTopicTimeMax);
+      const Result<void> existing = co_await ensure_topic(&context_.cluster, topic, patience);
+      if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
+      const std::string warning = co_await retention_warning(&context_.cluster, std::move(topic), patience);
+      append_warning(text->results[i].warning, warning);
+    }
+  }
+  co_return Result<void>();
+}
+
+// Prepares and authorizes the text against the catalog that the caller may see, so that no error reveals a hidden object.
+Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::string* sql, const RemainingObjects* rest,
+                                                                   const auth::Caller* caller, const Request* request) {
+  sql::Catalog known = co_await privileges_.catalog_for(caller);
+  for (const ObjectEntry& entry : rest->removed) known.remove(entry.name);
+  known.set_resolutions(rest->catalog.resolutions());
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, co_await resolver_.prepare(*sql, &known, caller, request));
+  std::vector<RequiredPrivilege> required = required_privileges(prepared, rest->catalog);
+  for (const ObjectEntry& entry : rest->removed) {
+    const sql::ObjectPtr again = known.find(entry.name);
+    if (again == nullptr || again->text != entry.sql) required.push_back({auth::Permission::kDelete, entry.name});
+    const sql::ObjectPtr old = store_.objects().catalog.find(entry.name);
+    if (again == nullptr && !old->parent.empty()) required.push_back({auth::Permission::kDelete, old->topic, entry.name});
+  }
+  WEIR_CO_CHECK(co_await privileges_.require(caller, std::move(required)));
+  WEIR_CO_CHECK(co_await privileges_.check_topics(&prepared, caller));
+  co_return prepared;
+}
+
+Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, RemainingObjects* rest,
+                                                               const auth::Caller* caller, const Request* request) {
+  const bool is_restricted = privileges_.is_restricted(*caller);
+  rest->catalog.set_resolutions(std::make_shared<sql::Resolutions>());
+  std::vector<sql::Prepared> seen;
+  if (is_restricted) {
+    WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller, request));
+  }
+  const sql::Catalog whole = is_restricted ? rest->catalog : sql::Catalog();
+  Result<std::vector<sql::Prepared>> prepared = co_await resolver_.prepare(*sql, &rest->catalog, caller, request);
+  if (!prepared) co_return fail(is_restricted ? without_names(prepared.error()) : prepared.error());
+  // CASCADE may drop more than the caller sees.
+  if (is_restricted) {
+    const Result<void> allowed = co_await privileges_.require(caller, required_privileges(*prepared, whole));
+    if (!allowed) co_return fail(without_names(allowed.error()));
+  }
+  CheckedText checked{.prepared = *prepared, .results = {}, .with_implicit = std::move(*prepared)};
+  for (auto* const all : {&seen, &checked.prepared})
+    std::erase_if(*all, [](const sql::Prepared& one) { return one.is_implicit; });
+  for (const sql::Prepared& one : is_restricted ? seen : checked.prepared) {
+    StatementResult& added = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
+    if (const auto* const result = std::get_if<sql::TextResult>(&one.what)) {
+      const ObjectWarnings warnings(store_, privileges_, jobs_);
+      added.text = co_await text_result(result, caller);
+      added.warning = co_await warnings.text_for(result, caller);
+    }
+    if (one.depends_on_time_zone)
+      append_warning(added.warning, sql::time_zone_warning(sql::object_of(one)->name, request->session));
+    const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
+    if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
+      added.warning = "only objects on this node were reassigned; run the statement on the other nodes too";
+  }
+  co_return checked;
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::string sql, ExecuteOptions options,
+                                                                       const auth::Caller* caller, TopicSwitch topic) {
+  const MonoTime deadline = context_.env.executor.now() + kConflictRetryTimeMax;
+  for (;;) {
+    co_await context_.failover->update_objects();
+    auto results = co_await execute_once(sql, options, caller, topic);
+    context_.failover->set_commit_property("", "");
+    if (results || results.error().code() != ErrorCode::kConcurrentTransactions) co_return results;
+    if (context_.env.executor.now() >= deadline) co_return fail(ErrorCode::kUnavailable, results.error().message());
+  }
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string sql, ExecuteOptions options,
+                                                                     const auth::Caller* caller, TopicSwitch topic) {
+  if (topic.replaced != nullptr) {
+    const ObjectEntry* const now = store_.objects().entry(topic.replaced->name);
+    if (now == nullptr || now->sql != topic.replaced->text)
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("table \"{}\" was dropped or replaced by another session", topic.replaced->name));
+  }
+  const std::string owner = caller->is_owner ? "" : caller->principal.text();
+  if (options.skips_known_version && is_known_version(context_, options.unit, sql)) co_return std::vector<StatementResult>();
+  if (options.skips_known_version && context_.failover->is_active()) {
+    // The caller retries. A write would wait much longer, and delay a shutdown.
+    WEIR_CO_CHECK(co_await context_.failover->catalog().sync(context_.patience(kStartupLoadReadTimeMax)));
+    options.unit = choose_group_unit(store_.objects().file, options.unit, sql);
+    WEIR_CO_CHECK(check_same_file(store_.objects().file, options.unit, sql));
+  }
+  const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
+  options.unit = unit.name;
+  if (!context_.options.group.empty() && !unit.name.empty()) {
+    context_.failover->set_commit_property(unit_versions_property(unit.name),
+                                           unit_versions_with(context_.failover->catalog().latest(), unit.name, sql));
+  }
+  const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
+  RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
+  DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
+  WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
+  if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
+  sql = std::move(chosen.sql);
+  if (!topic.generated.empty()) chosen.topics.push_back({std::move(topic.generated), true});
+  for (size_t i = 0; i < text.prepared.size(); ++i) {
+    const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
+    if (made == nullptr) continue;
+    append_warning(text.results[i].notice, std::exchange(chosen.notices[made->name], {}));
+    append_warning(text.results[i].warning, std::exchange(chosen.warnings[made->name], {}));
+  }
+  const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
+  if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
+  WEIR_CO_CHECK(context_.directory_import->check_changeable());
+
+  WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
+  const Names defined = apply_statements(text.with_implicit, options, owners, rest);
+  WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
+  apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
+  Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
+    const sql::PlanningCancelScope cancel(options.request->is_cancelled);
+    Result<ChangePlan> planned =
+        plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000);
+    // Objects whose planning was canceled appear invalid, so the plan must be discarded.
+    WEIR_CHECK(sql::PlanningCancelScope::check());
+    return planned;
+  }();
+  if (!plan) co_return fail(privileges_.is_restricted(*caller) ? without_names(plan.error()) : plan.error());
+  WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
+  if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
+  apply_pauses(text.prepared, plan->next.file);
+  if (plan->next.file.objects.empty() && store_.objects().file.objects.empty()) co_return std::move(text.results);
+
+  co_await mark_lost_records(&*plan);
+  co_await hide_changes(&plan->changes, caller);
+  report_change(*plan, text.prepared, options, text.results);
+  append_warning(text.results.back().warning, unit.warning);
+  WEIR_CO_CHECK(co_await plan_resumes({context_, jobs_, privileges_, caller}, &text.prepared, &*plan, &text.results));
+  for (size_t i = 0; i < text.prepared.size(); ++i) {
+    append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
+    if (context_.failover->is_active()) append_warning(text.results[i].warning, loopback_webhook_warning(text.prepared[i]));
+  }
+  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &jobs_, sql, &text.prepared, &*plan, privileges_.is_restricted(*caller),
+                                               &text.results));
+  ConnectorSources& sources = *context_.sources;
+  WEIR_CO_CHECK(co_await sources.check(&plan->next, &text.prepared, &text.results.back()));
+  Failover& failover = *context_.failover;
+  if (failover.is_active()) {
+    WEIR_CO_CHECK(explain_failover_limits(store_.objects(), *plan, failover.catalog().latest(), failover.member(),
+                                          context_.options.group.empty() ? "node" : "member", text.results.back()));
+  }
+  if (options.dry_run) co_return std::move(text.results);
+  WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
+  WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
+  names_.mark_stale();
+  WEIR_CO_CHECK(co_await store_.lock_directory());
+  WEIR_CO_CHECK(co_await create_topics(&text));
+  std::string unsent;
+  if (!failover.is_active()) unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
+  if (!unsent.empty()) append_warning(text.results.back().warning, unsent);
+  WEIR_CO_TRY(std::vector<std::string> obsolete, co_await sources.begin_change(&plan->next, &text.results.back()));
+  default_topics_.record(chosen.topics, plan->next.file);
+  auto dropped_sinks = dropped_connector_sinks(store_.objects(), *plan);
+  WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
+  if (failover.is_active()) awaited_.push_back({failover.revision(), std::move(dropped_sinks)});
+  WEIR_CO_CHECK(co_await restart_resumed(&text.prepared));
+  update_indexes();
+  WEIR_CO_CHECK(co_await sources.end_change(std::move(obsolete), &text.prepared, &text.results.back()));
+  co_return std::move(text.results);
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::string sql, CheckedText* text,
+                                                                        const ExecuteOptions* options,
+                                                                        const auth::Caller* caller) {
+  if (!options->unit.empty()) {
+    co_return fail(SqlState::kFeatureNotSupported,
+                   "a file of objects cannot contain ALTER ... RENAME TO; run that statement alone, then change the file");
+  }
+  if (!std::ranges::all_of(text->prepared, is_rename)) {
+    // The whole text is valid, so only a failure of the disk or of the cluster can stop it between two runs.
+    if (options->dry_run) co_return std::move(text->results);
+    std::vector<StatementResult> results;
+    const uint64_t first_revision = context_.failover->revision();
+    for (const std::string_view run : split_at_renames(sql)) {
+      // A run may need the state of the jobs that the previous one has created.
+      if (!results.empty()) (void)co_await context_.failover->wait_until_applied(first_revision, context_.failover->revision());
+      Result<std::vector<StatementResult>> some = co_await execute_locked(std::string(run), *options, caller);
+      if (!some && results.empty()) co_return some;
+      if (!some) co_return fail(some.error().within(fmt::format("the first {} statements have taken effect", results.size())));
+      std::ranges::move(*some, std::back_inserter(results));
+    }
+    co_return results;
+  }
+  WEIR_CO_CHECK(context_.directory_import->check_changeable());
+  Result<RenamePlan> plan = plan_renames(store_.objects(), text->prepared, context_.env.clock.wall_ms() * 1000);
+  if (!plan && privileges_.is_restricted(*caller))
+    co_return fail(plan.error().sql_state(), "cannot rename, because an object could not continue from its state");
+  if (!plan) co_return fail(plan.error());
+  for (size_t i = 0; i < text->prepared.size(); ++i) {
+    const ObjectEntry* const entry = store_.objects().entry(std::get<sql::RenameObject>(text->prepared[i].what).from);
+    if (entry == nullptr || entry->unit.empty()) continue;
+    text->results[i].warning = fmt::format("\"{}\" is defined in \"{}\"; change its name there too, or the next load drops it",
+                                           entry->name, entry->unit);
+  }
+  if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
+  WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
+  names_.mark_stale();
+  WEIR_CO_CHECK(co_await jobs_.commit_renames(&*plan));
+  update_indexes();
+  co_return std::move(text->results);
+}
+
+Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
+  std::map<std::string, bool> has_lost;  // by topic
+  for (ObjectChange& change : plan->changes) {
+    const DataflowDefinition* const dataflow = plan->next.dataflow(change.name);
+    if (change.action != ObjectChange::Action::kRebuilt || dataflow == nullptr) continue;
+    // An alert or a sink that only forwards records needs no history.
+    if (!dataflow->is_view() && streams::is_append_only(*dataflow->plan())) continue;
+    for (const streams::SourceDefinition& source : dataflow->sources) {
+      if (!has_lost.contains(source.topic))
+        has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
+      const streams::JobStatus old = jobs_.status(change.name);
+      const bool was_recreated =
+          old.failed_topic == source.topic && old.failure && old.failure->code() != ErrorCode::kInvalidRecord;
+      change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated || source.range.starts_at_log_end;
+    }
+  }
+}
+
+Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller) {
+  std::vector<std::string> names;
+  for (const ObjectChange& change : *changes) names.push_back(change.name);
+  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
+  std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
+}
+
+// RESUME also retries an object that has failed.
+Task<Result<void>> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepared) {
+  for (const sql::Prepared& one : *prepared) {
+    const auto* const change = std::get_if<sql::SetPaused>(&one.what);
+    const ObjectEntry* const entry = change == nullptr || change->is_paused ? nullptr : store_.objects().entry(change->name);
+    if (entry != nullptr && context_.failover->is_active()) {
+      WEIR_CO_CHECK(co_await context_.failover->resume(entry->job));
+      continue;
+    }
+    const auto job = entry == nullptr ? jobs_.jobs().end() : jobs_.jobs().find(entry->job);
+    if (job != jobs_.jobs().end() && job->second->needs_restart(change->name)) co_await jobs_.restart(job->first);
+  }
+  co_return Result<void>();
+}
+
+void DdlExecutor::update_indexes() {
+  indexed_jobs_ = jobs_.opened_jobs();
+  indexed_revision_ = context_.failover->revision();
+  const sql::Catalog& catalog = store_.objects().catalog;
+  std::map<std::string_view, std::vector<std::vector<size_t>>> indexes;  // by view
+  for (const auto& [name, object] : catalog.all()) {
+    if (object->kind == sql::ObjectKind::kIndex && !object->reads.empty()) indexes[object->reads.front()].push_back(object->key);
+  }
+  for (const auto& [id, job] : jobs_.jobs()) {
+    for (const DataflowDefinition& dataflow : job->spec().dataflows) {
+      streams::View* const view = dataflow.is_view() ? job->view(dataflow.name) : nullptr;
+      const sql::ObjectPtr object = catalog.find(dataflow.name);
+      // The previous version of a replaced view may have other columns.
+      if (view != nullptr && object != nullptr && object->plan != nullptr && *object->plan->schema == view->schema())
+        view->set_indexes(indexes[object->name]);
+    }
+  }
+}
+
+Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
+  const RunningJob* const job = result->object_name.empty() ? nullptr : jobs_.serving(result->object_name);
+  const ObjectReport* const remote = jobs_.reports().remote_object(result->object_name);
+  const bool is_running =
+      remote != nullptr ? !remote->is_paused && remote->is_open : job == nullptr || (!job->is_paused() && job->is_open());
+  if (is_running) co_return result->text;
+  const Error failure = jobs_.status(result->object_name).failure.value_or(Error(ErrorCode::kUnavailable));
+  const bool is_unauthorized = failure.code() == ErrorCode::kTopicAuthorizationFailed;
+  std::string why = failure.message().substr(0, failure.message().find_first_of("\r\n"));
+  const VisibleObjects visible = co_await privileges_.visible_objects(caller);
+  const sql::ObjectPtr object = store_.objects().catalog.find(result->object_name);
+  const bool may_know = object != nullptr && visible.can_see_dependencies(*object, store_.objects().catalog);
+  if (!may_know) why = is_unauthorized ? kRedactedPause : "paused: the reason is visible to its owner";
+  co_return fmt::format("-- {}\n{}", why, result->text);
+}
+
+Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
+                                                                const auth::Caller* caller, TopicSwitch topic) {
+  WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
+  co_await context_.directory_import->before_change();
+  Failover& failover = *context_.failover;
+  const uint64_t revision_before = failover.revision();
+  const uint64_t commits_before = failover.commits();
+  auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
+  // Dropped names are released before the response. If the announcement fails, maintain() retries it.
+  (void)co_await names_.publish(kPublishTimeMax, context_.stop.token());
+  const std::vector<AwaitedChange> awaited = std::exchange(awaited_, {});
+  lock_.release();
+  for (size_t i = 0; results && !results->empty() && i < awaited.size(); ++i)
+    WEIR_CO_CHECK(co_await wait_for_owners(&context_, &awaited[i], &results->back()));
+  if (results && !results->empty() && failover.commits() != commits_before)
+    append_warning(results->back().warning, co_await failover.wait_until_applied(revision_before, failover.revision()));
+  co_return results;
+}
+
+Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
+  if (!lock_.try_acquire()) co_return;
+  co_await context_.directory_import->maintain(stopping);
+  if (context_.directory_import->is_stopped()) co_return lock_.release();
+  co_await supervisor_.check();
+  if (indexed_jobs_ != jobs_.opened_jobs() || indexed_revision_ != context_.failover->revision()) update_indexes();
+  co_await table_retention_.check(stopping);
+  co_await default_topics_.delete_unused(stopping);
+  if (names_.is_publish_due()) {
+    const Result<void> published = co_await names_.publish(kTopicTimeMax, stopping);
+    if (!published && published.error().code() != ErrorCode::kCancelled)
+      context_.env.log.warning("{}", published.error().message());
+  }
+  if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
+    Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
+    context_.sources->set_unauthorized(unauthorized);
+    const Result<void> split = co_await jobs_.set_unauthorized(std::move(unauthorized));
+    if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());
+    next_owner_check_ = context_.env.executor.now() + kOwnerCheck;
+  }
+  co_await context_.sources->reconcile();
+  lock_.release();
+}
+
+Task<void> DdlExecutor::close() { (void)co_await lock_.acquire(context_.env.executor); }
+
+}  // namespace weir::engine

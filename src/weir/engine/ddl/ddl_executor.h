@@ -1,0 +1,90 @@
+// Executes statements that create, change and drop objects, one at a time.
+//
+// Owner: Engine, on its shard.
+//
+// Invariants: the objects and the set of jobs change only under the DDL lock; but see job_manager.h.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "weir/engine/catalog/change_plan.h"
+#include "weir/engine/catalog/default_topics.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/ddl/statement_resolver.h"
+#include "weir/engine/failover/awaited_change.h"
+#include "weir/engine/job/job_supervisor.h"
+#include "weir/engine/local/cluster_names.h"
+#include "weir/engine/table/table_retention.h"
+#include "weir/runtime/semaphore.h"
+
+namespace weir::engine {
+
+// Describes a statement that the engine has written to give a table a new topic (table_rebuild.h).
+struct TopicSwitch {
+  std::string generated = {};    // the result of generate_topic_name() that the statement names, or empty
+  sql::ObjectPtr replaced = {};  // the table from which the statement was derived. It must be unchanged. May be null
+};
+
+class DdlExecutor {
+ public:
+  DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, ClusterNames& names, JobManager& jobs)
+      : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
+
+  // `options.request` is not null. It can cancel the change until planning has finished.
+  Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller,
+                                                     TopicSwitch topic = {});
+  // Performs periodic work under the DDL lock: supervises jobs, publishes names and checks the permissions of owners. Skipped
+  // while the lock is held.
+  Task<void> maintain(runtime::StopToken stopping);
+  // Waits for the current change and blocks all later ones.
+  Task<void> close();
+
+ private:
+  struct CheckedText {
+    std::vector<sql::Prepared> prepared;
+    std::vector<StatementResult> results;           // one for each statement
+    std::vector<sql::Prepared> with_implicit = {};  // `prepared`, and the statements for the tables of sources
+  };
+
+  // Plans the text again if another node changes the objects at the same time.
+  Task<Result<std::vector<StatementResult>>> execute_locked(std::string sql, ExecuteOptions options, const auth::Caller* caller,
+                                                            TopicSwitch topic = {});
+  Task<Result<std::vector<StatementResult>>> execute_once(std::string sql, ExecuteOptions options, const auth::Caller* caller,
+                                                          TopicSwitch topic);
+  // Executes a text that contains ALTER ... RENAME TO. Consecutive renames are one change.
+  Task<Result<std::vector<StatementResult>>> execute_renames(std::string sql, CheckedText* text, const ExecuteOptions* options,
+                                                             const auth::Caller* caller);
+  // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
+  Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller,
+                                       const Request* request);
+  Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const RemainingObjects* rest,
+                                                        const auth::Caller* caller, const Request* request);
+  Task<void> mark_lost_records(ChangePlan* plan);
+  // Removes the objects that the caller may not describe.
+  Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
+  Task<Result<void>> restart_resumed(const std::vector<sql::Prepared>* prepared);
+  // Tells each running view which indexes it should have.
+  void update_indexes();
+  // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
+  Task<std::string> text_result(const sql::TextResult* result, const auth::Caller* caller);
+  // Creates the missing topics of new tables and sinks.
+  Task<Result<void>> create_topics(CheckedText* text);
+
+  EngineContext& context_;
+  ObjectStore& store_;
+  Privileges& privileges_;
+  ClusterNames& names_;
+  JobManager& jobs_;
+  JobSupervisor supervisor_{context_, store_, jobs_};
+  StatementResolver resolver_{context_, store_, privileges_, names_};
+  TableRetention table_retention_{context_, store_};
+  DefaultTopics default_topics_{context_, store_};
+  runtime::Semaphore& lock_ = store_.ddl_lock();
+  std::vector<AwaitedChange> awaited_;  // the changes that the holder of the lock has stored in the shared catalog
+  MonoTime next_owner_check_;
+  uint64_t indexed_jobs_ = 0;      // JobManager::opened_jobs() at the last update_indexes()
+  uint64_t indexed_revision_ = 0;  // Failover::revision() at that time
+};
+
+}  // namespace weir::engine

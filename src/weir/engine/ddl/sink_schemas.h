@@ -1,0 +1,15 @@
+// Registers the schemas of the sinks that a DDL statement creates or changes, so that an incompatible schema fails the statement.
+#pragma once
+
+#include <string>
+
+#include "weir/engine/catalog/change_plan.h"
+#include "weir/engine/context.h"
+
+namespace weir::engine {
+
+// Appends a line to `warning` for each sink whose registry is unavailable; that sink registers its schemas later. Errors:
+// kInvalidArgument if a registry rejects a schema.
+Task<Result<void>> register_sink_schemas(EngineContext* context, const ChangePlan* plan, std::string* warning);
+
+}  // namespace weir::engine

@@ -1,0 +1,24 @@
+// Executes the statements that give a table a new topic: CREATE TABLE AS, and TRUNCATE of an append-only table. The topic is
+// filled first, and one DDL change then makes it the table's, so a failure leaves no table with a part of the rows.
+#pragma once
+
+#include <vector>
+
+#include "weir/engine/ddl/ddl_executor.h"
+#include "weir/engine/query/query_service.h"
+
+namespace weir::engine {
+
+struct TableRebuild {
+  EngineContext& context;
+  const ObjectStore& store;
+  Privileges& privileges;
+  QueryService& queries;
+  DdlExecutor& ddl;
+};
+
+bool rebuilds_table(const sql::Prepared& prepared);
+// One of the statements of `queries` is of this kind. Errors: 0A000 if it is not the only one.
+Task<Result<std::vector<StatementResult>>> rebuild_table(TableRebuild engine, PreparedQueries queries);
+
+}  // namespace weir::engine

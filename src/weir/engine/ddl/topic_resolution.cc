@@ -1,0 +1,128 @@
+#include "weir/engine/ddl/topic_resolution.h"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include <fmt/core.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/client/admin.h"
+#include "weir/engine/query/topic_columns.h"
+#include "weir/sql/binder/derived_columns.h"
+#include "weir/sql/binder/direct_topics.h"
+#include "weir/streams/schema_registries.h"
+
+namespace weir::engine {
+namespace {
+
+// Null if `part` has no schema, or if its subject is optional and does not exist.
+Task<Result<std::shared_ptr<const schema::Schema>>> schema_of_part(EngineContext* context, streams::RegistryLocation registry,
+                                                                   streams::DataFormat part, std::string subject,
+                                                                   bool is_optional, client::Patience patience) {
+  if (!part.uses_registry()) co_return part.schema;
+  const Result<streams::RegisteredSchema> found = co_await context->schemas->latest(std::move(registry), subject, patience);
+  if (!found && found.error().code() == ErrorCode::kUnavailable && is_optional) {
+    co_return fail(
+        ErrorCode::kUnavailable,
+        fmt::format("cannot check whether the keys have a schema in subject \"{}\": {}. If they have none, set key_format = "
+                    "'json'; to use another subject, set key_format = 'registry' and key_subject",
+                    subject, found.error().message()));
+  }
+  if (!found && found.error().code() != ErrorCode::kNotFound) co_return fail(found.error());
+  if (!found && is_optional) co_return nullptr;
+  if (!found)
+    co_return fail(SqlState::kUndefinedObject,
+                   fmt::format("subject \"{}\" does not exist; register a schema, or declare the columns", subject));
+  const schema::SchemaType wanted =
+      part.kind == streams::FormatKind::kAvro ? schema::SchemaType::kAvro : schema::SchemaType::kProtobuf;
+  if (part.kind == streams::FormatKind::kRegistry || found->schema->type() == wanted) co_return found->schema;
+  co_return fail(SqlState::kInvalidParameterValue, fmt::format("subject \"{}\" has a schema of type {}; use the format registry",
+                                                               subject, name_of_type(found->schema->type())));
+}
+
+Task<Result<bool>> is_compacted_topic(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
+  if (existing.empty()) co_return false;
+  client::Admin admin(*cluster);
+  WEIR_CO_TRY(const auto configs, co_await admin.describe_configs({client::ResourceType::kTopic, topic}, patience));
+  for (const client::ConfigEntry& config : configs) {
+    if (config.name == "cleanup.policy") co_return config.value.value_or("").contains("compact");
+  }
+  co_return false;
+}
+
+// Nullopt if the columns of topics.NAME are inferred.
+std::optional<sql::ResolvedRelation> declared_relation(const Objects& objects, const std::string& topic) {
+  const streams::SourceDefinition* const source = objects.definitions.source_of_topic(topic);
+  if (source == nullptr) return std::nullopt;
+  const sql::ObjectPtr object = objects.catalog.find(source->name);
+  const bool has_resolved_columns = object->resolution != nullptr && !object->resolution->relations.empty();
+  sql::ResolvedRelation relation = has_resolved_columns ? object->resolution->relations.front() : sql::ResolvedRelation();
+  relation.name = topic;
+  relation.properties[sql::kTopicDeclarationProperty] = object->text;
+  return relation;
+}
+
+// TopicColumns suggests another topic, which the caller may not be allowed to see.
+Error without_topic_suggestion(const Error& error, const std::string& topic) {
+  if (error.code() != ErrorCode::kUnknownTopicOrPartition) return error;
+  return {SqlState::kUndefinedTable, fmt::format("topic \"{}\" does not exist", topic)};
+}
+
+}  // namespace
+
+Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql::ResolveRequest* request,
+                                              client::Patience patience) {
+  const streams::RecordFormat& format = *request->format;
+  const std::string& topic = request->topics.front();
+  sql::TopicSchemas schemas;
+  if (format.value.kind == streams::FormatKind::kDebezium) {
+    TopicColumns columns(*context);
+    const auto newest = co_await columns.newest_record(topic);
+    if (!newest) co_return fail(without_topic_suggestion(newest.error(), topic));
+    std::tie(schemas.event_key, schemas.event_value) = *newest;
+  }
+  streams::DataFormat key = format.key_or_default();
+  if (!format.key && format.value.uses_registry()) key.kind = streams::FormatKind::kRegistry;
+  WEIR_CO_TRY(schemas.value,
+              co_await schema_of_part(context, format.registry, format.value, format.value_subject(topic), false, patience));
+  if (format.value.uses_registry() && schemas.value->avro() != nullptr) {
+    WEIR_CO_TRY(schemas.earlier_values,
+                co_await context->schemas->earlier(format.registry, format.value_subject(topic), patience));
+  }
+  WEIR_CO_TRY(schemas.key,
+              co_await schema_of_part(context, format.registry, key, format.key_subject(topic), !format.key, patience));
+  if (schemas.key != nullptr || key.kind == streams::FormatKind::kText) {
+    WEIR_CO_TRY(schemas.is_compacted, co_await is_compacted_topic(&context->cluster, topic, patience));
+  }
+  const bool keeps_columns = request->is_refresh && request->previous != nullptr && !request->previous->relations.empty();
+  WEIR_CO_TRY(sql::ResolvedRelation relation,
+              sql::relation_of_schemas(schemas, format, keeps_columns ? &request->previous->relations.front() : nullptr));
+  relation.name = topic;
+  co_return sql::Resolution{{std::move(relation)}};
+}
+
+Task<Result<sql::Resolution>> resolve_topics(EngineContext* context, const ObjectStore* store,
+                                             const sql::ResolveRequest* request) {
+  TopicColumns columns(*context);
+  sql::Resolution resolution;
+  for (const std::string& topic : request->topics) {
+    if (std::optional<sql::ResolvedRelation> declared = declared_relation(store->objects(), topic)) {
+      resolution.relations.push_back(std::move(*declared));
+      continue;
+    }
+    const Result<streams::SourceDefinition> found = co_await columns.find(topic);
+    if (!found) co_return fail(without_topic_suggestion(found.error(), topic));
+    if (found->declared == 0)
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("topic \"{}\" has no records from which to infer columns; declare a source", topic));
+    resolution.relations.push_back({.name = topic, .properties = {{sql::kTopicDeclarationProperty, declaration_of(*found)}}});
+  }
+  co_return resolution;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,179 @@
+#include "weir/engine/job/job_layout.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/format.h>
+
+#include "weir/base/assert.h"
+
+namespace weir::engine {
+namespace {
+
+// One version of a dataflow, as a member of a job.
+struct JobMember {
+  size_t index;  // in the file
+  const ObjectEntry* entry;
+  const DataflowDefinition* dataflow;  // null: invalid
+  bool is_previous;
+
+  uint64_t job() const { return is_previous ? entry->previous->job : entry->job; }
+  // A limit or a crash of the new version does not stop the version that still serves.
+  bool is_paused() const { return entry->pause && (!is_previous || entry->pause->cause == Pause::Cause::kUser); }
+  bool reads(std::string_view view) const {
+    return dataflow != nullptr && std::ranges::find(dataflow->views, view, &streams::ViewLayout::name) != dataflow->views.end();
+  }
+};
+using JobMembers = std::vector<JobMember>;
+
+// Previous versions were planned from earlier statements, so the order of the file may not be their dependency order.
+void sort_by_dependencies(JobMembers& members) {
+  for (auto next = members.begin(); next != members.end(); ++next) {
+    const auto ready = std::find_if(next, members.end(), [&](const JobMember& member) {
+      if (member.dataflow == nullptr || member.dataflow->views.empty()) return true;
+      return std::none_of(next, members.end(), [&](const JobMember& other) { return member.reads(other.entry->name); });
+    });
+    WEIR_ASSERT(ready != members.end(), next->entry->name);
+    std::rotate(next, ready, ready + 1);
+  }
+}
+
+std::map<uint64_t, JobMembers> members_by_job(const Objects& objects) {
+  std::map<uint64_t, JobMembers> jobs;
+  for (size_t index = 0; index < objects.file.objects.size(); ++index) {
+    const ObjectEntry& entry = objects.file.objects[index];
+    if (entry.job != 0) jobs[entry.job].push_back({index, &entry, objects.dataflow(entry.name), false});
+    if (!entry.previous) continue;
+    const auto dataflow = objects.previous_dataflows.find(entry.name);
+    jobs[entry.previous->job].push_back(
+        {index, &entry, dataflow == objects.previous_dataflows.end() ? nullptr : &dataflow->second, true});
+  }
+  for (auto& [id, members] : jobs) sort_by_dependencies(members);
+  return jobs;
+}
+
+void move_to_new_job(Objects& objects, const JobMembers& members) {
+  const uint64_t job = objects.file.next_job++;
+  for (const JobMember& member : members) {
+    ObjectEntry& entry = objects.file.objects[member.index];
+    (member.is_previous ? entry.previous->job : entry.job) = job;
+  }
+}
+
+template <typename Predicate>
+void split_off_where(Objects& objects, Predicate is_chosen) {
+  for (const auto& [id, members] : members_by_job(objects)) {
+    JobMembers leaving;
+    for (const JobMember& member : members) {
+      const auto is_input = [&](const JobMember& other) { return member.reads(other.entry->name); };
+      if (is_chosen(member) || std::ranges::any_of(leaving, is_input)) leaving.push_back(member);
+    }
+    if (!leaving.empty() && leaving.size() < members.size()) move_to_new_job(objects, leaving);
+  }
+}
+
+using JobEdges = std::map<uint64_t, std::set<uint64_t>>;  // job -> its upstream jobs
+
+bool follows_itself(const JobEdges& edges, uint64_t job) {
+  std::set<uint64_t> seen;
+  for (std::vector<uint64_t> open{job}; !open.empty();) {
+    const auto from = edges.find(open.back());
+    open.pop_back();
+    if (from == edges.end()) continue;
+    for (const uint64_t to : from->second) {
+      if (seen.insert(to).second) open.push_back(to);
+    }
+  }
+  return seen.contains(job);
+}
+
+// The depth of a dataflow is the largest number of job boundaries between it and a source. Splitting the jobs of a cycle by depth
+// leaves only edges to a smaller depth.
+void break_cycles(Objects& objects) {
+  JobEdges edges;
+  std::map<std::string_view, size_t> depths;
+  for (const ObjectEntry& entry : objects.file.objects) {
+    const DataflowDefinition* const dataflow = objects.dataflow(entry.name);
+    if (dataflow == nullptr) continue;
+    size_t depth = 0;
+    for (const streams::ViewLayout& view : dataflow->views) {
+      if (objects.entry(view.name) == nullptr) continue;  // a system view
+      const uint64_t job = objects.entry(view.name)->job;
+      if (job != entry.job) edges[entry.job].insert(job);
+      depth = std::max(depth, depths[view.name] + (job == entry.job ? 0 : 1));
+    }
+    depths[entry.name] = depth;
+  }
+  for (const auto& [id, members] : members_by_job(objects)) {
+    if (!follows_itself(edges, id)) continue;
+    std::map<size_t, JobMembers> by_depth;
+    for (const JobMember& member : members) {
+      if (!member.is_previous) by_depth[depths[member.entry->name]].push_back(member);
+    }
+    by_depth.erase(by_depth.begin());
+    for (const auto& [depth, leaving] : by_depth) move_to_new_job(objects, leaving);
+  }
+}
+
+template <typename Named>
+void add_once(std::vector<Named>& list, const Named& item) {
+  if (std::ranges::find(list, item.name, &Named::name) == list.end()) list.push_back(item);
+}
+
+void add_member(JobSpec& spec, const JobMember& member) {
+  const std::string& name = member.entry->name;
+  if (member.is_paused()) {
+    const Pause& pause = *member.entry->pause;
+    spec.paused.emplace(name, PauseReason{Error(ErrorCode::kUnavailable, pause.reason), pause.cause != Pause::Cause::kMemory});
+  }
+  if (member.entry->resume && !member.is_previous) spec.resumes.emplace(name, *member.entry->resume);
+  for (const streams::SourceDefinition& source : member.dataflow->sources) add_once(spec.sources, source);
+  for (const streams::ViewLayout& view : member.dataflow->views) {
+    if (std::ranges::find(spec.dataflows, view.name, &DataflowDefinition::name) == spec.dataflows.end())
+      add_once(spec.inputs, view);
+    if (spec.paused.contains(view.name))
+      spec.paused.emplace(
+          name, PauseReason{Error(ErrorCode::kUnavailable, fmt::format("paused: upstream view \"{}\" is paused", view.name))});
+  }
+  spec.dataflows.push_back(*member.dataflow);
+}
+
+}  // namespace
+
+std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
+  std::map<uint64_t, JobSpec> jobs;
+  for (const auto& [id, members] : members_by_job(objects)) {
+    JobSpec& spec = jobs[id];
+    // A job mixes valid and invalid dataflows only if a split could not be stored. Such a job must not run.
+    if (std::ranges::any_of(members, [](const JobMember& member) { return member.dataflow == nullptr; })) continue;
+    for (const JobMember& member : members) add_member(spec, member);
+    std::ranges::sort(spec.sources, {}, &streams::SourceDefinition::name);
+  }
+  return jobs;
+}
+
+void isolate_dataflows(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen) {
+  split_off_where(
+      objects, [&](const JobMember& member) { return member.dataflow != nullptr && is_chosen(member.job(), *member.dataflow); });
+}
+
+void normalize_jobs(Objects& objects) {
+  split_off_where(objects, [](const JobMember& member) { return member.dataflow == nullptr; });
+  split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
+  break_cycles(objects);
+  // Breaking a cycle can separate a dataflow from the paused view that it reads, and leave it with another paused dataflow.
+  split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
+}
+
+std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& new_dataflows) {
+  std::map<uint64_t, uint64_t> origins;
+  for (const auto& [id, members] : members_by_job(next)) {
+    const JobMember& member = members.front();
+    if (id < before.file.next_job || (!member.is_previous && new_dataflows.contains(member.entry->name))) continue;
+    const ObjectEntry* const old = before.entry(member.entry->name);
+    origins[id] = member.is_previous ? old->serving_job() : old->job;
+  }
+  return origins;
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,42 @@
+// Assigns dataflows to jobs, and derives what each job must run. Performs no I/O.
+//
+// Invariants: after normalize_jobs(),
+// - a job either runs or is stopped as a whole: paused dataflows and their readers are in jobs of their own;
+// - invalid dataflows are in jobs of their own, so that no running job overwrites their state;
+// - jobs do not subscribe to each other in a cycle, because each waits for its upstream jobs before it stores an epoch.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "weir/base/function_ref.h"
+#include "weir/engine/catalog/objects.h"
+#include "weir/engine/catalog/visible_objects.h"
+
+namespace weir::engine {
+
+struct PauseReason {
+  Error error;
+  bool mentions_pause = true;  // whether the error message already says "paused"; false for memory limit errors
+};
+using PauseReasons = std::map<std::string, PauseReason, std::less<>>;  // keyed by dataflow name
+
+struct JobSpec {
+  std::vector<DataflowDefinition> dataflows;  // in dependency order; empty if the job's dataflows are invalid
+  std::vector<streams::SourceDefinition> sources;
+  std::vector<streams::ViewLayout> inputs;  // views of other jobs
+  PauseReasons paused;                      // empty if the job runs
+  streams::ResumeRequests resumes = {};
+};
+
+std::map<uint64_t, JobSpec> jobs_of(const Objects& objects);
+
+// Moves the chosen dataflows, and their readers in the same job, to a new job. Does nothing if that would move the whole job.
+void isolate_dataflows(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
+void normalize_jobs(Objects& objects);
+
+// Maps each job that `next` adds by a split to the job of `before` that has its state. `fresh` names the dataflows without state.
+std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& new_dataflows);
+
+}  // namespace weir::engine

@@ -1,0 +1,163 @@
+#include "weir/engine/job/job_supervisor.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/streams/source/error_policy.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kStoreRetry = 5s;
+constexpr Duration kResumeDelayMin = 5s;
+constexpr Duration kResumeDelayMax = 600s;
+
+// A bad record affects only the sources that stop at it.
+bool reads_failed_topic(const DataflowDefinition& dataflow, const streams::JobStatus& status) {
+  return std::ranges::any_of(dataflow.sources, [&](const streams::SourceDefinition& source) {
+    return source.topic == status.failed_topic && (status.failure->code() != ErrorCode::kInvalidRecord ||
+                                                   streams::has_error_action(source, streams::ErrorPolicy::Action::kStop));
+  });
+}
+
+// Whether `name` is the dataflow itself, or the job's copy of a view that the dataflow subscribes to.
+bool uses_memory_of(const DataflowDefinition& dataflow, const JobSpec& job, std::string_view name) {
+  const auto has = [&](const std::vector<streams::ViewLayout>& views) {
+    return std::ranges::find(views, name, &streams::ViewLayout::name) != views.end();
+  };
+  return dataflow.name == name || (has(job.inputs) && has(dataflow.views));
+}
+
+}  // namespace
+
+void JobSupervisor::Backoff::extend(MonoTime now) {
+  delay = std::clamp<Duration>(2 * delay, kResumeDelayMin, kResumeDelayMax);
+  next = now + delay;
+}
+
+Task<void> JobSupervisor::check() {
+  if (context_.env.executor.now() < retry_at_) co_return;
+  if (std::optional<Objects> next = next_objects()) {
+    const Result<void> stored = co_await jobs_.commit(std::move(*next));
+    if (!stored) handled_failures_.clear();
+    if (!stored && stored.error().code() != ErrorCode::kConcurrentTransactions) {
+      context_.env.log.error("cannot store a change of the SQL jobs; will retry: {}", stored.error().describe());
+      retry_at_ = context_.env.executor.now() + kStoreRetry;
+    }
+  }
+  if (!jobs_.has_failed_job()) co_return;
+  const auto rolled_back =
+      std::ranges::find_if(jobs_.jobs(), [](const auto& one) { return one.second->needs_reopen() && one.second->has_failed(); });
+  if (rolled_back != jobs_.jobs().end()) co_await jobs_.restart(rolled_back->first);
+  if (const std::optional<uint64_t> id = job_to_reopen()) co_await jobs_.restart(*id);
+}
+
+std::optional<uint64_t> JobSupervisor::job_to_reopen() {
+  const auto lacks_space = [&](uint64_t id) {
+    const auto job = jobs_.jobs().find(id);
+    if (job == jobs_.jobs().end() || job->second->is_open()) return false;
+    const std::optional<Error> failure = job->second->status().failure;
+    return failure && failure->code() == ErrorCode::kNoSpace;
+  };
+  std::erase_if(reopenings_, [&](const auto& one) { return !lacks_space(one.first); });
+  const MonoTime now = context_.env.executor.now();
+  for (const auto& [id, job] : jobs_.jobs()) {
+    if (!lacks_space(id)) continue;
+    const auto [backoff, is_new] = reopenings_.try_emplace(id);
+    if (!is_new && now < backoff->second.next) continue;
+    backoff->second.extend(now);
+    if (!is_new) return id;
+  }
+  return std::nullopt;
+}
+
+std::optional<Objects> JobSupervisor::next_objects() {
+  std::optional<Objects> next;
+  const auto changed = [&]() -> Objects& { return next ? *next : next.emplace(store_.objects()); };
+  std::erase_if(handled_failures_, [&](uint64_t id) { return !jobs_.jobs().contains(id) || !jobs_.jobs().at(id)->has_failed(); });
+  for (const auto& [id, job] : jobs_.jobs()) {
+    if (!jobs_.has_failed_job()) break;
+    if (job->is_open() && job->has_failed() && !job->needs_reopen() && handled_failures_.insert(id).second)
+      isolate_failure(id, *job, changed());
+  }
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (!jobs_.jobs().contains(entry.job)) continue;  // another node supervises it
+    if (entry.previous && is_replacement_ready(entry.job)) {
+      changed().entry(entry.name)->previous.reset();
+      changed().previous_dataflows.erase(entry.name);
+    }
+    if (can_resume(entry)) {
+      context_.env.log.info("{} \"{}\" resumed: {}", entry.kind, entry.name,
+                            is_waiting_for_budget(entry) ? "enough memory is available" : "its state may spill to disk");
+      changed().entry(entry.name)->pause.reset();
+    } else if (is_waiting_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
+      // It stopped before this start, possibly at another limit.
+      changed().entry(entry.name)->pause->reason =
+          fmt::format("it needs at least {}, more than is available in weir.sql.memory.budget. Raise it, or drop other objects",
+                      streams::memory_text(entry.pause->bytes));
+    }
+  }
+  if (next && text_of(next->file) == text_of(store_.objects().file)) return std::nullopt;
+  // A job that is reopened may fail again before the next check.
+  if (next) handled_failures_.clear();
+  return next;
+}
+
+void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects& next) {
+  const streams::JobStatus status = job.status();
+  if (status.over_limit) return pause_for_memory(id, job, *status.over_limit, next);
+  const uint64_t jobs_before = next.file.next_job;
+  if (!status.failed_topic.empty())
+    isolate_dataflows(
+        next, [&](uint64_t of, const DataflowDefinition& dataflow) { return of == id && reads_failed_topic(dataflow, status); });
+  if (next.file.next_job != jobs_before) return;
+  for (const DataflowDefinition& dataflow : job.spec().dataflows)
+    context_.env.log.error("\"{}\" has stopped: {}", dataflow.name, status.failure->describe());
+}
+
+void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next) {
+  for (const DataflowDefinition& dataflow : job.spec().dataflows) {
+    ObjectEntry* const entry = next.entry(dataflow.name);
+    if (entry == nullptr || !uses_memory_of(dataflow, job.spec(), over.dataflow)) continue;
+    if (entry->job != id) {  // a previous version: its replacement serves from now on
+      entry->previous.reset();
+      next.previous_dataflows.erase(dataflow.name);
+      continue;
+    }
+    const std::string_view subject = dataflow.name == over.dataflow ? "" : "the copy of a view that it reads is too large: ";
+    entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
+    context_.env.log.error("{} \"{}\" has stopped: {}", entry->kind, entry->name, entry->pause->reason);
+    resumptions_[entry->name].extend(context_.env.executor.now());
+  }
+}
+
+bool JobSupervisor::is_waiting_for_budget(const ObjectEntry& entry) const {
+  const uint64_t own_limit = context_.options.memory_max;
+  return entry.pause && entry.pause->cause == Pause::Cause::kMemory && (own_limit == 0 || entry.pause->bytes < own_limit);
+}
+
+bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
+  if (!is_waiting_for_budget(entry)) {
+    // weir.sql.spill.max may have been raised, so an object that stopped at its own limit is tried once after each start.
+    const bool exceeded_own_limit = entry.pause && entry.pause->cause == Pause::Cause::kMemory;
+    return exceeded_own_limit && context_.options.spill_max > 0 && !resumptions_.contains(entry.name);
+  }
+  const auto backoff = resumptions_.find(entry.name);
+  if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
+  // Require a margin, or the object would stop again at once.
+  const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
+  const uint64_t held = jobs_.status(entry.name).state_bytes;  // already counted in the budget
+  return wanted - std::min(wanted, held) <= context_.budget.available();
+}
+
+// The views of one job replace their previous versions together, so that they are consistent at every read.
+bool JobSupervisor::is_replacement_ready(uint64_t id) const {
+  const auto job = jobs_.jobs().find(id);
+  if (job == jobs_.jobs().end()) return false;
+  return std::ranges::all_of(store_.objects().file.objects, [&](const ObjectEntry& entry) {
+    return entry.job != id || !entry.previous || job->second->has_caught_up(entry.name);
+  });
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,177 @@
+#include "weir/engine/job/resume_statements.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/view_warnings.h"
+#include "weir/streams/source/topic_bounds.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kGapCheckTimeMax = 5s;
+
+bool reads_topic_directly(const DataflowDefinition* dataflow, std::string_view topic) {
+  return dataflow != nullptr && std::ranges::count(dataflow->sources, topic, &streams::SourceDefinition::topic) > 0;
+}
+
+std::string position_choices(const ObjectEntry& entry) {
+  return fmt::format(
+      "the topic may have records that were already processed, so choose where to continue with the current state: "
+      "{0} FROM EARLIEST, or {0} FROM LATEST, or FROM TIMESTAMP '...', or FROM OFFSETS (partition = offset, ...)",
+      resume_statement(entry));
+}
+
+// The gaps in the topics that the object reads, directly or through views of its job.
+Task<Result<std::vector<streams::InputGap>>> find_input_gaps(ResumeContext context, const ObjectEntry* entry) {
+  std::vector<streams::InputGap> gaps;
+  if (entry->previous) co_return gaps;  // its status has the positions of the previous version
+  const std::vector<streams::SourceDefinition> sources = context.jobs.desired_jobs()[entry->job].sources;
+  std::map<size_t, std::pair<Uuid, streams::LogPositions>> by_source;
+  const streams::JobStatus status = context.jobs.status(entry->name);
+  for (const streams::Position& at : status.frontier.positions) {
+    if (at.source >= sources.size()) continue;
+    by_source[at.source].first = at.topic;
+    by_source[at.source].second[at.partition] = {at.next, at.epoch};
+  }
+  const client::Patience patience = context.engine.patience(kGapCheckTimeMax);
+  for (const auto& [source, stored] : by_source) {
+    const std::string& topic = sources[source].topic;
+    if (std::ranges::any_of(gaps, [&](const streams::InputGap& known) { return known.topic.name == topic; })) continue;
+    WEIR_CO_TRY(std::optional<streams::InputGap> gap,
+                co_await streams::find_input_gap(&context.engine.cluster, topic, stored.first, stored.second, patience));
+    if (gap) gaps.push_back(std::move(*gap));
+  }
+  co_return gaps;
+}
+
+Result<void> check_plain_resume(const Objects& objects, const ObjectEntry& entry, const std::vector<streams::InputGap>& gaps) {
+  for (const streams::InputGap& input : gaps) {
+    if (!input.gap.needs_position()) continue;
+    const bool is_own = reads_topic_directly(objects.dataflow(entry.name), input.topic.name);
+    return fail(SqlState::kObjectNotInPrerequisiteState,
+                fmt::format("{}; {}", input.gap.description,
+                            is_own ? position_choices(entry) : "resume the view that reads this topic first"));
+  }
+  return {};
+}
+
+Task<Result<void>> check_resume_position(ResumeContext context, const std::vector<streams::InputGap>* gaps,
+                                         streams::ResumePosition from) {
+  if (gaps->empty()) {
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   "no topic that it reads directly has a gap, so FROM does not apply; use RESUME without FROM");
+  }
+  if (from.kind != streams::ResumePosition::Kind::kOffsets) co_return Result<void>();
+  const auto needs_position = [](const streams::InputGap& input) { return input.gap.needs_position(); };
+  const auto replaced = std::ranges::count_if(*gaps, needs_position);
+  if (gaps->size() > 1 && replaced != 1) {
+    co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                   "FROM OFFSETS is ambiguous, because several topics have a gap; use EARLIEST, LATEST or TIMESTAMP");
+  }
+  const streams::InputGap& chosen = replaced == 1 ? *std::ranges::find_if(*gaps, needs_position) : gaps->front();
+  const Result<streams::LogPositions> positions = co_await streams::resolve_resume_position(
+      &context.engine.cluster, &chosen, std::move(from), context.engine.patience(kGapCheckTimeMax));
+  if (!positions) co_return fail(SqlState::kInvalidParameterValue, positions.error().message());
+  co_return Result<void>();
+}
+
+// Returns the descriptions of the gaps that the statement passes.
+Task<Result<std::vector<std::string>>> check_resume(ResumeContext context, const ObjectEntry* entry,
+                                                    const sql::SetPaused* statement) {
+  std::vector<std::string> descriptions;
+  Result<std::vector<streams::InputGap>> gaps = co_await find_input_gaps(context, entry);
+  if (!gaps && statement->from) co_return fail(gaps.error());
+  if (!gaps) co_return descriptions;  // the job checks again
+  const Objects& objects = context.jobs.objects();
+  if (statement->from) {
+    std::erase_if(*gaps, [&](const streams::InputGap& input) {
+      return !reads_topic_directly(objects.dataflow(entry->name), input.topic.name);
+    });
+    WEIR_CO_CHECK(co_await check_resume_position(context, &*gaps, *statement->from));
+  } else {
+    WEIR_CO_CHECK(check_plain_resume(objects, *entry, *gaps));
+  }
+  for (const streams::InputGap& input : *gaps) descriptions.push_back(input.gap.description);
+  co_return descriptions;
+}
+
+Task<bool> may_see_inputs(ResumeContext context, std::string name) {
+  if (!context.privileges.is_restricted(*context.caller)) co_return true;
+  const VisibleObjects visible = co_await context.privileges.visible_objects(context.caller);
+  const sql::Catalog& catalog = context.jobs.objects().catalog;
+  const sql::ObjectPtr object = catalog.find(name);
+  co_return object != nullptr&& visible.can_see_dependencies(*object, catalog);
+}
+
+// The objects of a job share their positions, so each choice needs a job of its own.
+void isolate_by_position(const std::map<std::string, streams::ResumePosition>& chosen, Objects& objects) {
+  std::vector<streams::ResumePosition> done;
+  for (const auto& [name, from] : chosen) {
+    if (std::ranges::count(done, from) > 0) continue;
+    done.push_back(from);
+    isolate_dataflows(objects, [&](uint64_t job, const DataflowDefinition& dataflow) {
+      const auto found = chosen.find(dataflow.name);
+      return found != chosen.end() && found->second == done.back() && objects.entry(dataflow.name)->job == job;
+    });
+  }
+}
+
+}  // namespace
+
+Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Prepared>* statements, ChangePlan* plan,
+                                std::vector<StatementResult>* results) {
+  std::map<std::string, streams::ResumePosition> chosen;
+  for (size_t i = 0; i < statements->size(); ++i) {
+    const auto* const statement = std::get_if<sql::SetPaused>(&(*statements)[i].what);
+    if (statement == nullptr || statement->is_paused || (*statements)[i].is_skipped) continue;
+    ObjectEntry* const entry = plan->next.entry(statement->name);
+    const ObjectEntry* const old = context.jobs.objects().entry(statement->name);
+    const bool keeps_state = entry != nullptr && old != nullptr && old->job != 0 && !plan->new_dataflows.contains(entry->name);
+    if (!keeps_state && statement->from)
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("\"{}\" has no stored offsets, so FROM does not apply", statement->name));
+    if (!keeps_state) continue;
+    const ObjectEntry stored = *old;
+    const bool is_stopped = stored.pause || context.jobs.status(stored.name).failure;
+    const Result<std::vector<std::string>> gaps = co_await check_resume(context, &stored, statement);
+    const bool shows_details = co_await may_see_inputs(context, stored.name);
+    const std::string subject = fmt::format("{} \"{}\"", stored.kind, stored.name);
+    if (!gaps && !shows_details)
+      co_return fail(gaps.error().sql_state(), fmt::format("cannot resume {}: the reason is visible to its owner", subject));
+    if (!gaps) co_return fail(gaps.error().within("cannot resume " + subject));
+    if (!is_stopped && gaps->empty()) continue;
+    const int64_t now_us = context.engine.env.clock.wall_ms() * 1000;
+    entry->resume = {std::max(now_us, stored.resume ? stored.resume->id + 1 : 1), statement->from};
+    if (statement->from) chosen[stored.name] = *statement->from;
+    // The reported positions of a running job may be outdated.
+    for (size_t gap = 0; is_stopped && gap < gaps->size(); ++gap) {
+      append_warning((*results)[i].warning,
+                     warning_line(subject + " continues after a gap in its input" + (shows_details ? ": " + (*gaps)[gap] : "")));
+    }
+  }
+  isolate_by_position(chosen, plan->next);
+  co_return Result<void>();
+}
+
+void add_resume_hint(const Objects& objects, const ObjectEntry& entry, streams::JobStatus& status) {
+  if (!status.failure || status.failed_topic.empty()) return;
+  const ErrorCode code = status.failure->code();
+  std::string hint;
+  if (code == ErrorCode::kOffsetOutOfRange)
+    hint = fmt::format("{} continues with the current state, and reports the gap", resume_statement(entry));
+  else if (code == ErrorCode::kUnknownTopicId && reads_topic_directly(objects.dataflow(entry.name), status.failed_topic))
+    hint = position_choices(entry);
+  else if (code == ErrorCode::kUnknownTopicId)
+    hint = "resume the view that reads this topic";
+  else if (code == ErrorCode::kUnknownTopicOrPartition)
+    hint = fmt::format("create the topic, then run {}", resume_statement(entry));
+  if (!hint.empty()) status.failure = Error(code, fmt::format("{}; {}", status.failure->message(), hint));
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,149 @@
+// The life cycle of one job, with its dataflows and sink writers.
+//
+// Owner: JobManager, on the engine's shard. Call open(), then either start() or store_inherited_state(), and stop() before
+// destruction.
+//
+// Invariants: after a successful open(), the dataflows can be read, even while the job is paused or has failed.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/alert/alert_dataflow.h"
+#include "weir/alert/dispatcher.h"
+#include "weir/base/callback.h"
+#include "weir/connect/status.h"
+#include "weir/engine/context.h"
+#include "weir/engine/job/job_layout.h"
+#include "weir/runtime/task_group.h"
+#include "weir/streams/job/job.h"
+#include "weir/streams/job/job_inputs.h"
+#include "weir/streams/sink/idempotent_sink_writer.h"
+#include "weir/streams/sink/txn_sink_writer.h"
+#include "weir/streams/view/view.h"
+
+namespace weir::connect {
+class ConnectorSink;
+class ConnectorSinkWriter;
+}  // namespace weir::connect
+
+namespace weir::engine {
+
+// Where the state of a job is. See JobOptions.
+struct JobStorage {
+  std::string dir;
+  chain::LogTopic topic = {};
+  bool keeps_only_results = false;
+};
+
+class RunningJob {
+ public:
+  // `on_view_ready` is called when a view may have become available through subscribable_view().
+  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, JobStorage storage,
+             JobSpec spec, Callback<> on_view_ready);
+  ~RunningJob();
+
+  // Restores the dataflows from the epoch log. Propagates errors from Job::open, which status() also reports.
+  Task<Result<void>> open(runtime::StopToken stop = {});
+  // Runs the job and its sinks in the background, unless it is paused or could not be opened.
+  void start();
+  // Stops the job. When the call resolves, all published epochs are durable.
+  Task<void> stop();
+  // Stops the job permanently, and reports these reasons.
+  Task<void> pause(PauseReasons reasons);
+
+  // These are for a job whose state is in a topic.
+  //
+  // Stops the job, and releases and closes its log. Required before destruction.
+  Task<void> release();
+  // `observer` is called after each epoch of a follower, and when a running job ends by itself.
+  void set_observer(Callback<> observer) { observer_ = observer; }
+  // Changes the reasons of a job that has not been started.
+  void set_pause_reasons(PauseReasons reasons) { spec_.paused = std::move(reasons); }
+  // Likewise for its requests.
+  void set_resume_requests(streams::ResumeRequests requests) { spec_.resumes = std::move(requests); }
+  // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
+  void require_mail_relay() { requires_relay_ = true; }
+  streams::Job& job() const { return *job_; }
+  // Whether the job only follows its log, and another member may be running it.
+  bool is_follower() const { return is_follower_; }
+
+  // Takes over the keys that the sink `name` of a stopped job has written. Errors: kDiskError if spilled keys cannot be read.
+  Task<Result<void>> inherit_keys(std::string_view name, const RunningJob* predecessor);
+  // Takes over the undelivered output of the alert or sink `name` of a stopped job.
+  void inherit(std::string_view name, const RunningJob& predecessor);
+  Task<Result<void>> store_inherited_state();
+
+  const JobSpec& spec() const { return spec_; }
+  bool is_open() const { return is_open_; }
+  bool is_paused() const { return !spec_.paused.empty(); }
+  bool has_abandoned_epoch() const { return job_->has_abandoned_epoch(); }
+  bool is_stopped() const { return stop_.stop_requested(); }
+  bool has_failed() const { return failure_.has_value(); }
+  // Whether the job has failed, or the writer of the connector sink `dataflow` has ended or is waiting to retry.
+  bool needs_restart(std::string_view dataflow) const;
+  // The reason that the job is paused or has failed.
+  std::optional<Error> stop_reason(std::string_view dataflow) const;
+  // Returns PauseReason::mentions_pause for a paused dataflow, and false otherwise.
+  bool reason_mentions_pause(std::string_view dataflow) const;
+  // These return null if the job has no such dataflow or is not open.
+  streams::View* view(std::string_view name) const;
+  const alert::AlertDataflow* alert(std::string_view name) const;
+  const streams::TopicSink* sink(std::string_view name) const;
+  // Null unless `name` is a connector sink that has been started.
+  connect::ConnectorSinkWriter* connector_writer(std::string_view name) const;
+  std::optional<connect::Status> connector_sink_status(std::string_view name) const;
+  streams::JobStatus status() const;
+  streams::JobStatus status(std::string_view dataflow) const;
+  std::vector<streams::StepStatistics> statistics(std::string_view dataflow) const { return job_->statistics(dataflow); }
+  // Applies the silences of the alerts in `wanted`, which has the same dataflows as spec().
+  void set_silences(const JobSpec& wanted);
+  // Forces an epoch even if there is no new input.
+  void wake() const { job_->wake(); }
+
+  // Whether the view has reached the end of its inputs at some time since the start.
+  bool has_caught_up(std::string_view view) const { return caught_up_.contains(view); }
+  // Connects input `input` of spec() to its view in `upstream`, once that view is complete. A null `upstream` disconnects the
+  // input.
+  void subscribe(size_t input, RunningJob* upstream);
+  // Connects input `input` to the system view of its name, once that has been sampled.
+  void subscribe_to_system_view(size_t input);
+  void unsubscribe(const RunningJob& upstream) { inputs_.detach(*upstream.job_); }
+  void unsubscribe_all() { inputs_.close(); }
+  // Whether the job has consumed changes that an upstream job has lost.
+  bool needs_reopen() const { return inputs_.needs_reopen(); }
+
+ private:
+  static Task<void> run_job(RunningJob* self);
+  void on_published();
+  void update_caught_up();
+  // Returns null while the view is backfilling or contains rows that will never be stored.
+  streams::View* subscribable_view(std::string_view name) const;
+
+  EngineContext& context_;
+  alert::Dispatcher& dispatcher_;
+  JobSpec spec_;
+  Callback<> on_view_ready_;
+  Callback<> observer_;
+  bool is_follower_;
+  streams::JobInputs inputs_;
+  runtime::WaitQueue input_changes_;
+  std::vector<streams::View*> views_;                     // owned by job_
+  std::vector<alert::AlertDataflow*> alerts_;             // owned by job_
+  std::vector<streams::TopicSink*> sinks_;                // owned by job_
+  std::vector<connect::ConnectorSink*> connector_sinks_;  // owned by job_
+  std::unique_ptr<streams::Job> job_;
+  std::vector<std::unique_ptr<connect::ConnectorSinkWriter>> connector_writers_;
+  std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
+  std::optional<Error> failure_;                               // the error that ended the job
+  Names caught_up_;
+  bool is_open_ = false;
+  bool is_started_ = false;
+  bool requires_relay_ = false;
+  runtime::StopSource stop_;
+  runtime::TaskGroup tasks_;
+};
+
+}  // namespace weir::engine

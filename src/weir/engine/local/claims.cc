@@ -1,0 +1,131 @@
+#include "weir/engine/local/claims.h"
+
+#include <charconv>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/codec/json.h"
+#include "weir/codec/json_writer.h"
+
+namespace weir::engine {
+namespace {
+
+struct ClaimKey {
+  BrokerId node;
+  std::string_view name;
+};
+
+std::optional<ClaimKey> parse_claim_key(std::string_view key) {
+  const size_t slash = key.find('/');
+  if (slash == std::string_view::npos || slash + 1 == key.size()) return std::nullopt;
+  int32_t node = 0;
+  const auto [end, problem] = std::from_chars(key.data(), key.data() + slash, node);
+  if (problem != std::errc() || end != key.data() + slash || node < 0) return std::nullopt;
+  return ClaimKey{BrokerId(node), key.substr(slash + 1)};
+}
+
+std::string text_in(const codec::JsonValue& value, std::string_view field) {
+  const codec::JsonValue* const found = value.field(field);
+  return found == nullptr || found->kind != codec::JsonValue::Kind::kText ? "" : found->text;
+}
+
+}  // namespace
+
+bool is_declaration(std::string_view kind) { return kind == "source" || kind == "table" || kind == "view"; }
+
+std::string Claims::key_of(BrokerId node, std::string_view name) { return fmt::format("{}/{}", node.value(), name); }
+
+std::string Claims::value_of(const ClaimedObject& object) {
+  return codec::JsonWriter().begin_object().field("kind", object.kind).field("address", object.address).end_object().take();
+}
+
+void Claims::apply(Offset offset, std::string_view key, std::optional<std::string_view> value) {
+  const std::optional<ClaimKey> whose = parse_claim_key(key);
+  if (!whose) return;
+  if (!value) {
+    const auto found = by_name_.find(whose->name);
+    if (found == by_name_.end()) return;
+    found->second.erase(whose->node);
+    if (found->second.empty()) by_name_.erase(found);
+    return;
+  }
+  const Result<codec::JsonValue> parsed = codec::parse_json(*value);
+  if (!parsed || text_in(*parsed, "kind").empty()) return;
+  Claim claim{whose->node, {std::string(whose->name), text_in(*parsed, "kind"), text_in(*parsed, "address")}, offset};
+  std::map<BrokerId, Claim>& claims = by_name_[claim.object.name];
+  const auto before = claims.find(claim.node);
+  if (before != claims.end() && before->second.object.kind == claim.object.kind) claim.since = before->second.since;
+  claims.insert_or_assign(claim.node, std::move(claim));
+}
+
+const Claim* Claims::find(BrokerId node, std::string_view name) const {
+  const auto claims = by_name_.find(name);
+  if (claims == by_name_.end()) return nullptr;
+  const auto found = claims->second.find(node);
+  return found == claims->second.end() ? nullptr : &found->second;
+}
+
+std::vector<ClaimedObject> Claims::all_of(BrokerId node) const {
+  std::vector<ClaimedObject> objects;
+  for (const auto& [name, claims] : by_name_) {
+    if (const auto found = claims.find(node); found != claims.end()) objects.push_back(found->second.object);
+  }
+  return objects;
+}
+
+const Claim* Claims::find_remote(std::string_view name, BrokerId self, const std::set<BrokerId>& nodes) const {
+  const auto claims = by_name_.find(name);
+  if (claims == by_name_.end()) return nullptr;
+  const Claim* first = nullptr;
+  for (const auto& [node, claim] : claims->second) {
+    if (node == self || !nodes.contains(node)) continue;
+    if (first == nullptr || claim.since < first->since) first = &claim;
+  }
+  return first;
+}
+
+const Claim* Claims::conflict(std::string_view name, std::string_view kind, BrokerId self,
+                              const std::set<BrokerId>& nodes) const {
+  const auto claims = by_name_.find(name);
+  if (claims == by_name_.end()) return nullptr;
+  const Claim* const own = find(self, name);
+  const Claim* first = nullptr;
+  for (const auto& [node, claim] : claims->second) {
+    if (node == self || !nodes.contains(node)) continue;
+    if (is_declaration(kind) && is_declaration(claim.object.kind)) continue;
+    const bool was_before = own == nullptr || own->object.kind != kind || claim.since < own->since;
+    if (was_before && (first == nullptr || claim.since < first->since)) first = &claim;
+  }
+  return first;
+}
+
+std::map<std::string, std::string, std::less<>> Claims::redirects(BrokerId self, const std::set<BrokerId>& nodes) const {
+  std::map<std::string, std::string, std::less<>> found;
+  for (const auto& [name, claims] : by_name_) {
+    const Claim* const claim = claims.contains(self) ? nullptr : find_remote(name, self, nodes);
+    if (claim != nullptr) found.emplace(name, redirect_message(*claim));
+  }
+  return found;
+}
+
+std::string redirect_message(const Claim& claim) {
+  const ClaimedObject& object = claim.object;
+  return fmt::format("{} \"{}\" belongs to node {}; connect to that node{}{}{}", object.kind, object.name, claim.node.value(),
+                     object.address.empty() ? "" : " at ", object.address,
+                     is_declaration(object.kind) ? fmt::format(", or create the {} on this node too", object.kind) : "");
+}
+
+Error with_redirect(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects) {
+  const SqlDetail* const detail = error.sql_detail();
+  if (detail == nullptr || error.sql_state() != SqlState::kUndefinedTable) return error;
+  const auto found = redirects.find(detail->object);
+  if (found == redirects.end()) return error;
+  // The message is the summary, the quoted line with its caret, then a space and the hint.
+  std::string_view line = std::string_view(error.message()).substr(detail->summary.size());
+  if (!detail->hint.empty()) line.remove_suffix(std::min(detail->hint.size() + 1, line.size()));
+  return Error(SqlState::kUndefinedTable, found->second + std::string(line))
+      .with(SqlDetail{.summary = found->second, .position = detail->position, .object = detail->object});
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,235 @@
+#include "weir/engine/query/dashboard_reader.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+
+#include <fmt/format.h>
+
+#include "weir/engine/catalog/required_privileges.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/local_reads.h"
+#include "weir/engine/query/dashboard_json.h"
+#include "weir/sql/binder/statements.h"
+#include "weir/sql/dashboard.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr size_t kPanelBytesMax = size_t{4} << 20;  // of the rows of one query, as JSON
+
+uint64_t mixed_version(uint64_t version, uint64_t part) { return (version ^ part) * 0x9e3779b97f4a7c15 + (version >> 29) + 1; }
+uint64_t mixed_version(uint64_t version, const std::string& text) {
+  return mixed_version(version, std::hash<std::string>()(text));
+}
+
+sql::DashboardSelection selection_of(const DashboardQuery& query, const sql::Dashboard& dashboard, int64_t now_ms) {
+  sql::DashboardSelection selection{.variables = query.variables, .utc_offset_us = query.utc_offset_ms * 1000};
+  const int64_t last_us = query.last_ms ? *query.last_ms * 1000 : dashboard.time_range_us;
+  if (query.from_ms && query.to_ms) {
+    selection.from_us = *query.from_ms * 1000;
+    selection.to_us = *query.to_ms * 1000;
+  } else if (last_us > 0) {
+    selection.from_us = now_ms * 1000 - last_us;
+  }
+  return selection;
+}
+
+void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) {
+  result.columns = columns_json(found.schema);
+  result.warning = found.warning;
+  size_t bytes = 0;
+  for (const std::vector<columnar::Value>& values : found.rows) {
+    std::string row = "[";
+    for (const columnar::Value& value : values) {
+      if (row.size() > 1) row += ',';
+      append_json_cell(row, value);
+    }
+    bytes += row.size();
+    if (result.rows.size() == sql::kDashboardRowsMax || bytes > kPanelBytesMax) break;
+    result.rows.push_back(std::move(row += ']'));
+  }
+  if (is_reversed) std::ranges::reverse(result.rows);
+  if (result.rows.size() == found.rows.size()) return;
+  append_warning(result.warning,
+                 fmt::format("only the {} {} rows are shown; a panel has at most {} rows and {} MiB",
+                             is_reversed ? "newest" : "first", result.rows.size(), sql::kDashboardRowsMax, kPanelBytesMax >> 20));
+}
+
+}  // namespace
+
+struct DashboardReader::Reading {
+  DashboardQuery query;
+  auth::Caller caller;
+  std::shared_ptr<sql::Catalog> catalog = {};  // as the caller may see it
+  sql::ObjectPtr object = {};
+  std::string unit = {};
+  bool shows_sql = true;
+  int64_t now_ms = 0;
+  MonoTime began = {};
+  runtime::StopSource stop = {};
+};
+
+struct DashboardReader::Run {
+  PanelRows result;
+  PreparedQueries queries = {};
+  bool is_reversed = false;
+};
+
+Task<Result<void>> DashboardReader::find(Reading* reading) {
+  const auth::Caller* const caller = &reading->caller;
+  const std::string& name = reading->query.name;
+  if (!reading->query.draft.empty()) {
+    // The topics are added to the catalog, so that the statement needs no resolution.
+    sql::Catalog catalog = *reading->catalog;
+    const sql::Outline outline = sql::outline_of(reading->query.draft);
+    WEIR_CO_CHECK(co_await queries_.add_topics(outline.topics, &catalog, caller));
+    if (outline.creates.size() == 1) catalog.remove(outline.creates.front());
+    const Request request;
+    WEIR_CO_TRY(const std::vector<sql::Prepared> prepared,
+                co_await names_.prepare(reading->query.draft, &catalog, caller, &request));
+    reading->object = prepared.size() == 1 ? sql::object_of(prepared.front()) : nullptr;
+    if (reading->object != nullptr && reading->object->dashboard != nullptr) co_return Result<void>();
+    co_return fail(ErrorCode::kInvalidArgument, "expected a single CREATE DASHBOARD statement");
+  }
+  reading->object = reading->catalog->find(name);
+  if (reading->object == nullptr || reading->object->kind != sql::ObjectKind::kDashboard) {
+    ClusterNames::Redirects redirects;
+    if (names_.has_other_nodes()) redirects = co_await names_.redirects_for(caller);
+    co_return fail(ErrorCode::kNotFound,
+                   redirects.contains(name) ? redirects[name] : fmt::format("dashboard \"{}\" does not exist", name));
+  }
+  WEIR_CO_CHECK(co_await privileges_.require(caller, {{auth::Permission::kRead, name}}));
+  reading->shows_sql = !reading->object->text.starts_with("--");  // see VisibleObjects::filter
+  if (const ObjectEntry* const entry = store_.objects().entry(name)) reading->unit = entry->unit;
+  if (reading->object->dashboard != nullptr) co_return Result<void>();
+  co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                 fmt::format("dashboard \"{}\" could not be loaded; the server log gives the reason", name));
+}
+
+std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard) const {
+  const ObjectWarnings warnings(store_, privileges_, jobs_);
+  const int64_t now_ms = context_.env.clock.wall_ms();
+  const bool is_relative = !query.to_ms && query.last_ms.value_or(dashboard.time_range_us) > 0;
+  std::vector<PanelRows> changed;
+  for (const DashboardQuery::Wanted& wanted : query.wanted) {
+    if (wanted.index >= dashboard.queries.size()) continue;
+    const sql::Dashboard::Query& one = dashboard.queries[wanted.index];
+    PanelRows result{.index = wanted.index, .version = mixed_version(1, one.fingerprint)};
+    if (one.reads_clock || one.reads_topics || (one.uses_time_range && is_relative))
+      result.version = mixed_version(result.version, static_cast<uint64_t>(now_ms / 1000));
+    if (one.reads_topics || one.views.empty()) result.updated_ms = now_ms;
+    for (const std::string& name : one.views) {
+      const RunningJob* const job = jobs_.serving(name);
+      const streams::View* const view = job == nullptr ? nullptr : job->view(name);
+      const ObjectEntry* const entry = store_.objects().entry(name);
+      const WarningSubject subject = warnings.subject(name);
+      result.version = mixed_version(result.version, entry == nullptr ? 0 : entry->serving_job());
+      result.version = mixed_version(result.version, view == nullptr ? 0 : view->changed_epoch() + 1);
+      // A follower that is opened again may have other rows, although it has seen no change.
+      const JobReplica* const replica = entry == nullptr ? nullptr : context_.failover->scheduler().replica(entry->serving_job());
+      if (replica != nullptr) keep_loaded(context_, jobs_, name);
+      if (replica != nullptr) result.version = mixed_version(result.version, replica->opening());
+      for (const std::string& line : view_warnings(subject, true)) result.version = mixed_version(result.version, line);
+      result.updated_ms = std::max(result.updated_ms, subject.status.frontier.now / 1000);
+    }
+    if (result.version != wanted.version) changed.push_back(std::move(result));
+  }
+  return changed;
+}
+
+Task<Result<void>> DashboardReader::prepare(Reading* reading, Run* run) {
+  const sql::Dashboard& dashboard = *reading->object->dashboard;
+  const sql::Dashboard::Query& query = dashboard.queries[run->result.index];
+  sql::Catalog& catalog = *reading->catalog;
+  PreparedQueries& queries = run->queries;
+  queries.text = query.sql;
+  queries.caller = reading->caller;
+  queries.request = std::make_shared<Request>();
+  queries.request->caller = reading->caller;
+  queries.visible_catalog = reading->catalog;
+  std::vector<std::string> topics = query.reads;
+  std::erase_if(topics, [](const std::string& name) { return !name.starts_with(sql::kTopicsSchema); });
+  for (const std::string& name : topics) catalog.remove(name);  // an earlier query may have added it
+  WEIR_CO_TRY(queries.topics, co_await queries_.add_topics(std::move(topics), &catalog, &reading->caller));
+  catalog.set_session({queries.request, &queries.request->session});
+  WEIR_CO_TRY(sql::PreparedPanel panel,
+              sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,
+                                 reading->now_ms * 1000));
+  run->is_reversed = panel.is_reversed;
+  queries.statements.push_back(std::move(panel.statement));
+  if (!privileges_.is_restricted(reading->caller)) co_return Result<void>();
+  co_return co_await privileges_.require(&reading->caller, required_privileges(queries.statements, store_.objects().catalog));
+}
+
+Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run* run) {
+  const auto results = co_await self->queries_.execute_all(&run->queries, reading->stop.token());
+  if (results) {
+    set_panel_rows(*results->front().rows, run->is_reversed, run->result);
+  } else {
+    run->result.is_timed_out = reading->stop.stop_requested();
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(reading->query.time_max).count();
+    run->result.error = run->result.is_timed_out
+                            ? fmt::format("the query took longer than {} s; compute it in a materialized view", seconds)
+                            : sql::summary_of(results.error());
+  }
+  run->result.time = self->context_.env.executor.now() - reading->began;
+}
+
+Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Caller caller) {
+  // Most calls find that nothing has changed. They reveal nothing, and need no permission check.
+  if (const ObjectEntry* const entry = query.checks_permissions ? nullptr : store_.objects().entry(query.name)) {
+    const sql::ObjectPtr stored = store_.objects().catalog.find(query.name);
+    if (stored->dashboard != nullptr && mixed_version(stored->dashboard->text_hash, entry->unit) == query.definition_version &&
+        changed_queries(query, *stored->dashboard).empty())
+      co_return DashboardRows{.definition_version = query.definition_version};
+  }
+  Reading reading{.query = std::move(query), .caller = std::move(caller)};
+  if (store_.objects().entry(reading.query.name) == nullptr) co_await refresh_before_listing(&context_);
+  sql::Catalog visible = co_await privileges_.catalog_for(&reading.caller);
+  if (reading.query.name.empty() && reading.query.draft.empty())
+    co_return DashboardRows{.definition = dashboard_list_json(store_.objects(), visible)};
+  reading.catalog = std::make_shared<sql::Catalog>(std::move(visible));
+  WEIR_CO_CHECK(co_await find(&reading));
+  const sql::Dashboard& dashboard = *reading.object->dashboard;
+  DashboardRows found{.definition_version = mixed_version(dashboard.text_hash, reading.unit)};
+  if (found.definition_version != reading.query.definition_version) {
+    found.definition = dashboard_json(*reading.object, reading.unit, reading.shows_sql);
+    for (const sql::Dashboard::Query& one : dashboard.queries) found.queries.push_back({one.id, one.reads_topics});
+    co_return found;
+  }
+  reading.now_ms = context_.env.clock.wall_ms();
+  std::vector<Run> runs;
+  for (PanelRows& result : changed_queries(reading.query, dashboard)) runs.push_back({std::move(result)});
+  for (Run& run : runs) {
+    const Result<void> prepared = co_await prepare(&reading, &run);
+    // The error may name an object that the caller may not describe.
+    if (!prepared) run.result.error = reading.shows_sql ? sql::summary_of(prepared.error()) : "permission denied for this query";
+  }
+  std::vector<std::string> views;
+  for (const Run& run : runs) {
+    const std::vector<std::string>& read = dashboard.queries[run.result.index].views;
+    if (run.result.error.empty()) views.insert(views.end(), read.begin(), read.end());
+  }
+  co_await load_objects(&context_, &jobs_, std::move(views), kShortLoadTimeMax);
+  for (Run& run : runs) {
+    for (const std::string& name : dashboard.queries[run.result.index].views) {
+      const Result<void> loaded = check_loaded(context_, jobs_, name);
+      if (!loaded && run.result.error.empty())
+        run.result.error = reading.shows_sql ? loaded.error().message() : "a view of this query is not available yet";
+    }
+  }
+  runtime::Executor& executor = context_.env.executor;
+  runtime::TaskGroup running(executor);
+  reading.began = executor.now();
+  for (Run& run : runs) {
+    if (run.result.error.empty()) running.spawn(&DashboardReader::execute, this, &reading, &run);
+  }
+  (void)co_await running.join(Deadline::at(reading.began + reading.query.time_max));
+  reading.stop.request_stop();
+  (void)co_await running.join();
+  for (Run& run : runs) found.results.push_back(std::move(run.result));
+  co_return found;
+}
+
+}  // namespace weir::engine

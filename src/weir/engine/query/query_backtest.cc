@@ -1,0 +1,220 @@
+// BACKTEST ALERT: runs the dataflow of an alert over the retained records, and feeds its report to the query.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "weir/alert/alert_dataflow.h"
+#include "weir/client/admin.h"
+#include "weir/engine/query/backtest_clock.h"
+#include "weir/engine/query/backtest_report.h"
+#include "weir/engine/query/query_run.h"
+#include "weir/engine/query/query_service.h"
+#include "weir/engine/query/topic_history.h"
+#include "weir/engine/query_error.h"
+#include "weir/engine/view_warnings.h"
+#include "weir/sql/backtest.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kBacktestOffsetsTimeout = 30s;
+constexpr size_t kBacktestStepsMax = 100'000;
+
+// The state of a backtest, which outlives the job that reads its records.
+struct BacktestState {
+  BacktestState(const DataflowDefinition& dataflow, const sql::Backtest& statement, bool hides_secrets, QueryControl& control)
+      : alert(std::get<alert::Definition>(dataflow.definition), dataflow.sources),
+        report(statement, std::get<alert::Definition>(dataflow.definition).key, hides_secrets),
+        until(statement.until.value_or(INT64_MAX)),
+        control(control) {
+    alert.observe(report);
+    for (const std::string& input : alert.inputs())
+      sources.push_back(*std::ranges::find(dataflow.sources, input, &streams::SourceDefinition::name));
+  }
+
+  // One step of the epoch that advances event time to `time`.
+  streams::Step advance(uint64_t epoch, columnar::TimestampUs time) {
+    constexpr uint64_t kStepsPerAccounting = 64;
+    if (control.is_stopped()) return streams::Step::kDone;
+    const streams::Frontier at{.epoch = epoch, .positions = {}, .watermark = time, .now = std::max<int64_t>(time, 0)};
+    const streams::Step step = control.step([&] { return alert.finish_epoch(at); });
+    if (++steps % kStepsPerAccounting != 0 && step != streams::Step::kDone) return step;
+    uint64_t bytes = report.bytes() + alert.pending_bytes();
+    for (const streams::Table* const table : alert.tables()) bytes += table->bytes();
+    control.set_working_bytes(bytes);
+    return step;
+  }
+
+  alert::AlertDataflow alert;
+  BacktestReport report;
+  BacktestClock clock;
+  std::vector<streams::SourceDefinition> sources;  // by input of the alert
+  columnar::TimestampUs until;
+  QueryControl& control;
+  uint64_t steps = 0;
+  uint64_t epoch = 0;
+};
+
+// Passes the records of a job to the alert, with the clock of the backtest.
+class BacktestInput final : public streams::Dataflow {
+ public:
+  explicit BacktestInput(BacktestState& state) : state_(state) {}
+
+  const std::string& name() const override { return state_.alert.name(); }
+  std::string plan_text() const override { return {}; }
+  const std::vector<std::string>& inputs() const override { return state_.alert.inputs(); }
+  bool reads_column(size_t input, size_t column) const override { return state_.alert.reads_column(input, column); }
+  streams::Step change(size_t input, const columnar::Batch& delta) override {
+    if (state_.control.is_stopped()) return streams::Step::kDone;
+    const columnar::Batch rows = state_.clock.observe(input, state_.sources[input], delta, state_.until);
+    return state_.control.step([&] { return state_.alert.change(input, rows); });
+  }
+  streams::Step finish_epoch(const streams::Frontier& at) override {
+    if (std::exchange(state_.epoch, at.epoch) != at.epoch) time_ = std::min(state_.clock.watermark(at.positions), state_.until);
+    return state_.advance(at.epoch, time_);
+  }
+  const std::vector<columnar::Batch>& changes() const override { return state_.alert.changes(); }
+  void publish(const streams::Frontier&) override {}
+  std::vector<streams::Table*> tables() override { return {}; }
+
+ private:
+  BacktestState& state_;
+  columnar::TimestampUs time_ = streams::kNoTime;
+};
+
+// Verifies that every relation below `plan` can be computed from topics. `checked` holds the views that were visited.
+Result<void> check_backtest_inputs(const streams::PlanNode& plan, const Objects& objects, std::set<std::string>& checked) {
+  for (const streams::PlanPtr& input : plan.inputs) WEIR_CHECK(check_backtest_inputs(*input, objects, checked));
+  if (!plan.inputs.empty() || plan.name.empty() || plan.name.starts_with("topics.")) return {};
+  const sql::ObjectPtr object = objects.catalog.find(plan.name);
+  if (object != nullptr && object->kind == sql::ObjectKind::kSystemTable) {
+    return fail(query_error(SqlState::kFeatureNotSupported,
+                            fmt::format("cannot backtest an alert that reads \"{}\", which has no history", plan.name),
+                            "Run the alert's query to see the rows that match now."));
+  }
+  const bool is_view = plan.kind == streams::PlanNode::Kind::kView;
+  const streams::SourceDefinition* const source = objects.definitions.source(plan.name);
+  columnar::SchemaPtr columns = !is_view && source != nullptr ? source->schema : nullptr;
+  if (is_view && object != nullptr && object->physical_plan != nullptr) columns = object->physical_plan->schema;
+  constexpr auto kType = &columnar::Field::type;
+  if (columns == nullptr || !std::ranges::equal(columns->fields, plan.schema->fields, {}, kType, kType)) {
+    return fail(SqlState::kObjectNotInPrerequisiteState,
+                fmt::format("relation \"{}\" has changed or cannot be planned; run SHOW CREATE for the reason", plan.name));
+  }
+  if (!is_view || !checked.insert(plan.name).second) return {};
+  return check_backtest_inputs(*object->physical_plan, objects, checked);
+}
+
+// The alert of `statement`, with all views inlined. `topics` are those that its query names as topics.NAME.
+Result<DataflowDefinition> backtest_definition(const sql::Backtest& statement, const Objects& objects,
+                                               const std::vector<streams::SourceDefinition>& topics) {
+  Definitions definitions = objects.definitions;
+  std::string name = statement.name;
+  sql::ObjectPtr object = objects.catalog.find(name);
+  if (statement.unsaved) {
+    auto unsaved = std::make_shared<sql::Object>(*statement.unsaved->object);
+    if (name.empty()) name = "backtest";
+    while (object == nullptr && definitions.has_dataflow(name)) name += '_';
+    unsaved->name = name;
+    for (const auto& topic : topics) unsaved->topics.push_back(std::make_shared<const streams::SourceDefinition>(topic));
+    sql::Prepared created{.tag = "", .what = *statement.unsaved};
+    std::get<sql::CreateAlert>(created.what).object = object = std::move(unsaved);
+    definitions.add(created);
+  }
+  if (object == nullptr || object->kind != sql::ObjectKind::kAlert || object->physical_plan == nullptr) {
+    return fail(SqlState::kObjectNotInPrerequisiteState,
+                fmt::format("alert \"{}\" was dropped or cannot be planned; run SHOW CREATE for the reason", name));
+  }
+  std::set<std::string> checked;
+  WEIR_CHECK(check_backtest_inputs(*object->physical_plan, objects, checked));
+  if (definitions.inlined_steps(name, {}, kBacktestStepsMax) == kBacktestStepsMax) {
+    return fail(SqlState::kStatementTooComplex,
+                fmt::format("cannot backtest an alert whose query and views have {} steps or more", kBacktestStepsMax));
+  }
+  DataflowDefinition dataflow = definitions.for_job(name, std::vector<std::string>());
+  std::get<alert::Definition>(dataflow.definition).silences.clear();
+  if (dataflow.sources.empty()) return fail(SqlState::kFeatureNotSupported, "cannot backtest an alert that reads no topic");
+  return dataflow;
+}
+
+// Declares the partitions of a source to the clock, and warns if records of the period were deleted. Returns the number of
+// retained offsets.
+Task<Result<uint64_t>> inspect_backtest_source(client::Cluster* cluster, BacktestState* state, size_t input,
+                                               client::Patience patience) {
+  const streams::SourceDefinition& source = state->sources[input];
+  client::Admin admin(*cluster);
+  std::vector<std::vector<client::PartitionOffset>> lists;  // each is sorted by partition
+  for (const int64_t position : {client::kEarliest, client::kLatest, source.range.since_ms.value_or(0)}) {
+    WEIR_CO_TRY(lists.emplace_back(), co_await admin.list_offsets(source.topic, {}, position, patience));
+  }
+  uint64_t offsets = 0;
+  for (size_t i = 0; i < std::min({lists[0].size(), lists[1].size(), lists[2].size()}); ++i) {
+    const Offset start = lists[0][i].offset;
+    const Offset end = lists[1][i].offset;
+    const client::PartitionOffset& first = lists[2][i];
+    const bool has_records = first.offset != kNoOffset;
+    if (has_records) {
+      state->clock.add_partition(input, first.partition, end);
+      offsets += static_cast<uint64_t>(end.value() - first.offset.value());
+    }
+    if (start.value() > 0 && !(source.range.since_ms && first.offset > start))
+      state->report.on_deleted_records(source.topic, has_records ? first.timestamp * 1000 : INT64_MAX);
+  }
+  co_return offsets;
+}
+
+}  // namespace
+
+Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
+                                              QueryControl* control) {
+  bool hides_secrets = false;
+  if (!statement->unsaved && privileges_.is_restricted(queries->caller)) {
+    const VisibleObjects visible = co_await privileges_.visible_objects(&queries->caller);
+    hides_secrets = !visible.own.contains(statement->name) && !visible.alterable_alerts.contains(statement->name);
+  }
+  WEIR_CO_TRY(const DataflowDefinition dataflow, backtest_definition(*statement, store_.objects(), queries->topics));
+  const auto state = std::make_unique<BacktestState>(dataflow, *statement, hides_secrets, *control);
+  const auto patience = [&] {
+    return client::Patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
+  };
+  uint64_t offsets = 0;
+  for (size_t input = 0; input < state->sources.size(); ++input) {
+    WEIR_CO_TRY(const uint64_t retained, co_await inspect_backtest_source(&context_.cluster, state.get(), input, patience()));
+    offsets += retained;
+  }
+  WEIR_CO_CHECK(
+      co_await query->read(&context_.cluster, context_.schemas, state->sources, std::make_unique<BacktestInput>(*state)));
+
+  const BacktestClock& clock = state->clock;
+  columnar::TimestampUs end = statement->now;
+  if (clock.has_records()) end = statement->until ? std::max(end, clock.current(end)) : clock.current(end);
+  end = std::min(end, state->until);
+  while (clock.has_records() && state->advance(state->epoch + 1, end) == streams::Step::kMoreOutput)
+    WEIR_CO_CHECK(co_await control->yield_and_check());
+  WEIR_CO_CHECK(control->check());
+
+  // Offsets without a record belong to transaction markers, or to records that compaction has removed.
+  for (size_t input = 0; input < state->sources.size() && query->records() < offsets; ++input) {
+    const streams::SourceDefinition& source = state->sources[input];
+    const Result<void> whole = co_await check_not_compacted(&context_.cluster, &source, 0, patience());
+    if (whole) continue;
+    if (whole.error().sql_state() != SqlState::kObjectNotInPrerequisiteState) co_return whole;
+    query->warn(fmt::format("compaction has removed records of topic \"{}\", so firings may be missing", source.topic));
+  }
+  const std::vector<columnar::Batch> batches = state->report.finish({.has_records = clock.has_records(),
+                                                                     .first_event = clock.oldest(),
+                                                                     .last_event = clock.newest(),
+                                                                     .end = end,
+                                                                     .records = query->records(),
+                                                                     .dropped = state->alert.dropped_rows()});
+  query->warn(state->report.warning());
+  for (const columnar::Batch& rows : batches) WEIR_CO_CHECK(co_await query->feed(0, &rows));
+  co_return co_await query->finish();
+}
+
+}  // namespace weir::engine

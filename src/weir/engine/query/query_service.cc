@@ -1,0 +1,475 @@
+#include "weir/engine/query/query_service.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/is_among.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_statements.h"
+#include "weir/engine/failover/local_reads.h"
+#include "weir/engine/query/query_run.h"
+#include "weir/engine/query/result_columns.h"
+#include "weir/engine/query/topic_history.h"
+#include "weir/engine/query/view_reading.h"
+#include "weir/engine/query/view_refresh.h"
+#include "weir/engine/status/job_listing.h"
+#include "weir/engine/system/system_views.h"
+#include "weir/sql/binder/direct_topics.h"
+#include "weir/sql/parser/syntax.h"
+#include "weir/sql/pg_catalog/session_functions.h"
+#include "weir/sql/pg_catalog/system_tables.h"
+#include "weir/sql/replayed_source.h"
+#include "weir/sql/resolution.h"
+#include "weir/sql/system_views.h"
+#include "weir/streams/job/dataflow.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kTopicNamesMax = 30s;
+
+// Appends the rows of `batch` as values, and returns their memory size.
+size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<columnar::Value>>& rows) {
+  constexpr size_t kRowOverheadBytes = 64;  // its slot in a vector that doubles, and the allocator's header
+  for (uint32_t row = 0; row < batch.rows; ++row) {
+    std::vector<columnar::Value>& values = rows.emplace_back();
+    values.reserve(batch.columns.size());
+    for (const columnar::ColumnPtr& column : batch.columns) values.push_back(column->value(row));
+  }
+  size_t bytes = batch.rows * (kRowOverheadBytes + batch.columns.size() * sizeof(columnar::Value));
+  for (const columnar::ColumnPtr& column : batch.columns) bytes += column->heap.size();
+  return bytes;
+}
+
+// The catalog object for a topic that is named in FROM.
+sql::ObjectPtr object_of(const streams::SourceDefinition& topic) {
+  std::shared_ptr<sql::Object> object = sql::topic_object(topic);
+  object->text = declaration_of(topic);
+  return object;
+}
+
+// The step of `plan` that reads `name`; null for none.
+const streams::PlanNode* leaf_of(const streams::PlanNode& plan, std::string_view name) {
+  if (plan.inputs.empty()) return plan.name == name ? &plan : nullptr;
+  for (const streams::PlanPtr& input : plan.inputs) {
+    if (const streams::PlanNode* const found = leaf_of(*input, name)) return found;
+  }
+  return nullptr;
+}
+
+// False if the relation was dropped or replaced since the query was planned.
+bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const sql::Catalog& catalog) {
+  const sql::ObjectPtr object = catalog.find(name);
+  const streams::PlanNode* const now =
+      object == nullptr || object->plan == nullptr ? nullptr : leaf_of(*object->plan, object->name);
+  const streams::PlanNode* const then = leaf_of(plan, name);
+  return now != nullptr && then != nullptr && now->kind == then->kind && *now->schema == *then->schema;
+}
+
+bool lists_objects(const sql::Prepared& one) {
+  return std::holds_alternative<sql::ShowJobs>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what) ||
+         std::ranges::any_of(one.reads, [](const std::string& name) { return sql::system_table(name) != nullptr; });
+}
+
+std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
+
+}  // namespace
+
+Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters,
+                                                          auth::Caller caller, RequestPtr request) {
+  const uint64_t revision = context_.failover->revision();
+  Result<StatementDescription> described = co_await describe_once(sql, parameters, caller, request);
+  if (described) co_return described;
+  if (!co_await should_bind_again(&context_, revision, &described.error())) co_return described;
+  co_return co_await describe_once(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
+}
+
+Task<Result<StatementDescription>> QueryService::describe_once(std::string sql, std::vector<columnar::Type> parameters,
+                                                               auth::Caller caller, RequestPtr request) {
+  sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
+  if (request == nullptr) request = std::make_shared<Request>();
+  catalog.set_session(session_of(request));
+  WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
+  StatementDescription described{.columns = std::nullopt, .parameters = std::move(parameters)};
+  catalog.set_resolutions(std::make_shared<sql::Resolutions>());
+  auto bound = co_await names_.prepare(sql, &catalog, &caller, request.get(), &described.parameters);
+  if (catalog.resolutions()->pending != nullptr) co_return described;  // DDL is resolved only when it is executed
+  WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, std::move(bound));
+  for (columnar::Type& type : described.parameters) {
+    if (type.kind == columnar::TypeKind::kUnknown) type.kind = columnar::TypeKind::kText;
+  }
+  if (!prepared.empty()) described.columns = result_columns_of(prepared.back());
+  co_return described;
+}
+
+Task<Result<std::vector<streams::SourceDefinition>>> QueryService::add_topics(std::vector<std::string> relations,
+                                                                              sql::Catalog* catalog, const auth::Caller* caller) {
+  std::vector<streams::SourceDefinition> topics;
+  for (const std::string& relation : relations) {
+    if (catalog->find(relation) != nullptr) continue;
+    const std::string topic = relation.substr(sql::kTopicsSchema.size());
+    WEIR_CO_CHECK(co_await check_topic(topic, caller));
+    if (const streams::SourceDefinition* const declared = store_.objects().definitions.source_of_topic(topic)) {
+      topics.push_back(sql::as_direct_topic(*declared, relation));
+    } else {
+      Result<streams::SourceDefinition> found = co_await topic_columns_.find(topic);
+      if (!found && found.error().code() == ErrorCode::kUnknownTopicOrPartition && privileges_.is_restricted(*caller))
+        co_return fail(co_await no_such_topic(topic, caller));
+      if (!found) co_return fail(found.error());
+      topics.push_back(std::move(*found));
+    }
+    catalog->add(object_of(topics.back()));
+  }
+  co_return topics;
+}
+
+// Runs before the topic is read. A topic that the caller may not describe is reported as nonexistent.
+Task<Result<void>> QueryService::check_topic(std::string topic, const auth::Caller* caller) {
+  if (!privileges_.is_restricted(*caller)) co_return Result<void>();
+  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, {topic});
+  if (known.empty()) co_return fail(co_await no_such_topic(topic, caller));
+  co_return co_await privileges_.require(caller, {{auth::Permission::kRead, topic}});
+}
+
+Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* caller) {
+  const client::Patience patience = context_.patience(kTopicNamesMax);
+  const Result<std::vector<client::TopicPtr>> topics = co_await context_.cluster.all_topics(patience);
+  if (!topics) co_return topics.error();
+  std::vector<std::string> names;
+  for (const client::TopicPtr& one : *topics) names.push_back(one->name);
+  const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
+  co_return TopicColumns::unknown_topic_error(topic, {known.begin(), known.end()});
+}
+
+Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request) {
+  const uint64_t revision = context_.failover->revision();
+  Result<PreparedQueries> queries = co_await prepare_queries_once(sql, caller, request);
+  bool is_outdated = false;
+  if (!queries) {
+    is_outdated = co_await should_bind_again(&context_, revision, &queries.error());
+  } else if (context_.failover->is_active() && std::ranges::any_of(queries->statements, lists_objects)) {
+    co_await refresh_before_listing(&context_);
+    is_outdated = context_.failover->revision() != revision;
+  }
+  if (!is_outdated) co_return queries;
+  co_return co_await prepare_queries_once(std::move(sql), caller, std::move(request));
+}
+
+Task<Result<PreparedQueries>> QueryService::prepare_queries_once(std::string sql, const auth::Caller* caller,
+                                                                 RequestPtr request) {
+  PreparedQueries queries;
+  queries.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
+  queries.request->caller = *caller;
+  const sql::Outline outline = sql::outline_of(sql);
+  if (!outline.has_query) co_return queries;
+  queries.text = sql;
+  queries.caller = *caller;
+  sql::Catalog catalog = co_await privileges_.catalog_for(caller);
+  catalog.set_session(session_of(queries.request));
+  WEIR_CO_TRY(queries.topics, co_await add_topics(outline.topics, &catalog, caller));
+  WEIR_CO_TRY(queries.statements, co_await names_.prepare(sql, &catalog, caller, queries.request.get(), nullptr,
+                                                          context_.env.clock.wall_ms() * 1000));
+  if (privileges_.is_restricted(*caller)) {
+    sql::Catalog all = store_.objects().catalog;
+    for (const streams::SourceDefinition& topic : queries.topics) all.add(object_of(topic));
+    queries.request->required = required_privileges(queries.statements, all);
+    WEIR_CO_CHECK(co_await authorize(queries.request));
+  }
+  const auto is_query = [](const sql::Prepared& one) {
+    return is_reading_statement(one) || std::holds_alternative<sql::InsertRows>(one.what) ||
+           std::holds_alternative<sql::RefreshView>(one.what) || std::holds_alternative<sql::TestAlert>(one.what) ||
+           is_job_statement(one);
+  };
+  if (privileges_.is_restricted(*caller) || !caller->principal.is_anonymous())
+    queries.visible_catalog = std::make_shared<const sql::Catalog>(std::move(catalog));
+  if (std::ranges::all_of(queries.statements, is_query)) co_return queries;
+  co_return fail(SqlState::kFeatureNotSupported, "cannot mix DDL with statements that read or write rows; send them separately");
+}
+
+Task<Result<void>> QueryService::authorize(RequestPtr request) {
+  co_return co_await privileges_.require(&request->caller, request->required);
+}
+
+Task<Result<void>> QueryService::check_read_only(std::string_view sql, const PreparedQueries* queries) {
+  std::vector<sql::Prepared> definitions;
+  if (queries->statements.empty()) {
+    const auth::Caller* const caller = &queries->request->caller;
+    sql::Catalog catalog = co_await privileges_.catalog_for(caller);
+    catalog.set_resolutions(std::make_shared<sql::Resolutions>());
+    auto bound = co_await names_.prepare(sql, &catalog, caller, queries->request.get());
+    if (catalog.resolutions()->pending != nullptr)
+      co_return fail(SqlState::kReadOnlySqlTransaction, "cannot execute DDL in a read-only transaction");
+    WEIR_CO_TRY(definitions, std::move(bound));
+  }
+  for (const sql::Prepared& statement : queries->statements.empty() ? definitions : queries->statements) {
+    if (is_reading_statement(statement)) continue;
+    co_return fail(SqlState::kReadOnlySqlTransaction, fmt::format("cannot execute {} in a read-only transaction", statement.tag));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const PreparedQueries* queries, runtime::StopToken cancel) {
+  QueryControl control(context_.env, limits(), queries->text);
+  control.cancel_on(cancel);
+  control.cancel_on(context_.stop.token());
+  std::vector<StatementResult> results;
+  for (const sql::Prepared& prepared : queries->statements) {
+    WEIR_CO_CHECK(control.check());
+    WEIR_CO_TRY(StatementResult result, co_await execute_one(&prepared, queries, &control));
+    results.push_back(std::move(result));
+  }
+  const uint64_t bytes = control.result_bytes();
+  control.set_result_bytes(0);
+  WEIR_CO_TRY(const std::shared_ptr<const void> memory, control.reserve_result(bytes));
+  for (StatementResult& result : results) {
+    if (result.rows) result.rows->memory = memory;
+  }
+  co_return results;
+}
+
+Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* prepared, const PreparedQueries* queries,
+                                                        QueryControl* control) {
+  if (const auto* const text = std::get_if<sql::TextResult>(&prepared->what)) {
+    std::string warning = co_await warnings_.text_for(text, &queries->caller);
+    co_return StatementResult{.tag = prepared->tag, .text = text->text, .warning = std::move(warning)};
+  }
+  if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
+    WEIR_CO_CHECK(co_await refresh_views(&context_, &store_, &jobs_, prepared->reads, control));
+    std::vector<WarningSubject> subjects{warnings_.subject(prepared->reads.front())};
+    std::string warning = co_await warnings_.text(std::move(subjects), &queries->caller);
+    co_return StatementResult{.tag = prepared->tag, .text = "", .warning = std::move(warning)};
+  }
+  if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what)) {
+    if (rows->kind == sql::InsertRows::Kind::kCreate)
+      WEIR_CO_CHECK(co_await refresh_views(&context_, &store_, &jobs_, prepared->reads, control));
+    co_return co_await writer_.write_rows(prepared, queries, control);
+  }
+  if (const auto* const query = std::get_if<sql::AnalyzeQuery>(&prepared->what))
+    co_return co_await analyze(query, queries, control);
+  if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))
+    co_return co_await show_steps(steps, &queries->caller);
+  if (std::holds_alternative<sql::ShowConnectors>(prepared->what)) co_return co_await show_connectors(&queries->caller);
+  if (std::holds_alternative<sql::ShowJobs>(prepared->what)) {
+    const JobSummaries jobs = co_await visible_jobs(&context_, &jobs_, &privileges_, &queries->caller);
+    co_return StatementResult{.tag = "SHOW", .text = "", .rows = job_rows(jobs)};
+  }
+  if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
+    co_return fail(SqlState::kFeatureNotSupported,
+                   "SUBSCRIBE requires a streaming result; send it alone, through a PostgreSQL client or POST /api/query");
+  }
+  WEIR_CO_TRY(ViewRows rows, co_await run_select(&std::get<sql::SelectRows>(prepared->what), queries, control));
+  std::string tag = fmt::format("SELECT {}", rows.rows.size());
+  co_return StatementResult{.tag = std::move(tag), .text = "", .rows = std::move(rows)};
+}
+
+Task<Result<std::string>> QueryService::stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                                    QueryControl* control, Consumer consume) {
+  QueryRun query(context_.env, *statement, *control, {});
+  WEIR_CO_CHECK(co_await run(&query, statement, queries, control));
+  while (const std::optional<columnar::Batch> batch = query.take()) {
+    const Result<size_t> bytes = control->step([&] { return consume(*batch); });
+    WEIR_CO_CHECK(control->check());
+    if (!bytes) co_return fail(bytes.error());
+    control->set_result_bytes(control->result_bytes() + *bytes);
+    WEIR_CO_CHECK(co_await control->yield_and_check());
+  }
+  co_return query.warning();
+}
+
+Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                                QueryControl* control) {
+  ViewRows found{.schema = select_columns(*statement), .key = {}, .rows = {}, .frontier = {}};
+  const auto append = [&](const columnar::Batch& batch) -> Result<size_t> { return append_value_rows(batch, found.rows); };
+  WEIR_CO_TRY(found.warning, co_await stream_rows(statement, queries, control, append));
+  co_return found;
+}
+
+Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
+                                     QueryControl* control) {
+  if (statement->backtest != nullptr) co_return co_await run_backtest(query, statement->backtest.get(), queries, control);
+  co_await enable_effects(query, queries);
+  if (context_.failover->is_active()) {
+    std::vector<std::string> read = query->inputs();
+    std::erase_if(read, [&](const std::string& name) { return store_.objects().definitions.source(name) != nullptr; });
+    co_await load_objects(&context_, &jobs_, std::move(read), kLoadTimeMax, control->token());
+  }
+  const Result<void> sampled = co_await context_.system_views->prepare(query->inputs(), control->token());
+  WEIR_CO_CHECK(control->check());
+  WEIR_CO_CHECK(sampled);
+  std::vector<streams::SourceDefinition> sources;
+  std::vector<size_t> system_tables;
+  std::vector<WarningSubject> views;
+  // Nothing is fed in this loop: all views are read at the same moment.
+  for (size_t input = 0; input < query->inputs().size(); ++input) {
+    const std::string& name = query->inputs()[input];
+    const std::string_view relation = sql::parse_leaf_name(name).relation;
+    const auto topic = std::ranges::find(queries->topics, relation, &streams::SourceDefinition::name);
+    if (topic != queries->topics.end()) {
+      sources.emplace_back(*topic).name = name;
+    } else if (sql::system_table(name) != nullptr && !sql::is_system_view(name)) {
+      system_tables.push_back(input);
+    } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
+      co_return fail(
+          Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
+    } else if (context_.system_views->contains(name)) {
+      query->warn(context_.system_views->warning(name));
+      WEIR_CO_CHECK(query->add_snapshot(input, context_.system_views->view(name), make_read_request(*statement, name)));
+    } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
+      sources.emplace_back(*source).name = name;
+      WarningSubject read = warnings_.subject(relation);
+      if (std::string remedy = skipped_records_remedy(read); !remedy.empty())
+        query->set_skipped_records_remedy(std::move(remedy));
+      if (!read.connectors.empty()) views.push_back(std::move(read));
+    } else {
+      WEIR_CO_TRY(const streams::View* const view,
+                  co_await wait_for_view(&context_, &jobs_, name, leaf_of(*statement->plan, name)->schema, control));
+      views.push_back(warnings_.subject(name));
+      WEIR_CO_CHECK(query->add_snapshot(input, *view, make_read_request(*statement, name)));
+    }
+  }
+  const std::string warning = co_await warnings_.text(std::move(views), &queries->caller);
+  query->warn(warning);
+  for (const size_t input : system_tables) {
+    sql::Catalog catalog = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
+    catalog.set_session(session_of(queries->request));
+    for (const columnar::Batch& rows : sql::rows_of_system_table(query->inputs()[input], catalog, statement->now))
+      WEIR_CO_CHECK(co_await query->feed(input, &rows));
+  }
+  WEIR_CO_CHECK(co_await query->feed_snapshots());
+  if (!sources.empty()) WEIR_CO_CHECK(co_await read_sources(query, std::move(sources), control));
+  WEIR_CO_CHECK(co_await query->finish());
+  co_return co_await finish_effects(&queries->request->session, control);
+}
+
+Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<streams::SourceDefinition> sources,
+                                              QueryControl* control) {
+  const auto patience = [&] {
+    return client::Patience{Deadline::at(context_.env.executor.now() + kTopicNamesMax), control->token()};
+  };
+  std::vector<streams::SourceDefinition> replayed;
+  for (const streams::SourceDefinition& source : sources) {
+    const sql::LeafName name = sql::parse_leaf_name(source.name);
+    if (!name.as_of_us) continue;
+    if (source.range.starts_at_log_end) {
+      co_return fail(SqlState::kFeatureNotSupported,
+                     fmt::format("AS OF cannot replay source \"{}\", which starts at the latest offset", name.relation));
+    }
+    WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
+    replayed.push_back(source);
+  }
+  WEIR_CO_CHECK(co_await query->read(&context_.cluster, context_.schemas, std::move(sources), nullptr));
+  for (const streams::SourceDefinition& source : replayed) {
+    const columnar::TimestampUs as_of_us = sql::parse_leaf_name(source.name).as_of_us.value_or(0);
+    WEIR_CO_CHECK(co_await check_not_compacted(&context_.cluster, &source, as_of_us, patience()));
+    WEIR_CO_CHECK(co_await check_log_starts(&context_.cluster, &source, patience()));
+  }
+  co_return Result<void>();
+}
+
+Task<void> QueryService::enable_effects(const QueryRun* query, const PreparedQueries* queries) {
+  Request& request = *queries->request;
+  request.session.is_running = true;
+  if (!request.session.has_signal_call && !is_among(query->inputs(), "pg_catalog.pg_stat_activity")) co_return;
+  request.session.is_superuser = true;
+  if (privileges_.is_restricted(request.caller))
+    request.session.is_superuser = co_await context_.options.authorizer->may_alter_cluster(request.caller);
+}
+
+Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, QueryControl* control) {
+  if (!session->has_effect_call()) co_return Result<void>();
+  WEIR_CO_CHECK(sql::check_effects(*session));
+  session->effects.sleeps = 0;
+  constexpr double kSleepSecondsMax = 1e9;  // fits a Duration
+  const std::chrono::duration<double> length(std::clamp(std::exchange(session->effects.sleep_seconds, 0), 0.0, kSleepSecondsMax));
+  runtime::Executor& executor = context_.env.executor;
+  (void)co_await runtime::sleep_until(executor, executor.now() + std::chrono::ceil<Duration>(length), control->token());
+  co_return control->check();
+}
+
+Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
+  const PreparedQueries& queries = cursor->queries();
+  cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(queries.statements.front().what), &queries,
+                                 &cursor->control()));
+}
+
+Task<void> QueryService::run_subscription(QueryService* self, Subscription* subscription) {
+  const sql::Subscribe& statement = subscription->statement();
+  co_await load_objects(&self->context_, &self->jobs_, std::vector(1, statement.view), kLoadTimeMax,
+                        subscription->control().token());
+  const Result<streams::View*> view =
+      co_await wait_for_view(&self->context_, &self->jobs_, statement.view, statement.schema, &subscription->control());
+  if (!view) {
+    subscription->end(view.error());
+    co_return;
+  }
+  const Result<void> ended = co_await subscription->run(*view, &self->privileges_);
+  subscription->end(ended.error());
+}
+
+Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
+
+Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait, bool is_authorized) {
+  const auto found = cursors_.find(id);
+  if (found == cursors_.end())
+    co_return fail(Error(ErrorCode::kNotFound, "cursor does not exist; the query has ended").with(SqlState::kInvalidCursorName));
+  const std::shared_ptr<RowStream> cursor = found->second;
+  const Deadline deadline =
+      max_wait == Duration::max() ? Deadline::never() : Deadline::at(context_.env.executor.now() + max_wait);
+  Result<ResultChunk> rows = co_await cursor->fetch(deadline);
+  if (rows && !is_authorized) {
+    const Result<void> allowed = co_await authorize(cursor->request());
+    if (!allowed) rows = fail(allowed.error());
+  }
+  const bool is_last = !rows || rows->is_last;
+  if (is_last) co_await close_cursor(id);
+  if (!rows) co_return fail(rows.error());
+  co_return FetchedRows{std::move(*rows), is_last ? 0 : id};
+}
+
+Task<void> QueryService::close_cursor(uint64_t id) {
+  const auto found = cursors_.find(id);
+  if (found == cursors_.end()) co_return;
+  const std::shared_ptr<RowStream> cursor = std::move(found->second);
+  cursors_.erase(found);
+  co_await cursor->close();
+}
+
+Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
+                                                    auth::Caller caller, RequestPtr request) {
+  constexpr size_t kCursorsMax = 10'000;
+  if (cursors_.size() >= kCursorsMax)
+    co_return fail(Error(ErrorCode::kUnavailable, fmt::format("too many open queries (limit {})", kCursorsMax))
+                       .with(SqlState::kConfigurationLimitExceeded));
+  WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
+  if (queries.statements.empty()) {  // the text is invalid, or is DDL
+    sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
+    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller, queries.request.get()));
+  }
+  const bool is_single = queries.statements.size() == 1;
+  const bool subscribes = is_single && std::holds_alternative<sql::Subscribe>(queries.statements.front().what);
+  if (!subscribes && !(is_single && std::holds_alternative<sql::SelectRows>(queries.statements.front().what)))
+    co_return fail(ErrorCode::kInvalidArgument, "expected a single query");
+  // Random, so that a client cannot guess the cursor of another; 53 bits, so that it is exact as a JSON number.
+  uint64_t id = 0;
+  while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;
+  if (subscribes) {
+    queries.request->is_subscription = true;
+    const auto subscription = std::make_shared<Subscription>(context_, store_, jobs_, std::move(queries));
+    cursors_.emplace(id, subscription);
+    tasks_.spawn(&QueryService::run_subscription, this, subscription.get());
+  } else {
+    const auto cursor = std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order);
+    cursors_.emplace(id, cursor);
+    tasks_.spawn(&QueryService::run_cursor, this, cursor.get());
+  }
+  co_return co_await fetch(id, max_wait, true);
+}
+
+Task<void> QueryService::close() {
+  while (!cursors_.empty()) co_await close_cursor(cursors_.begin()->first);
+  (void)co_await tasks_.join();
+  co_await writer_.close();
+}
+
+}  // namespace weir::engine

@@ -1,0 +1,98 @@
+// Executes ad hoc queries and statements that write rows, and manages cursors and subscriptions.
+//
+// Owner: Engine, on its shard. Call close() before destruction.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "weir/engine/job/job_manager.h"
+#include "weir/engine/local/cluster_names.h"
+#include "weir/engine/query/cursor.h"
+#include "weir/engine/query/subscription.h"
+#include "weir/engine/query/topic_columns.h"
+#include "weir/engine/status/object_warnings.h"
+#include "weir/engine/table/table_writer.h"
+
+namespace weir::engine {
+
+class QueryService final : private SelectRunner {
+ public:
+  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, ClusterNames& names,
+               const JobManager& jobs)
+      : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
+
+  // The result has no statements if the text is DDL. Errors: 0A000 if the text mixes queries and DDL. Also propagates errors from
+  // sql::prepare.
+  Task<Result<PreparedQueries>> prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request);
+  // `queries` was prepared from `sql`. Errors: 25006 if `sql` would change rows or objects. Also propagates errors from
+  // sql::prepare.
+  Task<Result<void>> check_read_only(std::string_view sql, const PreparedQueries* queries);
+  // `cancel` ends the call with kCancelled, except while it writes rows. Also propagates errors from QueryControl.
+  Task<Result<std::vector<StatementResult>>> execute_all(const PreparedQueries* queries, runtime::StopToken cancel = {});
+
+  // These five functions are described in engine.h.
+  Task<Result<StatementDescription>> describe(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
+                                              RequestPtr request);
+  Task<Result<FetchedRows>> open_cursor(std::string sql, bool prefers_log_order, Duration max_wait, auth::Caller caller,
+                                        RequestPtr request);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait);
+  Task<Result<void>> authorize(RequestPtr request);
+  Task<void> close_cursor(uint64_t id);
+
+  // Adds the topics to `catalog`. Errors include kTopicAuthorizationFailed.
+  Task<Result<std::vector<streams::SourceDefinition>>> add_topics(std::vector<std::string> relations, sql::Catalog* catalog,
+                                                                  const auth::Caller* caller);
+
+  // Ends all queries.
+  Task<void> close();
+
+ private:
+  // These two use the objects that this process knows now.
+  Task<Result<PreparedQueries>> prepare_queries_once(std::string sql, const auth::Caller* caller, RequestPtr request);
+  Task<Result<StatementDescription>> describe_once(std::string sql, std::vector<columnar::Type> parameters, auth::Caller caller,
+                                                   RequestPtr request);
+  Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
+  // The error suggests the closest name that the caller may describe.
+  Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
+  Task<Result<std::string>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
+                                        Consumer consume) override;
+  Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
+  Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
+  // query_backtest.cc
+  Task<Result<void>> run_backtest(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
+                                  QueryControl* control);
+  // query_steps.cc
+  Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
+                                        QueryControl* control);
+  Task<Result<StatementResult>> show_connectors(const auth::Caller* caller);
+  Task<Result<StatementResult>> show_steps(const sql::ShowSteps* statement, const auth::Caller* caller);
+  streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
+  // Feeds `query` all inputs of `statement`, which is one of `queries`.
+  Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
+                         QueryControl* control);
+  // Reads the topics of `query`, and verifies that those with AS OF are complete.
+  Task<Result<void>> read_sources(QueryRun* query, std::vector<streams::SourceDefinition> sources, QueryControl* control);
+  // Lets the session functions of `queries` record their effects.
+  Task<void> enable_effects(const QueryRun* query, const PreparedQueries* queries);
+  // Checks the recorded effects, and waits for the time that pg_sleep requested.
+  Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
+  static Task<void> run_cursor(QueryService* self, Cursor* cursor);
+  static Task<void> run_subscription(QueryService* self, Subscription* subscription);
+  Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized);
+
+  EngineContext& context_;
+  const ObjectStore& store_;
+  Privileges& privileges_;
+  ClusterNames& names_;
+  const JobManager& jobs_;
+  ObjectWarnings warnings_{store_, privileges_, jobs_};
+  TopicColumns topic_columns_{context_};
+  TableWriter writer_{context_, store_, *this};
+  std::map<uint64_t, std::shared_ptr<RowStream>> cursors_;  // shared with a fetch that is waiting
+  runtime::TaskGroup tasks_{context_.env.executor};
+};
+
+}  // namespace weir::engine

@@ -1,0 +1,40 @@
+#include "weir/engine/query/result_columns.h"
+
+#include "weir/engine/connector/connector_report.h"
+#include "weir/engine/query/alert_tester.h"
+#include "weir/engine/query/change_rows.h"
+#include "weir/engine/status/job_listing.h"
+#include "weir/engine/status/step_report.h"
+
+namespace weir::engine {
+
+columnar::Schema text_columns(std::string_view tag) {
+  return {{{tag == "EXPLAIN" ? "QUERY PLAN" : "answer", {.kind = columnar::TypeKind::kText}}}};
+}
+
+columnar::Schema select_columns(const sql::SelectRows& statement) {
+  columnar::Schema schema;
+  for (size_t i = 0; i < statement.names.size(); ++i)
+    schema.fields.push_back({statement.names[i], statement.plan->schema->fields[i].type});
+  return schema;
+}
+
+bool is_reading_statement(const sql::Prepared& one) {
+  return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::TextResult>(one.what) ||
+         std::holds_alternative<sql::AnalyzeQuery>(one.what) || std::holds_alternative<sql::ShowSteps>(one.what) ||
+         std::holds_alternative<sql::Subscribe>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what) ||
+         std::holds_alternative<sql::ShowJobs>(one.what);
+}
+
+std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
+  if (const auto* const query = std::get_if<sql::SelectRows>(&one.what)) return select_columns(*query);
+  if (const auto* const subscribe = std::get_if<sql::Subscribe>(&one.what)) return *subscription_columns(*subscribe->schema);
+  if (const auto* const steps = std::get_if<sql::ShowSteps>(&one.what); steps != nullptr && !steps->style)
+    return statistics_columns();
+  if (std::holds_alternative<sql::TestAlert>(one.what)) return alert_test_columns();
+  if (std::holds_alternative<sql::ShowConnectors>(one.what)) return connector_columns();
+  if (std::holds_alternative<sql::ShowJobs>(one.what)) return job_columns();
+  return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
+}
+
+}  // namespace weir::engine

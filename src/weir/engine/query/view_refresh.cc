@@ -1,0 +1,155 @@
+#include "weir/engine/query/view_refresh.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/client/admin.h"
+#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_health.h"
+#include "weir/engine/failover/job_reports.h"
+#include "weir/engine/failover/local_reads.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kEndOffsetsTimeMax = 30s;
+constexpr Duration kRefreshCheck = 20ms;
+// A job has no position in a partition without records to read. After this time its own lag is recent enough instead.
+constexpr Duration kReportedLagAge = 2s;
+constexpr Duration kRemoteRefreshCheckMax = 500ms;
+// A follower that has not received an epoch after this time may never: its owner may have failed before it was stored.
+constexpr Duration kRefreshedEpochTimeMax = 2s;
+
+using EndOffsets = std::map<std::string, std::vector<client::PartitionOffset>>;  // by source
+
+Task<Result<EndOffsets>> end_offsets_of(client::Cluster* cluster, std::vector<streams::SourceDefinition> sources,
+                                        client::Patience patience) {
+  client::Admin admin(*cluster);
+  EndOffsets ends;
+  for (const streams::SourceDefinition& source : sources) {
+    WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({source.topic}, patience));
+    if (found.empty()) continue;
+    WEIR_CO_TRY(ends[source.name],
+                co_await admin.list_offsets(source.topic, {}, client::kLatest, patience, client::Isolation::kReadCommitted));
+  }
+  co_return ends;
+}
+
+bool has_read_up_to(const EndOffsets& ends, const JobSpec& job, const streams::Frontier& frontier) {
+  return std::ranges::all_of(ends, [&](const auto& of_source) {
+    return std::ranges::all_of(of_source.second, [&](const client::PartitionOffset& end) {
+      return end.offset.value() == 0 || std::ranges::any_of(frontier.positions, [&](const streams::Position& at) {
+               return at.source < job.sources.size() && job.sources[at.source].name == of_source.first &&
+                      at.partition == end.partition && at.next >= end.offset;
+             });
+    });
+  });
+}
+
+// Whether the view's rows at this process have reached `epoch`, or do so soon.
+Task<Result<bool>> wait_for_local_epoch(EngineContext* context, const JobManager* jobs, std::string name, uint64_t epoch,
+                                        QueryControl* control) {
+  co_await load_objects(context, jobs, std::vector(1, name), kLoadTimeMax, control->token());
+  WEIR_CO_CHECK(control->check());
+  WEIR_CO_CHECK(check_loaded(*context, *jobs, name));
+  const Deadline deadline = Deadline::at(context->env.executor.now() + kRefreshedEpochTimeMax);
+  do {
+    const RunningJob* const job = jobs->serving(name);
+    if (job != nullptr && job->is_open() && job->status().frontier.epoch >= epoch) co_return true;
+  } while (context->env.executor.now() < deadline.when &&
+           co_await context->notifier.waiting.wait(context->env.executor, deadline, control->token()));
+  co_return false;
+}
+
+// `is_read` also waits for the rows at this process. Returns false if the view has stopped. A view that waits for a topic or a
+// broker reports that in its warnings.
+Task<Result<bool>> wait_until_current(EngineContext* context, const ObjectStore* store, const JobManager* jobs, std::string name,
+                                      bool is_read, QueryControl* control) {
+  runtime::Executor& executor = context->env.executor;
+  const DataflowDefinition* const dataflow = store->objects().dataflow(name);
+  if (dataflow == nullptr) co_return false;
+  const client::Patience patience{Deadline::at(executor.now() + kEndOffsetsTimeMax), control->token()};
+  WEIR_CO_TRY(const EndOffsets ends, co_await end_offsets_of(&context->cluster, dataflow->sources, patience));
+  const MonoTime lag_is_recent = executor.now() + kReportedLagAge;
+  std::optional<uint64_t> first_epoch;
+  const auto has_records = [&](const JobSpec& spec, const streams::JobStatus& status) {
+    return has_read_up_to(ends, spec, status.frontier) || (status.records_lag == 0 && executor.now() >= lag_is_recent);
+  };
+  for (Duration pause = kRefreshCheck;;) {
+    const ObjectEntry* const entry = store->objects().entry(name);
+    if (entry == nullptr || entry->job == 0) co_return false;
+    if (const auto found = jobs->jobs().find(entry->job); found != jobs->jobs().end()) {
+      const RunningJob& job = *found->second;
+      if (job.stop_reason(name) || !job.is_open()) co_return false;
+      const streams::JobStatus status = job.status(name);
+      first_epoch = first_epoch.value_or(status.frontier.epoch);
+      // The epoch that was running at the start may have missed the last changes of the views that it reads.
+      const bool has_inputs = job.spec().inputs.empty() || status.frontier.epoch >= *first_epoch + 2;
+      if (status.failure || (has_inputs && has_records(job.spec(), status) && job.has_caught_up(name) && !entry->previous))
+        co_return true;
+      if (!has_inputs) job.wake();
+    } else if (context->failover->is_active()) {
+      const uint64_t id = entry->job;
+      const bool is_replacing = entry->previous.has_value();
+      if (const JobHealth health = health_of_job(*context, id); health.state == JobHealth::State::kUnassigned)
+        co_return fail(SqlState::kObjectNotInPrerequisiteState, "a view cannot become up to date, because " + health.problem);
+      const bool is_answered = co_await context->reports->request_report(id, control->token());
+      const ObjectReport* const report = is_answered ? context->reports->remote_object(id, name) : nullptr;
+      const JobSpec* const spec = context->failover->scheduler().spec(id);
+      if (report != nullptr && (report->is_stopped || !report->is_open)) co_return false;
+      if (report != nullptr && report->status.failure) co_return true;
+      if (report != nullptr && spec != nullptr && report->has_caught_up && !is_replacing && has_records(*spec, report->status)) {
+        if (!is_read) co_return true;
+        const uint64_t epoch = std::max(report->changed_epoch, report->status.durable_epoch);
+        WEIR_CO_TRY(const bool has_arrived, co_await wait_for_local_epoch(context, jobs, name, epoch, control));
+        if (has_arrived) co_return true;
+      }
+      first_epoch.reset();
+      pause = std::min(pause + kRefreshCheck, kRemoteRefreshCheckMax);
+    }
+    (void)co_await runtime::sleep_until(executor, executor.now() + pause, control->token());
+    WEIR_CO_CHECK(control->check());
+  }
+}
+
+}  // namespace
+
+Task<Result<void>> refresh_views(EngineContext* context, const ObjectStore* store, const JobManager* jobs,
+                                 std::vector<std::string> names, QueryControl* control) {
+  // Each view, with the member of `names` that reads it. Errors name only those.
+  std::vector<std::pair<std::string, std::string>> views;
+  std::map<std::string, std::string> needed;
+  for (const std::string& name : names) needed.emplace(name, name);
+  std::set<std::string> read_here(names.begin(), names.end());  // directly, or through plain views
+  const Objects& objects = store->objects();
+  for (auto entry = objects.file.objects.rbegin(); entry != objects.file.objects.rend(); ++entry) {
+    const auto reader = needed.find(entry->name);
+    if (reader == needed.end()) continue;
+    if (entry->job != 0) views.emplace_back(*reader);
+    for (const std::string& read : objects.catalog.find(entry->name)->reads) {
+      needed.emplace(read, reader->second);
+      if (entry->job == 0 && read_here.contains(entry->name)) read_here.insert(read);
+    }
+  }
+  std::ranges::reverse(views);
+  for (const auto& [view, reader] : views) {
+    WEIR_CO_TRY(const bool is_running,
+                co_await wait_until_current(context, store, jobs, view, read_here.contains(view), control));
+    if (is_running) continue;
+    co_return fail(
+        SqlState::kObjectNotInPrerequisiteState,
+        fmt::format("\"{}\" cannot become up to date, because {} is paused or has stopped; run SHOW CREATE for the reason",
+                    reader, view == reader ? "it" : "a view that it reads"));
+  }
+  co_return Result<void>();
+}
+
+}  // namespace weir::engine

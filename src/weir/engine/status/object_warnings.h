@@ -1,0 +1,39 @@
+// Collects the warnings about views, sinks and alerts (view_warnings.h) for one reader. The reader gets details only for objects
+// whose sources they may read.
+//
+// Owner: any component of the engine; it has no state of its own.
+//
+// Shard: runs on the engine's shard.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/engine/catalog/privileges.h"
+#include "weir/engine/job/job_manager.h"
+#include "weir/engine/view_warnings.h"
+
+namespace weir::engine {
+
+class ObjectWarnings {
+ public:
+  ObjectWarnings(const ObjectStore& store, Privileges& privileges, const JobManager& jobs)
+      : store_(store), privileges_(privileges), jobs_(jobs) {}
+
+  // The current state of the object. Call it in the same step that reads the object's rows.
+  WarningSubject subject(std::string_view name) const;
+  // The warnings about each of `subjects`.
+  Task<std::vector<std::vector<std::string>>> lines(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
+  // All warnings, one per line.
+  Task<std::string> text(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
+  // The warnings about the objects that a SHOW statement shows or lists.
+  Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* caller) const;
+
+ private:
+  const ObjectStore& store_;
+  Privileges& privileges_;
+  const JobManager& jobs_;
+};
+
+}  // namespace weir::engine
