@@ -1,6 +1,7 @@
 #include "weir/alert/template.h"
 
 #include "weir/base/text.h"
+#include "weir/codec/percent.h"
 
 #include <algorithm>
 #include <optional>
@@ -19,20 +20,6 @@ constexpr size_t kNpos = std::string_view::npos;
 constexpr size_t kValueBytesMin = 64;
 
 std::string json_text(std::string_view text) { return json_of(Value{Type{TypeKind::kText}, std::string(text)}); }
-
-std::string percent_encoded(std::string_view text) {
-  std::string result;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
-                          c == '.' || c == '~';
-    if (is_plain) {
-      result += c;
-    } else {
-      result += fmt::format("%{:02X}", static_cast<uint8_t>(c));
-    }
-  }
-  return result;
-}
 
 // Whether the position after `text` is inside a JSON string. `quoted` is the state before it.
 bool is_quoted_after(std::string_view text, bool quoted) {
@@ -66,7 +53,7 @@ std::string render_value(const Value& value, EscapeMode mode, bool is_quoted, si
   switch (mode) {
     case EscapeMode::kText: return text;
     case EscapeMode::kLine: return one_line(std::move(text));
-    case EscapeMode::kUrl: return percent_encoded(text);
+    case EscapeMode::kUrl: return codec::percent_encoded(text);
     case EscapeMode::kMarkup: return markup_escaped(text);
     case EscapeMode::kJson: break;
   }

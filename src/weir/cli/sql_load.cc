@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/cli/load_response.h"
+#include "weir/codec/percent.h"
 #include "weir/command/command.h"
 #include "weir/command/confirm.h"
 #include "weir/command/node_client.h"
@@ -66,20 +67,10 @@ struct LoadRequest {
   std::string path;  // absolute; empty when the unit was named
 };
 
-std::string percent_encoded(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const bool is_plain =
-        (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' || c == '-' || c == '_';
-    out += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return out;
-}
-
 Task<Result<LoadResponse>> post_sql(NodeClient& node, LoadRequest request, bool is_dry_run) {
   std::string query;
-  if (!request.unit.empty()) query += "&unit=" + percent_encoded(request.unit);
-  if (!request.path.empty()) query += "&file=" + percent_encoded(request.path);
+  if (!request.unit.empty()) query += "&unit=" + codec::percent_encoded(request.unit);
+  if (!request.path.empty()) query += "&file=" + codec::percent_encoded(request.path);
   if (is_dry_run) query += "&dry_run=true";
   if (!query.empty()) query[0] = '?';
   WEIR_CO_TRY(const std::string body, co_await node.call("POST", "/sql" + query, std::move(request.sql), "application/sql"));

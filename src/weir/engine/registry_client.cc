@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/percent.h"
 #include "weir/http/fetch.h"
 #include "weir/registry/records.h"
 #include "weir/registry/topic_reader.h"
@@ -21,13 +22,7 @@ constexpr size_t kRegistryResponseBytesMax = 16 << 20;
 constexpr size_t kEarlierVersionsMax = 100;
 
 std::string subject_versions_path(std::string_view subject) {
-  std::string path = "/subjects/";
-  for (const char c : subject) {
-    const bool is_plain =
-        (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_' || c == '.';
-    path += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<uint8_t>(c));
-  }
-  return path + "/versions";
+  return "/subjects/" + codec::percent_encoded(subject) + "/versions";
 }
 
 std::string registry_name(const streams::RegistryLocation& registry) {

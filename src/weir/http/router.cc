@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/codec/percent.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
@@ -47,7 +48,7 @@ struct Router::Route {
     if (path.size() != parts.size()) return std::nullopt;
     std::vector<Field> values;
     for (size_t i = 0; i < path.size(); ++i) {
-      auto part = percent_decoded(path[i]);
+      auto part = codec::percent_decoded(path[i]);
       if (!part || (is_name(parts[i]) ? part->empty() : *part != parts[i])) return std::nullopt;
       if (is_name(parts[i])) values.push_back({std::string(parts[i].substr(1, parts[i].size() - 2)), std::move(*part)});
     }

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "weir/base/text.h"
+#include "weir/codec/percent.h"
 
 namespace weir::http {
 namespace {
@@ -75,32 +76,14 @@ std::vector<std::string_view> list_elements(const std::vector<Field>& fields, st
   return elements;
 }
 
-std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space) {
-  std::string out;
-  out.reserve(text.size());
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      out += plus_is_space && text[i] == '+' ? ' ' : text[i];
-      continue;
-    }
-    const std::string_view digits = text.substr(i + 1, 2);
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    if (digits.size() < 2 || error != std::errc() || end != digits.data() + 2) return std::nullopt;
-    out += static_cast<char>(value);
-    i += 2;
-  }
-  return out;
-}
-
 std::optional<std::vector<Field>> parse_query(std::string_view query) {
   std::vector<Field> fields;
   while (!query.empty()) {
     std::string_view value = next_part(query, '&');
     if (value.empty()) continue;
     const std::string_view name = next_part(value, '=');
-    auto decoded_name = percent_decoded(name, true);
-    auto decoded_value = percent_decoded(value, true);
+    auto decoded_name = codec::percent_decoded(name, true);
+    auto decoded_value = codec::percent_decoded(value, true);
     if (!decoded_name || !decoded_value) return std::nullopt;
     fields.push_back({std::move(*decoded_name), std::move(*decoded_value)});
   }

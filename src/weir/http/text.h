@@ -1,4 +1,4 @@
-// HTTP text helpers: UTF-8 validation, percent-encoding, query strings and header values.
+// HTTP text helpers: UTF-8 validation, query strings and header values.
 #pragma once
 
 #include <optional>
@@ -21,9 +21,6 @@ std::string_view trimmed(std::string_view text);
 // The non-empty elements of all comma-separated header fields called `name`, in order. They point into `fields`.
 std::vector<std::string_view> list_elements(const std::vector<Field>& fields, std::string_view name);
 
-// Decodes "%7B" as "{". Set `plus_is_space` for query strings. Returns nullopt if a "%" is not followed by two hexadecimal
-// digits.
-std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_space = false);
 // Parses "a=1&b=two%20words&c". Returns nullopt if a parameter cannot be decoded.
 std::optional<std::vector<Field>> parse_query(std::string_view query);
 

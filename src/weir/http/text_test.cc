@@ -2,15 +2,19 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/codec/percent.h"
+
 namespace weir::http {
 namespace {
 
 // Property: browser-encoded text is decoded, and an incomplete escape is rejected. Fails if "%" passes unchanged, which would
 // give one name two spellings.
 TEST(HttpText, percent_encoding) {
-  EXPECT_EQ(percent_decoded("a%20b%2Fc+d%c3%A9"), "a b/c+d\u00e9");
-  EXPECT_EQ(percent_decoded("a+b", true), "a b");
-  for (const char* wrong : {"%", "%2", "%zz", "%-1", "a%2", "%+1"}) EXPECT_FALSE(percent_decoded(wrong)) << wrong;
+  EXPECT_EQ(codec::percent_encoded("aZ9-._~ /%\u00e9"), "aZ9-._~%20%2F%25%C3%A9");
+  EXPECT_EQ(codec::percent_encoded("a/~", "/"), "a/%7E");
+  EXPECT_EQ(codec::percent_decoded("a%20b%2Fc+d%c3%A9"), "a b/c+d\u00e9");
+  EXPECT_EQ(codec::percent_decoded("a+b", true), "a b");
+  for (const char* wrong : {"%", "%2", "%zz", "%-1", "a%2", "%+1"}) EXPECT_FALSE(codec::percent_decoded(wrong)) << wrong;
 }
 
 // Property: invalid UTF-8 is replaced and valid UTF-8 is preserved. Fails if a truncated character passes, which makes the

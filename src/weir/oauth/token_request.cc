@@ -9,6 +9,7 @@
 #include "weir/auth/signature.h"
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
+#include "weir/codec/percent.h"
 #include "weir/http/text.h"
 
 namespace weir::oauth {
@@ -20,17 +21,8 @@ constexpr size_t kProviderErrorBytesMax = 300;  // limit for the provider's erro
 
 // Encodes as application/x-www-form-urlencoded.
 std::string form_encoded(std::string_view text) {
-  std::string coded;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                          std::string_view("-._*").find(c) != std::string_view::npos;
-    if (is_plain)
-      coded += c;
-    else if (c == ' ')
-      coded += '+';
-    else
-      coded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
+  std::string coded = codec::percent_encoded(text, "-._* ");
+  std::ranges::replace(coded, ' ', '+');
   return coded;
 }
 

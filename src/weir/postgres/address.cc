@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "weir/http/text.h"
+#include "weir/codec/percent.h"
 
 namespace weir::postgres {
 namespace {
@@ -20,7 +20,7 @@ std::unexpected<Error> password_in_url() {
 }
 
 Result<std::string> decoded_url_part(std::string_view text) {
-  std::optional<std::string> decoded = http::percent_decoded(text);
+  std::optional<std::string> decoded = codec::percent_decoded(text);
   if (!decoded || decoded->contains('\0')) return invalid_url("it contains an invalid percent escape");
   return std::move(*decoded);
 }

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/codec/percent.h"
 #include "weir/http/text.h"
 #include "weir/registry/operations.h"
 #include "weir/schema/expanded_size.h"
@@ -91,7 +92,7 @@ ApiResult<void> check_subject(std::string& subject) {
 }
 
 ApiResult<void> bind_segment(std::string_view placeholder, std::string_view segment, Call& call) {
-  const std::optional<std::string> text = http::percent_decoded(segment);
+  const std::optional<std::string> text = codec::percent_decoded(segment);
   if (!text) return reject(ApiCode::kBadRequest, "invalid path: % must be followed by two hexadecimal digits");
   if (placeholder == "{subject}") return check_subject(call.subject = *text);
   if (placeholder == "{id}") {

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/codec/percent.h"
 #include "weir/http/text.h"
 
 namespace weir::s3 {
@@ -83,7 +84,7 @@ Result<ListingPage> parse_listing(std::string_view xml) {
     std::string_view rest = xml;
     while (const std::optional<std::string_view> entry = take_element(rest, entry_name)) {
       std::optional<std::string> key = element_text(*entry, key_name);
-      if (is_encoded) key = http::percent_decoded(*key, true);
+      if (is_encoded) key = codec::percent_decoded(*key, true);
       if (!key || key->empty()) return fail(invalid);
       page.keys.push_back(std::move(*key));
     }

@@ -7,21 +7,10 @@
 #include <fmt/core.h>
 
 #include "weir/auth/digest.h"
+#include "weir/codec/percent.h"
 
 namespace weir::s3 {
 namespace {
-
-std::string uri_encoded(std::string_view text, std::string_view kept_punctuation) {
-  std::string encoded;
-  for (const char c : text) {
-    const bool is_alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_alphanumeric || kept_punctuation.contains(c))
-      encoded += c;
-    else
-      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return encoded;
-}
 
 std::string digest_text(ByteView digest) {
   std::string text;
@@ -43,8 +32,8 @@ std::string amz_date(TimestampMs now) {
 std::string request_target(std::string_view path, const std::vector<http::Field>& parameters) {
   std::map<std::string, std::string> sorted;
   for (const http::Field& parameter : parameters)
-    sorted[uri_encoded(parameter.name, "-._~")] = uri_encoded(parameter.value, "-._~");
-  std::string target = uri_encoded(path, "-._~/");
+    sorted[codec::percent_encoded(parameter.name)] = codec::percent_encoded(parameter.value);
+  std::string target = codec::percent_encoded(path, "-._~/");
   char separator = '?';
   for (const auto& [name, value] : sorted) {
     target += fmt::format("{}{}={}", separator, name, value);

@@ -1,6 +1,7 @@
 // weir group rebalances.
 #include <fmt/format.h>
 
+#include "weir/codec/percent.h"
 #include "weir/command/command.h"
 #include "weir/command/node_client.h"
 #include "weir/command/table.h"
@@ -39,19 +40,13 @@ struct GroupRebalancesArgs {
   std::string name;
 };
 
-std::string query_text(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  return encoded;
-}
-
 std::string text_in(const codec::JsonValue& row, std::string_view name) {
   const codec::JsonValue* const field = row.field(name);
   return field == nullptr || field->is_null() ? "" : printable(field->text);
 }
 
 Task<Result<void>> show_rebalances(NodeClient& node, const GroupRebalancesArgs& args) {
-  WEIR_CO_TRY(const codec::JsonValue response, co_await node.get("/rebalances?group=" + query_text(args.name)));
+  WEIR_CO_TRY(const codec::JsonValue response, co_await node.get("/rebalances?group=" + codec::percent_encoded(args.name)));
   if (args.node.json) {
     fmt::print("{}\n", codec::json_text_of(response));
     co_return Result<void>();

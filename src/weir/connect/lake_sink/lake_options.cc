@@ -8,9 +8,9 @@
 
 #include "weir/base/text.h"
 #include "weir/base/utf8.h"
+#include "weir/codec/percent.h"
 #include "weir/connect/context.h"
 #include "weir/connect/options.h"
-#include "weir/http/text.h"
 #include "weir/lake/table_metadata.h"
 #include "weir/s3/client.h"
 
@@ -38,7 +38,7 @@ Result<void> read_lake_url(Options& options, LakeOptions& result) {
       return options.invalid("url", "the bucket and each part of the prefix must be a name");
   } else if (rest.starts_with("file:///")) {
     rest.remove_prefix(rest.find("//") + 2);
-    result.path = http::percent_decoded(rest).value_or(std::string(rest));
+    result.path = codec::percent_decoded(rest).value_or(std::string(rest));
   } else {
     return options.invalid("url", "expected s3://BUCKET/PREFIX or file:///DIRECTORY");
   }

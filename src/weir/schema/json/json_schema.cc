@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "weir/codec/nested_json.h"
+#include "weir/codec/percent.h"
 #include "weir/schema/expanded_size.h"
 #include "weir/schema/limits.h"
 #include "weir/schema/value_text.h"
@@ -72,9 +73,8 @@ std::string unescape_pointer_segment(std::string_view text) {
   std::string name;
   for (size_t i = 0; i < text.size(); ++i) {
     const std::string_view next = text.substr(i + 1, 2);
-    uint8_t byte = 0;
-    if (text[i] == '%' && next.size() == 2 && std::from_chars(next.data(), next.data() + 2, byte, 16).ptr == next.data() + 2) {
-      name += static_cast<char>(byte);
+    if (const auto byte = text[i] == '%' ? codec::percent_decoded(text.substr(i, 3)) : std::nullopt) {
+      name += *byte;
       i += 2;
     } else if (text[i] == '~' && (next.starts_with('0') || next.starts_with('1'))) {
       name += text[++i] == '0' ? '~' : '/';
