@@ -8,7 +8,6 @@
 
 #include "weir/base/is_among.h"
 #include "weir/engine/catalog/file_edit.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/local_files.h"
 

@@ -5,7 +5,6 @@
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/lists/list_rows.h"
-#include "weir/engine/connector/connector_report.h"
 #include "weir/engine/query/dashboard_json.h"
 #include "weir/engine/view_warnings.h"
 

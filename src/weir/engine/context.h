@@ -16,12 +16,6 @@ class SchemaRegistries;
 
 namespace weir::engine {
 
-class ConnectorSources;
-class DirectoryImport;
-class Failover;
-class JobReports;
-class SystemViews;
-
 struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
   client::Patience patience(Duration time_max) const { return {Deadline::at(env.executor.now() + time_max), stop.token()}; }
@@ -34,11 +28,6 @@ struct EngineContext {
   connect::Context connectors{env, options.sender.outbound, options.connector_access};
   ChangeNotifier notifier = {};
   streams::SchemaRegistries* schemas = nullptr;  // set by Engine
-  ConnectorSources* sources = nullptr;           // set by Engine
-  SystemViews* system_views = nullptr;           // set by Engine
-  Failover* failover = nullptr;                  // set by Engine
-  JobReports* reports = nullptr;                 // set by Engine
-  DirectoryImport* directory_import = nullptr;   // set by Engine
   runtime::StopSource stop = {};
 };
 

@@ -7,16 +7,11 @@
 #include "weir/alert/redaction.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_report.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/ddl/ddl_executor.h"
 #include "weir/engine/ddl/table_rebuild.h"
 #include "weir/engine/failover/directory_export.h"
 #include "weir/engine/failover/directory_import.h"
-#include "weir/engine/failover/failover.h"
-#include "weir/engine/failover/job_health.h"
-#include "weir/engine/failover/job_reports.h"
-#include "weir/engine/failover/job_statements.h"
-#include "weir/engine/failover/local_reads.h"
+#include "weir/engine/failover/shared_deployment.h"
 #include "weir/engine/object_status.h"
 #include "weir/engine/query/alert_tester.h"
 #include "weir/engine/query/dashboard_reader.h"
@@ -62,31 +57,31 @@ struct Engine::State {
   RegistryClient schemas{context};
   ObjectStore store{context};
   Privileges privileges{context, store};
-  ClusterNames names{context, store, privileges};
-  ConnectorSources sources{context, store};
   SystemViews system_views{context, store};
-  JobManager jobs{context, store};
-  JobReports reports{context, store, jobs};
-  Failover failover{context, store, jobs};
-  DirectoryImport directory_import{context, store, privileges, jobs};
-  DirectoryExport directory_export{context, store, jobs};
-  ObjectWarnings warnings{store, privileges, jobs};
-  QueryService queries{context, store, privileges, names, jobs};
-  DashboardReader dashboards{context, store, privileges, names, jobs, queries};
-  AlertTester alert_tester{context, store, privileges, jobs};
-  DdlExecutor ddl{context, store, privileges, names, jobs};
+  JobManager jobs{context, store, system_views};
+  LocalDeployment local{context, store, privileges, jobs};
+  Failover failover{context, store, privileges, jobs};
+  SharedDeployment shared{context, store, privileges, jobs, failover};
+  DirectoryImport directory_import{context, store, local, shared, failover};
+  DirectoryExport directory_export{context, store, jobs, failover};
+  const CurrentDeployment deployment = directory_import.current();
+  ObjectWarnings warnings{context, store, privileges, deployment};
+  QueryService queries{context, store, privileges, deployment};
+  DashboardReader dashboards{context, store, privileges, deployment, queries};
+  AlertTester alert_tester{context, store, privileges, deployment};
+  DdlExecutor ddl{context, store, privileges, directory_import};
 };
 
 Task<Result<Names>> Engine::State::load_alerts(std::string alert, const auth::Caller* caller) {
-  if (!alert.empty() && store.objects().entry(alert) == nullptr) co_await refresh_before_listing(&context);
+  if (!alert.empty() && store.objects().entry(alert) == nullptr) co_await deployment->refresh();
   std::vector<std::string> wanted;
   for (const ObjectEntry& entry : store.objects().file.objects) {
     if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) wanted.push_back(entry.name);
   }
   Names readable = co_await privileges.allowed(caller, auth::Permission::kRead, std::move(wanted));
-  co_await load_objects(&context, &jobs, std::vector(readable.begin(), readable.end()), kShortLoadTimeMax);
+  co_await deployment->load(std::vector(readable.begin(), readable.end()), kShortLoadTimeMax, {});
   for (const std::string& name : readable) {
-    const Result<void> loaded = check_loaded(context, jobs, name);
+    const Result<void> loaded = deployment->check_loaded(name);
     // An alert that cannot run does not hide the firings of the others. It has a warning of its own.
     if (!loaded && (!alert.empty() || loaded.error().code() == ErrorCode::kUnavailable)) co_return fail(loaded.error());
   }
@@ -115,9 +110,8 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   state.context.stop.request_stop();
   state.schemas.request_stop();
   co_await state.queries.close();
-  co_await state.sources.stop_all();
   co_await state.failover.close();
-  co_await state.jobs.stop_all();
+  co_await state.local.stop();
   co_await state.jobs.close();
   co_await state.system_views.close();
   co_return Result<void>();
@@ -135,8 +129,7 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     if (queries.statements.size() > 1) co_return fail(SqlState::kFeatureNotSupported, one.tag + " must be sent alone");
     Request* const request = queries.request.get();
     Task<Result<StatementResult>> running =
-        test != nullptr ? state_->alert_tester.run(test, request)
-                        : execute_job_statement(&state_->context, &state_->jobs, &state_->privileges, &one, request);
+        test != nullptr ? state_->alert_tester.run(test, request) : state_->deployment->execute_job_statement(&one, request);
     WEIR_CO_TRY(const StatementResult result, co_await std::move(running));
     co_return std::vector(1, result);
   }
@@ -162,11 +155,11 @@ Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector
   return state_->queries.describe(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
 }
 
-JobSummaries Engine::jobs() const { return summarize_jobs(state_->context, state_->jobs); }
+JobSummaries Engine::jobs() const { return state_->deployment->job_summaries(); }
 
 Task<JobSummaries> Engine::jobs_for(auth::Caller caller) {
-  co_await refresh_before_listing(&state_->context);
-  co_return co_await visible_jobs(&state_->context, &state_->jobs, &state_->privileges, &caller);
+  co_await state_->deployment->refresh();
+  co_return co_await visible_jobs(&state_->context, state_->deployment, &state_->privileges, &caller);
 }
 
 streams::MemoryUsage Engine::memory_usage() const { return state_->context.budget.usage(); }
@@ -179,13 +172,13 @@ void copy_warnings_to_connector(ObjectStatus& status) {
 }
 
 // The last report of a job that runs nowhere says that it is running.
-void set_object_placement(const EngineContext& context, const ObjectEntry& entry, ObjectStatus& status) {
+void set_object_placement(const Deployment& deployment, const ObjectEntry& entry, ObjectStatus& status) {
   const bool is_source = has_source_connector(&entry);
   if (!is_source && entry.job == 0) return;
-  const JobHealth health = is_source ? health_of_source(context, entry.name) : health_of_job(context, entry.serving_job());
+  const JobHealth health = is_source ? deployment.source_health(entry.name) : deployment.job_health(entry.serving_job());
   status.job_name = is_source ? source_workload(entry.name) : job_workload(entry.serving_job());
   status.job_owner = health.owner;
-  status.is_remote = health.owner != context.failover->member();
+  status.is_remote = health.owner != deployment.member();
   if (health.state == JobHealth::State::kRunning) return;
   status.job.records_lag = -1;
   if (status.connector && status.connector->state < connect::State::kRetrying) {
@@ -208,17 +201,17 @@ std::vector<ObjectStatus> Engine::objects() const {
     set_flow_names(status.flow, *state_->store.objects().catalog.find(entry.name));
     status.flow.is_paused = subject.is_paused;
     status.job = std::move(subject.status);
-    status.connector = connector_status(state_->jobs, entry.name);
+    status.connector = connector_status(*state_->deployment, entry.name);
     copy_warnings_to_connector(status);
     if (status.connector) status.dead_letters = status.connector->dead_letters;
     status.is_paused = entry.pause && entry.pause->cause == Pause::Cause::kUser;
     for (const alert::Silence& silence : entry.silences) {
       if (silence.until_us > state_->context.env.clock.wall_ms() * 1000) status.silences.push_back(silence);
     }
-    set_object_placement(state_->context, entry, status);
-    const std::optional<ObjectReport> report = entry.job == 0 ? std::nullopt : state_->reports.object(entry.name);
+    set_object_placement(*state_->deployment, entry, status);
+    const std::optional<ObjectReport> report = entry.job == 0 ? std::nullopt : state_->deployment->report(entry.name);
     if (!report) continue;
-    const DataflowDefinition* const dataflow = state_->reports.serving_dataflow(entry.name);
+    const DataflowDefinition* const dataflow = state_->store.objects().serving_dataflow(entry.name);
     if (report->is_open && dataflow != nullptr) set_flow_figures(status.flow, *dataflow, report->statistics);
     status.rows = report->rows;
     status.unsent = report->unsent;
@@ -229,7 +222,7 @@ std::vector<ObjectStatus> Engine::objects() const {
 
 Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
   State& state = *state_;
-  co_await refresh_before_listing(&state.context);
+  co_await state.deployment->refresh();
   if (!state.privileges.is_restricted(caller)) co_return objects();
   const VisibleObjects visible = co_await state.privileges.visible_objects(&caller);
   const sql::Catalog filtered = visible.filter(state.store.objects().catalog);
@@ -252,7 +245,7 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
 }
 
 void Engine::set_membership(ClusterMembership membership) {
-  state_->names.set_nodes(membership.nodes);
+  state_->local.set_nodes(membership.nodes);
   state_->context.options.membership = std::move(membership);
 }
 
@@ -266,7 +259,7 @@ Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller caller) {
 Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> queries, auth::Caller caller) {
   State& state = *state_;
   const auto is_unknown = [&](const ReadQuery& query) { return state.store.objects().entry(query.view) == nullptr; };
-  if (std::ranges::any_of(queries, is_unknown)) co_await refresh_before_listing(&state.context);
+  if (std::ranges::any_of(queries, is_unknown)) co_await state.deployment->refresh();
   std::optional<sql::Catalog> known;
   std::vector<Result<void>> allowed(queries.size());
   if (state.privileges.is_restricted(caller)) {
@@ -281,7 +274,7 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
     const sql::ObjectPtr object = (known ? *known : state.store.objects().catalog).find(queries[i].view);
     if (allowed[i] && object != nullptr && object->kind == sql::ObjectKind::kMaterializedView) views.push_back(object->name);
   }
-  co_await load_objects(&state.context, &state.jobs, std::move(views), kShortLoadTimeMax);
+  co_await state.deployment->load(std::move(views), kShortLoadTimeMax, {});
   std::vector<Result<ViewRows>> found;
   std::vector<WarningSubject> subjects;
   for (size_t i = 0; i < queries.size(); ++i) {
@@ -295,8 +288,8 @@ Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> quer
     for (const std::string& line : warnings[i]) append_warning(found[i]->warning, line);
   }
   const auto is_missing = [](const Result<ViewRows>& rows) { return !rows && rows.error().code() == ErrorCode::kNotFound; };
-  if (!state.names.has_other_nodes() || std::ranges::none_of(found, is_missing)) co_return found;
-  const auto redirects = co_await state.names.redirects_for(&caller);
+  if (std::ranges::none_of(found, is_missing)) co_return found;
+  const auto redirects = co_await state.deployment->redirects_for(&caller);
   for (size_t i = 0; i < queries.size(); ++i) {
     const auto elsewhere = redirects.find(queries[i].view);
     if (is_missing(found[i]) && elsewhere != redirects.end()) found[i] = fail(ErrorCode::kNotFound, elsewhere->second);
@@ -311,11 +304,11 @@ Result<ViewRows> Engine::read_local(const ReadQuery& query, const sql::Catalog& 
     return fail(ErrorCode::kNotFound, fmt::format("view \"{}\" does not exist{}", query.view,
                                                   nearest.empty() ? "" : fmt::format("; did you mean \"{}\"?", nearest)));
   }
-  const RunningJob* const job = state_->jobs.serving(query.view);
+  const RunningJob* const job = state_->deployment->serving(query.view);
   const streams::View* const view = job == nullptr ? nullptr : job->view(query.view);
   if (view == nullptr) {
     if (object->kind == sql::ObjectKind::kMaterializedView) {
-      WEIR_CHECK(check_loaded(state_->context, state_->jobs, query.view));
+      WEIR_CHECK(state_->deployment->check_loaded(query.view));
       const std::string_view state =
           job != nullptr && job->has_failed() ? "cannot be read; run SHOW CREATE for the reason" : "is starting";
       return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", query.view, state));
@@ -371,7 +364,7 @@ Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size
   WEIR_CO_TRY(const Names readable, co_await state.load_alerts(alert, &caller));
   std::vector<alert::Firing> found;
   for (const std::string& name : readable) {
-    const RunningJob* const job = state.jobs.serving(name);
+    const RunningJob* const job = state.deployment->serving(name);
     const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(name);
     if (part == nullptr) continue;
     std::vector<alert::Firing> some = part->firings(limit, filter);
@@ -403,7 +396,7 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
   std::optional<alert::Firing> found;
   std::string name;
   for (const ObjectEntry& entry : state.store.objects().file.objects) {
-    const RunningJob* const job = state.jobs.serving(entry.name);
+    const RunningJob* const job = state.deployment->serving(entry.name);
     const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(entry.name);
     if (part != nullptr && !found) found = part->firing(id);
     if (found && name.empty()) name = entry.name;

@@ -17,7 +17,7 @@ struct EngineOptions {
   std::string dir;
   uint64_t memory_max = 0;  // weir.sql.memory.max
   alert::SenderOptions sender;
-  // If set, object names are shared with the other nodes of the cluster (cluster_catalog.h).
+  // If set, object names are shared with the other nodes of the cluster (local/cluster_catalog.h).
   std::optional<ClusterMembership> membership = {};
   Authorizer* authorizer = nullptr;                 // outlives the engine; null allows everything
   uint64_t budget_bytes = 0;                        // weir.sql.memory.budget, with its default resolved; 0 means no limit
@@ -32,6 +32,8 @@ struct EngineOptions {
   int standbys = 1;         // weir.sql.standbys
   // Identifies `dir`, and its snapshots, in the catalog's record of imports. If empty, the member's name does.
   std::string directory_id = {};
+
+  std::string member_name() const { return membership ? std::to_string(membership->node.value()) : member; }
 };
 
 }  // namespace weir::engine

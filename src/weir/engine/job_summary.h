@@ -4,9 +4,14 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weir::engine {
+
+// The names under which jobs and sources are listed and placed.
+inline std::string job_workload(uint64_t id) { return std::to_string(id); }
+inline std::string source_workload(std::string_view name) { return "source " + std::string(name); }
 
 // Describes a job, or a source with a connector. An unknown number is -1.
 struct JobSummary {

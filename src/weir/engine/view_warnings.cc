@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
-#include "weir/engine/connector/connector_report.h"
 
 namespace weir::engine {
 namespace {
@@ -114,6 +113,19 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
 void append_warning(std::string& warning, std::string_view lines) {
   if (!warning.empty() && !lines.empty()) warning += '\n';
   warning += lines;
+}
+
+std::string connector_state_text(const connect::Status& status, bool shows_details) {
+  const std::string reason = shows_details && !status.last_error.empty() ? ": " + status.last_error : "";
+  switch (status.state) {
+    case connect::State::kStarting: return "is starting";
+    case connect::State::kSnapshotting: return "is still copying the existing data";
+    case connect::State::kRunning: return "";
+    case connect::State::kRetrying: return "is retrying after an error" + reason;
+    case connect::State::kPaused: return "is paused";
+    case connect::State::kFailed: return "has stopped" + reason;
+  }
+  return "";
 }
 
 }  // namespace weir::engine

@@ -38,4 +38,7 @@ std::string warning_line(std::string_view text);
 // Appends `lines` to `warning`, which contains one warning per line.
 void append_warning(std::string& warning, std::string_view lines);
 
+// Continues a sentence about a source that is not up to date: "is paused". Empty if it is running.
+std::string connector_state_text(const connect::Status& status, bool shows_details);
+
 }  // namespace weir::engine

@@ -4,7 +4,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
-#include "weir/engine/failover/catalog_state.h"
 
 namespace weir::engine {
 namespace {
@@ -64,6 +63,18 @@ Task<Result<void>> ObjectStore::commit(Objects next) {
   WEIR_CO_CHECK(co_await runtime::write_file_atomically(context_.env.disk, path(), to_bytes(text_of(next.file))));
   objects_ = std::move(next);
   co_return Result<void>();
+}
+
+std::string ObjectStore::pause_reason(const ObjectEntry& source) const {
+  const auto denied = unauthorized_.find(source.name);
+  return source.pause ? source.pause->reason : denied != unauthorized_.end() ? denied->second.message() : "";
+}
+
+void ObjectStore::set_unauthorized(Unauthorized unauthorized) {
+  for (const auto& [name, reason] : unauthorized) {
+    if (!unauthorized_.contains(name)) context_.env.log.warning("{}: {}", name, reason.message());
+  }
+  unauthorized_ = std::move(unauthorized);
 }
 
 }  // namespace weir::engine

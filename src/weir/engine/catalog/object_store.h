@@ -17,6 +17,9 @@
 
 namespace weir::engine {
 
+// Objects whose owners lack a permission, with the reason.
+using Unauthorized = std::map<std::string, Error, std::less<>>;
+
 class ObjectStore {
  public:
   explicit ObjectStore(EngineContext& context) : context_(context) {}
@@ -39,6 +42,11 @@ class ObjectStore {
   // Why the objects are not in the shared catalog although they should be; otherwise empty.
   const std::string& import_problem() const { return import_problem_; }
   void set_import_problem(std::string problem) { import_problem_ = std::move(problem); }
+  const Unauthorized& unauthorized() const { return unauthorized_; }
+  // Logs the objects that were authorized until now.
+  void set_unauthorized(Unauthorized unauthorized);
+  // Why a source with a connector must not run; otherwise empty.
+  std::string pause_reason(const ObjectEntry& source) const;
   // The objects change only under this lock.
   runtime::Semaphore& ddl_lock() { return ddl_lock_; }
 
@@ -53,6 +61,7 @@ class ObjectStore {
   runtime::Semaphore directory_turn_{1};  // for lock_directory()
   runtime::Semaphore ddl_lock_{1};
   Objects objects_;
+  Unauthorized unauthorized_;
   std::string catalog_copy_;
   std::string import_problem_;
 };

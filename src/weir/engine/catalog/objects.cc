@@ -177,4 +177,13 @@ std::vector<StoredStatement> Objects::current_statements_of(std::string_view nam
   return statements;
 }
 
+bool has_source_connector(const ObjectEntry* entry) {
+  return entry != nullptr && entry->resolution != nullptr && entry->resolution->properties.contains("connector");
+}
+
+const DataflowDefinition* Objects::serving_dataflow(std::string_view name) const {
+  const auto previous = previous_dataflows.find(name);
+  return previous == previous_dataflows.end() ? dataflow(name) : &previous->second;
+}
+
 }  // namespace weir::engine

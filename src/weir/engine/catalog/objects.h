@@ -33,6 +33,8 @@ struct Objects {
   const ObjectEntry* entry(std::string_view name) const;
   ObjectEntry* entry(std::string_view name);
   const DataflowDefinition* dataflow(std::string_view name) const;
+  // The same, or its previous version while that serves reads.
+  const DataflowDefinition* serving_dataflow(std::string_view name) const;
   // The statements that produce the plan of the entry's dataflow, whether or not its recipe lists them.
   std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
   // The current statement of an object, preceded by those of its dependencies.
@@ -42,5 +44,8 @@ struct Objects {
 // Plans the dataflow `name` from `recipe.statements`. Errors: kMalformedFile if they do not define it. Also propagates errors
 // from sql::prepare.
 Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
+
+// Whether `entry`, which may be null, is a source with a connector. Its statement need not be valid.
+bool has_source_connector(const ObjectEntry* entry);
 
 }  // namespace weir::engine

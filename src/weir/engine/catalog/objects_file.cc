@@ -301,4 +301,6 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
   return file;
 }
 
+bool is_catalog_copy(std::string_view text) { return text.starts_with(fmt::format(R"({{"version":{},)", kCatalogVersion)); }
+
 }  // namespace weir::engine

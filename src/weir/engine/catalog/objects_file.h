@@ -103,4 +103,8 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json);
 Result<void> check_planner_versions(const ObjectsFile& file);
 Result<void> check_planner_version(int planner);
 
+inline constexpr uint64_t kCatalogVersion = 3;  // of the shared catalog; continues the versions of this file
+// Whether the content of a file `objects` is the copy of a shared catalog, or an import marker.
+bool is_catalog_copy(std::string_view text);
+
 }  // namespace weir::engine

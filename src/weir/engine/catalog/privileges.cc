@@ -169,8 +169,8 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
   co_return Result<void>();
 }
 
-Task<std::map<std::string, Error, std::less<>>> Privileges::unauthorized_objects(const Objects* objects) {
-  std::map<std::string, Error, std::less<>> found;
+Task<Unauthorized> Privileges::unauthorized_objects(const Objects* objects) {
+  Unauthorized found;
   if (context_.options.authorizer == nullptr) co_return found;
   if (objects == nullptr) objects = &store_.objects();
   RequirementsByOwner requirements;

@@ -33,7 +33,7 @@ class Privileges {
   Task<Result<Owners>> owners_after(const std::vector<sql::Prepared>* prepared, const auth::Caller* caller);
   // Views, sinks and alerts whose owners lack a permission, with the reason. The objects, by default those of the store, must
   // not change during the call.
-  Task<std::map<std::string, Error, std::less<>>> unauthorized_objects(const Objects* objects = nullptr);
+  Task<Unauthorized> unauthorized_objects(const Objects* objects = nullptr);
 
  private:
   Task<Result<NewOwner>> new_owner_of(const sql::ChangeOwner* change, const auth::Caller* caller, const Owner* author);

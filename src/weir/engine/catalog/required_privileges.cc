@@ -46,7 +46,7 @@ std::string remedy(const auth::Principal& principal, const RequiredPrivilege& pr
                      verb_of(privilege.permission), prefix.empty() ? privilege.name : fmt::format("'{}*'", prefix));
 }
 
-bool is_topic_name(const sql::Object& object) {
+bool is_backed_by_topic(const sql::Object& object) {
   const bool has_tables = object.source_connector != nullptr && object.plan == nullptr;
   return (object.kind == ObjectKind::kSource && !has_tables) || object.kind == ObjectKind::kTable;
 }
@@ -78,7 +78,7 @@ class PrivilegeList {
       if (object == nullptr || object->kind == ObjectKind::kSystemTable) continue;
       const std::string& from = via_object.empty() ? name : via_object;
       add(Permission::kRead, name, from);
-      if (is_topic_name(*object)) add(Permission::kRead, object->topic, from);
+      if (is_backed_by_topic(*object)) add(Permission::kRead, object->topic, from);
       // Each plain view is expanded only once.
       if (object->kind == ObjectKind::kView && followed_.insert(name).second) read(object->reads, from);
     }
@@ -89,7 +89,7 @@ class PrivilegeList {
     read(names, via_object);
     for (const std::string& name : names) {
       const sql::ObjectPtr object = catalog_.find(name);
-      if (object != nullptr && !is_topic_name(*object) && replayed_.insert(name).second)
+      if (object != nullptr && !is_backed_by_topic(*object) && replayed_.insert(name).second)
         read_history(object->reads, via_object.empty() ? name : via_object);
     }
   }
@@ -104,9 +104,9 @@ class PrivilegeList {
 
   void add_source_topics(const sql::Object& object) {
     if (object.kind != ObjectKind::kSource) return;
-    if (is_topic_name(object)) add(Permission::kRead, object.topic);
+    if (is_backed_by_topic(object)) add(Permission::kRead, object.topic);
     if (object.source_connector == nullptr) return;
-    if (is_topic_name(object)) add(Permission::kWrite, object.topic);
+    if (is_backed_by_topic(object)) add(Permission::kWrite, object.topic);
     for (const auto& [name, table] : catalog_.all()) {
       if (table->parent == object.name) add(Permission::kWrite, table->topic);
     }

@@ -1,7 +1,6 @@
 #include "weir/engine/catalog/source_definition.h"
 
 #include "weir/connect/source_topics.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/sql/resolution.h"
 
 namespace weir::engine {

@@ -2,26 +2,24 @@
 
 #include <fmt/core.h>
 
-#include "weir/engine/connector/connector_sources.h"
-#include "weir/engine/failover/job_reports.h"
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 
-std::optional<connect::Status> connector_status(const JobManager& jobs, std::string_view name) {
-  const ObjectReport* const remote = jobs.reports().remote_object(name);
+std::optional<connect::Status> connector_status(const Deployment& deployment, std::string_view name) {
+  const ObjectReport* const remote = deployment.remote_report(name);
   if (remote != nullptr && remote->connector) return remote->connector;
-  const RunningJob* const job = jobs.serving(name);
+  const RunningJob* const job = deployment.serving(name);
   if (auto sink = job == nullptr ? std::nullopt : job->connector_sink_status(name)) return sink;
   // The job of a sink is being opened.
-  const DataflowDefinition* const dataflow = jobs.objects().dataflow(name);
+  const DataflowDefinition* const dataflow = deployment.objects().dataflow(name);
   if (dataflow != nullptr && dataflow->connector() != nullptr)
     return connect::Status{.connector = dataflow->connector()->options.connector.value};
-  std::optional<connect::Status> status = jobs.sources().status(name);
+  std::optional<connect::Status> status = deployment.source_status(name);
   // A source that stores unreadable records in a dead-letter topic has a dataflow for them.
-  if (status) status->dead_letters += jobs.status(name).bad_records;
+  if (status) status->dead_letters += deployment.status(name).bad_records;
   return status;
 }
 
@@ -57,19 +55,6 @@ std::vector<columnar::Value> connector_row(const std::string& name, const std::s
   columnar::Value& time = next();
   if (status.last_error_ms > 0) time.datum = status.last_error_ms * kUsPerMs;
   return row;
-}
-
-std::string connector_state_text(const connect::Status& status, bool shows_details) {
-  const std::string reason = shows_details && !status.last_error.empty() ? ": " + status.last_error : "";
-  switch (status.state) {
-    case connect::State::kStarting: return "is starting";
-    case connect::State::kSnapshotting: return "is still copying the existing data";
-    case connect::State::kRunning: return "";
-    case connect::State::kRetrying: return "is retrying after an error" + reason;
-    case connect::State::kPaused: return "is paused";
-    case connect::State::kFailed: return "has stopped" + reason;
-  }
-  return "";
 }
 
 }  // namespace weir::engine

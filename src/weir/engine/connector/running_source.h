@@ -1,6 +1,6 @@
 // The task of one source with a connector in this process, and the task that monitors the other system.
 //
-// Owner: ConnectorSources or SharedSources, on the engine's shard. Await stop() before destruction. Calls must not overlap.
+// Owner: LocalSources or SharedSources, on the engine's shard. Await stop() before destruction. Calls must not overlap.
 #pragma once
 
 #include <memory>

@@ -17,12 +17,6 @@
 #include "weir/engine/ddl/change_report.h"
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/unit_name.h"
-#include "weir/engine/failover/alert_warnings.h"
-#include "weir/engine/failover/directory_import.h"
-#include "weir/engine/failover/failover.h"
-#include "weir/engine/failover/job_reports.h"
-#include "weir/engine/failover/local_files.h"
-#include "weir/engine/failover/unit_versions.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/table/table_topic.h"
@@ -37,9 +31,7 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
-constexpr Duration kPublishTimeMax = 5s;
 constexpr Duration kOffsetsTimeMax = 10s;
-constexpr Duration kStartupLoadReadTimeMax = 2s;
 constexpr Duration kOwnerCheck = 1s;
 constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
@@ -81,17 +73,17 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
 }
 
 // The warning for a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
-std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const JobManager& jobs) {
+std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const Deployment& deployment) {
   const auto* const create = std::get_if<sql::CreateSink>(&prepared.what);
   if (create == nullptr) return "";
   const std::string& name = create->sink.name;
   const auto change = std::ranges::find(plan.changes, name, &ObjectChange::name);
-  const DataflowDefinition* const dataflow = jobs.objects().dataflow(name);
+  const DataflowDefinition* const dataflow = deployment.objects().dataflow(name);
   if (change == plan.changes.end() || change->action != ObjectChange::Action::kRebuilt || dataflow == nullptr) return "";
   const auto* const old = std::get_if<streams::SinkDefinition>(&dataflow->definition);
   if (old == nullptr || !old->key || old->topic != create->sink.topic) return "";
   // Only its owner knows whether the old sink has written anything.
-  const RunningJob* const job = jobs.serving(name);
+  const RunningJob* const job = deployment.serving(name);
   const streams::TopicSink* const running = job == nullptr || job->is_follower() ? nullptr : job->sink(name);
   if (running != nullptr ? streams::TopicSink(create->sink).can_inherit(*running)
                          : streams::write_keys_to_one_topic(create->sink, *old))
@@ -118,17 +110,6 @@ Error without_names(const Error& error) {
   if (error.sql_state() == SqlState::kDuplicateTable || error.code() == ErrorCode::kCancelled) return error;
   return {ErrorCode::kTopicAuthorizationFailed,
           "permission denied: the change affects objects that you are not authorized to describe"};
-}
-
-bool is_known_version(const EngineContext& context, const std::string& file_name, std::string_view sql) {
-  if (!context.failover->is_active()) return false;
-  const UnitVersion version = find_unit_version(context.failover->catalog().latest(), sql);
-  if (version == UnitVersion::kCurrent) context.env.log.info("the group has loaded this version of {} already", file_name);
-  if (version == UnitVersion::kEarlier) {
-    context.env.log.warning(
-        "ignoring {}, because the group has loaded a later version; to go back to this one, use weir sql load", file_name);
-  }
-  return version != UnitVersion::kNew;
 }
 
 }  // namespace
@@ -191,14 +172,14 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
   for (const sql::Prepared& one : is_restricted ? seen : checked.prepared) {
     StatementResult& added = checked.results.emplace_back(StatementResult{.tag = one.tag, .text = ""});
     if (const auto* const result = std::get_if<sql::TextResult>(&one.what)) {
-      const ObjectWarnings warnings(store_, privileges_, jobs_);
+      const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
       added.text = co_await text_result(result, caller);
       added.warning = co_await warnings.text_for(result, caller);
     }
     if (one.depends_on_time_zone)
       append_warning(added.warning, sql::time_zone_warning(sql::object_of(one)->name, request->session));
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
-    if (change != nullptr && !change->from.empty() && names_.has_other_nodes())
+    if (change != nullptr && !change->from.empty() && deployment_->has_separate_nodes())
       added.warning = "only objects on this node were reassigned; run the statement on the other nodes too";
   }
   co_return checked;
@@ -208,9 +189,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_locked(std::stri
                                                                        const auth::Caller* caller, TopicSwitch topic) {
   const MonoTime deadline = context_.env.executor.now() + kConflictRetryTimeMax;
   for (;;) {
-    co_await context_.failover->update_objects();
+    co_await deployment_->begin();
     auto results = co_await execute_once(sql, options, caller, topic);
-    context_.failover->set_commit_property("", "");
     if (results || results.error().code() != ErrorCode::kConcurrentTransactions) co_return results;
     if (context_.env.executor.now() >= deadline) co_return fail(ErrorCode::kUnavailable, results.error().message());
   }
@@ -225,25 +205,17 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
                      fmt::format("table \"{}\" was dropped or replaced by another session", topic.replaced->name));
   }
   const std::string owner = caller->is_owner ? "" : caller->principal.text();
-  if (options.skips_known_version && is_known_version(context_, options.unit, sql)) co_return std::vector<StatementResult>();
-  if (options.skips_known_version && context_.failover->is_active()) {
-    // The caller retries. A write would wait much longer, and delay a shutdown.
-    WEIR_CO_CHECK(co_await context_.failover->catalog().sync(context_.patience(kStartupLoadReadTimeMax)));
-    options.unit = choose_group_unit(store_.objects().file, options.unit, sql);
-    WEIR_CO_CHECK(check_same_file(store_.objects().file, options.unit, sql));
+  if (options.skips_known_version) {
+    WEIR_CO_TRY(const bool is_accepted, co_await deployment_->accept_startup_file(&options.unit, sql));
+    if (!is_accepted) co_return std::vector<StatementResult>();
   }
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
-  if (!context_.options.group.empty() && !unit.name.empty()) {
-    context_.failover->set_commit_property(unit_versions_property(unit.name),
-                                           unit_versions_with(context_.failover->catalog().latest(), unit.name, sql));
-  }
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
   WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
   if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
-  sql = std::move(chosen.sql);
   if (!topic.generated.empty()) chosen.topics.push_back({std::move(topic.generated), true});
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
@@ -253,7 +225,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   }
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
-  WEIR_CO_CHECK(context_.directory_import->check_changeable());
+  WEIR_CO_CHECK(deployment_->check_changeable());
 
   WEIR_CO_TRY(const Owners owners, co_await privileges_.owners_after(&text.prepared, caller));
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
@@ -277,37 +249,24 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warning, unit.warning);
-  WEIR_CO_CHECK(co_await plan_resumes({context_, jobs_, privileges_, caller}, &text.prepared, &*plan, &text.results));
-  for (size_t i = 0; i < text.prepared.size(); ++i) {
-    append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, jobs_));
-    if (context_.failover->is_active()) append_warning(text.results[i].warning, loopback_webhook_warning(text.prepared[i]));
-  }
-  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &jobs_, sql, &text.prepared, &*plan, privileges_.is_restricted(*caller),
-                                               &text.results));
-  ConnectorSources& sources = *context_.sources;
-  WEIR_CO_CHECK(co_await sources.check(&plan->next, &text.prepared, &text.results.back()));
-  Failover& failover = *context_.failover;
-  if (failover.is_active()) {
-    WEIR_CO_CHECK(explain_failover_limits(store_.objects(), *plan, failover.catalog().latest(), failover.member(),
-                                          context_.options.group.empty() ? "node" : "member", text.results.back()));
-  }
+  WEIR_CO_CHECK(co_await plan_resumes({context_, *deployment_, privileges_, caller}, &text.prepared, &*plan, &text.results));
+  for (size_t i = 0; i < text.prepared.size(); ++i)
+    append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, *deployment_));
+  WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
+                                               privileges_.is_restricted(*caller), &text.results));
+  const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
+  WEIR_CO_CHECK(deployment_->check(change));
+  WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
-  WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
-  names_.mark_stale();
+  WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
-  std::string unsent;
-  if (!failover.is_active()) unsent = co_await flush_connector_sinks(&context_, &jobs_, &*plan);
-  if (!unsent.empty()) append_warning(text.results.back().warning, unsent);
-  WEIR_CO_TRY(std::vector<std::string> obsolete, co_await sources.begin_change(&plan->next, &text.results.back()));
+  WEIR_CO_CHECK(co_await prepare_connector_sources(&context_, &store_, change));
   default_topics_.record(chosen.topics, plan->next.file);
-  auto dropped_sinks = dropped_connector_sinks(store_.objects(), *plan);
-  WEIR_CO_CHECK(co_await jobs_.commit(std::move(plan->next), std::move(plan->new_dataflows)));
-  if (failover.is_active()) awaited_.push_back({failover.revision(), std::move(dropped_sinks)});
-  WEIR_CO_CHECK(co_await restart_resumed(&text.prepared));
+  const Result<void> applied = co_await deployment_->apply(change);
   update_indexes();
-  WEIR_CO_CHECK(co_await sources.end_change(std::move(obsolete), &text.prepared, &text.results.back()));
+  WEIR_CO_CHECK(applied);
   co_return std::move(text.results);
 }
 
@@ -322,10 +281,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
     // The whole text is valid, so only a failure of the disk or of the cluster can stop it between two runs.
     if (options->dry_run) co_return std::move(text->results);
     std::vector<StatementResult> results;
-    const uint64_t first_revision = context_.failover->revision();
     for (const std::string_view run : split_at_renames(sql)) {
-      // A run may need the state of the jobs that the previous one has created.
-      if (!results.empty()) (void)co_await context_.failover->wait_until_applied(first_revision, context_.failover->revision());
       Result<std::vector<StatementResult>> some = co_await execute_locked(std::string(run), *options, caller);
       if (!some && results.empty()) co_return some;
       if (!some) co_return fail(some.error().within(fmt::format("the first {} statements have taken effect", results.size())));
@@ -333,7 +289,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
     }
     co_return results;
   }
-  WEIR_CO_CHECK(context_.directory_import->check_changeable());
+  WEIR_CO_CHECK(deployment_->check_changeable());
   Result<RenamePlan> plan = plan_renames(store_.objects(), text->prepared, context_.env.clock.wall_ms() * 1000);
   if (!plan && privileges_.is_restricted(*caller))
     co_return fail(plan.error().sql_state(), "cannot rename, because an object could not continue from its state");
@@ -345,9 +301,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
                                            entry->name, entry->unit);
   }
   if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
-  WEIR_CO_CHECK(co_await names_.reserve_names(&plan->next.file));
-  names_.mark_stale();
-  WEIR_CO_CHECK(co_await jobs_.commit_renames(&*plan));
+  WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
+  WEIR_CO_CHECK(co_await deployment_->rename(&*plan));
   update_indexes();
   co_return std::move(text->results);
 }
@@ -362,7 +317,7 @@ Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
     for (const streams::SourceDefinition& source : dataflow->sources) {
       if (!has_lost.contains(source.topic))
         has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
-      const streams::JobStatus old = jobs_.status(change.name);
+      const streams::JobStatus old = deployment_->status(change.name);
       const bool was_recreated =
           old.failed_topic == source.topic && old.failure && old.failure->code() != ErrorCode::kInvalidRecord;
       change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated || source.range.starts_at_log_end;
@@ -377,30 +332,15 @@ Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const a
   std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
 }
 
-// RESUME also retries an object that has failed.
-Task<Result<void>> DdlExecutor::restart_resumed(const std::vector<sql::Prepared>* prepared) {
-  for (const sql::Prepared& one : *prepared) {
-    const auto* const change = std::get_if<sql::SetPaused>(&one.what);
-    const ObjectEntry* const entry = change == nullptr || change->is_paused ? nullptr : store_.objects().entry(change->name);
-    if (entry != nullptr && context_.failover->is_active()) {
-      WEIR_CO_CHECK(co_await context_.failover->resume(entry->job));
-      continue;
-    }
-    const auto job = entry == nullptr ? jobs_.jobs().end() : jobs_.jobs().find(entry->job);
-    if (job != jobs_.jobs().end() && job->second->needs_restart(change->name)) co_await jobs_.restart(job->first);
-  }
-  co_return Result<void>();
-}
-
 void DdlExecutor::update_indexes() {
-  indexed_jobs_ = jobs_.opened_jobs();
-  indexed_revision_ = context_.failover->revision();
+  indexed_jobs_ = deployment_->jobs().opened_jobs();
+  indexed_revision_ = deployment_->revision();
   const sql::Catalog& catalog = store_.objects().catalog;
   std::map<std::string_view, std::vector<std::vector<size_t>>> indexes;  // by view
   for (const auto& [name, object] : catalog.all()) {
     if (object->kind == sql::ObjectKind::kIndex && !object->reads.empty()) indexes[object->reads.front()].push_back(object->key);
   }
-  for (const auto& [id, job] : jobs_.jobs()) {
+  for (const auto& [id, job] : deployment_->jobs().jobs()) {
     for (const DataflowDefinition& dataflow : job->spec().dataflows) {
       streams::View* const view = dataflow.is_view() ? job->view(dataflow.name) : nullptr;
       const sql::ObjectPtr object = catalog.find(dataflow.name);
@@ -412,12 +352,12 @@ void DdlExecutor::update_indexes() {
 }
 
 Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
-  const RunningJob* const job = result->object_name.empty() ? nullptr : jobs_.serving(result->object_name);
-  const ObjectReport* const remote = jobs_.reports().remote_object(result->object_name);
+  const RunningJob* const job = result->object_name.empty() ? nullptr : deployment_->serving(result->object_name);
+  const ObjectReport* const remote = deployment_->remote_report(result->object_name);
   const bool is_running =
       remote != nullptr ? !remote->is_paused && remote->is_open : job == nullptr || (!job->is_paused() && job->is_open());
   if (is_running) co_return result->text;
-  const Error failure = jobs_.status(result->object_name).failure.value_or(Error(ErrorCode::kUnavailable));
+  const Error failure = deployment_->status(result->object_name).failure.value_or(Error(ErrorCode::kUnavailable));
   const bool is_unauthorized = failure.code() == ErrorCode::kTopicAuthorizationFailed;
   std::string why = failure.message().substr(0, failure.message().find_first_of("\r\n"));
   const VisibleObjects visible = co_await privileges_.visible_objects(caller);
@@ -430,43 +370,27 @@ Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
                                                                 const auth::Caller* caller, TopicSwitch topic) {
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
-  co_await context_.directory_import->before_change();
-  Failover& failover = *context_.failover;
-  const uint64_t revision_before = failover.revision();
-  const uint64_t commits_before = failover.commits();
+  co_await selector_.before_change();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
-  // Dropped names are released before the response. If the announcement fails, maintain() retries it.
-  (void)co_await names_.publish(kPublishTimeMax, context_.stop.token());
-  const std::vector<AwaitedChange> awaited = std::exchange(awaited_, {});
-  lock_.release();
-  for (size_t i = 0; results && !results->empty() && i < awaited.size(); ++i)
-    WEIR_CO_CHECK(co_await wait_for_owners(&context_, &awaited[i], &results->back()));
-  if (results && !results->empty() && failover.commits() != commits_before)
-    append_warning(results->back().warning, co_await failover.wait_until_applied(revision_before, failover.revision()));
+  WEIR_CO_CHECK(co_await deployment_->end(results && !results->empty() ? &results->back() : nullptr));
   co_return results;
 }
 
 Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   if (!lock_.try_acquire()) co_return;
-  co_await context_.directory_import->maintain(stopping);
-  if (context_.directory_import->is_stopped()) co_return lock_.release();
+  co_await selector_.maintain(stopping);
+  if (!deployment_->check_changeable()) co_return lock_.release();
   co_await supervisor_.check();
-  if (indexed_jobs_ != jobs_.opened_jobs() || indexed_revision_ != context_.failover->revision()) update_indexes();
+  if (indexed_jobs_ != deployment_->jobs().opened_jobs() || indexed_revision_ != deployment_->revision()) update_indexes();
   co_await table_retention_.check(stopping);
   co_await default_topics_.delete_unused(stopping);
-  if (names_.is_publish_due()) {
-    const Result<void> published = co_await names_.publish(kTopicTimeMax, stopping);
-    if (!published && published.error().code() != ErrorCode::kCancelled)
-      context_.env.log.warning("{}", published.error().message());
-  }
   if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {
     Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
-    context_.sources->set_unauthorized(unauthorized);
-    const Result<void> split = co_await jobs_.set_unauthorized(std::move(unauthorized));
+    const Result<void> split = co_await deployment_->set_unauthorized(std::move(unauthorized));
     if (!split) context_.env.log.error("cannot separate paused objects from their jobs: {}", split.error().describe());
     next_owner_check_ = context_.env.executor.now() + kOwnerCheck;
   }
-  co_await context_.sources->reconcile();
+  co_await deployment_->maintain(stopping);
   lock_.release();
 }
 

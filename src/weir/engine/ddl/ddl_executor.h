@@ -2,7 +2,7 @@
 //
 // Owner: Engine, on its shard.
 //
-// Invariants: the objects and the set of jobs change only under the DDL lock; but see job_manager.h.
+// Invariants: the objects change only under the DDL lock.
 #pragma once
 
 #include <string>
@@ -12,9 +12,7 @@
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/ddl/statement_resolver.h"
-#include "weir/engine/failover/awaited_change.h"
 #include "weir/engine/job/job_supervisor.h"
-#include "weir/engine/local/cluster_names.h"
 #include "weir/engine/table/table_retention.h"
 #include "weir/runtime/semaphore.h"
 
@@ -28,13 +26,13 @@ struct TopicSwitch {
 
 class DdlExecutor {
  public:
-  DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, ClusterNames& names, JobManager& jobs)
-      : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
+  DdlExecutor(EngineContext& context, ObjectStore& store, Privileges& privileges, DeploymentSelector& selector)
+      : context_(context), store_(store), privileges_(privileges), selector_(selector) {}
 
   // `options.request` is not null. It can cancel the change until planning has finished.
   Task<Result<std::vector<StatementResult>>> execute(std::string sql, ExecuteOptions options, const auth::Caller* caller,
                                                      TopicSwitch topic = {});
-  // Performs periodic work under the DDL lock: supervises jobs, publishes names and checks the permissions of owners. Skipped
+  // Performs periodic work under the DDL lock: supervises jobs and checks the permissions of owners. Skipped
   // while the lock is held.
   Task<void> maintain(runtime::StopToken stopping);
   // Waits for the current change and blocks all later ones.
@@ -63,7 +61,6 @@ class DdlExecutor {
   Task<void> mark_lost_records(ChangePlan* plan);
   // Removes the objects that the caller may not describe.
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
-  Task<Result<void>> restart_resumed(const std::vector<sql::Prepared>* prepared);
   // Tells each running view which indexes it should have.
   void update_indexes();
   // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
@@ -74,17 +71,16 @@ class DdlExecutor {
   EngineContext& context_;
   ObjectStore& store_;
   Privileges& privileges_;
-  ClusterNames& names_;
-  JobManager& jobs_;
-  JobSupervisor supervisor_{context_, store_, jobs_};
-  StatementResolver resolver_{context_, store_, privileges_, names_};
+  DeploymentSelector& selector_;
+  const CurrentDeployment deployment_ = selector_.current();
+  JobSupervisor supervisor_{context_, store_, deployment_};
+  StatementResolver resolver_{context_, store_, privileges_, deployment_};
   TableRetention table_retention_{context_, store_};
   DefaultTopics default_topics_{context_, store_};
   runtime::Semaphore& lock_ = store_.ddl_lock();
-  std::vector<AwaitedChange> awaited_;  // the changes that the holder of the lock has stored in the shared catalog
   MonoTime next_owner_check_;
   uint64_t indexed_jobs_ = 0;      // JobManager::opened_jobs() at the last update_indexes()
-  uint64_t indexed_revision_ = 0;  // Failover::revision() at that time
+  uint64_t indexed_revision_ = 0;  // Deployment::revision() at that time
 };
 
 }  // namespace weir::engine

@@ -26,7 +26,7 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
   std::optional<Error> missing_column;
   for (;;) {
     resolutions->dropped.clear();
-    Result<std::vector<sql::Prepared>> prepared = co_await names_.prepare(sql, catalog, caller, request);
+    Result<std::vector<sql::Prepared>> prepared = co_await deployment_->prepare(sql, catalog, caller, request);
     const std::unique_ptr<sql::ResolveRequest> wanted = std::move(resolutions->pending);
     if (prepared) co_return prepared;
     if (wanted == nullptr) {
@@ -53,8 +53,9 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
       continue;
     }
     const client::Patience patience{Deadline::at(context_.env.executor.now() + kResolveTimeMax), request->stop.token()};
-    Task<Result<sql::Resolution>> lookup =
-        wanted->connector != nullptr ? context_.sources->resolve(wanted.get(), patience) : fetch(wanted.get(), patience);
+    Task<Result<sql::Resolution>> lookup = wanted->connector != nullptr
+                                               ? resolve_connector_source(&context_, &*deployment_, wanted.get(), patience)
+                                               : fetch(wanted.get(), patience);
     Result<sql::Resolution> found = co_await std::move(lookup);
     if (!found && found.error().code() == ErrorCode::kCancelled) co_return fail(found.error());
     if (!found && is_repeated) co_return fail(missing_column.value_or(found.error()));

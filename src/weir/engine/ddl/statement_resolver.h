@@ -10,17 +10,18 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/engine/local/cluster_names.h"
+#include "weir/engine/catalog/privileges.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/sql/resolution.h"
 
 namespace weir::engine {
 
 class StatementResolver {
  public:
-  StatementResolver(EngineContext& context, const ObjectStore& store, Privileges& privileges, ClusterNames& names)
-      : context_(context), store_(store), privileges_(privileges), names_(names) {}
+  StatementResolver(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+      : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
 
-  // Like ClusterNames::prepare(). `catalog->resolutions()` is not null, and receives the resolutions.
+  // Like Deployment::prepare(). `catalog->resolutions()` is not null, and receives the resolutions.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
                                                    const Request* request);
 
@@ -30,7 +31,7 @@ class StatementResolver {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  ClusterNames& names_;
+  const CurrentDeployment deployment_;
 };
 
 }  // namespace weir::engine

@@ -25,12 +25,12 @@ bool lacks_its_member(Failover& failover, const std::string& source) {
 }
 
 // Returns the requests of the revision that were not completed in time.
-Task<std::vector<SourceRequest>> wait_for_source_owners(EngineContext* context, uint64_t revision, client::Patience patience) {
-  runtime::Executor& executor = context->env.executor;
+Task<std::vector<SourceRequest>> wait_for_source_owners(Failover* failover, uint64_t revision, client::Patience patience) {
+  runtime::Executor& executor = failover->context().env.executor;
   for (;;) {
-    std::vector<SourceRequest> pending = source_requests(context->failover->catalog().latest());
+    std::vector<SourceRequest> pending = source_requests(failover->catalog().latest());
     std::erase_if(pending, [&](const SourceRequest& request) { return request.revision != revision; });
-    const auto is_hopeless = [&](const SourceRequest& request) { return lacks_its_member(*context->failover, request.source); };
+    const auto is_hopeless = [&](const SourceRequest& request) { return lacks_its_member(*failover, request.source); };
     if (std::ranges::all_of(pending, is_hopeless) || executor.now() >= patience.deadline.when || patience.stop.stop_requested())
       co_return pending;
     (void)co_await runtime::sleep_until(executor, executor.now() + kOwnerReplyPoll, patience.stop);
@@ -39,10 +39,9 @@ Task<std::vector<SourceRequest>> wait_for_source_owners(EngineContext* context, 
 
 }  // namespace
 
-Task<Result<void>> wait_for_owners(EngineContext* context, const AwaitedChange* change, StatementResult* result) {
-  Failover& failover = *context->failover;
-  const client::Patience patience = context->patience(kOwnerReplyTimeMax);
-  const std::vector<SourceRequest> pending = co_await wait_for_source_owners(context, change->revision, patience);
+Task<Result<void>> wait_for_owners(Failover* failover, const AwaitedChange* change, StatementResult* result) {
+  const client::Patience patience = failover->context().patience(kOwnerReplyTimeMax);
+  const std::vector<SourceRequest> pending = co_await wait_for_source_owners(failover, change->revision, patience);
   for (const SourceRequest& request : pending) {
     const bool is_clean_up = request.action == SourceRequest::Action::kCleanUp;
     append_warning(result->warning,
@@ -51,16 +50,16 @@ Task<Result<void>> wait_for_owners(EngineContext* context, const AwaitedChange* 
   }
   // The owner of a sink replies before it applies the change.
   if (!change->dropped_sinks.empty()) {
-    while (context->env.executor.now() < patience.deadline.when && !patience.stop.stop_requested()) {
-      const std::string late = co_await failover.wait_until_applied(change->revision - 1, change->revision);
+    while (failover->context().env.executor.now() < patience.deadline.when && !patience.stop.stop_requested()) {
+      const std::string late = co_await failover->wait_until_applied(change->revision - 1, change->revision);
       if (late.empty()) break;
     }
-    (void)co_await failover.catalog().sync(context->patience(kOwnerReplyCatalogTimeMax));
+    (void)co_await failover->catalog().sync(failover->context().patience(kOwnerReplyCatalogTimeMax));
   }
 
   std::vector<std::string> sink_subjects;
   for (const auto& [job, sink] : change->dropped_sinks) sink_subjects.push_back(sink_reply_subject(job, sink));
-  std::vector<OwnerReply> replies = owner_replies(failover.catalog().latest());
+  std::vector<OwnerReply> replies = owner_replies(failover->catalog().latest());
   std::erase_if(replies, [&](const OwnerReply& reply) {
     return reply.subject.starts_with("sink ") ? std::ranges::count(sink_subjects, reply.subject) == 0
                                               : reply.revision != change->revision;
@@ -76,7 +75,7 @@ Task<Result<void>> wait_for_owners(EngineContext* context, const AwaitedChange* 
     for (const OwnerReply& reply : replies) remove_owner_reply(reply, catalog);
     return true;
   };
-  (void)co_await failover.catalog().update(remove, context->patience(kOwnerReplyCatalogTimeMax));
+  (void)co_await failover->catalog().update(remove, failover->context().patience(kOwnerReplyCatalogTimeMax));
   for (const OwnerReply& reply : replies) {
     if (reply.is_error) co_return fail(SqlState::kObjectNotInPrerequisiteState, reply.text);
     append_warning(result->warning, reply.text);

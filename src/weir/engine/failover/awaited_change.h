@@ -10,7 +10,7 @@
 
 namespace weir::engine {
 
-struct EngineContext;    // context.h
+class Failover;
 struct StatementResult;  // engine.h
 
 struct AwaitedChange {
@@ -19,6 +19,6 @@ struct AwaitedChange {
 };
 
 // Adds warnings to `result`. Not under the DDL lock, which would delay takeovers. Errors: 55000 if a snapshot was not started.
-runtime::Task<Result<void>> wait_for_owners(EngineContext* context, const AwaitedChange* change, StatementResult* result);
+runtime::Task<Result<void>> wait_for_owners(Failover* failover, const AwaitedChange* change, StatementResult* result);
 
 }  // namespace weir::engine

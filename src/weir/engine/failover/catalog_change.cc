@@ -6,7 +6,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/rename_plan.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/local_files.h"
 #include "weir/engine/failover/owner_requests.h"
 

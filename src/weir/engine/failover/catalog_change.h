@@ -10,6 +10,7 @@
 
 #include "weir/engine/failover/catalog_state.h"
 #include "weir/engine/job/job_layout.h"
+#include "weir/engine/job_summary.h"
 #include "weir/placement/placement.h"
 
 namespace weir::engine {
@@ -37,8 +38,6 @@ bool waits_for_dropped_sink(const CatalogState& catalog, uint64_t id, const JobS
 
 using JobSpecs = std::map<uint64_t, std::shared_ptr<const JobSpec>>;
 
-inline std::string job_workload(uint64_t id) { return std::to_string(id); }
-inline std::string source_workload(std::string_view name) { return "source " + std::string(name); }
 // The key in CatalogState::properties of the member whose files a source reads.
 inline std::string source_member_property(std::string_view name) { return "source member " + std::string(name); }
 // The key of the member that a user has chosen for a source.

@@ -5,7 +5,6 @@
 #include <fmt/core.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/local_files.h"
 #include "weir/sql/parser/lexer.h"

@@ -9,8 +9,6 @@
 namespace weir::engine {
 namespace {
 
-constexpr uint64_t kCatalogVersion = 3;  // continues the versions of the file `objects`
-
 // Reads optional fields, and remembers whether one had the wrong type.
 class CatalogFields {
  public:
@@ -138,8 +136,6 @@ Result<CatalogState> parse_catalog(std::string_view text) {
   if (!fields.is_valid() || catalog.revision == 0) return fail(ErrorCode::kMalformedFile, "the catalog has an invalid field");
   return catalog;
 }
-
-bool is_catalog_copy(std::string_view text) { return text.starts_with(fmt::format(R"({{"version":{},)", kCatalogVersion)); }
 
 std::string import_marker(const ObjectsFile& file) { return import_marker_prefix() + text_of(file) + "}\n"; }
 

@@ -57,8 +57,6 @@ struct CatalogState {
 
 std::string text_of(const CatalogState& catalog);
 Result<CatalogState> parse_catalog(std::string_view text);
-// Whether the content of a file `objects` is the copy of a shared catalog, or an import marker.
-bool is_catalog_copy(std::string_view text);
 
 // The content of a file `objects` whose objects are being imported (directory_import.h).
 std::string import_marker(const ObjectsFile& file);

@@ -58,8 +58,8 @@ Task<Result<void>> open_last_files(runtime::Disk* disk, uint64_t job, std::strin
 
 class ExportResponse {
  public:
-  ExportResponse(EngineContext& context, chain::LogTopic topic, runtime::StopToken stop)
-      : context_(context), log_(context.cluster, std::move(topic)), stop_(std::move(stop)) {}
+  ExportResponse(EngineContext& context, Failover& failover, chain::LogTopic topic, runtime::StopToken stop)
+      : context_(context), failover_(failover), log_(context.cluster, std::move(topic)), stop_(std::move(stop)) {}
 
   Task<void> run(ObjectStore* store, const JobManager* jobs) {
     const Result<std::optional<chain::Frame>> request = co_await log_.read(patience());
@@ -93,11 +93,11 @@ class ExportResponse {
     WEIR_CO_CHECK(co_await store->ddl_lock().acquire(context_.env.executor, 1, Deadline::never(), stop_));
     const runtime::HeldPermit held(store->ddl_lock());
     const Objects& objects = store->objects();
-    if (const std::optional<Error>& failure = context_.failover->catalog().failure()) co_return fail(*failure);
-    if (context_.failover->is_active() && !objects.file.objects.empty())
+    if (const std::optional<Error>& failure = failover_.catalog().failure()) co_return fail(*failure);
+    if (failover_.is_active() && !objects.file.objects.empty())
       co_return fail(ErrorCode::kUnavailable, "the objects have moved to the shared catalog; try again");
     CatalogState catalog{.revision = 1, .objects = objects.file};
-    WEIR_CO_CHECK(pin_local_objects(objects, context_.failover->member(), catalog));
+    WEIR_CO_CHECK(pin_local_objects(objects, failover_.member(), catalog));
     for (const uint64_t job : has_state ? downstream_first(objects) : std::vector<uint64_t>()) {
       Result<void> opened = fail(ErrorCode::kNotFound);
       for (int attempt = 0; attempt < kAttemptsMax && !opened && opened.error().code() == ErrorCode::kNotFound; ++attempt)
@@ -128,6 +128,7 @@ class ExportResponse {
   }
 
   EngineContext& context_;
+  Failover& failover_;
   chain::TopicLog log_;
   const runtime::StopToken stop_;
   std::vector<ExportedFile> files_;
@@ -166,9 +167,9 @@ void DirectoryExport::check() {
 
 Task<void> DirectoryExport::run(DirectoryExport* self, Uuid topic, runtime::StopToken stop) {
   EngineContext& context = self->context_;
-  const std::string name = context.failover->names().exports();
+  const std::string name = self->failover_.names().exports();
   {
-    ExportResponse response(context, {name, topic}, stop);
+    ExportResponse response(context, self->failover_, {name, topic}, stop);
     co_await response.run(&self->store_, &self->jobs_);
   }
   if (!co_await runtime::sleep_until(context.env.executor, context.env.executor.now() + kAbandonedExportTime, stop)) co_return;

@@ -32,10 +32,12 @@ enum class ExportFrame : char {
 // order, none includes input that its upstream job has yet to produce.
 std::vector<uint64_t> downstream_first(const Objects& objects);
 
+class Failover;
+
 class DirectoryExport {
  public:
-  DirectoryExport(EngineContext& context, ObjectStore& store, const JobManager& jobs)
-      : context_(context), store_(store), jobs_(jobs), tasks_(context.env.executor) {}
+  DirectoryExport(EngineContext& context, ObjectStore& store, const JobManager& jobs, Failover& failover)
+      : context_(context), store_(store), jobs_(jobs), failover_(failover), tasks_(context.env.executor) {}
 
   // Starts to respond if ClusterMembership::export_topic has changed.
   void check();
@@ -47,6 +49,7 @@ class DirectoryExport {
   EngineContext& context_;
   ObjectStore& store_;
   const JobManager& jobs_;
+  Failover& failover_;
   Uuid topic_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

@@ -6,7 +6,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/catalog_merge.h"
 #include "weir/engine/failover/failover.h"
 
@@ -20,11 +19,6 @@ constexpr Duration kStoppedImportRetryInterval = 500ms;
 constexpr size_t kGroupFileBytesMax = 4096;
 
 }  // namespace
-
-DirectoryImport::DirectoryImport(EngineContext& context, ObjectStore& store, Privileges& privileges, JobManager& jobs)
-    : context_(context), store_(store), privileges_(privileges), jobs_(jobs) {
-  context.directory_import = this;
-}
 
 Task<Result<void>> DirectoryImport::open() {
   WEIR_CO_TRY(const bool exists, co_await store_.open());
@@ -40,17 +34,16 @@ Task<Result<void>> DirectoryImport::open() {
   } else if (!shared.empty()) {
     Result<CatalogState> catalog = parse_catalog(shared);
     if (!catalog) co_return fail(catalog.error().within(path));
-    context_.failover->catalog().start_from(std::move(*catalog));
+    failover_.catalog().start_from(std::move(*catalog));
     // The copy may be much older than the catalog.
-    (void)co_await context_.failover->catalog().sync(context_.patience(kImportReadTimeMax));
-    co_await context_.failover->activate();
+    (void)co_await failover_.catalog().sync(context_.patience(kImportReadTimeMax));
+    co_await switch_to_shared();
     co_return Result<void>();
   }
-  if (!is_due()) co_return exists ? co_await start_jobs() : Result<void>();
+  if (!is_due()) co_return exists ? co_await local_.start() : Result<void>();
   // So that the first request does not see an empty catalog.
-  if (store_.objects().file.objects.empty())
-    (void)co_await context_.failover->catalog().sync(context_.patience(kImportReadTimeMax));
-  is_stopped_ = true;
+  if (store_.objects().file.objects.empty()) (void)co_await failover_.catalog().sync(context_.patience(kImportReadTimeMax));
+  co_await local_.stop();
   co_await attempt(context_.stop.token());
   co_return Result<void>();
 }
@@ -76,12 +69,13 @@ Task<Result<void>> DirectoryImport::check_group(bool is_shared) {
 
 bool DirectoryImport::is_due() const {
   const EngineOptions& options = context_.options;
-  if (context_.failover->is_active()) return false;
-  return has_marker_ || is_stopped_ || !options.group.empty() || (options.membership && options.membership->shares_objects);
+  if (failover_.is_active()) return false;
+  return has_marker_ || local_.is_stopped() || !options.group.empty() ||
+         (options.membership && options.membership->shares_objects);
 }
 
 DirectoryObjects DirectoryImport::directory() const {
-  const std::string& member = context_.failover->member();
+  const std::string& member = failover_.member();
   const std::string& id = context_.options.directory_id;
   return {store_.objects(), member, id.empty() ? member : id, context_.options.group.empty()};
 }
@@ -91,7 +85,7 @@ Task<void> DirectoryImport::maintain(runtime::StopToken stop) {
     store_.set_import_problem("");
   else if (context_.env.executor.now() >= next_attempt_)
     co_await attempt(std::move(stop));
-  if (context_.failover->is_active() && may_have_logs_) co_await remove_copied_logs();
+  if (failover_.is_active() && may_have_logs_) co_await remove_copied_logs();
 }
 
 Task<void> DirectoryImport::before_change() {
@@ -99,40 +93,34 @@ Task<void> DirectoryImport::before_change() {
   next_attempt_ = {};  // the change may resolve a conflict
 }
 
-Result<void> DirectoryImport::check_changeable() const {
-  if (!is_stopped_) return {};
-  return fail(ErrorCode::kUnavailable, "cannot change the objects of this node now: " + store_.import_problem());
-}
-
 Task<void> DirectoryImport::attempt(runtime::StopToken stop) {
   bool is_absent = false;
   Result<void> merged;
   if (!store_.objects().file.objects.empty()) merged = co_await merge(&is_absent, stop);
   if (merged) {
-    co_await stop_jobs();
-    is_stopped_ = false;
+    co_await local_.stop();
     store_.set_import_problem("");
-    co_return co_await context_.failover->activate();
+    co_return co_await switch_to_shared();
   }
   if (stop.stop_requested()) co_return;
   std::string problem = merged.error().message();
   if (merged.error().sql_state() != SqlState::kDuplicateTable)
-    problem = fmt::format("cannot import into topic {}: {}", context_.failover->names().catalog(), merged.error().describe());
+    problem = fmt::format("cannot import into topic {}: {}", failover_.names().catalog(), merged.error().describe());
   if (is_absent) {
     const Result<void> resumed = co_await resume();
     if (!resumed) problem += "; " + resumed.error().describe();
   }
-  problem +=
-      is_stopped_ ? " (its jobs are stopped until the catalog is available)" : " (its jobs run only here, without failover)";
+  problem += local_.is_stopped() ? " (its jobs are stopped until the catalog is available)"
+                                 : " (its jobs run only here, without failover)";
   if (problem != store_.import_problem())
     context_.env.log.warning("the objects in {} are not in the shared catalog: {}", context_.options.dir, problem);
   store_.set_import_problem(std::move(problem));
-  next_attempt_ = context_.env.executor.now() + (is_stopped_ ? kStoppedImportRetryInterval : kImportRetryInterval);
+  next_attempt_ = context_.env.executor.now() + (local_.is_stopped() ? kStoppedImportRetryInterval : kImportRetryInterval);
 }
 
 Task<Result<void>> DirectoryImport::merge(bool* is_absent, runtime::StopToken stop) {
   runtime::Environment& env = context_.env;
-  SharedCatalog& catalog = context_.failover->catalog();
+  SharedCatalog& catalog = failover_.catalog();
   const auto within = [&](Duration time) { return client::Patience{Deadline::at(env.executor.now() + time), stop}; };
   const DirectoryObjects objects = directory();
   WEIR_CO_CHECK(co_await catalog.sync(within(kImportReadTimeMax)));
@@ -160,7 +148,7 @@ Task<Result<void>> DirectoryImport::merge(bool* is_absent, runtime::StopToken st
   }
   *is_absent = true;
   WEIR_CO_CHECK(co_await write_marker());
-  co_await stop_jobs();
+  co_await local_.stop();
   const auto add = [&](CatalogState& state) -> Result<bool> {
     if (is_imported(objects, state)) return false;
     WEIR_CHECK(merge_directory(objects, state));
@@ -177,26 +165,16 @@ Task<Result<void>> DirectoryImport::write_marker() {
   return store_.write_catalog_copy(import_marker(store_.objects().file));
 }
 
-Task<void> DirectoryImport::stop_jobs() {
-  is_stopped_ = true;
-  co_await context_.sources->stop_all();
-  co_await jobs_.stop_all();
-}
-
-Task<Result<void>> DirectoryImport::start_jobs() {
-  Unauthorized unauthorized = co_await privileges_.unauthorized_objects();
-  context_.sources->set_unauthorized(unauthorized);
-  WEIR_CO_CHECK(co_await jobs_.start_stored(std::move(unauthorized)));
-  is_stopped_ = false;
-  co_await context_.sources->reconcile();
-  co_return Result<void>();
+Task<void> DirectoryImport::switch_to_shared() {
+  current_ = &shared_;
+  co_await failover_.activate();
 }
 
 Task<Result<void>> DirectoryImport::resume() {
-  if (!is_stopped_ && !has_marker_) co_return Result<void>();
+  if (!local_.is_stopped() && !has_marker_) co_return Result<void>();
   Objects next = store_.objects();
   std::vector<std::string> duplicates;
-  if (is_stopped_) duplicates = duplicated_outputs(directory(), context_.failover->catalog().latest());
+  if (local_.is_stopped()) duplicates = duplicated_outputs(directory(), failover_.catalog().latest());
   for (const std::string& name : duplicates) {
     next.entry(name)->pause = Pause{Pause::Cause::kUser,
                                     "paused: an object of the shared catalog has the same name and output; drop this one, or "
@@ -204,16 +182,16 @@ Task<Result<void>> DirectoryImport::resume() {
   }
   if (has_marker_ || !duplicates.empty()) WEIR_CO_CHECK(co_await store_.commit(std::move(next)));
   has_marker_ = false;
-  co_return is_stopped_ ? co_await start_jobs() : Result<void>();
+  co_return local_.is_stopped() ? co_await local_.start() : Result<void>();
 }
 
 Task<void> DirectoryImport::remove_copied_logs() {
-  const CatalogState& catalog = context_.failover->catalog().latest();
+  const CatalogState& catalog = failover_.catalog().latest();
   if (std::exchange(cleaned_revision_, catalog.revision) == catalog.revision) co_return;
   // Those of any member, because the name of this one may have changed.
   std::set<std::string> needed;
   for (const auto& [id, record] : catalog.jobs) {
-    if (record.seed.directory_job != 0) needed.insert(jobs_.job_dir(record.seed.directory_job));
+    if (record.seed.directory_job != 0) needed.insert(local_.jobs().job_dir(record.seed.directory_job));
   }
   const Result<std::vector<runtime::DirEntry>> entries = co_await context_.env.disk.list(context_.options.dir);
   if (!entries) co_return;

@@ -13,28 +13,27 @@
 
 #include <string>
 
-#include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/local/local_deployment.h"
 
 namespace weir::engine {
 
 struct DirectoryObjects;  // catalog_merge.h
 
-class DirectoryImport {
+class Failover;
+
+class DirectoryImport final : public DeploymentSelector {
  public:
-  DirectoryImport(EngineContext& context, ObjectStore& store, Privileges& privileges, JobManager& jobs);
+  DirectoryImport(EngineContext& context, ObjectStore& store, LocalDeployment& local, Deployment& shared, Failover& failover)
+      : context_(context), store_(store), local_(local), shared_(shared), failover_(failover) {}
+
+  CurrentDeployment current() const override { return CurrentDeployment(current_); }
 
   // Errors: those of ObjectStore::open(); 55000 if the directory belongs to a cluster or to another group.
   Task<Result<void>> open();
   // Imports the objects if that is due, and deletes the logs that have been copied.
-  Task<void> maintain(runtime::StopToken stop);
+  Task<void> maintain(runtime::StopToken stop) override;
   // Imports the objects if that is due, also if the last attempt was a moment ago.
-  Task<void> before_change();
-
-  // Whether it is unknown if the catalog has the objects. Nothing may run or change then.
-  bool is_stopped() const { return is_stopped_; }
-  // Errors: kUnavailable while is_stopped().
-  Result<void> check_changeable() const;
+  Task<void> before_change() override;
 
  private:
   bool is_due() const;
@@ -44,18 +43,18 @@ class DirectoryImport {
   // Sets `*is_absent` if the catalog certainly does not have the objects after an error.
   Task<Result<void>> merge(bool* is_absent, runtime::StopToken stop);
   Task<Result<void>> write_marker();
-  Task<void> stop_jobs();
-  Task<Result<void>> start_jobs();
+  Task<void> switch_to_shared();
   // Removes the marker, and starts the jobs if they are stopped.
   Task<Result<void>> resume();
   Task<void> remove_copied_logs();
 
   EngineContext& context_;
   ObjectStore& store_;
-  Privileges& privileges_;
-  JobManager& jobs_;
+  LocalDeployment& local_;  // stopped while it is unknown whether the catalog has its objects
+  Deployment& shared_;
+  Failover& failover_;
+  Deployment* current_ = &local_;
   bool has_marker_ = false;
-  bool is_stopped_ = false;
   MonoTime next_attempt_;
   bool may_have_logs_ = true;
   uint64_t cleaned_revision_ = 0;  // CatalogState::revision at the last remove_copied_logs()

@@ -4,11 +4,8 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
-#include "weir/engine/catalog/privileges.h"
-#include "weir/engine/connector/connector_sources.h"
-#include "weir/engine/failover/job_reports.h"
+#include "weir/engine/failover/job_health.h"
 
 namespace weir::engine {
 namespace {
@@ -22,22 +19,27 @@ constexpr Duration kShutdownLockPoll = 200ms;
 
 }  // namespace
 
-Failover::Failover(EngineContext& context, ObjectStore& store, JobManager& jobs)
+Failover::Failover(EngineContext& context, ObjectStore& store, Privileges& privileges, JobManager& jobs)
     : context_(context),
       store_(store),
+      privileges_(privileges),
       jobs_(jobs),
       names_(context.options.group),
-      member_(context.options.membership ? std::to_string(context.options.membership->node.value()) : context.options.member),
+      member_(context.options.member_name()),
       catalog_(context.cluster, names_,
                [this] {
                  catalog_changed_.set();
                  scheduler_.on_catalog_changed();
                }),
-      scheduler_(context, jobs, catalog_, names_, member_, [this] { on_scheduler_changed(); }),
-      sources_(context, store),
-      tasks_(context.env.executor) {
-  context.failover = this;
-}
+      status_(context.cluster, names_.status(),
+              [this] {
+                reports_.wake();
+                context_.notifier.notify();
+              }),
+      scheduler_(context, jobs, catalog_, status_, names_, member_, [this] { on_scheduler_changed(); }),
+      sources_(context, store, scheduler_, names_.group()),
+      reports_(context, jobs, status_, scheduler_, sources_),
+      tasks_(context.env.executor) {}
 
 Task<void> Failover::activate() {
   is_active_ = true;
@@ -53,7 +55,7 @@ Task<void> Failover::activate() {
 }
 
 Task<void> Failover::follow_catalog(Failover* self) { co_await self->catalog_.run(self->stop_.token()); }
-Task<void> Failover::run_reports(Failover* self) { co_await self->context_.reports->run(self->stop_.token()); }
+Task<void> Failover::run_reports(Failover* self) { co_await self->reports_.run(self->stop_.token()); }
 
 void Failover::limit_statements_after(runtime::StopToken stopping) {
   tasks_.spawn(&Failover::cancel_slow_statements, this, std::move(stopping));
@@ -83,9 +85,18 @@ Task<void> Failover::close() {
   if (is_active_) co_await store_copy();
 }
 
+// The scheduler calls it at least once a second. The warnings of a job with a problem give its age, so they keep changing.
+void Failover::notify_readers() {
+  const bool has_problem = std::ranges::any_of(catalog_.latest().jobs,
+                                               [&](const auto& one) { return !health_of_job(*this, one.first).problem.empty(); });
+  const bool is_new_placement = std::exchange(generation_, scheduler_.generation()) != scheduler_.generation();
+  if (std::exchange(had_problem_, has_problem) || has_problem || is_new_placement) context_.notifier.notify();
+}
+
 void Failover::on_scheduler_changed() {
   sources_.update();
-  context_.reports->on_replicas_changed();
+  reports_.wake();
+  notify_readers();
   std::map<std::string, std::string> crashed = scheduler_.take_crashed();
   std::erase_if(crashed, [&](const auto& one) {
     const ObjectEntry* const entry = store_.objects().entry(one.first);
@@ -104,7 +115,7 @@ Task<void> Failover::apply_catalog(Failover* self) {
     if (self->revision_ != self->catalog_.latest().objects_revision || !self->crashed_.empty()) {
       if (!co_await self->store_.ddl_lock().acquire(executor, 1, Deadline::never(), stop)) co_return;
       co_await self->install();
-      if (!self->crashed_.empty() && self->revision_ > 0) (void)co_await self->jobs_.commit(self->store_.objects());
+      if (!self->crashed_.empty() && self->revision_ > 0) (void)co_await self->commit(self->store_.objects());
       self->store_.ddl_lock().release();
     }
     co_await self->store_copy();
@@ -126,10 +137,8 @@ Task<void> Failover::install() {
     if (!store_.objects().invalid.contains(name)) context_.env.log.error("cannot load {}", error.message());
   }
   // The periodic check would come after their jobs have started.
-  Privileges privileges(context_, store_);
-  Unauthorized unauthorized = co_await privileges.unauthorized_objects(&next);
-  context_.sources->set_unauthorized(unauthorized);
-  jobs_.note_unauthorized(std::move(unauthorized));
+  Unauthorized unauthorized = co_await privileges_.unauthorized_objects(&next);
+  store_.set_unauthorized(std::move(unauthorized));
   set_objects(std::move(next), revision);
 }
 
@@ -151,13 +160,11 @@ Task<void> Failover::store_copy() {
 }
 
 Task<void> Failover::update_objects() {
-  if (!is_active_) co_return;
   (void)co_await catalog_.sync(context_.patience(kReadTimeMax));
   co_await install();
 }
 
 Task<bool> Failover::refresh(uint64_t revision, Duration time_max) {
-  if (!is_active_) co_return false;
   const client::Patience patience = context_.patience(time_max);
   was_refreshed_ = (co_await catalog_.sync(patience)).has_value();
   const uint64_t wanted = catalog_.latest().objects_revision;
@@ -167,36 +174,22 @@ Task<bool> Failover::refresh(uint64_t revision, Duration time_max) {
   co_return revision_ != revision;
 }
 
-Task<Result<void>> Failover::ensure_readable(std::vector<std::string> objects, client::Patience patience) {
-  while (is_active_) {
-    bool is_readable = true;
-    for (const std::string& name : objects) {
-      const ObjectEntry* const entry = store_.objects().entry(name);
-      if (entry == nullptr || entry->job == 0) continue;
-      scheduler_.request_reader(entry->serving_job());
-      is_readable = is_readable && jobs_.serving(name) != nullptr;
-    }
-    if (is_readable) break;
-    WEIR_CO_CHECK(co_await context_.notifier.waiting.wait(context_.env.executor, patience.deadline, patience.stop));
-  }
-  co_return Result<void>();
-}
-
-Task<Result<void>> Failover::commit(Objects next, const Names* new_dataflows, const RenamePlan* renames) {
+Task<Result<void>> Failover::commit(Objects next, Names new_dataflows, const RenamePlan* renames,
+                                    std::pair<std::string, std::string> property) {
+  if (renames == nullptr) normalize_jobs(next);
   uint64_t revision = 0;
   const auto edit = [&](CatalogState& catalog) -> Result<bool> {
     if (catalog.objects_revision != revision_)
       return fail(ErrorCode::kConcurrentTransactions, "the objects were changed on another node at the same time; try again");
     // Revisions of a new catalog are above those of any earlier one.
     if (catalog.revision == 0) catalog.objects_revision = static_cast<uint64_t>(context_.env.clock.wall_ms());
-    WEIR_CHECK(apply_change({store_.objects(), next, *new_dataflows, renames, member_}, catalog));
-    if (!commit_property_.first.empty()) catalog.properties[commit_property_.first] = commit_property_.second;
+    WEIR_CHECK(apply_change({store_.objects(), next, new_dataflows, renames, member_}, catalog));
+    if (!property.first.empty()) catalog.properties[property.first] = property.second;
     revision = catalog.objects_revision;
     return true;
   };
   const Result<void> stored = co_await catalog_.update(edit, context_.patience(kCatalogWriteTimeMax));
   if (stored) {
-    ++commits_;
     crashed_.clear();  // install() has paused them in the objects from which `next` was derived
     set_objects(std::move(next), revision);
   }
@@ -208,7 +201,6 @@ Task<Result<void>> Failover::commit(Objects next, const Names* new_dataflows, co
 }
 
 Task<Result<void>> Failover::restore_catalog() {
-  if (!is_active_) co_return fail(SqlState::kObjectNotInPrerequisiteState, "this node does not use a shared SQL catalog");
   WEIR_CO_CHECK(co_await catalog_.restore(context_.patience(kCatalogWriteTimeMax)));
   context_.env.log.warning("restored topic {} from the local copy of the SQL catalog", names_.catalog());
   co_return Result<void>();
@@ -225,7 +217,7 @@ Task<Result<void>> Failover::resume(uint64_t job) {
 
 bool Failover::is_applied(uint64_t id, const JobRecord& record) const {
   const JobReplica* const replica = scheduler_.replica(id);
-  const uint64_t applied = std::max(replica == nullptr ? 0 : replica->applied_revision(), context_.reports->applied_revision(id));
+  const uint64_t applied = std::max(replica == nullptr ? 0 : replica->applied_revision(), reports_.applied_revision(id));
   return applied >= record.revision && record.dropped_sinks.empty();
 }
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/failover/job_scheduler.h"
-#include "weir/engine/failover/shared_sources.h"
+#include "weir/engine/catalog/privileges.h"
+#include "weir/engine/failover/job_reports.h"
 
 namespace weir::engine {
 
@@ -19,14 +19,15 @@ class Failover {
  public:
   static constexpr Duration kReadTimeMax = 3s;  // for the catalog; also the longest wait after a mistyped name
 
-  Failover(EngineContext& context, ObjectStore& store, JobManager& jobs);
+  Failover(EngineContext& context, ObjectStore& store, Privileges& privileges, JobManager& jobs);
 
   bool is_active() const { return is_active_; }
+  EngineContext& context() { return context_; }
   const TopicNames& names() const { return names_; }
   const std::string& member() const { return member_; }
   SharedCatalog& catalog() { return catalog_; }
   JobScheduler& scheduler() { return scheduler_; }
-  const SharedSources& sources() const { return sources_; }
+  JobReports& reports() { return reports_; }
 
   // Replaces the objects by those of catalog().latest(). Call it under the DDL lock, once no job of the directory runs.
   Task<void> activate();
@@ -43,11 +44,6 @@ class Failover {
   bool was_refreshed() const { return was_refreshed_; }
   // The CatalogState::objects_revision of the current objects.
   uint64_t revision() const { return revision_; }
-  // Counts the successful calls of commit().
-  uint64_t commits() const { return commits_; }
-  // Follows the jobs that serve these objects, and waits until each is open or has failed to open. Errors: kDeadlineExceeded,
-  // kCancelled.
-  Task<Result<void>> ensure_readable(std::vector<std::string> objects, client::Patience patience);
 
   // Writes this member's copy of the catalog to a new topic, after the topic was lost. Errors: 55000 if it was not lost, or if
   // this member has no copy.
@@ -58,9 +54,9 @@ class Failover {
   // Makes the objects current, as far as the catalog can be read in a few seconds.
   Task<void> update_objects();
   // Errors: kConcurrentTransactions if another member has changed the objects; call update_objects() and plan again.
-  Task<Result<void>> commit(Objects next, const Names* new_dataflows, const RenamePlan* renames);
-  // Sets an entry of CatalogState::properties with the next commit(), unless `key` is empty.
-  void set_commit_property(std::string key, std::string value) { commit_property_ = {std::move(key), std::move(value)}; }
+  // `property` is set in CatalogState::properties with the change, unless its key is empty.
+  Task<Result<void>> commit(Objects next, Names new_dataflows = {}, const RenamePlan* renames = nullptr,
+                            std::pair<std::string, std::string> property = {});
   // Makes the owner open the job again if it has failed.
   Task<Result<void>> resume(uint64_t job);
 
@@ -76,24 +72,28 @@ class Failover {
   Task<void> store_copy();
   void set_objects(Objects objects, uint64_t revision);
   void on_scheduler_changed();
+  void notify_readers();
   bool is_applied(uint64_t id, const JobRecord& record) const;
 
   EngineContext& context_;
   ObjectStore& store_;
+  Privileges& privileges_;
   JobManager& jobs_;
   const TopicNames names_;
   const std::string member_;
   SharedCatalog catalog_;
+  StatusTopic status_;
   JobScheduler scheduler_;
   SharedSources sources_;
+  JobReports reports_;
   bool is_active_ = false;
   bool was_refreshed_ = true;
   uint64_t revision_ = 0;
-  uint64_t commits_ = 0;
+  uint64_t generation_ = 0;  // of the placement, as readers were last told
+  bool had_problem_ = false;
   uint64_t copied_revision_ = 0;  // the CatalogState::revision of the copy in the directory
   bool is_copy_failing_ = false;
   std::map<std::string, std::string> crashed_;  // the objects that have yet to be paused in the catalog, with the reason
-  std::pair<std::string, std::string> commit_property_;
   runtime::Event catalog_changed_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/engine/connector/connector_sinks.h"
+#include "weir/engine/failover/owner_requests.h"
 
 namespace weir::engine {
 namespace {
@@ -13,6 +14,7 @@ constexpr Duration kReplicaRetryDelay = 500ms;
 constexpr Duration kReplicaReopenDelay = 10s;
 constexpr Duration kDeclinedReopenDelay = 5min;  // each attempt reads the whole log
 constexpr Duration kReplicaCatalogTimeMax = 10s;
+constexpr Duration kSinkReplyTimeMax = 5s;
 constexpr int64_t kHotStandbyLagMax = 64;  // records
 // Without a supervising broker, nobody knows which job crashed a process. The counts are those of
 // ReplicaStatus::failed_takeovers.
@@ -122,7 +124,10 @@ Task<Result<void>> JobReplica::step() {
 
 Task<Result<void>> JobReplica::open() {
   needs_reopen_ = false;
-  storage_ = {.dir = services_.context.options.dir, .topic = topic(), .keeps_only_results = target_.role == JobRole::kReader};
+  storage_ = {.dir = services_.context.options.dir,
+              .topic = topic(),
+              .keeps_only_results = target_.role == JobRole::kReader,
+              .opening = ++services_.opened_jobs};
   resumes_ = target_.record.resumes;
   std::unique_ptr<RunningJob> job = services_.jobs.make_job(storage_, *target_.spec);
   job->set_observer([this] { on_job_changed(); });
@@ -138,7 +143,6 @@ Task<Result<void>> JobReplica::open() {
   reopen_at_ = opened ? MonoTime() : now() + (is_declined_ ? kDeclinedReopenDelay : kReplicaReopenDelay);
   follower_ = std::move(job);
   job_ = follower_.get();
-  opening_ = ++services_.opened_jobs;
   if (job_->is_open()) on_job_changed();
   services_.context.notifier.notify();
   services_.on_change();
@@ -206,7 +210,9 @@ void JobReplica::start() {
     job_->set_silences(*target_.spec);
   }
   if (target_.record.uses_relay) job_->require_mail_relay();
-  services_.jobs.adopt(id_, std::move(follower_));
+  job_->start();
+  services_.jobs.add(id_, std::move(follower_));
+  services_.jobs.connect_inputs();
   services_.on_change();
 }
 
@@ -229,7 +235,7 @@ Task<Result<void>> JobReplica::maintain() {
     job_->set_silences(*target_.spec);
   } else {
     PauseReasons reasons = target_.spec->paused;
-    co_await flush_ending_sinks(&services_.context, &services_.jobs, id_, job_);
+    co_await flush_ending_sinks();
     co_await job_->pause(std::move(reasons));
     co_await job_->release();
     services_.jobs.connect_inputs();
@@ -267,7 +273,7 @@ Task<Result<void>> JobReplica::update_record() {
 }
 
 Task<void> JobReplica::close() {
-  if (phase_ == Phase::kRunning) co_await flush_ending_sinks(&services_.context, &services_.jobs, id_, job_);
+  if (phase_ == Phase::kRunning) co_await flush_ending_sinks();
   if (job_->job().replica_status().is_fenced) {
     services_.context.env.log.warning("job {} has stopped here, because another member has taken it over", id_);
     fenced_generation_ = target_.generation;
@@ -277,13 +283,44 @@ Task<void> JobReplica::close() {
   if (!is_owner()) previous_lease_end_.reset();
   co_await job_->release();
   job_ = nullptr;
-  if (follower_ == nullptr) services_.jobs.remove(id_);
+  if (follower_ == nullptr) {
+    services_.jobs.remove(id_);
+    services_.jobs.connect_inputs();
+  }
   follower_.reset();
   phase_ = Phase::kFollowing;
   is_following_ended_ = is_hot_ = false;
   applied_revision_ = 0;
   services_.context.notifier.notify();
   services_.on_change();
+}
+
+// Commits the waiting rows of the sinks that were dropped, rebuilt or paused, but not of those that continue elsewhere, and
+// stores a reply for each dropped one.
+Task<void> JobReplica::flush_ending_sinks() {
+  SharedCatalog& catalog = services_.catalog;
+  const client::Patience patience = services_.context.patience(kSinkFlushTimeMax);
+  std::vector<OwnerReply> replies;
+  for (const DataflowDefinition& dataflow : job_->spec().dataflows) {
+    if (dataflow.connector() == nullptr) continue;
+    const bool is_dropped = connector_sink_named(services_.jobs.objects(), dataflow.name) == nullptr;
+    if (!is_dropped) {
+      const ObjectEntry& entry = *services_.jobs.objects().entry(dataflow.name);
+      const auto record = catalog.latest().jobs.find(entry.job);
+      const bool keeps_state = entry.job == id_ || (record != catalog.latest().jobs.end() && record->second.seed.origin == id_);
+      if (keeps_state && !entry.pause) continue;
+    }
+    std::string unsent = co_await flush_sink(&services_.context, job_, dataflow.name, patience);
+    if (is_dropped)
+      replies.push_back({sink_reply_subject(id_, dataflow.name), std::move(unsent), false, services_.objects_revision});
+  }
+  // The counts of a job that was fenced are outdated.
+  if (replies.empty() || job_->job().replica_status().is_fenced) co_return;
+  const auto reply = [&](CatalogState& next) -> Result<bool> {
+    for (const OwnerReply& one : replies) add_owner_reply(one, next);
+    return true;
+  };
+  (void)co_await catalog.update(reply, services_.context.patience(kSinkReplyTimeMax));
 }
 
 }  // namespace weir::engine

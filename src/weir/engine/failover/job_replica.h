@@ -39,7 +39,8 @@ struct ReplicaServices {
   SharedCatalog& catalog;
   JobTopics& topics;
   const std::string& member;
-  Callback<> on_change;  // the status of a replica may have changed
+  Callback<> on_change;           // the status of a replica may have changed
+  uint64_t objects_revision = 0;  // of the catalog that the objects of `jobs` were planned from
   bool needs_rebalance = false;
   // The objects of jobs that keep crashing their owners, with the reason. To be paused.
   std::map<std::string, std::string> crashed = {};
@@ -62,8 +63,6 @@ class JobReplica {
   bool is_finished() const { return is_finished_; }
   // Null while the job is being opened.
   const RunningJob* job() const { return job_; }
-  // Differs each time that a job is opened.
-  uint64_t opening() const { return opening_; }
   bool has_taken_over() const { return phase_ != Phase::kFollowing; }
   // Whether the job has all tables and is close to the end of its log.
   bool is_hot() const { return is_hot_; }
@@ -93,6 +92,7 @@ class JobReplica {
   void start();
   Task<Result<void>> maintain();
   Task<Result<void>> update_record();
+  Task<void> flush_ending_sinks();
   Task<void> close();
 
   ReplicaServices& services_;
@@ -112,7 +112,6 @@ class JobReplica {
   bool is_finished_ = false;
   uint64_t required_revision_ = 0;  // of the catalog after the takeover
   uint64_t applied_revision_ = 0;
-  uint64_t opening_ = 0;
   uint64_t resumes_ = 0;            // JobRecord::resumes, as last seen
   uint64_t fenced_generation_ = 0;  // another takeover needs a later placement
   MonoTime reopen_at_;              // of a job that could not be opened

@@ -1,6 +1,6 @@
 // Publishes the status of the jobs that this member owns, and knows the status that the other members have published.
 //
-// Owner: Engine, on its shard. While the state is in the directory, it knows no reports.
+// Owner: Failover, on the engine's shard.
 //
 // Invariants:
 // - A report is written only if it differs from this member's record in the topic, so a lost record is written again.
@@ -8,52 +8,63 @@
 // - A co_await invalidates the pointers that it returns.
 #pragma once
 
-#include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
-#include "weir/engine/job/job_manager.h"
-#include "weir/engine/job/job_report.h"
+#include "weir/engine/failover/job_scheduler.h"
+#include "weir/engine/failover/shared_sources.h"
 
 namespace weir::engine {
 
 class JobReports {
  public:
-  JobReports(EngineContext& context, const ObjectStore& store, const JobManager& jobs);
-  ~JobReports();
+  JobReports(EngineContext& context, const JobManager& jobs, StatusTopic& topic, const JobScheduler& scheduler,
+             const SharedSources& sources)
+      : context_(context), jobs_(jobs), topic_(topic), scheduler_(scheduler), sources_(sources) {}
 
   // Runs from Failover::activate() until `stop`.
   Task<void> run(runtime::StopToken stop);
-  // Called when the placement or the status of a replica may have changed.
-  void on_replicas_changed();
+  // Called when the topic, the placement or the status of a replica may have changed.
+  void wake() { woken_.set(); }
   // The highest JobReplica::applied_revision() that an owner of the job has published; 0 if there is none.
   uint64_t applied_revision(uint64_t job) const;
 
   // What `member` has published; null if nothing.
-  const JobReport* find(std::string_view workload, std::string_view member) const;
-  // What the owner has published about an object of the job; until it runs the job, what the last owner has. Null if this process
-  // runs the job, or if nothing is known.
-  const ObjectReport* remote_object(uint64_t job, std::string_view name) const;
-  // The same, for the job that serves the object.
-  const ObjectReport* remote_object(std::string_view name) const;
-  // Like remote_object(), or the report of the job that runs here. Nullopt unless the job has a dataflow for the object.
-  std::optional<ObjectReport> object(std::string_view name) const;
-  // The dataflow that object() describes, or null.
-  const DataflowDefinition* serving_dataflow(std::string_view name) const;
-  // Like remote_object(), for a source with a connector.
-  std::optional<connect::Status> source_status(std::string_view name) const;
+  const JobReport* find(std::string_view workload, std::string_view member) const { return topic_.report(workload, member); }
   // Whether the reports may be outdated, because their topic cannot be read.
-  bool is_unavailable() const;
-  const EngineContext& context() const;
-
-  // Makes the owner store what it has computed, and waits for a report that reflects all changes that the job's upstream views
-  // had at the time of the call. Returns false if there is none after a few seconds.
+  bool is_unavailable() const { return topic_.is_unavailable(); }
+  // These three are described in job/deployment.h.
+  const ObjectReport* published(uint64_t job, std::string_view name) const;
+  std::optional<connect::Status> source_status(std::string_view name) const;
   Task<bool> request_report(uint64_t job, runtime::StopToken stop);
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  using Records = std::vector<StatusTopic::Record>;
+  // The requests for reports of a job that runs here, by their offsets.
+  struct Requests {
+    int64_t answered = -1;
+    int64_t pending = -1;
+    uint64_t epoch = 0;  // that the job must reach to answer `pending`
+  };
+
+  static Task<void> follow_topic(JobReports* self, runtime::StopToken stop) { return self->topic_.run(std::move(stop)); }
+  const JobReport* of_owner(std::string_view workload) const;
+  bool answer_requests();
+  JobReport report_of_replica(uint64_t id, const JobReplica& replica, const JobReport* published) const;
+  void add_if_changed(const std::string& workload, JobReport report, Records& records) const;
+  Records changes(bool is_due) const;
+  void add_tombstones(const std::set<std::string>& existing, const std::set<std::string>& own, Records& records) const;
+
+  EngineContext& context_;
+  const JobManager& jobs_;
+  StatusTopic& topic_;
+  const JobScheduler& scheduler_;
+  const SharedSources& sources_;
+  std::map<uint64_t, Requests> requests_;
+  runtime::Event woken_;
+  runtime::TaskGroup tasks_{context_.env.executor};
 };
 
 }  // namespace weir::engine

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "weir/engine/failover/broker_watch.h"
-#include "weir/engine/failover/job_reports.h"
 
 namespace weir::engine {
 namespace {
@@ -19,9 +18,9 @@ constexpr Duration kActiveReaderTime = 5s;
 constexpr Duration kStandbyEvictionTime = 5min;
 constexpr uint64_t kSchedulerHeadroomShare = 5;  // followers are closed while less than this part of the budget is free
 
-bool is_loss_reported(const JobReports& reports, const std::string& workload, const placement::Assignment* assigned) {
+bool is_loss_reported(const StatusTopic& status, const std::string& workload, const placement::Assignment* assigned) {
   return assigned != nullptr && std::ranges::any_of(assigned->standbys, [&](const std::string& standby) {
-           const JobReport* const report = reports.find(workload, standby);
+           const JobReport* const report = status.report(workload, standby);
            return report != nullptr && report->is_topic_lost;
          });
 }
@@ -33,7 +32,8 @@ uint64_t bytes_to_resume(const EngineContext& context, const JobManager& jobs, u
     if (!entry.pause || entry.pause->cause != Pause::Cause::kMemory || !jobs.jobs().contains(entry.job)) continue;
     if (context.options.memory_max != 0 && entry.pause->bytes >= context.options.memory_max) continue;
     const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
-    const uint64_t missing = wanted - std::min(wanted, jobs.status(entry.name).state_bytes);
+    const RunningJob* const job = jobs.find(entry.serving_job());
+    const uint64_t missing = wanted - std::min(wanted, job == nullptr ? 0 : job->status(entry.name).state_bytes);
     if (missing <= reachable) most = std::max(most, missing);
   }
   return most;
@@ -41,9 +41,10 @@ uint64_t bytes_to_resume(const EngineContext& context, const JobManager& jobs, u
 
 }  // namespace
 
-JobScheduler::JobScheduler(EngineContext& context, JobManager& jobs, SharedCatalog& catalog, const TopicNames& names,
-                           const std::string& member, Callback<> on_change)
+JobScheduler::JobScheduler(EngineContext& context, JobManager& jobs, SharedCatalog& catalog, const StatusTopic& status,
+                           const TopicNames& names, const std::string& member, Callback<> on_change)
     : context_(context),
+      status_(status),
       services_{context, jobs, catalog, topics_, member, [this] { woken_.set(); }},
       topics_(context, jobs, catalog, names, member),
       on_change_(on_change),
@@ -67,7 +68,7 @@ Task<void> JobScheduler::run(JobScheduler* self) {
     self->woken_.reset();
     std::erase_if(self->replicas_, [](const auto& one) { return one.second->is_finished(); });
     self->release_memory();
-    if (self->services_.catalog.latest().objects_revision == self->specs_revision_) self->update_targets();
+    if (self->services_.catalog.latest().objects_revision == self->services_.objects_revision) self->update_targets();
     self->report();
     self->on_change_();
     const MonoTime earliest = executor.now() + static_cast<int64_t>(self->replicas_.size()) * kSchedulerPausePerReplica;
@@ -93,7 +94,7 @@ Task<void> JobScheduler::remove_leftovers(JobScheduler* self) {
 void JobScheduler::update_specs(uint64_t objects_revision) {
   specs_.clear();
   for (auto& [id, spec] : services_.jobs.desired_jobs()) specs_.emplace(id, std::make_shared<const JobSpec>(std::move(spec)));
-  specs_revision_ = objects_revision;
+  services_.objects_revision = objects_revision;
   on_catalog_changed();
 }
 
@@ -187,12 +188,12 @@ void JobScheduler::update_targets() {
     replicas_[id]->set_target({.role = role,
                                .spec = has_objects(id) ? specs_.at(id) : nullptr,
                                .record = record,
-                               .objects_revision = specs_revision_,
+                               .objects_revision = services_.objects_revision,
                                .generation = is_owner ? group_.generation() : 0,
                                .is_connected = is_owner && is_connected(),
                                .awaits_release = is_owner && assigned != nullptr && !assigned->previous_owner.empty(),
                                .may_initialize = is_owner && may_initialize(id, record, suspended),
-                               .may_be_lost = is_owner && is_loss_reported(*context_.reports, job_workload(id), assigned)});
+                               .may_be_lost = is_owner && is_loss_reported(status_, job_workload(id), assigned)});
   }
 }
 

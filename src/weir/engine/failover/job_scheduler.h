@@ -12,6 +12,7 @@
 
 #include "weir/engine/failover/catalog_change.h"
 #include "weir/engine/failover/job_replica.h"
+#include "weir/engine/failover/status_topic.h"
 #include "weir/placement/group_member.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/task_group.h"
@@ -24,8 +25,8 @@ class JobScheduler {
   static constexpr Duration kReaderIdleTime = 10min;
 
   // `on_change` is called after the placement or the status of a replica may have changed.
-  JobScheduler(EngineContext& context, JobManager& jobs, SharedCatalog& catalog, const TopicNames& names,
-               const std::string& member, Callback<> on_change);
+  JobScheduler(EngineContext& context, JobManager& jobs, SharedCatalog& catalog, const StatusTopic& status,
+               const TopicNames& names, const std::string& member, Callback<> on_change);
 
   void start();
   // Hands the jobs over to other members, as far as that is possible in a few seconds.
@@ -42,6 +43,9 @@ class JobScheduler {
   void restart(uint64_t id);
   std::map<std::string, std::string> take_crashed() { return std::exchange(services_.crashed, {}); }
 
+  const std::string& member() const { return services_.member; }
+  SharedCatalog& catalog() const { return services_.catalog; }
+  uint64_t objects_revision() const { return services_.objects_revision; }
   const placement::Placement& placement() const { return group_.placement(); }
   uint64_t takeovers() const { return services_.takeovers; }
   std::vector<placement::Unit> units() const { return placement_units(services_.catalog.latest(), specs_); }
@@ -72,12 +76,12 @@ class JobScheduler {
   bool is_handing_over() const;
 
   EngineContext& context_;
+  const StatusTopic& status_;
   ReplicaServices services_;
   JobTopics topics_;
   Callback<> on_change_;
   placement::GroupMember group_;
   JobSpecs specs_;
-  uint64_t specs_revision_ = 0;
   bool needs_units_ = false;
   bool is_in_group_ = false;
   bool is_leaving_ = false;

@@ -8,13 +8,12 @@
 
 namespace weir::engine {
 
+class Failover;
 class Privileges;
 
-bool is_job_statement(const sql::Prepared& statement);
-
-// Errors: 42704 for an unknown job or member; 55000 if the state is in the directory, or the job must run on another member;
+// Errors: 42704 for an unknown job or member; 55000 if the job must run on another member;
 // kTopicAuthorizationFailed. Also propagates errors from SharedCatalog::update().
-Task<Result<StatementResult>> execute_job_statement(EngineContext* context, const JobManager* jobs, Privileges* privileges,
+Task<Result<StatementResult>> execute_job_statement(Failover* failover, const JobManager* jobs, Privileges* privileges,
                                                     const sql::Prepared* statement, const Request* request);
 
 }  // namespace weir::engine

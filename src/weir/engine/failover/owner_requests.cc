@@ -7,7 +7,6 @@
 #include "weir/codec/json_writer.h"
 #include "weir/connect/stored_json.h"
 #include "weir/engine/catalog/source_definition.h"
-#include "weir/engine/connector/connector_sources.h"
 
 namespace weir::engine {
 namespace {

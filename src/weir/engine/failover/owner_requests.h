@@ -8,27 +8,10 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/failover/catalog_state.h"
-#include "weir/streams/connector_options.h"
 
 namespace weir::engine {
-
-struct Objects;  // objects.h
-
-struct SourceRequest {
-  enum class Action : uint8_t {
-    kApply,     // run or pause the source as it is defined, and retry it if it has failed
-    kSnapshot,  // of `table`
-    kCleanUp,   // delete `topics`, after removing the remote resources if the source was dropped with `options`
-  };
-  Action action = Action::kApply;
-  std::string source;
-  std::string table = {};
-  std::vector<std::string> topics = {};
-  streams::ConnectorOptions options = {};
-  uint64_t revision = 0;
-  std::string key = {};  // set by source_requests()
-};
 
 // In the order of their statements.
 std::vector<SourceRequest> source_requests(const CatalogState& catalog);

@@ -5,9 +5,8 @@
 
 #include "weir/connect/source_task.h"
 #include "weir/engine/catalog/source_definition.h"
-#include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/connector/running_source.h"
-#include "weir/engine/failover/failover.h"
+#include "weir/engine/failover/job_scheduler.h"
 #include "weir/engine/failover/owner_requests.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/resolution.h"
@@ -26,7 +25,8 @@ class SharedSources::Owned final : public connect::SourceOwnership {
  public:
   Owned(SharedSources& all, std::string name)
       : context_(all.context_),
-        failover_(*context_.failover),
+        scheduler_(all.scheduler_),
+        group_(all.group_),
         store_(all.store_),
         name_(std::move(name)),
         stop_(all.stop_.token()),
@@ -47,19 +47,18 @@ class SharedSources::Owned final : public connect::SourceOwnership {
     co_await source_.stop();
   }
 
-  const std::string& group() const override { return failover_.names().group(); }
+  const std::string& group() const override { return group_; }
 
   Task<Result<void>> wait_until_owner(bool is_contested, runtime::StopToken stop) override {
-    JobScheduler& scheduler = failover_.scheduler();
-    const uint64_t contested_generation = is_contested ? scheduler.generation() : 0;
-    if (is_contested) scheduler.request_rebalance();
+    const uint64_t contested_generation = is_contested ? scheduler_.generation() : 0;
+    if (is_contested) scheduler_.request_rebalance();
     const auto is_turn = [&] {
-      return is_owner() && scheduler.is_connected() && scheduler.generation() > contested_generation &&
+      return is_owner() && scheduler_.is_connected() && scheduler_.generation() > contested_generation &&
              !source_.is_outdated(current_object(), pause_reason());
     };
     for (;;) {
       // A running source does not depend on the catalog's topic, so an error is ignored.
-      if (is_turn()) (void)co_await failover_.catalog().sync({catalog_patience().deadline, stop});
+      if (is_turn()) (void)co_await scheduler_.catalog().sync({catalog_patience().deadline, stop});
       if (is_turn()) co_return Result<void>();
       WEIR_CO_CHECK(co_await turn_changed_.wait(executor(), Deadline::never(), stop));
     }
@@ -67,11 +66,9 @@ class SharedSources::Owned final : public connect::SourceOwnership {
 
  private:
   runtime::Executor& executor() const { return context_.env.executor; }
-  const CatalogState& catalog() const { return failover_.catalog().latest(); }
+  const CatalogState& catalog() const { return scheduler_.catalog().latest(); }
   client::Patience catalog_patience() const { return context_.patience(kOwnedSourceCatalogTimeMax); }
-  bool is_owner() const {
-    return !context_.stop.stop_requested() && !stop_.stop_requested() && failover_.scheduler().owns_source(name_);
-  }
+  bool is_owner() const { return !context_.stop.stop_requested() && !stop_.stop_requested() && scheduler_.owns_source(name_); }
 
   // Null if the source was dropped.
   const ObjectEntry* stored_entry() const {
@@ -88,7 +85,7 @@ class SharedSources::Owned final : public connect::SourceOwnership {
   }
   std::string pause_reason() const {
     const ObjectEntry* const stored = stored_entry();
-    return stored == nullptr ? "" : context_.sources->pause_reason(*stored);
+    return stored == nullptr ? "" : store_.pause_reason(*stored);
   }
 
   // Returns how long the next step may wait for a change.
@@ -117,7 +114,7 @@ class SharedSources::Owned final : public connect::SourceOwnership {
     if (object != nullptr) source_.start(object, store_.objects(), pause_reason());
     if (!has_request) co_return kOwnedSourceIdleTime;
     if (!reply_) {
-      const bool awaits_plan = stored_entry() != nullptr && failover_.revision() != catalog().objects_revision;
+      const bool awaits_plan = stored_entry() != nullptr && scheduler_.objects_revision() != catalog().objects_revision;
       if (object == nullptr && awaits_plan) co_return kOwnedSourceIdleTime;
       const bool is_starting = object != nullptr && source_.status().state == connect::State::kStarting;
       if (is_starting && executor().now() < request_began_ + RunningSource::kStartTimeMax) co_return RunningSource::kStartPoll;
@@ -135,13 +132,13 @@ class SharedSources::Owned final : public connect::SourceOwnership {
       if (!reply_->text.empty()) add_owner_reply(*reply_, next);
       return true;
     };
-    const Result<void> completed = co_await failover_.catalog().update(complete, catalog_patience());
+    const Result<void> completed = co_await scheduler_.catalog().update(complete, catalog_patience());
     co_return completed ? Duration() : kOwnedSourceRetryDelay;
   }
 
   // Once another owner has completed the request, the source may be created again. Each step therefore checks that it has not.
   Task<Result<void>> check_pending(const SourceRequest* request) {
-    WEIR_CO_CHECK(co_await failover_.catalog().sync(catalog_patience()));
+    WEIR_CO_CHECK(co_await scheduler_.catalog().sync(catalog_patience()));
     if (!is_owner() || !catalog().properties.contains(request->key)) co_return fail(ErrorCode::kCancelled);
     co_return Result<void>();
   }
@@ -166,7 +163,8 @@ class SharedSources::Owned final : public connect::SourceOwnership {
   }
 
   EngineContext& context_;
-  Failover& failover_;
+  JobScheduler& scheduler_;
+  const std::string& group_;
   const ObjectStore& store_;
   const std::string name_;
   const runtime::StopToken stop_;
@@ -178,19 +176,19 @@ class SharedSources::Owned final : public connect::SourceOwnership {
   RunningSource source_;
 };
 
-SharedSources::SharedSources(EngineContext& context, const ObjectStore& store)
-    : context_(context), store_(store), tasks_(context.env.executor) {}
+SharedSources::SharedSources(EngineContext& context, const ObjectStore& store, JobScheduler& scheduler, const std::string& group)
+    : context_(context), store_(store), scheduler_(scheduler), group_(group), tasks_(context.env.executor) {}
 
 SharedSources::~SharedSources() = default;
 
 void SharedSources::update() {
   for (const auto& [name, owned] : owned_) owned->wake();
   if (context_.stop.stop_requested() || stop_.stop_requested()) return;
-  const auto& workloads = context_.failover->scheduler().placement().workloads;
+  const auto& workloads = scheduler_.placement().workloads;
   const std::string prefix = source_workload("");
   for (auto one = workloads.lower_bound(prefix); one != workloads.end() && one->first.starts_with(prefix); ++one) {
     const std::string name = one->first.substr(prefix.size());
-    if (owned_.contains(name) || !context_.failover->scheduler().owns_source(name)) continue;
+    if (owned_.contains(name) || !scheduler_.owns_source(name)) continue;
     owned_.emplace(name, std::make_unique<Owned>(*this, name));
     tasks_.spawn(&SharedSources::run, this, name);
   }
@@ -207,10 +205,21 @@ Task<void> SharedSources::close() {
   (void)co_await tasks_.join();
 }
 
-std::optional<connect::Status> SharedSources::status(std::string_view name) const {
-  const auto found = owned_.find(name);
-  if (found == owned_.end() || !context_.failover->scheduler().owns_source(name)) return std::nullopt;
-  return found->second->source().status();
+std::optional<connect::Status> SharedSources::status(std::string_view name, std::optional<connect::Status> known) const {
+  const sql::ObjectPtr source = connector_source_in(store_.objects(), name);
+  if (source == nullptr) return std::nullopt;
+  const auto owned = owned_.find(name);
+  if (owned != owned_.end() && scheduler_.owns_source(name)) known = owned->second->source().status();
+  connect::Status status = known.value_or(connect::Status());
+  status.connector = source->source_connector->connector.value;
+  // The owner may not have applied or published a pause, or its end.
+  const std::string reason = store_.pause_reason(*store_.objects().entry(name));
+  if (status.state != connect::State::kPaused) return with_pause(std::move(status), reason);
+  if (reason.empty()) {
+    status.state = connect::State::kStarting;
+    status.warnings.clear();
+  }
+  return status;
 }
 
 }  // namespace weir::engine

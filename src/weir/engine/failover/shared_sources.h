@@ -19,19 +19,20 @@
 
 namespace weir::engine {
 
+class JobScheduler;
 class ObjectStore;
 
 class SharedSources {
  public:
-  SharedSources(EngineContext& context, const ObjectStore& store);
+  SharedSources(EngineContext& context, const ObjectStore& store, JobScheduler& scheduler, const std::string& group);
   ~SharedSources();
 
   // Call it when the placement, the catalog or the objects may have changed.
   void update();
   Task<void> close();
 
-  // Nullopt unless this member runs the source.
-  std::optional<connect::Status> status(std::string_view name) const;
+  // See Deployment::source_status(). `known` is what the owner has published.
+  std::optional<connect::Status> status(std::string_view name, std::optional<connect::Status> known) const;
 
  private:
   class Owned;
@@ -39,6 +40,8 @@ class SharedSources {
 
   EngineContext& context_;
   const ObjectStore& store_;
+  JobScheduler& scheduler_;
+  const std::string& group_;
   std::map<std::string, std::unique_ptr<Owned>, std::less<>> owned_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

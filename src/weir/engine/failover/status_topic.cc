@@ -151,4 +151,11 @@ runtime::Task<Result<Offset>> StatusTopic::write(std::vector<Record> records, ru
   co_return last;
 }
 
+const JobReport* StatusTopic::report(std::string_view workload, std::string_view member) const {
+  const Workload* const known = find(workload);
+  if (known == nullptr) return nullptr;
+  const auto found = known->reports.find(member);
+  return found == known->reports.end() ? nullptr : found->second.get();
+}
+
 }  // namespace weir::engine

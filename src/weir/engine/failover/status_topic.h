@@ -1,6 +1,6 @@
 // Follows and writes the compacted topic in which the members publish their reports.
 //
-// Owner: JobReports, on the engine's shard.
+// Owner: Failover, on the engine's shard.
 //
 // Format: docs/formats/sql-status.md.
 //
@@ -49,6 +49,8 @@ class StatusTopic {
 
   // Null until the topic has been read to its end once. A co_await invalidates the pointers.
   const Workload* find(std::string_view workload) const;
+  // What `member` has published; null if nothing.
+  const JobReport* report(std::string_view workload, std::string_view member) const;
   const Workloads& workloads() const { return workloads_; }
   // Whether workloads() reflects the topic, including every successful write().
   bool is_current() const { return is_loaded_ && next_ > written_; }

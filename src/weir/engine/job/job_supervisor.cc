@@ -39,7 +39,7 @@ void JobSupervisor::Backoff::extend(MonoTime now) {
 Task<void> JobSupervisor::check() {
   if (context_.env.executor.now() < retry_at_) co_return;
   if (std::optional<Objects> next = next_objects()) {
-    const Result<void> stored = co_await jobs_.commit(std::move(*next));
+    const Result<void> stored = co_await deployment_->commit(std::move(*next));
     if (!stored) handled_failures_.clear();
     if (!stored && stored.error().code() != ErrorCode::kConcurrentTransactions) {
       context_.env.log.error("cannot store a change of the SQL jobs; will retry: {}", stored.error().describe());
@@ -49,8 +49,8 @@ Task<void> JobSupervisor::check() {
   if (!jobs_.has_failed_job()) co_return;
   const auto rolled_back =
       std::ranges::find_if(jobs_.jobs(), [](const auto& one) { return one.second->needs_reopen() && one.second->has_failed(); });
-  if (rolled_back != jobs_.jobs().end()) co_await jobs_.restart(rolled_back->first);
-  if (const std::optional<uint64_t> id = job_to_reopen()) co_await jobs_.restart(*id);
+  if (rolled_back != jobs_.jobs().end()) co_await deployment_->restart(rolled_back->first);
+  if (const std::optional<uint64_t> id = job_to_reopen()) co_await deployment_->restart(*id);
 }
 
 std::optional<uint64_t> JobSupervisor::job_to_reopen() {
@@ -147,7 +147,7 @@ bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
   // Require a margin, or the object would stop again at once.
   const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
-  const uint64_t held = jobs_.status(entry.name).state_bytes;  // already counted in the budget
+  const uint64_t held = deployment_->status(entry.name).state_bytes;  // already counted in the budget
   return wanted - std::min(wanted, held) <= context_.budget.available();
 }
 

@@ -9,14 +9,14 @@
 #include <set>
 #include <string>
 
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/deployment.h"
 
 namespace weir::engine {
 
 class JobSupervisor {
  public:
-  JobSupervisor(EngineContext& context, const ObjectStore& store, JobManager& jobs)
-      : context_(context), store_(store), jobs_(jobs) {}
+  JobSupervisor(EngineContext& context, const ObjectStore& store, CurrentDeployment deployment)
+      : context_(context), store_(store), deployment_(deployment) {}
 
   Task<void> check();
 
@@ -41,7 +41,8 @@ class JobSupervisor {
 
   EngineContext& context_;
   const ObjectStore& store_;
-  JobManager& jobs_;
+  const CurrentDeployment deployment_;
+  const JobManager& jobs_ = deployment_->jobs();
   std::set<uint64_t> handled_failures_;                      // failed jobs that cannot be split further
   std::map<std::string, Backoff, std::less<>> resumptions_;  // the backoff of each object that a memory limit stopped
   std::map<uint64_t, Backoff> reopenings_;                   // the backoff of each job that a full disk keeps from opening

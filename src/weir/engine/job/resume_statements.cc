@@ -31,9 +31,9 @@ std::string position_choices(const ObjectEntry& entry) {
 Task<Result<std::vector<streams::InputGap>>> find_input_gaps(ResumeContext context, const ObjectEntry* entry) {
   std::vector<streams::InputGap> gaps;
   if (entry->previous) co_return gaps;  // its status has the positions of the previous version
-  const std::vector<streams::SourceDefinition> sources = context.jobs.desired_jobs()[entry->job].sources;
+  const std::vector<streams::SourceDefinition> sources = context.deployment.jobs().desired_jobs()[entry->job].sources;
   std::map<size_t, std::pair<Uuid, streams::LogPositions>> by_source;
-  const streams::JobStatus status = context.jobs.status(entry->name);
+  const streams::JobStatus status = context.deployment.status(entry->name);
   for (const streams::Position& at : status.frontier.positions) {
     if (at.source >= sources.size()) continue;
     by_source[at.source].first = at.topic;
@@ -88,7 +88,7 @@ Task<Result<std::vector<std::string>>> check_resume(ResumeContext context, const
   Result<std::vector<streams::InputGap>> gaps = co_await find_input_gaps(context, entry);
   if (!gaps && statement->from) co_return fail(gaps.error());
   if (!gaps) co_return descriptions;  // the job checks again
-  const Objects& objects = context.jobs.objects();
+  const Objects& objects = context.deployment.objects();
   if (statement->from) {
     std::erase_if(*gaps, [&](const streams::InputGap& input) {
       return !reads_topic_directly(objects.dataflow(entry->name), input.topic.name);
@@ -104,7 +104,7 @@ Task<Result<std::vector<std::string>>> check_resume(ResumeContext context, const
 Task<bool> may_see_inputs(ResumeContext context, std::string name) {
   if (!context.privileges.is_restricted(*context.caller)) co_return true;
   const VisibleObjects visible = co_await context.privileges.visible_objects(context.caller);
-  const sql::Catalog& catalog = context.jobs.objects().catalog;
+  const sql::Catalog& catalog = context.deployment.objects().catalog;
   const sql::ObjectPtr object = catalog.find(name);
   co_return object != nullptr&& visible.can_see_dependencies(*object, catalog);
 }
@@ -131,14 +131,14 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
     const auto* const statement = std::get_if<sql::SetPaused>(&(*statements)[i].what);
     if (statement == nullptr || statement->is_paused || (*statements)[i].is_skipped) continue;
     ObjectEntry* const entry = plan->next.entry(statement->name);
-    const ObjectEntry* const old = context.jobs.objects().entry(statement->name);
+    const ObjectEntry* const old = context.deployment.objects().entry(statement->name);
     const bool keeps_state = entry != nullptr && old != nullptr && old->job != 0 && !plan->new_dataflows.contains(entry->name);
     if (!keeps_state && statement->from)
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("\"{}\" has no stored offsets, so FROM does not apply", statement->name));
     if (!keeps_state) continue;
     const ObjectEntry stored = *old;
-    const bool is_stopped = stored.pause || context.jobs.status(stored.name).failure;
+    const bool is_stopped = stored.pause || context.deployment.status(stored.name).failure;
     const Result<std::vector<std::string>> gaps = co_await check_resume(context, &stored, statement);
     const bool shows_details = co_await may_see_inputs(context, stored.name);
     const std::string subject = fmt::format("{} \"{}\"", stored.kind, stored.name);
@@ -172,6 +172,16 @@ void add_resume_hint(const Objects& objects, const ObjectEntry& entry, streams::
   else if (code == ErrorCode::kUnknownTopicOrPartition)
     hint = fmt::format("create the topic, then run {}", resume_statement(entry));
   if (!hint.empty()) status.failure = Error(code, fmt::format("{}; {}", status.failure->message(), hint));
+}
+
+std::map<std::string, uint64_t> resumed_objects(const std::vector<sql::Prepared>& statements, const Objects& objects) {
+  std::map<std::string, uint64_t> resumed;
+  for (const sql::Prepared& one : statements) {
+    const auto* const change = std::get_if<sql::SetPaused>(&one.what);
+    const ObjectEntry* const entry = change == nullptr || change->is_paused ? nullptr : objects.entry(change->name);
+    if (entry != nullptr) resumed.emplace(entry->name, entry->job);
+  }
+  return resumed;
 }
 
 }  // namespace weir::engine

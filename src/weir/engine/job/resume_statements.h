@@ -8,7 +8,7 @@
 
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/statement_result.h"
 #include "weir/sql/prepare.h"
 
@@ -16,7 +16,7 @@ namespace weir::engine {
 
 struct ResumeContext {
   EngineContext& engine;
-  const JobManager& jobs;
+  const Deployment& deployment;
   Privileges& privileges;
   const auth::Caller* caller;
 };
@@ -28,5 +28,8 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
 
 // If the object has stopped at a gap, appends to the failure the statements that resume it.
 void add_resume_hint(const Objects& objects, const ObjectEntry& entry, streams::JobStatus& status);
+
+// The objects that the statements resume, with their jobs. RESUME also retries an object that has failed.
+std::map<std::string, uint64_t> resumed_objects(const std::vector<sql::Prepared>& statements, const Objects& objects);
 
 }  // namespace weir::engine

@@ -37,12 +37,14 @@ Task<void> run_sink_writer(streams::SinkWriter* writer, runtime::StopToken stop)
 
 }  // namespace
 
-RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, JobStorage storage,
-                       JobSpec spec, Callback<> on_view_ready)
+RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, SystemViews& system_views,
+                       streams::TopicReaders* readers, JobStorage storage, JobSpec spec, Callback<> on_view_ready)
     : context_(context),
       dispatcher_(dispatcher),
+      system_views_(system_views),
       spec_(std::move(spec)),
       on_view_ready_(on_view_ready),
+      opening_(storage.opening),
       is_follower_(!storage.topic.name.empty()),
       inputs_([this] {
         input_changes_.notify_all();
@@ -110,7 +112,7 @@ void RunningJob::start() {
     if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) sink->set_resume_id(request.id);
   }
   for (size_t input = 0; input < spec_.inputs.size(); ++input) {
-    if (context_.system_views->contains(spec_.inputs[input].name)) subscribe_to_system_view(input);
+    if (system_views_.contains(spec_.inputs[input].name)) subscribe_to_system_view(input);
   }
   for (alert::AlertDataflow* const alert : alerts_) dispatcher_.add(*alert, *job_, requires_relay_);
   tasks_.spawn(&RunningJob::run_job, this);
@@ -235,7 +237,7 @@ void RunningJob::subscribe(size_t input, RunningJob* upstream) {
 
 void RunningJob::subscribe_to_system_view(size_t input) {
   if (!is_open_ || is_paused() || is_stopped() || has_failed()) return;
-  streams::View* const view = context_.system_views->subscribe(spec_.inputs[input].name, inputs_.stored_rows(input));
+  streams::View* const view = system_views_.subscribe(spec_.inputs[input].name, inputs_.stored_rows(input));
   inputs_.attach(input, {.view = view, .is_required = true});
 }
 

@@ -31,18 +31,21 @@ class ConnectorSinkWriter;
 
 namespace weir::engine {
 
+class SystemViews;
+
 // Where the state of a job is. See JobOptions.
 struct JobStorage {
   std::string dir;
   chain::LogTopic topic = {};
   bool keeps_only_results = false;
+  uint64_t opening = 0;  // differs each time that a job is opened from its topic
 };
 
 class RunningJob {
  public:
   // `on_view_ready` is called when a view may have become available through subscribable_view().
-  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, streams::TopicReaders* readers, JobStorage storage,
-             JobSpec spec, Callback<> on_view_ready);
+  RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, SystemViews& system_views, streams::TopicReaders* readers,
+             JobStorage storage, JobSpec spec, Callback<> on_view_ready);
   ~RunningJob();
 
   // Restores the dataflows from the epoch log. Propagates errors from Job::open, which status() also reports.
@@ -67,6 +70,8 @@ class RunningJob {
   // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
   void require_mail_relay() { requires_relay_ = true; }
   streams::Job& job() const { return *job_; }
+  // JobStorage::opening. Unless it is 0, the next opening may have the rows of any later epoch, or of another owner.
+  uint64_t opening() const { return opening_; }
   // Whether the job only follows its log, and another member may be running it.
   bool is_follower() const { return is_follower_; }
 
@@ -124,9 +129,11 @@ class RunningJob {
 
   EngineContext& context_;
   alert::Dispatcher& dispatcher_;
+  SystemViews& system_views_;
   JobSpec spec_;
   Callback<> on_view_ready_;
   Callback<> observer_;
+  const uint64_t opening_;
   bool is_follower_;
   streams::JobInputs inputs_;
   runtime::WaitQueue input_changes_;

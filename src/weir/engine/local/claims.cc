@@ -4,7 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/sql_state.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 
@@ -114,18 +113,6 @@ std::string redirect_message(const Claim& claim) {
   return fmt::format("{} \"{}\" belongs to node {}; connect to that node{}{}{}", object.kind, object.name, claim.node.value(),
                      object.address.empty() ? "" : " at ", object.address,
                      is_declaration(object.kind) ? fmt::format(", or create the {} on this node too", object.kind) : "");
-}
-
-Error with_redirect(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects) {
-  const SqlDetail* const detail = error.sql_detail();
-  if (detail == nullptr || error.sql_state() != SqlState::kUndefinedTable) return error;
-  const auto found = redirects.find(detail->object);
-  if (found == redirects.end()) return error;
-  // The message is the summary, the quoted line with its caret, then a space and the hint.
-  std::string_view line = std::string_view(error.message()).substr(detail->summary.size());
-  if (!detail->hint.empty()) line.remove_suffix(std::min(detail->hint.size() + 1, line.size()));
-  return Error(SqlState::kUndefinedTable, found->second + std::string(line))
-      .with(SqlDetail{.summary = found->second, .position = detail->position, .object = detail->object});
 }
 
 }  // namespace weir::engine

@@ -60,8 +60,4 @@ class Claims {
 // Formats a message such as `materialized view "sales" belongs to node 2; connect to that node at localhost:9195`
 std::string redirect_message(const Claim& claim);
 
-// If `error` reports an undefined relation that another node owns, replaces its summary and hint with the redirect and keeps the
-// quoted line and caret. Returns any other error unchanged.
-Error with_redirect(const Error& error, const std::map<std::string, std::string, std::less<>>& redirects);
-
 }  // namespace weir::engine

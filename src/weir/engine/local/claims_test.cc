@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "weir/engine/job/deployment.h"
 #include "weir/sql/prepare.h"
 
 namespace weir::engine {

@@ -1,6 +1,6 @@
 // Shares the names of SQL objects between the nodes of a cluster, through one compacted topic.
 //
-// Owner: ClusterNames. The engine changes objects one statement at a time.
+// Owner: LocalDeployment. The engine changes objects one statement at a time.
 //
 // Shard: runs on the engine's shard.
 //

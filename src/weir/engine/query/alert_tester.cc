@@ -7,7 +7,6 @@
 #include "weir/alert/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/columnar/expression/expression.h"
-#include "weir/engine/failover/local_reads.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::engine {
@@ -70,7 +69,7 @@ columnar::Schema alert_test_columns() {
 
 alert::Firing AlertTester::sample_firing(const sql::TestAlert& test, const alert::Definition& definition, bool may_read) const {
   const columnar::TimestampUs now = context_.env.clock.wall_ms() * 1000;
-  const RunningJob* const job = may_read ? jobs_.serving(test.name) : nullptr;
+  const RunningJob* const job = may_read ? deployment_->serving(test.name) : nullptr;
   const alert::AlertDataflow* const running = job == nullptr ? nullptr : job->alert(test.name);
   const std::vector<alert::Firing> latest = running == nullptr ? std::vector<alert::Firing>() : running->firings(1);
   alert::Firing firing{.id = context_.env.random.word(),
@@ -96,8 +95,7 @@ alert::Firing AlertTester::sample_firing(const sql::TestAlert& test, const alert
 Task<Result<StatementResult>> AlertTester::run(const sql::TestAlert* test, Request* request) {
   const Names readable = co_await privileges_.allowed(&request->caller, auth::Permission::kRead, std::vector(1, test->name));
   // Without the latest firing, the test uses placeholder values.
-  co_await load_objects(&context_, &jobs_, std::vector(readable.begin(), readable.end()), kShortLoadTimeMax,
-                        request->stop.token());
+  co_await deployment_->load(std::vector(readable.begin(), readable.end()), kShortLoadTimeMax, request->stop.token());
   const DataflowDefinition* const stored = store_.objects().dataflow(test->name);
   if (!test->unsaved && (stored == nullptr || !stored->is_alert()))
     co_return fail(SqlState::kObjectNotInPrerequisiteState, fmt::format("alert \"{}\" is invalid or was dropped", test->name));

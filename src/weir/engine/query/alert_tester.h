@@ -8,7 +8,7 @@
 
 #include "weir/alert/sender.h"
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/request.h"
 
 namespace weir::engine {
@@ -19,8 +19,12 @@ class AlertTester {
  public:
   static constexpr size_t kRememberedMax = 100;
 
-  AlertTester(EngineContext& context, const ObjectStore& store, Privileges& privileges, const JobManager& jobs)
-      : context_(context), store_(store), privileges_(privileges), jobs_(jobs), sender_(context.env, context.options.sender) {}
+  AlertTester(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+      : context_(context),
+        store_(store),
+        privileges_(privileges),
+        deployment_(deployment),
+        sender_(context.env, context.options.sender) {}
 
   // The caller of `request` has been authorized. A failed delivery is a row of the result, not an error.
   Task<Result<StatementResult>> run(const sql::TestAlert* test, Request* request);
@@ -37,7 +41,7 @@ class AlertTester {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const JobManager& jobs_;
+  const CurrentDeployment deployment_;
   alert::Sender sender_;
   std::vector<Remembered> tests_;  // oldest first
 };

@@ -7,8 +7,6 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/required_privileges.h"
-#include "weir/engine/failover/failover.h"
-#include "weir/engine/failover/local_reads.h"
 #include "weir/engine/query/dashboard_json.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/dashboard.h"
@@ -87,15 +85,14 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
     if (outline.creates.size() == 1) catalog.remove(outline.creates.front());
     const Request request;
     WEIR_CO_TRY(const std::vector<sql::Prepared> prepared,
-                co_await names_.prepare(reading->query.draft, &catalog, caller, &request));
+                co_await deployment_->prepare(reading->query.draft, &catalog, caller, &request));
     reading->object = prepared.size() == 1 ? sql::object_of(prepared.front()) : nullptr;
     if (reading->object != nullptr && reading->object->dashboard != nullptr) co_return Result<void>();
     co_return fail(ErrorCode::kInvalidArgument, "expected a single CREATE DASHBOARD statement");
   }
   reading->object = reading->catalog->find(name);
   if (reading->object == nullptr || reading->object->kind != sql::ObjectKind::kDashboard) {
-    ClusterNames::Redirects redirects;
-    if (names_.has_other_nodes()) redirects = co_await names_.redirects_for(caller);
+    Redirects redirects = co_await deployment_->redirects_for(caller);
     co_return fail(ErrorCode::kNotFound,
                    redirects.contains(name) ? redirects[name] : fmt::format("dashboard \"{}\" does not exist", name));
   }
@@ -108,7 +105,7 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
 }
 
 std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard) const {
-  const ObjectWarnings warnings(store_, privileges_, jobs_);
+  const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
   const int64_t now_ms = context_.env.clock.wall_ms();
   const bool is_relative = !query.to_ms && query.last_ms.value_or(dashboard.time_range_us) > 0;
   std::vector<PanelRows> changed;
@@ -120,16 +117,15 @@ std::vector<PanelRows> DashboardReader::changed_queries(const DashboardQuery& qu
       result.version = mixed_version(result.version, static_cast<uint64_t>(now_ms / 1000));
     if (one.reads_topics || one.views.empty()) result.updated_ms = now_ms;
     for (const std::string& name : one.views) {
-      const RunningJob* const job = jobs_.serving(name);
+      const RunningJob* const job = deployment_->serving(name);
       const streams::View* const view = job == nullptr ? nullptr : job->view(name);
       const ObjectEntry* const entry = store_.objects().entry(name);
       const WarningSubject subject = warnings.subject(name);
       result.version = mixed_version(result.version, entry == nullptr ? 0 : entry->serving_job());
       result.version = mixed_version(result.version, view == nullptr ? 0 : view->changed_epoch() + 1);
       // A follower that is opened again may have other rows, although it has seen no change.
-      const JobReplica* const replica = entry == nullptr ? nullptr : context_.failover->scheduler().replica(entry->serving_job());
-      if (replica != nullptr) keep_loaded(context_, jobs_, name);
-      if (replica != nullptr) result.version = mixed_version(result.version, replica->opening());
+      if (job != nullptr) result.version = mixed_version(result.version, job->opening());
+      if (job != nullptr) deployment_->keep_loaded(name);
       for (const std::string& line : view_warnings(subject, true)) result.version = mixed_version(result.version, line);
       result.updated_ms = std::max(result.updated_ms, subject.status.frontier.now / 1000);
     }
@@ -185,7 +181,7 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
       co_return DashboardRows{.definition_version = query.definition_version};
   }
   Reading reading{.query = std::move(query), .caller = std::move(caller)};
-  if (store_.objects().entry(reading.query.name) == nullptr) co_await refresh_before_listing(&context_);
+  if (store_.objects().entry(reading.query.name) == nullptr) co_await deployment_->refresh();
   sql::Catalog visible = co_await privileges_.catalog_for(&reading.caller);
   if (reading.query.name.empty() && reading.query.draft.empty())
     co_return DashboardRows{.definition = dashboard_list_json(store_.objects(), visible)};
@@ -211,10 +207,10 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
     const std::vector<std::string>& read = dashboard.queries[run.result.index].views;
     if (run.result.error.empty()) views.insert(views.end(), read.begin(), read.end());
   }
-  co_await load_objects(&context_, &jobs_, std::move(views), kShortLoadTimeMax);
+  co_await deployment_->load(std::move(views), kShortLoadTimeMax, {});
   for (Run& run : runs) {
     for (const std::string& name : dashboard.queries[run.result.index].views) {
-      const Result<void> loaded = check_loaded(context_, jobs_, name);
+      const Result<void> loaded = deployment_->check_loaded(name);
       if (!loaded && run.result.error.empty())
         run.result.error = reading.shows_sql ? loaded.error().message() : "a view of this query is not available yet";
     }

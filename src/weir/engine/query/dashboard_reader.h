@@ -14,9 +14,9 @@ namespace weir::engine {
 
 class DashboardReader {
  public:
-  DashboardReader(EngineContext& context, const ObjectStore& store, Privileges& privileges, ClusterNames& names,
-                  const JobManager& jobs, QueryService& queries)
-      : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs), queries_(queries) {}
+  DashboardReader(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+                  QueryService& queries)
+      : context_(context), store_(store), privileges_(privileges), deployment_(deployment), queries_(queries) {}
 
   // Described in engine.h. The error of a query is part of its result.
   Task<Result<DashboardRows>> read(DashboardQuery query, auth::Caller caller);
@@ -35,8 +35,7 @@ class DashboardReader {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  ClusterNames& names_;
-  const JobManager& jobs_;
+  const CurrentDeployment deployment_;
   QueryService& queries_;
 };
 

@@ -5,9 +5,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
-#include "weir/engine/failover/failover.h"
-#include "weir/engine/failover/job_statements.h"
-#include "weir/engine/failover/local_reads.h"
 #include "weir/engine/query/query_run.h"
 #include "weir/engine/query/result_columns.h"
 #include "weir/engine/query/topic_history.h"
@@ -74,14 +71,38 @@ bool lists_objects(const sql::Prepared& one) {
 
 std::shared_ptr<sql::SessionContext> session_of(const RequestPtr& request) { return {request, &request->session}; }
 
+// Waits while the view's job is reopened, and while a replacement with other columns is being built. Read the view before the
+// next co_await. Errors: kUnavailable; 55000; those of `control`.
+Task<Result<streams::View*>> wait_for_view(EngineContext* context, CurrentDeployment deployment, std::string name,
+                                           columnar::SchemaPtr columns, QueryControl* control) {
+  const Deadline patience = Deadline::at(context->env.executor.now() + kShortLoadTimeMax);
+  for (;;) {
+    deployment->keep_loaded(name);
+    const RunningJob* const job = deployment->serving(name);
+    streams::View* const view = job == nullptr ? nullptr : job->view(name);
+    if (view != nullptr && view->schema() == *columns) co_return view;
+    const Result<void> loaded = deployment->check_loaded(name);
+    if (!loaded && (job != nullptr || loaded.error().code() != ErrorCode::kUnavailable)) co_return fail(loaded.error());
+    if (job != nullptr && !job->is_open())
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     fmt::format("view \"{}\" cannot be read; run SHOW CREATE for the reason", name));
+    const std::string_view state = view == nullptr ? "is starting" : "is being rebuilt with different columns; try again later";
+    if (!co_await context->notifier.waiting.wait(context->env.executor, patience, control->token())) {
+      WEIR_CO_CHECK(control->check());
+      WEIR_CO_CHECK(deployment->check_loaded(name));
+      co_return fail(ErrorCode::kUnavailable, fmt::format("view \"{}\" {}", name, state));
+    }
+  }
+}
+
 }  // namespace
 
 Task<Result<StatementDescription>> QueryService::describe(std::string sql, std::vector<columnar::Type> parameters,
                                                           auth::Caller caller, RequestPtr request) {
-  const uint64_t revision = context_.failover->revision();
+  const uint64_t revision = deployment_->revision();
   Result<StatementDescription> described = co_await describe_once(sql, parameters, caller, request);
   if (described) co_return described;
-  if (!co_await should_bind_again(&context_, revision, &described.error())) co_return described;
+  if (!co_await deployment_->should_bind_again(revision, &described.error())) co_return described;
   co_return co_await describe_once(std::move(sql), std::move(parameters), std::move(caller), std::move(request));
 }
 
@@ -93,7 +114,7 @@ Task<Result<StatementDescription>> QueryService::describe_once(std::string sql, 
   WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
   StatementDescription described{.columns = std::nullopt, .parameters = std::move(parameters)};
   catalog.set_resolutions(std::make_shared<sql::Resolutions>());
-  auto bound = co_await names_.prepare(sql, &catalog, &caller, request.get(), &described.parameters);
+  auto bound = co_await deployment_->prepare(sql, &catalog, &caller, request.get(), &described.parameters);
   if (catalog.resolutions()->pending != nullptr) co_return described;  // DDL is resolved only when it is executed
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, std::move(bound));
   for (columnar::Type& type : described.parameters) {
@@ -143,14 +164,14 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* c
 }
 
 Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request) {
-  const uint64_t revision = context_.failover->revision();
+  const uint64_t revision = deployment_->revision();
   Result<PreparedQueries> queries = co_await prepare_queries_once(sql, caller, request);
   bool is_outdated = false;
   if (!queries) {
-    is_outdated = co_await should_bind_again(&context_, revision, &queries.error());
-  } else if (context_.failover->is_active() && std::ranges::any_of(queries->statements, lists_objects)) {
-    co_await refresh_before_listing(&context_);
-    is_outdated = context_.failover->revision() != revision;
+    is_outdated = co_await deployment_->should_bind_again(revision, &queries.error());
+  } else if (std::ranges::any_of(queries->statements, lists_objects)) {
+    co_await deployment_->refresh();
+    is_outdated = deployment_->revision() != revision;
   }
   if (!is_outdated) co_return queries;
   co_return co_await prepare_queries_once(std::move(sql), caller, std::move(request));
@@ -168,8 +189,8 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries_once(std::string sql
   sql::Catalog catalog = co_await privileges_.catalog_for(caller);
   catalog.set_session(session_of(queries.request));
   WEIR_CO_TRY(queries.topics, co_await add_topics(outline.topics, &catalog, caller));
-  WEIR_CO_TRY(queries.statements, co_await names_.prepare(sql, &catalog, caller, queries.request.get(), nullptr,
-                                                          context_.env.clock.wall_ms() * 1000));
+  WEIR_CO_TRY(queries.statements, co_await deployment_->prepare(sql, &catalog, caller, queries.request.get(), nullptr,
+                                                                context_.env.clock.wall_ms() * 1000));
   if (privileges_.is_restricted(*caller)) {
     sql::Catalog all = store_.objects().catalog;
     for (const streams::SourceDefinition& topic : queries.topics) all.add(object_of(topic));
@@ -197,7 +218,7 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Pre
     const auth::Caller* const caller = &queries->request->caller;
     sql::Catalog catalog = co_await privileges_.catalog_for(caller);
     catalog.set_resolutions(std::make_shared<sql::Resolutions>());
-    auto bound = co_await names_.prepare(sql, &catalog, caller, queries->request.get());
+    auto bound = co_await deployment_->prepare(sql, &catalog, caller, queries->request.get());
     if (catalog.resolutions()->pending != nullptr)
       co_return fail(SqlState::kReadOnlySqlTransaction, "cannot execute DDL in a read-only transaction");
     WEIR_CO_TRY(definitions, std::move(bound));
@@ -235,14 +256,14 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return StatementResult{.tag = prepared->tag, .text = text->text, .warning = std::move(warning)};
   }
   if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
-    WEIR_CO_CHECK(co_await refresh_views(&context_, &store_, &jobs_, prepared->reads, control));
+    WEIR_CO_CHECK(co_await refresh_views(&context_, deployment_, prepared->reads, control));
     std::vector<WarningSubject> subjects{warnings_.subject(prepared->reads.front())};
     std::string warning = co_await warnings_.text(std::move(subjects), &queries->caller);
     co_return StatementResult{.tag = prepared->tag, .text = "", .warning = std::move(warning)};
   }
   if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what)) {
     if (rows->kind == sql::InsertRows::Kind::kCreate)
-      WEIR_CO_CHECK(co_await refresh_views(&context_, &store_, &jobs_, prepared->reads, control));
+      WEIR_CO_CHECK(co_await refresh_views(&context_, deployment_, prepared->reads, control));
     co_return co_await writer_.write_rows(prepared, queries, control);
   }
   if (const auto* const query = std::get_if<sql::AnalyzeQuery>(&prepared->what))
@@ -251,7 +272,7 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return co_await show_steps(steps, &queries->caller);
   if (std::holds_alternative<sql::ShowConnectors>(prepared->what)) co_return co_await show_connectors(&queries->caller);
   if (std::holds_alternative<sql::ShowJobs>(prepared->what)) {
-    const JobSummaries jobs = co_await visible_jobs(&context_, &jobs_, &privileges_, &queries->caller);
+    const JobSummaries jobs = co_await visible_jobs(&context_, deployment_, &privileges_, &queries->caller);
     co_return StatementResult{.tag = "SHOW", .text = "", .rows = job_rows(jobs)};
   }
   if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
@@ -289,12 +310,10 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
                                      QueryControl* control) {
   if (statement->backtest != nullptr) co_return co_await run_backtest(query, statement->backtest.get(), queries, control);
   co_await enable_effects(query, queries);
-  if (context_.failover->is_active()) {
-    std::vector<std::string> read = query->inputs();
-    std::erase_if(read, [&](const std::string& name) { return store_.objects().definitions.source(name) != nullptr; });
-    co_await load_objects(&context_, &jobs_, std::move(read), kLoadTimeMax, control->token());
-  }
-  const Result<void> sampled = co_await context_.system_views->prepare(query->inputs(), control->token());
+  std::vector<std::string> stored = query->inputs();
+  std::erase_if(stored, [&](const std::string& name) { return store_.objects().definitions.source(name) != nullptr; });
+  co_await deployment_->load(std::move(stored), kLoadTimeMax, control->token());
+  const Result<void> sampled = co_await system_views_.prepare(query->inputs(), control->token());
   WEIR_CO_CHECK(control->check());
   WEIR_CO_CHECK(sampled);
   std::vector<streams::SourceDefinition> sources;
@@ -312,9 +331,9 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
       co_return fail(
           Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
-    } else if (context_.system_views->contains(name)) {
-      query->warn(context_.system_views->warning(name));
-      WEIR_CO_CHECK(query->add_snapshot(input, context_.system_views->view(name), make_read_request(*statement, name)));
+    } else if (system_views_.contains(name)) {
+      query->warn(system_views_.warning(name));
+      WEIR_CO_CHECK(query->add_snapshot(input, system_views_.view(name), make_read_request(*statement, name)));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
       sources.emplace_back(*source).name = name;
       WarningSubject read = warnings_.subject(relation);
@@ -323,7 +342,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       if (!read.connectors.empty()) views.push_back(std::move(read));
     } else {
       WEIR_CO_TRY(const streams::View* const view,
-                  co_await wait_for_view(&context_, &jobs_, name, leaf_of(*statement->plan, name)->schema, control));
+                  co_await wait_for_view(&context_, deployment_, name, leaf_of(*statement->plan, name)->schema, control));
       views.push_back(warnings_.subject(name));
       WEIR_CO_CHECK(query->add_snapshot(input, *view, make_read_request(*statement, name)));
     }
@@ -395,10 +414,9 @@ Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
 
 Task<void> QueryService::run_subscription(QueryService* self, Subscription* subscription) {
   const sql::Subscribe& statement = subscription->statement();
-  co_await load_objects(&self->context_, &self->jobs_, std::vector(1, statement.view), kLoadTimeMax,
-                        subscription->control().token());
+  co_await self->deployment_->load(std::vector(1, statement.view), kLoadTimeMax, subscription->control().token());
   const Result<streams::View*> view =
-      co_await wait_for_view(&self->context_, &self->jobs_, statement.view, statement.schema, &subscription->control());
+      co_await wait_for_view(&self->context_, self->deployment_, statement.view, statement.schema, &subscription->control());
   if (!view) {
     subscription->end(view.error());
     co_return;
@@ -444,7 +462,7 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
   WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
   if (queries.statements.empty()) {  // the text is invalid, or is DDL
     sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
-    WEIR_CO_CHECK(co_await names_.prepare(sql, &catalog, &caller, queries.request.get()));
+    WEIR_CO_CHECK(co_await deployment_->prepare(sql, &catalog, &caller, queries.request.get()));
   }
   const bool is_single = queries.statements.size() == 1;
   const bool subscribes = is_single && std::holds_alternative<sql::Subscribe>(queries.statements.front().what);
@@ -455,7 +473,7 @@ Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefer
   while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;
   if (subscribes) {
     queries.request->is_subscription = true;
-    const auto subscription = std::make_shared<Subscription>(context_, store_, jobs_, std::move(queries));
+    const auto subscription = std::make_shared<Subscription>(context_, store_, deployment_, std::move(queries));
     cursors_.emplace(id, subscription);
     tasks_.spawn(&QueryService::run_subscription, this, subscription.get());
   } else {
@@ -470,6 +488,10 @@ Task<void> QueryService::close() {
   while (!cursors_.empty()) co_await close_cursor(cursors_.begin()->first);
   (void)co_await tasks_.join();
   co_await writer_.close();
+}
+
+bool is_job_statement(const sql::Prepared& statement) {
+  return std::holds_alternative<sql::MoveJob>(statement.what) || std::holds_alternative<sql::RestoreCatalog>(statement.what);
 }
 
 }  // namespace weir::engine

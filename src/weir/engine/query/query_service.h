@@ -8,8 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/job/job_manager.h"
-#include "weir/engine/local/cluster_names.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/query/cursor.h"
 #include "weir/engine/query/subscription.h"
 #include "weir/engine/query/topic_columns.h"
@@ -18,11 +17,13 @@
 
 namespace weir::engine {
 
+// ALTER JOB or RESTORE CATALOG.
+bool is_job_statement(const sql::Prepared& statement);
+
 class QueryService final : private SelectRunner {
  public:
-  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, ClusterNames& names,
-               const JobManager& jobs)
-      : context_(context), store_(store), privileges_(privileges), names_(names), jobs_(jobs) {}
+  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+      : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
 
   // The result has no statements if the text is DDL. Errors: 0A000 if the text mixes queries and DDL. Also propagates errors from
   // sql::prepare.
@@ -86,9 +87,9 @@ class QueryService final : private SelectRunner {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  ClusterNames& names_;
-  const JobManager& jobs_;
-  ObjectWarnings warnings_{store_, privileges_, jobs_};
+  const CurrentDeployment deployment_;
+  SystemViews& system_views_ = deployment_->jobs().system_views();
+  ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
   TopicColumns topic_columns_{context_};
   TableWriter writer_{context_, store_, *this};
   std::map<uint64_t, std::shared_ptr<RowStream>> cursors_;  // shared with a fetch that is waiting

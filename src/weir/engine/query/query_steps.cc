@@ -5,7 +5,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_report.h"
-#include "weir/engine/failover/job_reports.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/status/step_report.h"
 #include "weir/sql/planner/explain_format.h"
@@ -39,8 +38,8 @@ Task<Result<StatementResult>> QueryService::show_steps(const sql::ShowSteps* sta
     co_return fail(ErrorCode::kTopicAuthorizationFailed,
                    fmt::format("permission denied for the definition of {} \"{}\"", sql::name_of(object->kind), name));
   }
-  const std::optional<ObjectReport> report = jobs_.reports().object(name);
-  const DataflowDefinition* const dataflow = jobs_.reports().serving_dataflow(name);
+  const std::optional<ObjectReport> report = deployment_->report(name);
+  const DataflowDefinition* const dataflow = store_.objects().serving_dataflow(name);
   if (dataflow == nullptr || (report && !report->is_open)) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("{} \"{}\" is not running; run SHOW CREATE for the reason", sql::name_of(object->kind), name));
@@ -67,11 +66,11 @@ Task<Result<StatementResult>> QueryService::show_connectors(const auth::Caller* 
   ViewRows rows{.schema = connector_columns(), .key = {}, .rows = {}, .frontier = {}};
   std::vector<WarningSubject> subjects;
   for (const auto& [name, object] : catalog.all()) {
-    std::optional<connect::Status> status = connector_status(jobs_, name);
+    std::optional<connect::Status> status = connector_status(*deployment_, name);
     if (!status || (visible && !visible->describable.contains(name))) continue;
     if (visible && !visible->can_see_dependencies(*object, catalog)) status->last_error.clear();
     rows.rows.push_back(connector_row(name, std::string(sql::name_of(object->kind)), *status));
-    const bool omits_rows = object->kind == sql::ObjectKind::kSink && !jobs_.status(name).issues.empty();
+    const bool omits_rows = object->kind == sql::ObjectKind::kSink && !deployment_->status(name).issues.empty();
     if (omits_rows || !status->warnings.empty()) subjects.push_back(warnings_.subject(name));
   }
   rows.warning = co_await warnings_.text(std::move(subjects), caller);

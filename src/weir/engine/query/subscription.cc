@@ -7,10 +7,6 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/engine/failover/failover.h"
-#include "weir/engine/failover/job_health.h"
-#include "weir/engine/failover/job_reports.h"
-#include "weir/engine/failover/local_reads.h"
 #include "weir/engine/query/view_reading.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/view_warnings.h"
@@ -41,10 +37,11 @@ std::vector<columnar::Batch> all_rows_of_view(const streams::View& view) {
 
 }  // namespace
 
-Subscription::Subscription(EngineContext& context, const ObjectStore& store, const JobManager& jobs, PreparedQueries queries)
+Subscription::Subscription(EngineContext& context, const ObjectStore& store, CurrentDeployment deployment,
+                           PreparedQueries queries)
     : context_(context),
       store_(store),
-      jobs_(jobs),
+      deployment_(deployment),
       queries_(std::move(queries)),
       columns_(subscription_columns(*statement().schema)),
       control_(context.env, {context.options.memory_max, &context.budget}, queries_.text, [this] { changed_.notify_all(); }) {
@@ -85,7 +82,7 @@ void Subscription::on_view_closed() {
 }
 
 void Subscription::remember_rows() {
-  if (view_ == nullptr || !context_.failover->is_active() || control_.is_stopped()) return;
+  if (view_ == nullptr || !is_from_topic_ || control_.is_stopped()) return;
   const ObjectEntry* const entry = store_.objects().entry(statement().view);
   if (entry == nullptr || entry->since_us != since_us_) return;
   // The rows are held twice at the end. If they do not fit, the subscription ends with an error that asks for a new one.
@@ -116,7 +113,7 @@ Result<void> Subscription::add_difference(const streams::View& view, uint64_t ep
 }
 
 void Subscription::update_warning() {
-  const std::string problem = health_of_job(context_, store_.objects().entry(statement().view)->serving_job()).problem;
+  const std::string problem = deployment_->job_health(store_.objects().entry(statement().view)->serving_job()).problem;
   if (std::exchange(is_outdated_, !problem.empty()) || problem.empty()) return;
   warning_ = warning_line(fmt::format("changes of view \"{}\" may be delayed, because {}", statement().view, problem));
   changed_.notify_all();
@@ -138,7 +135,7 @@ Task<Result<void>> Subscription::run(streams::View* view, Privileges* privileges
     WEIR_CO_CHECK(control_.check());
     WEIR_CO_CHECK(follow_view());
     if (executor.now() < next_check) continue;
-    keep_loaded(context_, jobs_, statement().view);
+    deployment_->keep_loaded(statement().view);
     update_warning();
     WEIR_CO_CHECK(co_await privileges->require(&queries_.request->caller, queries_.request->required));
     next_check = executor.now() + kSubscriberCheck;
@@ -160,14 +157,15 @@ Result<void> Subscription::follow_view() {
     return subscription_error(SqlState::kUndefinedTable, name, "the view was dropped", "");
   if (entry->since_us != since_us_ || entry->previous.has_value() != is_previous_version_)
     return subscription_error(kInterrupted, name, "the view was replaced", kAgain);
-  const RunningJob* const job = jobs_.serving(name);
+  const RunningJob* const job = deployment_->serving(name);
   if (job == nullptr) return {};
   streams::View* const view = job->view(name);
-  const ObjectReport* const remote = job->is_follower() ? jobs_.reports().remote_object(name) : nullptr;
+  const ObjectReport* const remote = job->is_follower() ? deployment_->remote_report(name) : nullptr;
   if (view == nullptr || job->stop_reason(name) || (remote != nullptr && remote->is_stopped && !remote->is_paused)) {
     return subscription_error(kInterrupted, name, job->is_paused() ? "the view is paused" : "the view has stopped",
                               "Run SHOW CREATE for the reason.");
   }
+  is_from_topic_ = job->opening() != 0;
   if (view == view_) return {};
   // A job is reopened when one of its other objects changes. The view then has the same rows, unless epochs were not stored.
   // From a topic it is reopened with the rows of any later epoch, or of another owner.
@@ -176,7 +174,7 @@ Result<void> Subscription::follow_view() {
   const uint64_t epoch = job->status().frontier.epoch;
   if (remembered_)
     WEIR_CHECK(add_difference(*view, epoch));
-  else if (context_.failover->is_active() || view->changed_epoch() != 0 || epoch < changed_epoch_)
+  else if (is_from_topic_ || view->changed_epoch() != 0 || epoch < changed_epoch_)
     return subscription_error(kInterrupted, name, "the view was restarted", kAgain);
   view_ = view;
   view_->add_observer(*this);

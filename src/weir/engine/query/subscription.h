@@ -19,7 +19,7 @@
 #include <string>
 
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query/change_rows.h"
 #include "weir/engine/query/row_stream.h"
@@ -34,7 +34,7 @@ class Subscription final : public RowStream, private streams::ViewObserver {
   static constexpr uint64_t kBacklogBytesMax = uint64_t{64} << 20;
 
   // `queries` holds exactly one SUBSCRIBE.
-  Subscription(EngineContext& context, const ObjectStore& store, const JobManager& jobs, PreparedQueries queries);
+  Subscription(EngineContext& context, const ObjectStore& store, CurrentDeployment deployment, PreparedQueries queries);
   Subscription(const Subscription&) = delete;
   Subscription& operator=(const Subscription&) = delete;
   ~Subscription() override { detach(); }
@@ -68,7 +68,7 @@ class Subscription final : public RowStream, private streams::ViewObserver {
 
   EngineContext& context_;
   const ObjectStore& store_;
-  const JobManager& jobs_;
+  const CurrentDeployment deployment_;
   const PreparedQueries queries_;
   const columnar::SchemaPtr columns_;
   runtime::WaitQueue changed_;
@@ -78,6 +78,7 @@ class Subscription final : public RowStream, private streams::ViewObserver {
   // These identify the version of the view that is followed.
   int64_t since_us_ = 0;
   bool is_previous_version_ = false;
+  bool is_from_topic_ = false;
   uint64_t changed_epoch_ = 0;  // the last that the client gets; a new owner may repeat epoch numbers
   std::optional<std::vector<columnar::Batch>> remembered_;
   uint64_t remembered_bytes_ = 0;

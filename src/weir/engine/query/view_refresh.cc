@@ -12,10 +12,6 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
-#include "weir/engine/failover/failover.h"
-#include "weir/engine/failover/job_health.h"
-#include "weir/engine/failover/job_reports.h"
-#include "weir/engine/failover/local_reads.h"
 
 namespace weir::engine {
 namespace {
@@ -55,14 +51,14 @@ bool has_read_up_to(const EndOffsets& ends, const JobSpec& job, const streams::F
 }
 
 // Whether the view's rows at this process have reached `epoch`, or do so soon.
-Task<Result<bool>> wait_for_local_epoch(EngineContext* context, const JobManager* jobs, std::string name, uint64_t epoch,
+Task<Result<bool>> wait_for_local_epoch(EngineContext* context, CurrentDeployment deployment, std::string name, uint64_t epoch,
                                         QueryControl* control) {
-  co_await load_objects(context, jobs, std::vector(1, name), kLoadTimeMax, control->token());
+  co_await deployment->load(std::vector(1, name), kLoadTimeMax, control->token());
   WEIR_CO_CHECK(control->check());
-  WEIR_CO_CHECK(check_loaded(*context, *jobs, name));
+  WEIR_CO_CHECK(deployment->check_loaded(name));
   const Deadline deadline = Deadline::at(context->env.executor.now() + kRefreshedEpochTimeMax);
   do {
-    const RunningJob* const job = jobs->serving(name);
+    const RunningJob* const job = deployment->serving(name);
     if (job != nullptr && job->is_open() && job->status().frontier.epoch >= epoch) co_return true;
   } while (context->env.executor.now() < deadline.when &&
            co_await context->notifier.waiting.wait(context->env.executor, deadline, control->token()));
@@ -71,10 +67,10 @@ Task<Result<bool>> wait_for_local_epoch(EngineContext* context, const JobManager
 
 // `is_read` also waits for the rows at this process. Returns false if the view has stopped. A view that waits for a topic or a
 // broker reports that in its warnings.
-Task<Result<bool>> wait_until_current(EngineContext* context, const ObjectStore* store, const JobManager* jobs, std::string name,
-                                      bool is_read, QueryControl* control) {
+Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment deployment, std::string name, bool is_read,
+                                      QueryControl* control) {
   runtime::Executor& executor = context->env.executor;
-  const DataflowDefinition* const dataflow = store->objects().dataflow(name);
+  const DataflowDefinition* const dataflow = deployment->objects().dataflow(name);
   if (dataflow == nullptr) co_return false;
   const client::Patience patience{Deadline::at(executor.now() + kEndOffsetsTimeMax), control->token()};
   WEIR_CO_TRY(const EndOffsets ends, co_await end_offsets_of(&context->cluster, dataflow->sources, patience));
@@ -84,10 +80,10 @@ Task<Result<bool>> wait_until_current(EngineContext* context, const ObjectStore*
     return has_read_up_to(ends, spec, status.frontier) || (status.records_lag == 0 && executor.now() >= lag_is_recent);
   };
   for (Duration pause = kRefreshCheck;;) {
-    const ObjectEntry* const entry = store->objects().entry(name);
+    const ObjectEntry* const entry = deployment->objects().entry(name);
     if (entry == nullptr || entry->job == 0) co_return false;
-    if (const auto found = jobs->jobs().find(entry->job); found != jobs->jobs().end()) {
-      const RunningJob& job = *found->second;
+    if (const RunningJob* const found = deployment->jobs().find(entry->job)) {
+      const RunningJob& job = *found;
       if (job.stop_reason(name) || !job.is_open()) co_return false;
       const streams::JobStatus status = job.status(name);
       first_epoch = first_epoch.value_or(status.frontier.epoch);
@@ -96,20 +92,20 @@ Task<Result<bool>> wait_until_current(EngineContext* context, const ObjectStore*
       if (status.failure || (has_inputs && has_records(job.spec(), status) && job.has_caught_up(name) && !entry->previous))
         co_return true;
       if (!has_inputs) job.wake();
-    } else if (context->failover->is_active()) {
+    } else {
       const uint64_t id = entry->job;
       const bool is_replacing = entry->previous.has_value();
-      if (const JobHealth health = health_of_job(*context, id); health.state == JobHealth::State::kUnassigned)
+      if (const JobHealth health = deployment->job_health(id); health.state == JobHealth::State::kUnassigned)
         co_return fail(SqlState::kObjectNotInPrerequisiteState, "a view cannot become up to date, because " + health.problem);
-      const bool is_answered = co_await context->reports->request_report(id, control->token());
-      const ObjectReport* const report = is_answered ? context->reports->remote_object(id, name) : nullptr;
-      const JobSpec* const spec = context->failover->scheduler().spec(id);
+      const bool is_answered = co_await deployment->request_report(id, control->token());
+      const ObjectReport* const report = is_answered ? deployment->published(id, name) : nullptr;
       if (report != nullptr && (report->is_stopped || !report->is_open)) co_return false;
       if (report != nullptr && report->status.failure) co_return true;
-      if (report != nullptr && spec != nullptr && report->has_caught_up && !is_replacing && has_records(*spec, report->status)) {
+      if (report != nullptr && report->has_caught_up && !is_replacing &&
+          has_records(deployment->jobs().desired_jobs()[id], report->status)) {
         if (!is_read) co_return true;
         const uint64_t epoch = std::max(report->changed_epoch, report->status.durable_epoch);
-        WEIR_CO_TRY(const bool has_arrived, co_await wait_for_local_epoch(context, jobs, name, epoch, control));
+        WEIR_CO_TRY(const bool has_arrived, co_await wait_for_local_epoch(context, deployment, name, epoch, control));
         if (has_arrived) co_return true;
       }
       first_epoch.reset();
@@ -122,14 +118,14 @@ Task<Result<bool>> wait_until_current(EngineContext* context, const ObjectStore*
 
 }  // namespace
 
-Task<Result<void>> refresh_views(EngineContext* context, const ObjectStore* store, const JobManager* jobs,
-                                 std::vector<std::string> names, QueryControl* control) {
+Task<Result<void>> refresh_views(EngineContext* context, CurrentDeployment deployment, std::vector<std::string> names,
+                                 QueryControl* control) {
   // Each view, with the member of `names` that reads it. Errors name only those.
   std::vector<std::pair<std::string, std::string>> views;
   std::map<std::string, std::string> needed;
   for (const std::string& name : names) needed.emplace(name, name);
   std::set<std::string> read_here(names.begin(), names.end());  // directly, or through plain views
-  const Objects& objects = store->objects();
+  const Objects& objects = deployment->objects();
   for (auto entry = objects.file.objects.rbegin(); entry != objects.file.objects.rend(); ++entry) {
     const auto reader = needed.find(entry->name);
     if (reader == needed.end()) continue;
@@ -141,8 +137,7 @@ Task<Result<void>> refresh_views(EngineContext* context, const ObjectStore* stor
   }
   std::ranges::reverse(views);
   for (const auto& [view, reader] : views) {
-    WEIR_CO_TRY(const bool is_running,
-                co_await wait_until_current(context, store, jobs, view, read_here.contains(view), control));
+    WEIR_CO_TRY(const bool is_running, co_await wait_until_current(context, deployment, view, read_here.contains(view), control));
     if (is_running) continue;
     co_return fail(
         SqlState::kObjectNotInPrerequisiteState,

@@ -3,24 +3,19 @@
 // Shard: runs on the engine's shard.
 #pragma once
 
-#include "weir/engine/job/job_manager.h"
-#include "weir/engine/job_summary.h"
-#include "weir/engine/system/sample.h"
+#include "weir/engine/job/deployment.h"
 
 namespace weir::engine {
 
 class Privileges;
 
-// Jobs come by number, then sources. The replica counts are unknown.
-JobSummaries summarize_jobs(const EngineContext& context, const JobManager& jobs);
-// Asks the cluster for the replicas of the jobs' topics. They stay unknown if it does not respond soon.
-Task<void> add_replica_counts(EngineContext* context, JobSummaries* summaries);
+// For Deployment::job_summaries(). `by_number` may have jobs without objects. `add_placement` gets the number, or 0 for a source.
+std::vector<JobSummary> summarize_jobs(const Deployment& deployment, std::map<uint64_t, JobSummary> by_number,
+                                       FunctionRef<void(uint64_t, JobSummary&)> add_placement);
 // With replica counts. Omits the objects that the caller may not describe, and the jobs that have no others.
-Task<JobSummaries> visible_jobs(EngineContext* context, const JobManager* jobs, Privileges* privileges,
+Task<JobSummaries> visible_jobs(EngineContext* context, CurrentDeployment deployment, Privileges* privileges,
                                 const auth::Caller* caller);
 
-// The rows of weir.jobs.
-Sample sample_jobs(const JobSummaries& summaries);
 // The columns and rows of SHOW JOBS: those of weir.jobs without is_stale.
 columnar::Schema job_columns();
 ViewRows job_rows(const JobSummaries& summaries);

@@ -1,28 +1,26 @@
 #include "weir/engine/status/object_warnings.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
 #include "weir/base/amounts.h"
-#include "weir/engine/connector/connector_sources.h"
-#include "weir/engine/failover/job_health.h"
-#include "weir/engine/failover/job_reports.h"
 #include "weir/engine/system/system_views.h"
 
 namespace weir::engine {
 namespace {
 
-void add_placement_warnings(const EngineContext& context, const ObjectEntry& entry, WarningSubject& subject) {
-  if (const std::string problem = entry.job == 0 ? "" : health_of_job(context, entry.serving_job()).problem; !problem.empty()) {
+void add_placement_warnings(const Deployment& deployment, int64_t now_ms, const ObjectEntry& entry, WarningSubject& subject) {
+  if (const std::string problem = entry.job == 0 ? "" : deployment.job_health(entry.serving_job()).problem; !problem.empty()) {
     const int64_t updated_ms = subject.status.frontier.now / 1000;
-    const Duration age = (std::max<int64_t>(context.env.clock.wall_ms() - updated_ms, 1) + 999) / 1000 * 1s;
+    const Duration age = (std::max<int64_t>(now_ms - updated_ms, 1) + 999) / 1000 * 1s;
     subject.stale_inputs.push_back(
         updated_ms == 0 ? "is not up to date, because " + problem
                         : fmt::format("may be outdated, because {}; it was last updated {} ago", problem, duration_text(age)));
   }
   for (const auto& [source, status] : subject.connectors) {
-    const JobHealth health = health_of_source(context, source);
+    const JobHealth health = deployment.source_health(source);
     const bool is_own = source == entry.name;
     // Otherwise the problem is this process's, and was reported for the job.
     if (health.problem.empty() || (health.state != JobHealth::State::kUnassigned && entry.job != 0)) continue;
@@ -31,16 +29,31 @@ void add_placement_warnings(const EngineContext& context, const ObjectEntry& ent
   }
 }
 
+// The sources with a connector that the object is, or reads directly or indirectly.
+std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const Deployment& deployment, std::string_view name) {
+  std::vector<std::pair<std::string, connect::Status>> inputs;
+  std::set<std::string_view> seen;
+  for (std::vector<std::string_view> open{name}; !open.empty();) {
+    const sql::ObjectPtr object = deployment.objects().catalog.find(open.back());
+    open.pop_back();
+    if (object == nullptr || !seen.insert(object->name).second) continue;
+    open.insert(open.end(), object->reads.begin(), object->reads.end());
+    if (std::optional<connect::Status> found = deployment.source_status(object->name))
+      inputs.emplace_back(object->name, std::move(*found));
+  }
+  return inputs;
+}
+
 }  // namespace
 
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
   const ObjectEntry* const entry = store_.objects().entry(name);
-  const RunningJob* const job = jobs_.serving(name);
+  const RunningJob* const job = deployment_->serving(name);
   if (entry == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
-  const ObjectReport* const remote = jobs_.reports().remote_object(name);
+  const ObjectReport* const remote = deployment_->remote_report(name);
   WarningSubject subject{.kind = entry->kind,
                          .name = entry->name,
-                         .status = jobs_.status(name),
+                         .status = deployment_->status(name),
                          .is_paused = job != nullptr && job->is_paused(),
                          .failure_mentions_pause = job != nullptr && job->reason_mentions_pause(name)};
   if (remote != nullptr) {
@@ -52,10 +65,11 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     return object != nullptr && object->state_options.ttl_us.has_value();
   });
   subject.import_problem = store_.import_problem();
-  subject.stale_inputs = remote != nullptr ? remote->stale_inputs : jobs_.system_views().stale_inputs_of(name);
-  subject.connectors = jobs_.sources().inputs_of(name);
-  if (entry->pause && entry->job == 0 && jobs_.sources().status(name)) subject.is_paused = subject.failure_mentions_pause = true;
-  add_placement_warnings(jobs_.reports().context(), *entry, subject);
+  subject.stale_inputs = remote != nullptr ? remote->stale_inputs : deployment_->jobs().system_views().stale_inputs_of(name);
+  subject.connectors = connector_inputs_of(*deployment_, name);
+  if (entry->pause && entry->job == 0 && deployment_->source_status(name))
+    subject.is_paused = subject.failure_mentions_pause = true;
+  add_placement_warnings(*deployment_, context_.env.clock.wall_ms(), *entry, subject);
   std::optional<connect::Status> sink = job == nullptr ? std::nullopt : job->connector_sink_status(name);
   if (remote != nullptr) sink = remote->connector;
   if (sink) subject.connectors.emplace_back(name, std::move(*sink));
@@ -94,7 +108,7 @@ Task<std::string> ObjectWarnings::text_for(const sql::TextResult* shown, const a
   std::vector<WarningSubject> subjects;
   if (!shown->object_name.empty()) subjects.push_back(subject(shown->object_name));
   for (const std::string& name : shown->listed) subjects.push_back(subject(name));
-  std::string warning = catalog_warning(jobs_.reports().context());
+  std::string warning = deployment_->catalog_warning();
   append_warning(warning, co_await text(std::move(subjects), caller));
   co_return warning;
 }

@@ -11,15 +11,15 @@
 #include <vector>
 
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/job_manager.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/view_warnings.h"
 
 namespace weir::engine {
 
 class ObjectWarnings {
  public:
-  ObjectWarnings(const ObjectStore& store, Privileges& privileges, const JobManager& jobs)
-      : store_(store), privileges_(privileges), jobs_(jobs) {}
+  ObjectWarnings(const EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+      : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
 
   // The current state of the object. Call it in the same step that reads the object's rows.
   WarningSubject subject(std::string_view name) const;
@@ -31,9 +31,10 @@ class ObjectWarnings {
   Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* caller) const;
 
  private:
+  const EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const JobManager& jobs_;
+  const CurrentDeployment deployment_;
 };
 
 }  // namespace weir::engine

@@ -8,6 +8,7 @@
 #include "weir/admin/groups.h"
 #include "weir/admin/nodes.h"
 #include "weir/columnar/array.h"
+#include "weir/engine/topic_names.h"
 
 namespace weir::engine {
 namespace {
@@ -171,6 +172,25 @@ runtime::Task<Result<Sample>> sample_cluster(client::Cluster* cluster, admin::Re
   facts.starts = co_await admin::read_offsets(cluster, &snapshot.topics, admin::query_all(snapshot.topics, client::kEarliest));
   facts.ends = co_await admin::read_offsets(cluster, &snapshot.topics, admin::query_all(snapshot.topics, client::kLatest));
   co_return view == "weir.topics" ? topics_sample(facts) : partitions_sample(facts);
+}
+
+Task<void> add_replica_counts(EngineContext* context, JobSummaries* summaries) {
+  constexpr Duration kReplicaCountTimeMax = 1s;
+  std::map<std::string, JobSummary*> by_topic;
+  std::vector<std::string> names;
+  for (JobSummary& summary : summaries->jobs) {
+    if (!summaries->is_shared || summary.job.starts_with(source_workload(""))) continue;
+    by_topic[names.emplace_back(TopicNames(context->options.group).job_prefix() + summary.job)] = &summary;
+  }
+  if (names.empty()) co_return;
+  const auto topics = co_await context->cluster.refresh(std::move(names), context->patience(kReplicaCountTimeMax));
+  if (!topics) co_return;
+  for (const client::TopicPtr& topic : *topics) {
+    const auto found = by_topic.find(topic->name);
+    if (found == by_topic.end() || topic->partitions.empty()) continue;
+    found->second->replicas = std::ssize(topic->partitions.front().replicas);
+    found->second->in_sync_replicas = std::ssize(topic->partitions.front().isr);
+  }
 }
 
 }  // namespace weir::engine

@@ -1,5 +1,6 @@
 #include "weir/engine/system/object_samples.h"
 
+#include "weir/columnar/array.h"
 #include "weir/engine/object_status.h"
 
 namespace weir::engine {
@@ -16,6 +17,12 @@ int64_t issue_count_of(const streams::JobStatus& job, streams::RowIssue::Kind ki
   int64_t count = 0;
   for (const streams::RowIssue& issue : job.issues) count += issue.kind == kind ? issue.count : 0;
   return count;
+}
+
+std::string text_array_cell(const std::vector<std::string>& elements) {
+  columnar::ColumnBuilder column({columnar::TypeKind::kText});
+  for (const std::string& element : elements) column.add_value({{columnar::TypeKind::kText}, element});
+  return columnar::array_from(*column.finish());
 }
 
 }  // namespace
@@ -60,6 +67,19 @@ Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_resta
     for (const uint64_t count : {status.records, status.dead_letters, status.errors}) row.integer(static_cast<int64_t>(count));
     row.integer(status.last_error_ms > 0 ? status.last_error_ms * 1000 : -1);
     row.is_provisional = is_restarting && status.state == connect::State::kStarting;
+  }
+  return sample;
+}
+
+Sample sample_jobs(const JobSummaries& summaries) {
+  Sample sample{.problem = "the group or the status topic of the SQL jobs is unavailable"};
+  for (const JobSummary& job : summaries.jobs) {
+    SampledRow& row = sample.add().text(job.job);
+    row.cells.emplace_back(text_array_cell(job.objects));
+    row.text(job.state).text(job.owner).cells.emplace_back(text_array_cell(job.standbys));
+    row.text(job.preferred_owner).integer(job.lag_records).integer(job.standby_lag_records).integer(job.state_bytes);
+    row.integer(job.replicas).integer(job.in_sync_replicas).text(job.reason);
+    row.is_stale = !summaries.is_connected || job.state == "unknown";
   }
   return sample;
 }

@@ -1,10 +1,11 @@
-// The rows of weir.views, weir.gaps and weir.connectors. Performs no I/O.
+// The rows of weir.views, weir.gaps, weir.connectors and weir.jobs. Performs no I/O.
 //
 // None has the text of an error, which may quote records or name objects that the reader may not see.
 #pragma once
 
 #include <vector>
 
+#include "weir/engine/job_summary.h"
 #include "weir/engine/system/sample.h"
 
 namespace weir::engine {
@@ -15,5 +16,7 @@ struct ObjectStatus;  // engine.h
 Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting);
 Sample sample_gaps(const std::vector<ObjectStatus>& objects, bool is_restarting);
 Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_restarting);
+
+Sample sample_jobs(const JobSummaries& summaries);
 
 }  // namespace weir::engine

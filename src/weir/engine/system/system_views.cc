@@ -10,7 +10,6 @@
 #include "weir/base/amounts.h"
 #include "weir/base/assert.h"
 #include "weir/engine/catalog/object_store.h"
-#include "weir/engine/status/job_listing.h"
 #include "weir/engine/system/cluster_samples.h"
 #include "weir/engine/system/object_samples.h"
 #include "weir/engine/system/sampled_view.h"
@@ -50,9 +49,7 @@ struct SystemViews::Relation {
 };
 
 SystemViews::SystemViews(EngineContext& context, const ObjectStore& store)
-    : context_(context), store_(store), record_times_(std::make_unique<admin::RecordTimes>()), tasks_(context.env.executor) {
-  context.system_views = this;
-}
+    : context_(context), store_(store), record_times_(std::make_unique<admin::RecordTimes>()), tasks_(context.env.executor) {}
 
 SystemViews::~SystemViews() = default;
 
