@@ -72,6 +72,7 @@ Task<Result<void>> Appender::settle_oldest(client::Patience patience) {
     co_return Result<void>();
   }
   if (stored_at == log_.chain.position || log_.options.planted.trusts_acknowledgement) {
+    WEIR_ASSERT(log_.chain.counts(batches_.front().links.front()), stored_at);
     log_.chain.position = stored_at;
     for (const Link& link : batches_.front().links) log_.advance(link);
     batches_.erase(batches_.begin());

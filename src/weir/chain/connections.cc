@@ -22,10 +22,12 @@ Connections::Connections(client::Cluster& cluster) : cluster_(cluster), tasks_(c
 Connections::Ticket Connections::reserve(const runtime::Endpoint& to, Purpose purpose, std::optional<size_t> lane) {
   static constexpr std::array<size_t, 5> kFirstLanes = {0, 1, 2, 2 + kFetchLanes, kLanes};
   std::array<int, kLanes>& calls = calls_[to.text()];
+  const auto index = static_cast<size_t>(purpose);
   if (!lane) {
-    const auto index = static_cast<size_t>(purpose);
     lane = std::min_element(calls.begin() + kFirstLanes[index], calls.begin() + kFirstLanes[index + 1]) - calls.begin();
+    WEIR_ASSERT(*lane == kFirstLanes[index] || calls[*lane - 1] > 0, *lane);
   }
+  WEIR_ASSERT(*lane >= kFirstLanes[index] && *lane < kFirstLanes[index + 1], *lane, index);
   ++calls[*lane];
   return {to, *lane};
 }

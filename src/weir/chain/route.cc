@@ -4,6 +4,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
+
 namespace weir::chain {
 namespace {
 
@@ -25,10 +27,14 @@ bool Route::has_quorum(std::optional<Uuid> id, bool matching, MonoTime since) co
     live_brokers = std::max(live_brokers, report.live_brokers);
     if (report_matches(report, id) == matching) ++count;
   }
-  return count >= std::min(kReportQuorum, live_brokers);
+  if (count < std::min(kReportQuorum, live_brokers)) return false;
+  WEIR_ASSERT(reports_.size() > 1 || reports_.front().live_brokers <= 1, name_);
+  return true;
 }
 
 void Route::add(const TopicReport& report, MonoTime now) {
+  const std::optional<Uuid> known_id = id_;
+  const LeaderEpoch known_epoch = leader_.epoch;
   std::erase_if(reports_, [&](const TopicReport& earlier) { return earlier.from == report.from; });
   reports_.push_back(report);
   if (report.from != kNoBroker) responder_ = report.from;
@@ -45,6 +51,7 @@ void Route::add(const TopicReport& report, MonoTime now) {
         one.leader.epoch > leader_.epoch || (one.leader.epoch == leader_.epoch && one.leader.broker != kNoBroker);
     if (one.id == id_ && is_newer) leader_ = one.leader;
   }
+  WEIR_ASSERT((!known_id || id_ == known_id) && leader_.epoch >= known_epoch, name_, leader_.epoch, known_epoch);
 }
 
 Result<void> Route::check_exists() {

@@ -189,6 +189,7 @@ Task<Result<void>> TopicLog::append(std::vector<NewFrame> frames, client::Patien
     state.has_history = true;
   }
   if (!done) co_return done;
+  WEIR_ASSERT(log.chain.position > before.position, log.chain.position, before.position);
   state.confirmed_at = called_at;
   log.reader.note_end(log.chain.position, called_at);
   log.trimmer.start();

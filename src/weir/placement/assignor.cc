@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "weir/base/assert.h"
+
 namespace weir::placement {
 namespace {
 
@@ -67,6 +69,7 @@ class Assignor {
  public:
   Assignor(std::vector<Member> members, const Placement& last, size_t standbys)
       : members_(std::move(members)), last_(last), standbys_(standbys) {
+    WEIR_ASSERT(std::ranges::is_sorted(members_, {}, &Member::name));
     for (const Member& member : members_) {
       loads_.push_back({.free_bytes = member.report.free_memory_bytes});
       decision_.placement.members.push_back(member.name);
@@ -88,6 +91,7 @@ class Assignor {
     for (UnitPlan& plan : plans_) keep_standbys(plan);
     for (UnitPlan& plan : plans_) add_standbys(plan);
     for (const UnitPlan& plan : plans_) publish(plan);
+    for (const UnitPlan& plan : plans_) assert_placed_together(plan);
     return std::move(decision_);
   }
 
@@ -406,6 +410,15 @@ class Assignor {
       const std::string& required = plan.unit->required_member;
       assignment.reason =
           required.empty() ? "the group has no members" : "it runs only on node " + required + ", which is unavailable";
+    }
+  }
+
+  void assert_placed_together(const UnitPlan& plan) const {
+    WEIR_ASSERT(std::ranges::count(plan.standbys, plan.owner) == 0, plan.owner);
+    const Assignment& first = decision_.placement.workloads.at(plan.unit->workloads.front());
+    for (const std::string& workload : plan.unit->workloads) {
+      const Assignment& one = decision_.placement.workloads.at(workload);
+      WEIR_ASSERT(one.owner == first.owner && one.successor == first.successor && one.standbys == first.standbys, workload);
     }
   }
 

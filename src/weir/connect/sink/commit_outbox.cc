@@ -106,6 +106,7 @@ bool CommitOutbox::needs_epoch(columnar::TimestampUs now) const {
 }
 
 void CommitOutbox::close_commit() {
+  WEIR_ASSERT(sealed_id_.empty() && state_.is_closed == 0, state_.number);
   state_.is_closed = 1;
   ++state_.closed_commits;
   state_.commit_rows = rows_.is_append_only ? state_.waiting_rows : 0;
@@ -117,6 +118,7 @@ void CommitOutbox::close_commit() {
 }
 
 void CommitOutbox::seal_commit(uint64_t epoch) {
+  WEIR_ASSERT(!nonce_.empty() && has_base() && closed_changes().table().size() == 0, state_.number);
   WEIR_ASSERT(sealed_id_.empty() && state_.unsent_chunk == state_.open_chunk, state_.unsent_chunk, state_.open_chunk);
   state_.is_closed = 0;
   state_.open_chunk = state_.next_chunk;
@@ -137,6 +139,7 @@ bool CommitOutbox::finish_step(uint64_t epoch, columnar::TimestampUs now) {
   } else if (is_closed && closed_changes().table().size() == 0 && !nonce_.empty()) {
     seal_commit(epoch);
   } else if (has_room && state_.first_chunk < state_.unsent_chunk) {
+    WEIR_ASSERT(state_.unsent_chunk <= state_.open_chunk, state_.unsent_chunk, state_.open_chunk);
     // Erasing a spilled chunk reads it into memory.
     const size_t before = chunks_.bytes();
     chunks_.erase(streams::big_endian(state_.first_chunk++));
@@ -215,7 +218,7 @@ std::optional<SinkCommit> CommitOutbox::ready() const {
 }
 
 columnar::Batch CommitOutbox::read(uint64_t& position) {
-  WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_, state_.number);
+  WEIR_ASSERT(!sealed_id_.empty() && !unsynced_epoch_ && !is_rebased_, state_.number);
   // A retry that fails at the same rows is not progress.
   if (state_.unsent_chunk + position > furthest_chunk_) {
     furthest_chunk_ = state_.unsent_chunk + position;

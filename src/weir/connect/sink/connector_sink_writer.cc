@@ -107,9 +107,11 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
                                target.replaces_rows ? "replaces" : "keeps");
   }
   if (!error_) status_.state = State::kRunning;
-  for (;;) {
+  for (std::string in_target = target.progress.id;;) {
     job_.wake();
     if (std::optional<SinkCommit> commit = outbox.ready()) {
+      WEIR_ASSERT(commit->previous_id == in_target, commit->previous_id, in_target);
+      in_target = commit->progress.id;
       WEIR_CO_CHECK(co_await write_commit(connector.get(), std::move(*commit), stop));
       job_.wake();
     }
@@ -129,7 +131,7 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
 Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, SinkCommit commit, runtime::StopToken stop) {
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
   batch_started_at_ = context_.env().executor.now();
-  WEIR_CO_CHECK(co_await connector->begin(std::move(commit), stop));
+  WEIR_CO_CHECK(co_await connector->begin(commit, stop));
   streams::TimeSlice slice(context_.env());
   slice.restart();
   uint64_t dead_letters = 0;
@@ -148,6 +150,8 @@ Task<Result<void>> ConnectorSinkWriter::write_commit(SinkConnector* connector, S
   }
   sink_.outbox().set_rejected_rows(dead_letters);
   WEIR_CO_CHECK(co_await job_.confirm_ownership(stop));
+  const std::optional<SinkCommit> sealed = sink_.outbox().ready();
+  WEIR_ASSERT(sealed && sealed->progress.id == commit.progress.id && sealed->progress.offsets == commit.progress.offsets);
   WEIR_CO_CHECK(co_await connector->commit(stop));
   batch_started_at_.reset();
   sink_.set_connector_bytes(0);
@@ -188,6 +192,7 @@ Task<Result<void>> ConnectorSinkWriter::send_dead_letters(const columnar::Batch*
     const Result<client::Stored> stored = co_await deliveries[i].wait(context_.env().executor, patience);
     if (!stored) sent = fail(stored.error());
   }
+  WEIR_ASSERT(!sent || producer.records_stored() == rejected.size(), producer.records_stored(), rejected.size());
   co_await producer.close();
   if (!sent) co_return fail(sent.error().within(fmt::format("cannot write a rejected row to topic \"{}\"", topic)));
   co_return Result<void>();

@@ -7,8 +7,8 @@
 //
 // Shard: the job's shard, which all jobs share. Long computations belong in Offload.
 //
-// Invariants: the rows of a commit and its SinkProgress become visible atomically, and only if the target still has the previous
-// progress.
+// Each connector guarantees that the rows of a commit and its SinkProgress become visible atomically, and only if the target
+// still has the previous progress.
 //
 // Errors: the writer retries those for which is_transient() is true, and stops at any other.
 #pragma once

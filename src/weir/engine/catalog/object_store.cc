@@ -61,7 +61,7 @@ Task<Result<void>> ObjectStore::write_catalog_copy(std::string text) {
 
 Task<Result<void>> ObjectStore::commit(Objects next) {
   WEIR_CO_CHECK(co_await runtime::write_file_atomically(context_.env.disk, path(), to_bytes(text_of(next.file))));
-  objects_ = std::move(next);
+  replace(std::move(next));
   co_return Result<void>();
 }
 
@@ -75,6 +75,11 @@ void ObjectStore::set_unauthorized(Unauthorized unauthorized) {
     if (!unauthorized_.contains(name)) context_.env.log.warning("{}: {}", name, reason.message());
   }
   unauthorized_ = std::move(unauthorized);
+}
+
+void ObjectStore::replace(Objects next) {
+  WEIR_ASSERT(ddl_lock_.available() == 0);
+  objects_ = std::move(next);
 }
 
 }  // namespace weir::engine

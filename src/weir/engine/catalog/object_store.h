@@ -38,7 +38,7 @@ class ObjectStore {
   std::string take_catalog_copy() { return std::move(catalog_copy_); }
   Task<Result<void>> write_catalog_copy(std::string text);
   // Makes `next` current without storing it.
-  void replace(Objects next) { objects_ = std::move(next); }
+  void replace(Objects next);
   // Why the objects are not in the shared catalog although they should be; otherwise empty.
   const std::string& import_problem() const { return import_problem_; }
   void set_import_problem(std::string problem) { import_problem_ = std::move(problem); }

@@ -5,7 +5,7 @@
 //
 // Format: docs/formats/backup.md.
 //
-// Invariants: the jobs keep running, and the DDL lock is held only while the files are opened.
+// The jobs keep running, and the DDL lock is held only while the files are opened.
 #pragma once
 
 #include <string_view>

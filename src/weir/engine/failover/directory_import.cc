@@ -21,6 +21,8 @@ constexpr size_t kGroupFileBytesMax = 4096;
 }  // namespace
 
 Task<Result<void>> DirectoryImport::open() {
+  WEIR_CO_CHECK(co_await store_.ddl_lock().acquire(context_.env.executor));
+  const runtime::HeldPermit held(store_.ddl_lock());
   WEIR_CO_TRY(const bool exists, co_await store_.open());
   const std::string shared = store_.take_catalog_copy();
   const std::string path = context_.options.dir + "/objects";
@@ -150,6 +152,7 @@ Task<Result<void>> DirectoryImport::merge(bool* is_absent, runtime::StopToken st
   WEIR_CO_CHECK(co_await write_marker());
   co_await local_.stop();
   const auto add = [&](CatalogState& state) -> Result<bool> {
+    WEIR_ASSERT(has_marker_ && local_.is_stopped() && local_.jobs().jobs().empty());
     if (is_imported(objects, state)) return false;
     WEIR_CHECK(merge_directory(objects, state));
     return true;
@@ -166,12 +169,14 @@ Task<Result<void>> DirectoryImport::write_marker() {
 }
 
 Task<void> DirectoryImport::switch_to_shared() {
+  WEIR_ASSERT(current_ == &local_ && local_.jobs().jobs().empty());
   current_ = &shared_;
   co_await failover_.activate();
 }
 
 Task<Result<void>> DirectoryImport::resume() {
   if (!local_.is_stopped() && !has_marker_) co_return Result<void>();
+  WEIR_ASSERT(current_ == &local_);
   Objects next = store_.objects();
   std::vector<std::string> duplicates;
   if (local_.is_stopped()) duplicates = duplicated_outputs(directory(), failover_.catalog().latest());
@@ -188,6 +193,7 @@ Task<Result<void>> DirectoryImport::resume() {
 Task<void> DirectoryImport::remove_copied_logs() {
   const CatalogState& catalog = failover_.catalog().latest();
   if (std::exchange(cleaned_revision_, catalog.revision) == catalog.revision) co_return;
+  WEIR_ASSERT(current_ == &shared_ && catalog.revision > 0);
   // Those of any member, because the name of this one may have changed.
   std::set<std::string> needed;
   for (const auto& [id, record] : catalog.jobs) {

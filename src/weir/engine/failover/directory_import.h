@@ -3,7 +3,7 @@
 //   jobs run from the directory --marker, stop--> stopped --merged--> shared (Failover is active)
 //                ^----------------- not merged -----+
 //
-// Owner: Engine, on its shard. All functions but open() are called under the DDL lock.
+// Owner: Engine, on its shard. open() takes the DDL lock; the other functions are called under it.
 //
 // Invariants:
 // - The jobs of the directory start only when it is certain that the catalog does not have their objects.

@@ -173,6 +173,7 @@ Task<Result<void>> JobReplica::follow() {
 }
 
 Task<Result<void>> JobReplica::take_over() {
+  WEIR_ASSERT(!has_read_catalog_ && !storage_.keeps_only_results && services_.jobs.find(id_) == nullptr, id_);
   const streams::ReplicaStatus before = job_->job().replica_status();
   const bool is_unsupervised = !services_.context.options.membership;
   if (is_unsupervised && !before.is_released && before.failed_takeovers >= kSuspectTakeovers && target_.spec->paused.empty()) {
@@ -197,12 +198,17 @@ Task<Result<void>> JobReplica::take_over() {
   }
   needs_reopen_ = needs_reopen_ || !taken;
   required_revision_ = services_.catalog.latest().objects_revision;
+  has_read_catalog_ = taken.has_value();
   if (taken && !before.is_released) ++services_.takeovers;
   if (taken && !before.is_released) services_.context.env.log.info("took over job {} from an owner that did not release it", id_);
   co_return taken;
 }
 
 void JobReplica::start() {
+  WEIR_ASSERT(is_owner() && follower_.get() == job_, id_);
+  WEIR_ASSERT(
+      !job_->is_open() || (phase_ == Phase::kTakenOver && has_read_catalog_ && target_.objects_revision >= required_revision_),
+      id_, target_.objects_revision, required_revision_);
   phase_ = Phase::kRunning;
   if (job_->is_open()) {
     job_->set_pause_reasons(target_.spec->paused);
@@ -217,6 +223,7 @@ void JobReplica::start() {
 }
 
 Task<Result<void>> JobReplica::maintain() {
+  WEIR_ASSERT(follower_ == nullptr && services_.jobs.find(id_) == job_, id_);
   if (job_->job().replica_status().is_lost && target_.is_connected) {
     co_await job_->stop();
     const Result<void> written = co_await services_.topics.rewrite(id_, job_, storage_.topic, aborted_.token());
@@ -289,7 +296,7 @@ Task<void> JobReplica::close() {
   }
   follower_.reset();
   phase_ = Phase::kFollowing;
-  is_following_ended_ = is_hot_ = false;
+  is_following_ended_ = is_hot_ = has_read_catalog_ = false;
   applied_revision_ = 0;
   services_.context.notifier.notify();
   services_.on_change();

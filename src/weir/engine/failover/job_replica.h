@@ -110,6 +110,7 @@ class JobReplica {
   bool is_hot_ = false;
   bool is_declined_ = false;
   bool is_finished_ = false;
+  bool has_read_catalog_ = false;   // to its end, after the takeover
   uint64_t required_revision_ = 0;  // of the catalog after the takeover
   uint64_t applied_revision_ = 0;
   uint64_t resumes_ = 0;            // JobRecord::resumes, as last seen

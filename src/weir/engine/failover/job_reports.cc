@@ -86,6 +86,7 @@ void JobReports::add_if_changed(const std::string& workload, JobReport report, R
 
 // Without `is_due`, only the reports that a statement may be waiting for.
 JobReports::Records JobReports::changes(bool is_due) const {
+  WEIR_ASSERT(topic_.is_current());
   Records records;
   std::set<std::string> existing;
   std::set<std::string> own;
@@ -152,6 +153,8 @@ Task<void> JobReports::run(runtime::StopToken stop) {
     if (topic_.is_current()) {
       if (is_due) due_at = executor.now() + kReportInterval;
       Records records = changes(is_due);
+      for (const StatusTopic::Record& one : records)
+        WEIR_ASSERT(one.value ? one.member == scheduler_.member() : is_due, one.workload, one.member);
       Result<Offset> written = kNoOffset;
       if (!records.empty()) written = co_await topic_.write(std::move(records), stop);
       if (!written && !stop.stop_requested() && std::exchange(logged, written.error().code()) != written.error().code())

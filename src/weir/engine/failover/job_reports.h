@@ -5,7 +5,8 @@
 // Invariants:
 // - A report is written only if it differs from this member's record in the topic, so a lost record is written again.
 // - That happens at most once a second for each workload, unless a statement may be waiting for it.
-// - A co_await invalidates the pointers that it returns.
+//
+// A co_await invalidates the pointers that it returns.
 #pragma once
 
 #include <optional>

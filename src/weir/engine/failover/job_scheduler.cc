@@ -161,6 +161,7 @@ bool JobScheduler::may_initialize(uint64_t id, const JobRecord& record, const st
 
 void JobScheduler::update_targets() {
   const CatalogState& catalog = services_.catalog.latest();
+  WEIR_ASSERT(catalog.objects_revision == services_.objects_revision, catalog.objects_revision, services_.objects_revision);
   if (std::exchange(needs_units_, false)) group_.set_units(placement_units(catalog, specs_));
   if (catalog.revision > 0 && !std::exchange(is_in_group_, true)) {
     tasks_.spawn(&JobScheduler::run_group, this);

@@ -132,6 +132,7 @@ Result<void> pin_local_objects(const Objects& objects, const std::string& member
     const std::string& key = property.first;
     return is_file_member_property(key) && !kept.contains(key);
   });
+  for (const std::string& key : kept) WEIR_ASSERT(catalog.properties.contains(key), key);
   if (sink_members.size() > 1) WEIR_CHECK(pinned_dataflows(objects, catalog));
   return {};
 }

@@ -141,6 +141,7 @@ Task<Result<void>> SharedCatalog::open_new_log(client::Patience patience) {
 }
 
 Task<Result<void>> SharedCatalog::append(CatalogState next, client::Patience patience) {
+  WEIR_ASSERT(lock_.available() == 0 && log_ != nullptr && next.revision >= latest_.revision, next.revision, latest_.revision);
   if (next.revision++ == 0) next.id = cluster_.environment().random.uuid();
   const std::string text = text_of(next);
   std::vector<chain::NewFrame> frames(1, {.parts = {as_bytes(text)}, .begins_cycle = true, .completes_cycle = true});
@@ -158,6 +159,7 @@ Task<Result<void>> SharedCatalog::update(FunctionRef<Result<bool>(CatalogState&)
     WEIR_CO_CHECK(co_await read_to_end(patience));
     if (!failure_ && !has_frame_) WEIR_CO_CHECK(co_await create(patience));
     if (failure_) co_return fail(*failure_);
+    WEIR_ASSERT(has_frame_ || latest_.revision == 0, latest_.revision);
     CatalogState next = latest_;
     WEIR_CO_TRY(const bool is_changed, edit(next));
     if (!is_changed) co_return Result<void>();

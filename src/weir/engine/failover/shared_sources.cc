@@ -112,6 +112,7 @@ class SharedSources::Owned final : public connect::SourceOwnership {
       co_return 0s;
     }
     if (object != nullptr) source_.start(object, store_.objects(), pause_reason());
+    WEIR_ASSERT(!source_.is_outdated(current_object(), pause_reason()), name_);
     if (!has_request) co_return kOwnedSourceIdleTime;
     if (!reply_) {
       const bool awaits_plan = stored_entry() != nullptr && scheduler_.objects_revision() != catalog().objects_revision;
@@ -128,6 +129,7 @@ class SharedSources::Owned final : public connect::SourceOwnership {
     // The next owner repeats the request.
     if (!is_owner()) co_return 0s;
     const auto complete = [&](CatalogState& next) -> Result<bool> {
+      WEIR_ASSERT(reply_ && reply_->subject == request_key_, name_);
       if (next.properties.erase(request_key_) == 0) return false;
       if (!reply_->text.empty()) add_owner_reply(*reply_, next);
       return true;

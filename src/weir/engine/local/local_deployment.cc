@@ -240,6 +240,10 @@ Task<void> LocalDeployment::reconcile() {
     // A corrupt job must not prevent the others from starting.
     const Result<void> opened = co_await job->open();
     if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());
+    WEIR_ASSERT(
+        std::ranges::all_of(
+            obsolete, [&](uint64_t old) { return old <= id || jobs_.find(old) == nullptr || jobs_.find(old)->is_stopped(); }),
+        id);
     job->start();
     jobs_.add(id, std::move(job));
   }
