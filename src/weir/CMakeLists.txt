@@ -19,12 +19,14 @@ find_library(PROTOBUF_LIBRARY NAMES libprotobuf.a REQUIRED)  # the archive: only
 find_file(PROTOBUF_PARSER_HEADER google/protobuf/compiler/parser.h REQUIRED)  # Debian has it in libprotoc-dev
 find_package(ZLIB REQUIRED)
 find_package(Boost 1.81 REQUIRED CONFIG)
+find_library(BOOST_URL_LIBRARY NAMES libboost_url.a REQUIRED)  # the archive: no library to load at run time
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-cpp)
 pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
 
 weir_module_libraries(base PkgConfig::ISAL)
 weir_module_libraries(runtime Threads::Threads Boost::headers)
 weir_module_libraries(tls PkgConfig::OPENSSL ${RE2_LIBRARY})
+weir_module_libraries(http ${BOOST_URL_LIBRARY})
 weir_module_libraries(node PkgConfig::YAML)
 weir_module_libraries(shell PkgConfig::EDIT)
 weir_module_libraries(alert PkgConfig::IDN2 ${CMAKE_DL_LIBS})  # libcurl is loaded at run time (alert/libcurl.h)

@@ -11,8 +11,6 @@
 #include "weir/command/report.h"
 #include "weir/command/saved_login.h"
 #include "weir/runtime/real/process.h"
-#include "weir/tls/certificate_reloader.h"
-#include "weir/tls/network.h"
 
 namespace weir::command {
 namespace {
@@ -23,12 +21,17 @@ constexpr std::string_view kTlsUrl = "https://";
 constexpr std::string_view kPlainUrl = "http://";
 
 struct NodeConnection {
-  runtime::Endpoint at;
-  std::optional<tls::Settings> tls;
+  http::Url url;
+  tls::Settings tls;
   std::shared_ptr<const auth::Identity> identity;  // null: no authentication
 };
 
-bool is_loopback_host(std::string_view host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
+// Accepts "http://localhost:8080", "localhost:8080" and "https://weir.corp". A path is ignored.
+Result<http::Url> parse_node_url(const std::string& text) {
+  const std::optional<http::Url> url = http::Url::parse(text.contains("://") ? text : std::string(kPlainUrl) + text, kHttpPort);
+  if (url) return http::Url::of(url->server, url->is_secure);
+  return fail(ErrorCode::kInvalidArgument, fmt::format("invalid address \"{}\": expected a URL like {}", text, kDefaultUrl));
+}
 
 // Returns "" if `identity` is null. Errors: those of TokenSource::next.
 Task<Result<std::string>> authorization_of(const runtime::Environment& env, std::shared_ptr<const auth::Identity> identity) {
@@ -51,8 +54,8 @@ Result<std::string> url_on_broker_host(const ClientSecurity& security) {
 // Returns the saved login if it applies to `url`. It never applies to an explicit http:// URL.
 std::string login_for(const std::string& url) {
   if (url.empty()) return saved_login_for_brokers("");
-  const Result<NodeUrl> typed = parse_node_url(url);
-  return typed && typed->is_encrypted ? saved_login_for_host(typed->at.host) : std::string();
+  const Result<http::Url> typed = parse_node_url(url);
+  return typed && typed->is_secure ? saved_login_for_host(typed->server.host) : std::string();
 }
 
 // In order of precedence: --url, the broker host in --command-config, the owner socket of a local node, and the broker host in
@@ -60,7 +63,7 @@ std::string login_for(const std::string& url) {
 Result<NodeConnection> resolve_node(const NodeArgs& args) {
   if (args.url.empty() && args.config.empty()) {
     const std::optional<std::string> socket = owner_http_socket(args.data_dir);
-    if (socket) return NodeConnection{.at = {*socket, 0}, .tls = {}, .identity = {}};
+    if (socket) return NodeConnection{.url = http::Url::of({*socket, 0}), .tls = {}, .identity = {}};
     if (!args.data_dir.empty()) {
       return fail(ErrorCode::kInvalidArgument,
                   fmt::format("--data-dir {}: no running node with authentication enabled uses this directory", args.data_dir));
@@ -79,12 +82,11 @@ Result<NodeConnection> resolve_node(const NodeArgs& args) {
     if (!beside) return fail(beside.error().within("--command-config"));
     typed = std::move(*beside);
   }
-  const Result<NodeUrl> url = parse_node_url(typed);
+  const Result<http::Url> url = parse_node_url(typed);
   if (!url) return fail(url.error().within("--url"));
-  NodeConnection connection{.at = url->at, .tls = {}, .identity = {}};
-  if (url->is_encrypted) connection.tls = security.tls.value_or(tls::Settings());
+  NodeConnection connection{.url = *url, .tls = security.tls.value_or(tls::Settings()), .identity = {}};
   if (security.identity == nullptr) return connection;
-  if (!url->is_encrypted && !is_loopback_host(url->at.host)) {
+  if (!url->is_secure && !url->is_loopback()) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("--url {}: credentials cannot be sent over plain HTTP to another machine; use https://", typed));
   }
@@ -102,42 +104,19 @@ std::string_view hint_after(ErrorCode code) {
   }
 }
 
-// Provides the environment for reaching a node, with TLS if the connection requires it.
-class NodeNetwork {
- public:
-  explicit NodeNetwork(runtime::Environment& plain) : plain_(plain) {}
-
-  Task<Result<void>> open(const NodeConnection* connection) {
-    if (!connection->tls) co_return Result<void>();
-    WEIR_CO_TRY(keeper_, co_await tls::CertificateReloader::open(plain_, tls::Side::kClient, *connection->tls));
-    secure_.emplace(plain_, nullptr, keeper_.get());
-    co_return Result<void>();
-  }
-  runtime::Environment environment() {
-    return {plain_.executor, plain_.clock,   plain_.random, secure_ ? *secure_ : plain_.network,
-            plain_.disk,     plain_.offload, plain_.log};
-  }
-
- private:
-  runtime::Environment& plain_;
-  std::unique_ptr<tls::CertificateReloader> keeper_;
-  std::optional<tls::Network> secure_;
-};
-
 Task<int> run_in_process(runtime::Environment& plain, const NodeConnection* connection, const NodeCommand* command) {
   const Result<std::string> authorization = co_await authorization_of(plain, connection->identity);
   if (!authorization) {
     report(authorization.error().within("--command-config"));
     co_return kFailed;
   }
-  NodeNetwork network(plain);
-  const Result<void> opened = co_await network.open(connection);
+  http::Client client(plain, connection->url);
+  const Result<void> opened = co_await client.set_up_tls(connection->tls);
   if (!opened) {
     report(opened.error().within("--command-config"));
     co_return kUsage;
   }
-  runtime::Environment env = network.environment();
-  NodeClient context{env, connection->at, *authorization};
+  NodeClient context{plain, client, *authorization};
   const Result<void> done = co_await (*command)(context);
   if (done) co_return kDone;
   const std::string_view hint = hint_after(done.error().code());
@@ -157,22 +136,6 @@ Result<codec::JsonValue> parse_response(std::string_view target, const std::stri
 
 }  // namespace
 
-Result<NodeUrl> parse_node_url(const std::string& url) {
-  std::string_view rest = url;
-  const bool is_encrypted = rest.starts_with(kTlsUrl);
-  if (is_encrypted)
-    rest.remove_prefix(kTlsUrl.size());
-  else if (rest.starts_with(kPlainUrl))
-    rest.remove_prefix(kPlainUrl.size());
-  rest = rest.substr(0, rest.find('/'));
-  std::string text(rest);
-  if (text.find(':') == std::string::npos || text.ends_with(']')) text += fmt::format(":{}", kHttpPort);
-  const std::optional<runtime::Endpoint> endpoint = runtime::Endpoint::parse(text);
-  if (!endpoint || endpoint->host.empty())
-    return fail(ErrorCode::kInvalidArgument, fmt::format("invalid address \"{}\": expected a URL like {}", url, kDefaultUrl));
-  return NodeUrl{*endpoint, is_encrypted};
-}
-
 void add_node_options(OptionList& options, NodeArgs& into) {
   options.text("--url", into.url);
   options.text("--command-config", into.config);
@@ -185,7 +148,7 @@ Task<Result<std::string>> NodeClient::call(std::string method, std::string targe
   if (!content_type.empty()) request.fields.push_back({"Content-Type", std::move(content_type)});
   if (!authorization.empty()) request.fields.push_back({"Authorization", authorization});
   WEIR_CO_TRY(http::Response response,
-              co_await http::fetch(env, http, std::move(request), Deadline::at(env.executor.now() + timeout)));
+              co_await client.send(std::move(request), {.deadline = Deadline::at(env.executor.now() + timeout)}));
   if (response.status == 200) co_return std::move(response.body);
   const Result<codec::JsonValue> parsed = codec::parse_json(response.body);
   const codec::JsonValue* const message = parsed ? parsed->field("error") : nullptr;
@@ -206,10 +169,9 @@ Task<Result<codec::JsonValue>> get_from_node(runtime::Environment* plain, NodeAr
 Task<Result<std::string>> get_text_from_node(runtime::Environment* plain, NodeArgs args, std::string target, Duration timeout) {
   WEIR_CO_TRY(const NodeConnection connection, resolve_node(args));
   WEIR_CO_TRY(const std::string authorization, co_await authorization_of(*plain, connection.identity));
-  NodeNetwork network(*plain);
-  WEIR_CO_CHECK(co_await network.open(&connection));
-  runtime::Environment env = network.environment();
-  const NodeClient context{env, connection.at, authorization, timeout};
+  http::Client client(*plain, connection.url);
+  WEIR_CO_CHECK(co_await client.set_up_tls(connection.tls));
+  const NodeClient context{*plain, client, authorization, timeout};
   co_return co_await context.call("GET", std::move(target), "", "");
 }
 

@@ -6,7 +6,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/command/option_list.h"
-#include "weir/http/fetch.h"
+#include "weir/http/client.h"
 
 namespace weir::command {
 
@@ -23,22 +23,15 @@ inline constexpr std::string_view kDefaultUrl = "http://localhost:8080";
 
 struct NodeClient {
   runtime::Environment& env;
-  runtime::Endpoint http;
+  http::Client& client;
   std::string authorization = {};  // value of the Authorization header
   Duration timeout = 60s;          // timeout of each request
 
   // Returns the response body. Errors: kSaslAuthenticationFailed for status 401 and kInvalidArgument for any other error status,
-  // with the node's message; any error from http::fetch().
+  // with the node's message; any error from http::Client::send().
   Task<Result<std::string>> call(std::string method, std::string target, std::string body, std::string content_type) const;
   Task<Result<codec::JsonValue>> get(std::string target) const;
 };
-
-struct NodeUrl {
-  runtime::Endpoint at;
-  bool is_encrypted = false;
-};
-// Accepts "http://localhost:8080", "localhost:8080" and "https://weir.corp". Errors: kInvalidArgument.
-Result<NodeUrl> parse_node_url(const std::string& url);
 
 // Declares --url, --command-config and --data-dir.
 void add_node_options(OptionList& options, NodeArgs& into);

@@ -8,9 +8,8 @@
 
 #include "weir/base/properties.h"
 #include "weir/base/text_file.h"
-#include "weir/http/ip_address.h"
-#include "weir/http/outbound_socket.h"
-#include "weir/runtime/host_resolver.h"
+#include "weir/http/client.h"
+#include "weir/http/outbound_dialer.h"
 #include "weir/runtime/local_files.h"
 #include "weir/streams/secret_reference.h"
 
@@ -21,8 +20,8 @@ constexpr size_t kSecretFileBytesMax = 1 << 20;
 
 class OutboundNetwork final : public runtime::Network {
  public:
-  OutboundNetwork(const runtime::Environment& env, http::OutboundRules rules, Context& context)
-      : env_(env), rules_(std::move(rules)), context_(context), resolver_(env.executor) {}
+  OutboundNetwork(runtime::Network& network, http::OutboundDialer& dialer, Context& context)
+      : network_(network), dialer_(dialer), context_(context) {}
 
   Task<Result<std::unique_ptr<runtime::Listener>>> listen(runtime::Endpoint) override {
     co_return fail(ErrorCode::kUnsupportedFeature, "connectors cannot listen");
@@ -31,37 +30,16 @@ class OutboundNetwork final : public runtime::Network {
     co_return fail(ErrorCode::kUnsupportedFeature, "connectors cannot listen");
   }
 
-  // Connects to the numeric address that was checked, so that a second lookup cannot return another one.
   Task<Result<std::unique_ptr<runtime::Stream>>> connect(runtime::Endpoint to, Deadline deadline) override {
-    if (to.host.starts_with('/')) {
-      WEIR_CO_TRY(to.host, co_await context_.allowed_path(to.host));
-      co_return co_await env_.network.connect(to, deadline);
-    }
-    Result<std::vector<std::string>> addresses = co_await resolver_.addresses_of(to.host, deadline);
-    if (!addresses) co_return fail(ErrorCode::kUnreachable, addresses.error().message());
-    std::string denial;
-    std::erase_if(*addresses, [&](const std::string& address) {
-      if (!http::parse_ip(address)) return false;  // a host of the simulator
-      const std::string reason = http::outbound_denial_reason(rules_, address, to.host, to.port);
-      if (!reason.empty()) denial = reason;
-      return !reason.empty();
-    });
-    Result<std::unique_ptr<runtime::Stream>> stream =
-        fail(ErrorCode::kPermissionDenied, fmt::format("cannot connect to {}: {}", to.text(), denial));
-    for (size_t i = 0; i < addresses->size() && !stream; ++i) {
-      const MonoTime now = env_.executor.now();
-      const auto untried = static_cast<int64_t>(addresses->size() - i);
-      const Deadline share = deadline.when == kFarFuture ? deadline : Deadline::at(now + (deadline.when - now) / untried);
-      stream = co_await env_.network.connect({(*addresses)[i], to.port}, share);
-    }
-    co_return stream;
+    if (!to.host.starts_with('/')) co_return co_await dialer_.connect(to, deadline);
+    WEIR_CO_TRY(to.host, co_await context_.allowed_path(to.host));
+    co_return co_await network_.connect(to, deadline);
   }
 
  private:
-  runtime::Environment env_;
-  const http::OutboundRules rules_;
+  runtime::Network& network_;
+  http::OutboundDialer& dialer_;
   Context& context_;
-  runtime::HostResolver resolver_;
 };
 
 // Both are canonical, or `root` is as configured.
@@ -100,9 +78,13 @@ Result<std::string> read_secret_file(const std::string& path, const std::string&
 
 }  // namespace
 
-Context::Context(const runtime::Environment& env, const http::OutboundRules& rules, AccessOptions access)
+Context::Context(const runtime::Environment& env, const http::OutboundRules& rules, AccessOptions access,
+                 http::OutboundProxy proxy)
     : access_(std::move(access)),
-      network_(std::make_unique<OutboundNetwork>(env, rules, *this)),
+      proxy_(std::move(proxy)),
+      unrestricted_env_(env),
+      dialer_(std::make_unique<http::OutboundDialer>(env, rules)),
+      network_(std::make_unique<OutboundNetwork>(env.network, *dialer_, *this)),
       env_{env.executor, env.clock, env.random, *network_, env.disk, env.offload, env.log} {}
 
 Context::~Context() = default;
@@ -151,6 +133,14 @@ Task<Result<tls::Settings>> Context::tls_settings(std::string ca_file, std::stri
     WEIR_CO_TRY(store->file, co_await resolve_path(store->file, true));
   }
   co_return settings;
+}
+
+Task<Result<std::unique_ptr<http::Client>>> Context::open_http_client(http::Url url, std::string ca_file) {
+  WEIR_CO_TRY(tls::Settings trust, co_await tls_settings(std::move(ca_file)));
+  auto client = std::make_unique<http::Client>(unrestricted_env_, std::move(url),
+                                               http::ClientOptions{.outbound = dialer_.get(), .proxy = proxy_});
+  WEIR_CO_CHECK(co_await client->set_up_tls(std::move(trust)));
+  co_return client;
 }
 
 }  // namespace weir::connect

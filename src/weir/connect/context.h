@@ -13,13 +13,17 @@
 
 #include "weir/base/error.h"
 #include "weir/connect/access.h"
+#include "weir/http/outbound_proxy.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task.h"
 #include "weir/tls/settings.h"
 
 namespace weir::http {
+class Client;
+class OutboundDialer;
 class OutboundRules;
-}
+struct Url;
+}  // namespace weir::http
 
 namespace weir::connect {
 
@@ -27,7 +31,8 @@ using runtime::Task;
 
 class Context {
  public:
-  Context(const runtime::Environment& env, const http::OutboundRules& rules, AccessOptions access);
+  Context(const runtime::Environment& env, const http::OutboundRules& rules, AccessOptions access,
+          http::OutboundProxy proxy = {});
   ~Context();
   Context(const Context&) = delete;
   Context& operator=(const Context&) = delete;
@@ -49,10 +54,16 @@ class Context {
   // Each file is optional, and must be among the paths that are allowed for secrets.
   Task<Result<tls::Settings>> tls_settings(std::string ca_file, std::string certificate_file = {}, std::string key_file = {});
 
+  // Returns a client for the server of `url`, with the node's outbound rules and proxy. `ca_file` is as for tls_settings().
+  Task<Result<std::unique_ptr<http::Client>>> open_http_client(http::Url url, std::string ca_file);
+
  private:
   Task<Result<std::string>> resolve_path(std::string path, bool is_secret);
 
   AccessOptions access_;
+  http::OutboundProxy proxy_;
+  runtime::Environment unrestricted_env_;
+  std::unique_ptr<http::OutboundDialer> dialer_;
   std::unique_ptr<runtime::Network> network_;
   runtime::Environment env_;
 };

@@ -6,6 +6,7 @@
 
 #include "weir/command/node_client.h"
 #include "weir/command/whole_file.h"
+#include "weir/http/fetch.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::demo {
@@ -64,7 +65,8 @@ Task<Result<pid_t>> DemoNode::wait_for_sql_process(pid_t old, runtime::StopToken
 }
 
 Task<Result<std::string>> DemoNode::post(std::string target, std::string body) {
-  co_return co_await NodeClient{env_, http_}.call("POST", std::move(target), std::move(body), "application/sql");
+  http::Client client(env_, http::Url::of(http_));
+  co_return co_await NodeClient{env_, client}.call("POST", std::move(target), std::move(body), "application/sql");
 }
 
 std::string DemoNode::url(std::string_view path) const { return fmt::format("http://localhost:{}{}", http_.port, path); }

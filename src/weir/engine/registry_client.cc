@@ -8,11 +8,9 @@
 
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
-#include "weir/http/fetch.h"
 #include "weir/registry/records.h"
 #include "weir/registry/topic_reader.h"
 #include "weir/schema/limits.h"
-#include "weir/tls/dialer.h"
 
 namespace weir::engine {
 namespace {
@@ -44,26 +42,24 @@ Error registry_error(int status, const Result<codec::JsonValue>& body) {
 
 Task<Result<http::Response>> RegistryClient::send(const streams::RegistryLocation* registry, http::Request request,
                                                   Deadline deadline) {
-  const bool is_secure = registry->url.starts_with("https://");
-  const std::string rest = registry->url.substr(registry->url.find("//") + 2);
-  const std::string authority = rest.substr(0, rest.find('/'));
-  const bool has_port = authority.contains(':') && !authority.ends_with(']');
-  const std::optional<runtime::Endpoint> to =
-      runtime::Endpoint::parse(has_port ? authority : authority + (is_secure ? ":443" : ":80"));
-  if (!to || to->host.empty()) co_return fail(ErrorCode::kInvalidConfig, "the URL has no valid host");
-  request.target.insert(0, rest.substr(authority.size()));
-  request.fields.push_back({"Host", authority});
+  const std::optional<http::Url> url = http::Url::parse(registry->url + request.target);
+  if (!url) co_return fail(ErrorCode::kInvalidConfig, "the URL has no valid host");
+  request.target = url->target;
   if (!registry->user.empty()) {
     WEIR_CO_TRY(const std::string password, co_await context_.connectors.resolve_secret(registry->password));
     request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(registry->user + ":" + password))});
   }
-  tls::Dialer dialer(context_.connectors.env());
-  if (is_secure) {
-    WEIR_CO_TRY(tls::Settings settings, co_await context_.connectors.tls_settings(registry->ca_file));
-    WEIR_CO_CHECK(co_await dialer.secure(std::move(settings)));
+  const std::pair key(registry->url, registry->ca_file);
+  std::shared_ptr<http::Client> client = clients_.contains(key) ? clients_.at(key) : nullptr;
+  if (client == nullptr) {
+    WEIR_CO_TRY(client, co_await context_.connectors.open_http_client(*url, registry->ca_file));
+    if (clients_.size() >= kClientsMax) clients_.clear();
+    if (!context_.stop.stop_requested()) clients_[key] = client;
   }
-  runtime::Environment outside = dialer.environment();
-  co_return co_await http::fetch(outside, *to, std::move(request), deadline, kRegistryResponseBytesMax);
+  Result<http::Response> response =
+      co_await client->send(std::move(request), {.deadline = deadline, .response_bytes_max = kRegistryResponseBytesMax});
+  if (!response) clients_.erase(key);  // the next attempt loads the CAs again, including the system's
+  co_return response;
 }
 
 Task<Result<codec::JsonValue>> RegistryClient::call(const streams::RegistryLocation* registry, std::string path, std::string body,

@@ -13,7 +13,7 @@
 
 #include "weir/codec/json.h"
 #include "weir/engine/context.h"
-#include "weir/http/message.h"
+#include "weir/http/client.h"
 #include "weir/registry/registry.h"
 #include "weir/streams/schema_registries.h"
 
@@ -33,10 +33,14 @@ class RegistryClient final : public streams::SchemaRegistries {
   Task<Result<int32_t>> add(streams::RegistryLocation registry, std::string subject, std::shared_ptr<const schema::Schema> schema,
                             client::Patience patience) override;
 
-  void request_stop() { own_.request_stop(); }
+  void request_stop() {
+    own_.request_stop();
+    clients_.clear();
+  }
 
  private:
   static constexpr size_t kCachedSchemasMax = 10'000;
+  static constexpr size_t kClientsMax = 16;
 
   // Sends GET, or POST if `body` is not empty.
   Task<Result<codec::JsonValue>> call(const streams::RegistryLocation* registry, std::string path, std::string body,
@@ -48,6 +52,8 @@ class RegistryClient final : public streams::SchemaRegistries {
 
   EngineContext& context_;
   registry::Registry own_;
+  // By URL and CA file. A request shares its client, so that an entry can be removed at any time.
+  std::map<std::pair<std::string, std::string>, std::shared_ptr<http::Client>> clients_;
   Uuid own_topic_;
   std::map<std::pair<std::string, int32_t>, std::shared_ptr<const schema::Schema>> cache_;  // by URL and login, and ID
 };

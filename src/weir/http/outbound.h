@@ -27,13 +27,13 @@ class OutboundRules {
   // Returns an empty string if connecting to `to` is allowed, and otherwise the reason. `host` and `port` are the requested
   // endpoint. `is_local_address` marks an address of this machine, which always counts as loopback.
   std::string denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address = false) const;
+  bool lists_endpoint(std::string_view host, uint16_t port) const;
 
  private:
   struct Network {
     std::string address;  // 16 bytes; IPv4 as ::ffff:a.b.c.d
     int bits = 0;
   };
-  bool lists_endpoint(std::string_view host, uint16_t port) const;
   bool public_ = true;
   bool private_ = true;
   bool loopback_ = false;

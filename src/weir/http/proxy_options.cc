@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "weir/base/text.h"
-#include "weir/runtime/network.h"
+#include "weir/http/url.h"
 
 namespace weir::http {
 namespace {
@@ -30,29 +28,21 @@ bool is_plain_path(std::string_view path) {
 }  // namespace
 
 Result<PublicUrl> PublicUrl::parse(std::string_view text) {
-  const auto malformed = [] { return fail(ErrorCode::kInvalidArgument, "expected http[s]://HOST[:PORT][/PATH]"); };
-  const size_t mark = text.find("://");
-  if (mark == std::string_view::npos) return malformed();
-  const std::string scheme = ascii_lower(text.substr(0, mark));
-  if (scheme != "http" && scheme != "https") return malformed();
-  text.remove_prefix(mark + 3);
-  const size_t slash = std::min(text.find('/'), text.size());
-  const std::string written = ascii_lower(text.substr(0, slash));
-  const int default_port = scheme == "http" ? 80 : 443;
-  auto endpoint = runtime::Endpoint::parse(written);
-  if (!endpoint) endpoint = runtime::Endpoint::parse(fmt::format("{}:{}", written, default_port));
-  if (!endpoint || endpoint->port == 0 || !(is_plain_segment(endpoint->host) || parse_ip(endpoint->host))) return malformed();
-
-  std::string_view path = text.substr(slash);
+  const std::optional<Url> url = Url::parse(text);
+  if (!url || url->server.port == 0 || !(is_plain_segment(url->server.host) || parse_ip(url->server.host)))
+    return fail(ErrorCode::kInvalidArgument, "expected http[s]://HOST[:PORT][/PATH]");
+  std::string_view path = url->target;
   if (path.ends_with('/')) path.remove_suffix(1);
-  if (!is_plain_path(path)) {
+  if (!is_plain_path(path) || text.contains('#')) {
     return fail(ErrorCode::kInvalidArgument,
                 "expected path segments of letters, digits, \"-\", \".\", \"_\" and \"~\", without a query or fragment");
   }
-  std::string authority = endpoint->text();
-  if (endpoint->port == default_port) authority.erase(authority.rfind(':'));
-  return PublicUrl{
-      .origin = scheme + "://" + authority, .authority = authority, .host = endpoint->host, .path = std::string(path)};
+  std::string authority = ascii_lower(url->server.text());
+  if (url->server.port == (url->is_secure ? 443 : 80)) authority.erase(authority.rfind(':'));
+  return PublicUrl{.origin = (url->is_secure ? "https://" : "http://") + authority,
+                   .authority = authority,
+                   .host = ascii_lower(url->server.host),
+                   .path = std::string(path)};
 }
 
 }  // namespace weir::http

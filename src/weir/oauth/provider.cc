@@ -1,10 +1,9 @@
 #include "weir/oauth/provider.h"
 
-#include <algorithm>
+#include <optional>
 
 #include <fmt/format.h>
 
-#include "weir/http/fetch.h"
 #include "weir/runtime/disk.h"
 
 namespace weir::oauth {
@@ -15,59 +14,30 @@ bool is_provider_url(std::string_view url) {
   return url.starts_with("https://") || url.starts_with("http://") || url.starts_with("file:/");
 }
 
-// Errors: kInvalidConfig.
-Result<Provider::Location> Provider::parse_location(std::string_view url) {
-  Location location;
+bool Provider::is_unprotected() const { return !is_file() && !client_->url().is_secure && !client_->url().is_loopback(); }
+
+Task<Result<void>> Provider::open(std::string_view url, tls::Settings trust, http::OutboundProxy proxy) {
   if (url.starts_with("file:")) {
-    url.remove_prefix(5);
-    if (url.starts_with("//")) url.remove_prefix(2);
-    location.target = url;
-    return location;
+    path_ = url.substr(url.starts_with("file://") ? 7 : 5);
+    co_return Result<void>();
   }
-  location.is_secure = url.starts_with("https://");
-  const std::string_view rest = url.substr(location.is_secure ? 8 : 7);
-  const size_t slash = std::min(rest.find_first_of("/?"), rest.size());
-  location.authority = rest.substr(0, slash);
-  std::string host = location.authority;
-  const size_t bracket = host.rfind(']');
-  if (host.find(':', bracket == std::string::npos ? 0 : bracket) == std::string::npos)
-    host += location.is_secure ? ":443" : ":80";
-  const std::optional<runtime::Endpoint> endpoint = runtime::Endpoint::parse(host);
-  if (!endpoint || endpoint->host.empty() || host.find('@') != std::string::npos) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("URL {} has no valid host", url));
-  }
-  location.host = *endpoint;
-  location.target = rest.substr(slash);
-  if (!location.target.starts_with('/')) location.target.insert(0, "/");
-  return location;
-}
-
-bool Provider::is_unprotected() const {
-  const std::string& host = location_.host.host;
-  return !location_.is_secure && !is_file() && host != "localhost" && host != "::1" && !host.starts_with("127.");
-}
-
-Task<Result<void>> Provider::open(std::string_view url, tls::Settings trust) {
-  WEIR_CO_TRY(location_, parse_location(url));
-  if (!location_.is_secure) co_return Result<void>();
-  WEIR_CO_TRY(trust_, co_await tls::CertificateReloader::open(environment_, tls::Side::kClient, std::move(trust)));
-  secure_ = std::make_unique<tls::Network>(environment_, nullptr, trust_.get());
-  co_return Result<void>();
+  const std::optional<http::Url> parsed = http::Url::parse(url);
+  if (!parsed) co_return fail(ErrorCode::kInvalidConfig, fmt::format("URL {} has no valid host", url));
+  // Requests are minutes apart.
+  client_ = std::make_unique<http::Client>(environment_, *parsed,
+                                           http::ClientOptions{.proxy = std::move(proxy), .reuses_connections = false});
+  co_return co_await client_->set_up_tls(std::move(trust));
 }
 
 Task<Result<http::Response>> Provider::send(http::Request request, Deadline deadline) {
-  runtime::Network& network = secure_ == nullptr ? environment_.network : *secure_;
-  runtime::Environment outside{environment_.executor, environment_.clock,   environment_.random, network,
-                               environment_.disk,     environment_.offload, environment_.log};
-  request.target = location_.target;
-  request.fields.push_back({"Host", location_.authority});
+  request.target = client_->url().target;
   request.fields.push_back({"Accept", "application/json"});
-  co_return co_await http::fetch(outside, location_.host, std::move(request), deadline, kResponseBytesMax);
+  return client_->send(std::move(request), {.deadline = deadline, .response_bytes_max = kResponseBytesMax});
 }
 
 Task<Result<std::string>> Provider::read(Deadline deadline) {
   if (is_file()) {
-    WEIR_CO_TRY(const Bytes text, co_await runtime::read_file(environment_.disk, location_.target, kResponseBytesMax));
+    WEIR_CO_TRY(const Bytes text, co_await runtime::read_file(environment_.disk, path_, kResponseBytesMax));
     co_return std::string(as_text(text));
   }
   http::Request request{.method = "GET", .target = {}, .fields = {}, .body = {}};

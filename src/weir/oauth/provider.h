@@ -7,14 +7,11 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
-#include "weir/http/message.h"
+#include "weir/http/client.h"
 #include "weir/runtime/environment.h"
-#include "weir/tls/certificate_reloader.h"
-#include "weir/tls/network.h"
 
 namespace weir::oauth {
 
@@ -29,31 +26,22 @@ class Provider {
 
   // Call once. `trust` holds the CAs for the provider's certificate; if empty, the system's CAs are used. Errors: kInvalidConfig
   // if the URL has no host; for https, any error from tls::CertificateReloader::open().
-  runtime::Task<Result<void>> open(std::string_view url, tls::Settings trust);
-  bool is_file() const { return location_.host.host.empty(); }
-  const std::string& path() const { return location_.target; }  // valid only for a file URL
+  runtime::Task<Result<void>> open(std::string_view url, tls::Settings trust, http::OutboundProxy proxy = {});
+  bool is_file() const { return client_ == nullptr; }
+  const std::string& path() const { return path_; }  // valid only for a file URL
   // Returns true for plain HTTP to another machine, which an attacker on the network could modify.
   bool is_unprotected() const;
 
   // Sends a GET request for the URL, or reads the file. Errors: kUnavailable for a status other than 200; any error from
-  // http::fetch(); disk errors.
+  // http::Client::send(); disk errors.
   runtime::Task<Result<std::string>> read(Deadline deadline);
-  // Sends `request` to the URL, which must not be a file. Propagates errors from http::fetch().
+  // Sends `request` to the URL, which must not be a file. Propagates errors from http::Client::send().
   runtime::Task<Result<http::Response>> send(http::Request request, Deadline deadline);
 
  private:
-  struct Location {
-    bool is_secure = false;
-    runtime::Endpoint host;
-    std::string authority;  // host and port as written in the URL
-    std::string target;     // the request target, or the file's path
-  };
-  static Result<Location> parse_location(std::string_view url);
-
   runtime::Environment environment_;
-  Location location_;
-  std::unique_ptr<tls::CertificateReloader> trust_;
-  std::unique_ptr<tls::Network> secure_;
+  std::string path_;
+  std::unique_ptr<http::Client> client_;
 };
 
 }  // namespace weir::oauth

@@ -6,7 +6,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/http/fetch.h"
 #include "weir/s3/response.h"
 
 namespace weir::s3 {
@@ -20,12 +19,6 @@ constexpr Duration kListTimeout = 15s;  // shorter, because a statement waits fo
 constexpr Duration kRequestTimeout = 60s;
 constexpr Duration kTimeoutPerUploadedByte = 10us;  // 100 kB/s
 constexpr size_t kInlineHashBytesMax = 16 << 10;
-
-struct CloseStreamOnStop final : runtime::StopCallback {
-  explicit CloseStreamOnStop(runtime::Stream& closed) : stream(closed) {}
-  void on_stop() override { stream.close(); }
-  runtime::Stream& stream;
-};
 
 bool is_host_name_text(std::string_view text, std::string_view punctuation) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
@@ -49,36 +42,32 @@ Result<Address> bucket_address(std::string_view bucket, std::string_view region,
   const std::string amazon = fmt::format("https://s3.{}.amazonaws.com{}", region, region.starts_with("cn-") ? ".cn" : "");
   if (endpoint.empty()) endpoint = amazon;
 
-  Address address;
-  address.bucket = bucket;
-  address.region = region;
-  address.root = is_path_style ? fmt::format("/{}/", bucket) : "/";
-  address.is_secure = endpoint.starts_with("https://");
-  const Error invalid(ErrorCode::kInvalidConfig, "the endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]");
-  if (!address.is_secure && !endpoint.starts_with("http://")) return fail(invalid);
-  endpoint.remove_prefix(endpoint.find("//") + 2);
-  if (endpoint.ends_with('/')) endpoint.remove_suffix(1);
-  if (!is_host_name_text(endpoint, "-._:[]")) return fail(invalid);
-  address.authority = is_path_style ? std::string(endpoint) : fmt::format("{}.{}", bucket, endpoint);
-  const bool has_port = endpoint.contains(':') && !endpoint.ends_with(']');
-  const std::string default_port = address.is_secure ? ":443" : ":80";
-  const std::optional<runtime::Endpoint> server = runtime::Endpoint::parse(address.authority + (has_port ? "" : default_port));
-  if (!server || endpoint.starts_with(':')) return fail(invalid);
-  address.server = *server;
-  return address;
+  std::optional<http::Url> url = http::Url::parse(endpoint);
+  const bool is_origin = url && url->target == "/" && !endpoint.contains('#');
+  if (is_origin && !is_path_style)
+    url = http::Url::parse(fmt::format("{}://{}.{}", url->is_secure ? "https" : "http", bucket, url->authority));
+  if (!is_origin || !url)
+    return fail(ErrorCode::kInvalidConfig, "the endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]");
+  return Address{.url = std::move(*url),
+                 .root = is_path_style ? fmt::format("/{}/", bucket) : "/",
+                 .bucket = std::string(bucket),
+                 .region = std::string(region)};
 }
 
-Client::Client(const runtime::Environment& env, Address address, Credentials credentials, runtime::StopToken stop)
-    : env_(env), dialer_(env), address_(std::move(address)), credentials_(std::move(credentials)), stop_(std::move(stop)) {}
+Client::Client(const runtime::Environment& env, Address address, Credentials credentials, std::unique_ptr<http::Client> http,
+               runtime::StopToken stop)
+    : env_(env),
+      http_(std::move(http)),
+      address_(std::move(address)),
+      credentials_(std::move(credentials)),
+      stop_(std::move(stop)) {}
 
-Task<Result<std::unique_ptr<Client>>> Client::open(runtime::Environment env, Address address, Credentials credentials,
-                                                   tls::Settings trust, runtime::StopToken stop) {
+Result<std::unique_ptr<Client>> Client::open(const runtime::Environment& env, Address address, Credentials credentials,
+                                             std::unique_ptr<http::Client> http, runtime::StopToken stop) {
   if (!is_header_token(credentials.access_key_id) || !is_header_token(credentials.session_token))
-    co_return fail(ErrorCode::kInvalidConfig,
-                   "the access key ID or the session token contains a space or a character outside ASCII");
-  std::unique_ptr<Client> client(new Client(env, std::move(address), std::move(credentials), std::move(stop)));
-  if (client->address_.is_secure) WEIR_CO_CHECK(co_await client->dialer_.secure(std::move(trust)));
-  co_return client;
+    return fail(ErrorCode::kInvalidConfig,
+                "the access key ID or the session token contains a space or a character outside ASCII");
+  return std::unique_ptr<Client>(new Client(env, std::move(address), std::move(credentials), std::move(http), std::move(stop)));
 }
 
 Task<Result<std::string>> Client::send(http::Request request) {
@@ -88,22 +77,17 @@ Task<Result<std::string>> Client::send(http::Request request) {
     hash = payload_hash(request.body);
   else
     hash = co_await env_.offload.run(env_.executor, [&] { return payload_hash(request.body); });
-  request.fields.push_back({"host", address_.authority});
+  request.fields.push_back({"host", address_.url.authority});
   sign(request, hash, credentials_, address_.region, env_.clock.wall_ms());
 
-  WEIR_CO_TRY(const std::unique_ptr<runtime::Stream> stream,
-              co_await dialer_.connect(address_.server, Deadline::at(env_.executor.now() + kConnectTimeout)));
-  CloseStreamOnStop cancellation(*stream);
-  if (!cancellation.attach(stop_)) co_return fail(ErrorCode::kCancelled);
   const bool is_listing = request.target.contains('?');
   const Duration timeout =
       is_listing ? kListTimeout : kRequestTimeout + kTimeoutPerUploadedByte * static_cast<int64_t>(request.body.size());
-  Result<http::Response> response =
-      co_await http::fetch_over(env_.executor, *stream, address_.server, std::move(request),
-                                Deadline::at(env_.executor.now() + timeout), http::kResponseBytesMax);
-  if (!response) co_return fail(stop_.stop_requested() ? Error(ErrorCode::kCancelled) : response.error());
-  if (response->status / 100 != 2) co_return fail(response_error(*response));
-  co_return std::move(response->body);
+  const http::RequestLimits limits{
+      .deadline = Deadline::at(env_.executor.now() + timeout), .connect_timeout = kConnectTimeout, .stop = stop_};
+  WEIR_CO_TRY(http::Response response, co_await http_->send(std::move(request), limits));
+  if (response.status / 100 != 2) co_return fail(response_error(response));
+  co_return std::move(response.body);
 }
 
 Task<Result<std::string>> Client::call(http::Request request, std::string key, std::vector<http::Field> parameters) {
@@ -155,7 +139,7 @@ Task<Result<void>> Client::check_conditional_writes(std::string key) {
   co_return fail(ErrorCode::kUnsupportedFeature,
                  fmt::format("{} ignores If-None-Match, so one writer could overwrite the commit of another; use a store that "
                              "supports conditional writes",
-                             address_.authority));
+                             address_.url.authority));
 }
 
 }  // namespace weir::s3

@@ -1,11 +1,11 @@
-// A client for one bucket of S3 or a compatible store. Each request uses a connection of its own and is sent once: the caller
-// retries. Redirects are not followed, and credentials are never looked up.
+// A client for one bucket of S3 or a compatible store. A PUT or DELETE is sent once: the caller retries.
+// Redirects are not followed, and credentials are never looked up.
 //
 // Owner: the caller. The services of the environment outlive it.
 //
 // Shard: runs on the environment's shard. Large bodies are hashed through Offload.
 //
-// Errors: those of response_error() and http::fetch(), after the method and the URL of the object.
+// Errors: those of response_error() and http::Client::send(), after the method and the URL of the object.
 #pragma once
 
 #include <memory>
@@ -13,18 +13,16 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/http/client.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 #include "weir/s3/signature.h"
-#include "weir/tls/dialer.h"
 
 namespace weir::s3 {
 
 struct Address {
-  bool is_secure = true;
-  runtime::Endpoint server;
-  std::string authority;  // the Host header
-  std::string root;       // the path of the bucket: "/BUCKET/" or "/"
+  http::Url url;
+  std::string root;  // the path of the bucket: "/BUCKET/" or "/"
   std::string bucket;
   std::string region;
 };
@@ -39,10 +37,10 @@ class Client {
  public:
   static constexpr size_t kListedKeysMax = 1'000'000;
 
-  // `trust` applies to https. `stop` cancels all requests, with kCancelled. Errors: kInvalidConfig for a credential that cannot
-  // be sent in a header; those of tls::Dialer::secure().
-  static runtime::Task<Result<std::unique_ptr<Client>>> open(runtime::Environment env, Address address, Credentials credentials,
-                                                             tls::Settings trust, runtime::StopToken stop);
+  // `http` is a client for `address.url`. `stop` cancels all requests, with kCancelled. Errors: kInvalidConfig for a credential
+  // that cannot be sent in a header.
+  static Result<std::unique_ptr<Client>> open(const runtime::Environment& env, Address address, Credentials credentials,
+                                              std::unique_ptr<http::Client> http, runtime::StopToken stop);
 
   const Address& address() const { return address_; }
 
@@ -59,13 +57,14 @@ class Client {
   runtime::Task<Result<void>> check_conditional_writes(std::string key);
 
  private:
-  Client(const runtime::Environment& env, Address address, Credentials credentials, runtime::StopToken stop);
+  Client(const runtime::Environment& env, Address address, Credentials credentials, std::unique_ptr<http::Client> http,
+         runtime::StopToken stop);
   // Returns the body of the response. The target of `request` is set from `key` and `parameters`.
   runtime::Task<Result<std::string>> call(http::Request request, std::string key, std::vector<http::Field> parameters = {});
   runtime::Task<Result<std::string>> send(http::Request request);
 
   runtime::Environment env_;
-  tls::Dialer dialer_;
+  std::unique_ptr<http::Client> http_;
   Address address_;
   Credentials credentials_;
   runtime::StopToken stop_;

@@ -16,7 +16,7 @@ namespace {
 TEST(S3, addresses) {
   const auto text = [](const char* bucket, const char* region, const char* endpoint, bool is_path_style) -> std::string {
     const Result<Address> address = bucket_address(bucket, region, endpoint, is_path_style);
-    return address ? address->server.text() + ' ' + address->authority + address->root : "invalid";
+    return address ? address->url.server.text() + ' ' + address->url.authority + address->root : "invalid";
   };
   EXPECT_EQ(text("b", "eu-west-1", "", false), "b.s3.eu-west-1.amazonaws.com:443 b.s3.eu-west-1.amazonaws.com/");
   EXPECT_EQ(text("b.c", "cn-north-1", "", true), "s3.cn-north-1.amazonaws.com.cn:443 s3.cn-north-1.amazonaws.com.cn/b.c/");

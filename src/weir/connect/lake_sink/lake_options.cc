@@ -87,7 +87,7 @@ Result<void> read_s3_options(Options& options, LakeOptions& result) {
   if (!address) return options.invalid("region", address.error().message());
   address = s3::bucket_address(result.bucket, region, result.endpoint, true);
   if (!address) return options.invalid("endpoint", address.error().message());
-  if (!address->is_secure && options.has("ca_file")) return options.invalid("ca_file", "the endpoint does not use https");
+  if (!address->url.is_secure && options.has("ca_file")) return options.invalid("ca_file", "the endpoint does not use https");
   return {};
 }
 
@@ -148,10 +148,9 @@ Task<Result<std::unique_ptr<lake::ObjectStore>>> open_lake_store(Context& contex
   const bool is_path_style = options.is_path_style.value_or(!endpoint.empty() || options.bucket.contains('.'));
   WEIR_CO_TRY(s3::Address address,
               s3::bucket_address(options.bucket, region.empty() ? kDefaultS3Region : region, endpoint, is_path_style));
-  WEIR_CO_TRY(tls::Settings trust, co_await context.tls_settings(options.ca_file));
-  WEIR_CO_TRY(
-      std::unique_ptr<s3::Client> client,
-      co_await s3::Client::open(context.env(), std::move(address), std::move(credentials), std::move(trust), std::move(stop)));
+  WEIR_CO_TRY(std::unique_ptr<http::Client> http, co_await context.open_http_client(address.url, options.ca_file));
+  WEIR_CO_TRY(std::unique_ptr<s3::Client> client,
+              s3::Client::open(context.env(), std::move(address), std::move(credentials), std::move(http), std::move(stop)));
   co_return lake::make_s3_store(std::move(client), std::move(options.path));
 }
 
