@@ -8,6 +8,7 @@
 #include "weir/alert/mail.h"
 #include "weir/alert/transfer.h"
 #include "weir/alert/webhook.h"
+#include "weir/http/outbound_dialer.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/streams/job/job.h"
 
@@ -62,6 +63,7 @@ struct Sender::State {
 
   runtime::Environment& env;
   SenderOptions options;
+  http::OutboundDialer dialer{env, options.outbound};
   runtime::Semaphore mail_permits{kMailsMax};
 };
 
@@ -112,8 +114,18 @@ Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
 Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt) {
   Result<TransferRequest> request = webhook_request(message, options);
   for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
+    const UrlParts url = parts_of(request->url);
+    const std::optional<runtime::Endpoint> receiver = runtime::Endpoint::parse(url.host + ":" + url.port);
+    request->proxy = nullptr;
+    if (receiver && options.proxy.applies_to(receiver->host)) {
+      const Result<void> allowed = co_await dialer.check_for_proxy(*receiver, Deadline::at(env.executor.now() + kConnectTimeMax));
+      if (!allowed) co_return outcome_of(allowed.error());
+      request->proxy = &options.proxy;
+    }
     const std::optional<TransferResult> result = co_await transfer(*request, attempt);
     if (!result) co_return stopped();
+    if (request->proxy != nullptr && result->status == http::kProxyAuthenticationRequired)
+      co_return outcome_of(Error(ErrorCode::kUnavailable, http::proxy_rejection(result->status)));
     if (!is_redirect(*result)) co_return webhook_outcome(*result);
     request = make_redirect_request(message, *request, *result);
     attempt->may_have_arrived = attempt->was_processed = request && request->is_get;

@@ -8,7 +8,7 @@
 // - At most kMailsMax e-mails are in flight, all to one server. Webhooks never wait for them or for each other.
 // - Without an SMTP server nothing is mailed: the message counts as sent and appears only in the inbox.
 // - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, including after
-//   redirects.
+//   redirects. With a proxy, the receiver's addresses are checked before each transfer instead.
 // - A failure that the operator can fix, such as a password, a certificate or a rule, is retried and not treated as a rejection.
 #pragma once
 
@@ -18,6 +18,7 @@
 
 #include "weir/alert/firing.h"
 #include "weir/http/outbound.h"
+#include "weir/http/outbound_proxy.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 
@@ -33,6 +34,7 @@ struct SenderOptions {
   std::string smtp_password_file;  // weir.smtp.password.file
   std::string ca_file;             // a PEM file of CA certificates, used instead of the system's
   http::OutboundRules outbound;    // weir.outbound.allow
+  http::OutboundProxy proxy = {};  // weir.outbound.proxy.*; not used for e-mail
   Duration timeout = 30s;          // the timeout of one attempt
 };
 

@@ -65,6 +65,7 @@ struct Transfer::State {
   void set_up();
   void set_up_mail();
   void set_up_post();
+  void set_up_proxy();
   template <typename T>
   void set(CURLoption option, T value) {
     const CURLcode code = libcurl().easy_setopt(easy.get(), option, value);
@@ -103,6 +104,7 @@ struct Transfer::State {
   std::vector<curl_socket_t> sockets;  // those that are open
   char error[CURL_ERROR_SIZE] = "";
   std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> headers;
+  std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> proxy_headers;
   std::unique_ptr<curl_slist, Freed<&Libcurl::slist_free_all>> recipients;
   // The easy handle is removed from the multi handle before either is destroyed.
   std::unique_ptr<CURL, Freed<&Libcurl::easy_cleanup>> easy;
@@ -168,13 +170,24 @@ void Transfer::State::set_up_post() {
   add(headers, "Expect:");  // otherwise a server without 100-continue costs a second
   for (const std::string& header : request.headers) add(headers, header);
   set(CURLOPT_HTTPHEADER, headers.get());
+  if (request.proxy != nullptr) set_up_proxy();
+}
+
+void Transfer::State::set_up_proxy() {
+  set(CURLOPT_PROXY, ("http://" + request.proxy->server().text()).c_str());
+  set(CURLOPT_NOPROXY, "");  // otherwise $no_proxy could cause a direct connection, which open_socket() would not check
+  set(CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
+  set(CURLOPT_HEADEROPT, static_cast<long>(CURLHEADER_SEPARATE));
+  if (!request.proxy->authorization().empty()) add(proxy_headers, "Proxy-Authorization: " + request.proxy->authorization());
+  set(CURLOPT_PROXYHEADER, proxy_headers.get());
 }
 
 curl_socket_t Transfer::State::open_socket(void* self, curlsocktype, curl_sockaddr* address) {
   State& state = *static_cast<State*>(self);
   const std::string host = parts_of(state.request.url).host;
+  const http::OutboundRules* const rules = state.request.proxy == nullptr ? &state.rules : nullptr;
   const int fd =
-      http::open_outbound_socket(state.rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
+      http::open_outbound_socket(rules, address->addr, address->socktype, address->protocol, host, state.denial_reason);
   if (fd < 0) return CURL_SOCKET_BAD;
   state.sockets.push_back(fd);
   return fd;
@@ -257,6 +270,9 @@ void Transfer::State::end(CURLcode code) {
   if (code == CURLE_OK) return;
   result.failure = error[0] != '\0' ? printable(error) : libcurl().easy_strerror(code);
   if (code == CURLE_COULDNT_CONNECT && !denial_reason.empty()) result.failure = denial_reason;
+  long tunnel_status = 0;
+  libcurl().easy_getinfo(easy.get(), CURLINFO_HTTP_CONNECTCODE, &tunnel_status);
+  if (tunnel_status >= 300) result.failure = http::proxy_rejection(static_cast<int>(tunnel_status));
 }
 
 bool Transfer::State::is_rejected(CURLcode code) const {
@@ -299,6 +315,11 @@ bool Transfer::may_have_arrived() const {
   if (state_->request.kind == TransferRequest::Kind::kMail)
     return state_->sent == state_->request.body.size() && (!state_->is_decided || state_->result.is_accepted);
   if (state_->easy == nullptr) return false;
+  if (state_->request.proxy != nullptr && state_->request.url.starts_with("https:")) {
+    curl_off_t handshake_us = 0;
+    libcurl().easy_getinfo(state_->easy.get(), CURLINFO_APPCONNECT_TIME_T, &handshake_us);
+    if (handshake_us == 0) return false;  // the size of the request includes CONNECT
+  }
   long request_bytes = 0;
   long status = 0;
   libcurl().easy_getinfo(state_->easy.get(), CURLINFO_REQUEST_SIZE, &request_bytes);

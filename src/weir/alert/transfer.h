@@ -18,6 +18,7 @@
 
 #include "weir/base/time.h"
 #include "weir/http/outbound.h"
+#include "weir/http/outbound_proxy.h"
 
 namespace weir::alert {
 
@@ -37,6 +38,8 @@ struct TransferRequest {
   bool needs_tls = true;             // kMail: require STARTTLS unless the URL is smtps
   std::string ca_file;               // a PEM file of CA certificates, used instead of the system's
   Duration timeout = 30s;
+  // kPost: if set, the caller has applied the outbound rules to `url`. It outlives the transfer.
+  const http::OutboundProxy* proxy = nullptr;
 };
 
 struct TransferResult {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/auth/secret.h"
 #include "weir/base/error.h"
 #include "weir/base/time.h"
 #include "weir/runtime/task.h"
@@ -32,6 +33,8 @@ struct BearerRules {
   bool accepts_unsecured = false;
   // The "ssl." options of sasl.jaas.config, which give the CAs trusted for the provider's certificate. Empty: the system's CAs.
   std::map<std::string, std::string, std::less<>> trust = {};
+  Secret proxy_url = {};              // weir.outbound.proxy.url
+  std::string proxy_exclusions = {};  // weir.outbound.proxy.exclude
 };
 
 // Validates the bearer tokens of a listener.

@@ -45,6 +45,8 @@ usage: weir sql run FILE [options]
   --member NAME               unique name of this process in the group (default: the host name and a suffix, kept
                               in the state directory)
   --http HOST:PORT            address of the web console and HTTP API (default localhost:8080, or the next free port)
+  --proxy URL                 HTTP proxy for webhooks, S3 and schema registries (weir.outbound.proxy.url)
+  --proxy-exclude LIST        domains, addresses and CIDR ranges that bypass the proxy (default: loopback)
   --config FILE               properties as for weir serve: mail server, memory limit, allowed alert destinations
   --override NAME=VALUE       set one property; repeatable
   --log-level LEVEL           debug, info, warning or error
@@ -60,6 +62,8 @@ struct RunArgs {
   std::optional<std::string> group;
   std::optional<std::string> member;
   std::optional<std::string> http;
+  std::optional<std::string> proxy;
+  std::optional<std::string> proxy_exclusions;
   ConfigArgs config;
   std::string log_level = "info";
 };
@@ -110,6 +114,8 @@ int run_file(RunArgs args) {
   const std::string unit = args.file.substr(args.file.rfind('/') + 1);
   const std::string state_dir = absolute(args.state_dir.value_or(unit + ".state"));
   if (args.http) args.config.overrides.push_back("weir.http.listener=" + *args.http);
+  if (args.proxy) args.config.overrides.push_back("weir.outbound.proxy.url=" + *args.proxy);
+  if (args.proxy_exclusions) args.config.overrides.push_back("weir.outbound.proxy.exclude=" + *args.proxy_exclusions);
   args.config.data_dir = state_dir;
   const std::optional<node::Configuration> configuration = load_config(args.config);
   if (!configuration) return kUsage;
@@ -145,6 +151,8 @@ std::function<int()> declare_run(OptionList& options) {
   options.text("--group", args->group);
   options.text("--member", args->member);
   options.text("--http", args->http);
+  options.text("--proxy", args->proxy);
+  options.text("--proxy-exclude", args->proxy_exclusions);
   options.text("--config", args->config.file);
   options.texts("--override", args->config.overrides);
   options.one_of("--log-level", args->log_level, {"debug", "info", "warning", "error"});

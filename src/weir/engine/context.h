@@ -25,7 +25,7 @@ struct EngineContext {
   EngineOptions options;
   streams::MemoryBudget budget{options.budget_bytes};
   std::unique_ptr<runtime::WorkerPool> workers = runtime::make_worker_pool(env, options.workers);  // may be null
-  connect::Context connectors{env, options.sender.outbound, options.connector_access};
+  connect::Context connectors{env, options.sender.outbound, options.connector_access, options.sender.proxy};
   ChangeNotifier notifier = {};
   streams::SchemaRegistries* schemas = nullptr;  // set by Engine
   runtime::StopSource stop = {};

@@ -42,9 +42,9 @@ uint16_t port_of(const sockaddr& address) {
 
 }  // namespace
 
-int open_outbound_socket(const OutboundRules& rules, const sockaddr& to, int type, int protocol, std::string_view host,
+int open_outbound_socket(const OutboundRules* rules, const sockaddr& to, int type, int protocol, std::string_view host,
                          std::string& denial_reason) {
-  denial_reason = rules.denial_reason(to, host, port_of(to), is_own_address(to));
+  denial_reason = rules == nullptr ? "" : rules->denial_reason(to, host, port_of(to), is_own_address(to));
   if (!denial_reason.empty()) return -1;
   const int fd = ::socket(to.sa_family, type | SOCK_CLOEXEC, protocol);
   if (fd < 0) denial_reason = std::string("cannot create a socket: ") + std::strerror(errno);

@@ -116,7 +116,7 @@ Task<Result<Token>> LoginTokens::request_once(Deadline deadline) {
   }
   if (provider_ == nullptr) {
     auto provider = std::make_unique<Provider>(*environment_);
-    const Result<void> opened = co_await provider->open(settings_->url, settings_->trust);
+    const Result<void> opened = co_await provider->open(settings_->url, settings_->trust, settings_->proxy);
     if (!opened) co_return fail(ErrorCode::kSaslAuthenticationFailed, opened.error().describe());
     provider_ = std::move(provider);
   }

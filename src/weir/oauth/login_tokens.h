@@ -22,6 +22,7 @@ struct TokenSettings {
   std::string assertion_file;  // used instead of the client secret
   std::string claims;
   Duration claims_lifetime = std::chrono::hours(1);
+  http::OutboundProxy proxy;
   tls::Settings trust;             // verifies the provider's certificate
   Duration request_timeout = 10s;  // timeout of a single request
   Duration pause = 100ms;          // backoff after a failure; doubles each time

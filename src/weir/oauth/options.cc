@@ -58,6 +58,9 @@ class IdentityReader {
     if (settings.url.starts_with("file:")) return {};
     WEIR_CHECK(read_client_credentials(settings));
     WEIR_CHECK(read_times(settings));
+    const std::string exclusions = options_.contains(http::kProxyExcludeOption) ? option(http::kProxyExcludeOption)
+                                                                                : std::string(http::kDefaultProxyExclusions);
+    WEIR_TRY(settings.proxy, http::OutboundProxy::parse(option(http::kProxyUrlOption), exclusions));
     Options trust;
     for (const auto& [name, value] : jaas_.options) {
       if (name.starts_with("ssl.")) trust.emplace(name, std::string(value.reveal()));

@@ -18,7 +18,8 @@ Task<Result<void>> IdentityProvider::open() {
     co_return Result<void>();
   }
   WEIR_CO_TRY(tls::Settings trust, tls::settings_of(rules_->trust));
-  const Result<void> opened = co_await provider_.open(rules_->keys_url, std::move(trust));
+  WEIR_CO_TRY(http::OutboundProxy proxy, http::OutboundProxy::parse(rules_->proxy_url.reveal(), rules_->proxy_exclusions));
+  const Result<void> opened = co_await provider_.open(rules_->keys_url, std::move(trust), std::move(proxy));
   if (!opened) co_return fail(opened.error().within("sasl.oauthbearer.jwks.endpoint.url"));
   if (provider_.is_unprotected()) {
     environment_.log.warning("{} is fetched without TLS: an attacker on the network path can impersonate any user; use https",

@@ -62,6 +62,8 @@ class LoginChooser {
   void find_bearer_rules() {
     auth::BearerRules rules;
     rules.keys_url = text_at(kKeysUrl);
+    rules.proxy_url = auth::Secret(text_of(settings_, http::kProxyUrlOption));
+    rules.proxy_exclusions = text_of(settings_, http::kProxyExcludeOption);
     rules.issuer = text_at("sasl.oauthbearer.expected.issuer");
     rules.user_claim = text_at("sasl.oauthbearer.sub.claim.name");
     rules.scope_claim = text_at("sasl.oauthbearer.scope.claim.name");

@@ -9,6 +9,7 @@
 #include "weir/auth/exchange.h"
 #include "weir/auth/jaas.h"
 #include "weir/base/text.h"
+#include "weir/http/outbound_proxy.h"
 #include "weir/node/settings.h"
 #include "weir/oauth/options.h"
 
@@ -40,6 +41,8 @@ Result<std::shared_ptr<const auth::Identity>> bearer_identity(const Settings& se
     std::string value = text_of(settings, name.empty() ? option : std::string_view(name));
     if (!value.empty()) options.emplace(option, std::move(value));
   }
+  for (const std::string_view option : {http::kProxyUrlOption, http::kProxyExcludeOption})
+    options.emplace(option, text_of(settings, option));
   return oauth::identity_of(options);
 }
 

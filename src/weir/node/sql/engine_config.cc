@@ -34,6 +34,15 @@ alert::SenderOptions choose_sender(const Settings& settings, const ConfigInput& 
   } else {
     problems.push_back(problem_at(where_set(settings, "weir.outbound.allow"), "weir.outbound.allow: " + rules.error().message()));
   }
+  const std::string exclusions = text_of(settings, http::kProxyExcludeOption);
+  Result<http::OutboundProxy> proxy = http::OutboundProxy::parse(text_of(settings, http::kProxyUrlOption), exclusions);
+  if (proxy) {
+    sender.proxy = std::move(*proxy);
+  } else {
+    const std::string_view option =
+        http::OutboundProxy::parse("", exclusions) ? http::kProxyUrlOption : http::kProxyExcludeOption;
+    problems.push_back(problem_at(where_set(settings, option), proxy.error().message()));
+  }
   return sender;
 }
 
