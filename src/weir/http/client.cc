@@ -15,6 +15,15 @@ namespace weir::http {
 using runtime::Stream;
 using runtime::Task;
 
+namespace {
+
+// MinIO closes the connection after it rejects a conditional PUT, without "Connection: close". The next write would be lost.
+bool may_close_unannounced(const Request& request, const Response& response) {
+  return response.status >= 300 && (response.status != 404 || request.method != "GET");
+}
+
+}  // namespace
+
 Client::Client(const runtime::Environment& env, Url url, ClientOptions options)
     : env_(env), url_(std::move(url)), options_(std::move(options)), is_proxied_(options_.proxy.applies_to(url_.server.host)) {}
 
@@ -57,7 +66,7 @@ Task<Result<Response>> Client::send_prepared(Request request, RequestLimits limi
     }
     Exchange exchange(env_.executor, *stream, url_.server.text(), request, limits);
     Result<Response> response = co_await exchange.run(was_idle);
-    if (exchange.is_reusable()) keep_idle(std::move(stream), *response);
+    if (exchange.is_reusable() && !may_close_unannounced(request, *response)) keep_idle(std::move(stream), *response);
     const bool was_stale = was_idle && !response && response.error().code() == ErrorCode::kConnectionClosed;
     const bool may_send = !exchange.has_sent() || (request.method == "GET" && !exchange.has_received());
     if (!was_stale || !may_send) co_return response;

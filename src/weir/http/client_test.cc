@@ -200,6 +200,14 @@ TEST_F(HttpClientTest, drops_an_unfinished_connection) {
   EXPECT_THAT(seen, ElementsAre("1 GET /", "2 GET /", "3 GET /", "4 GET /", "6 PUT /"));
 }
 
+// Property: a rejected request is the last on its connection. Fails if the next write can cross an unannounced close.
+TEST_F(HttpClientTest, drops_a_connection_after_a_rejection) {
+  send("GET", {"HTTP/1.1 404 No\r\nContent-Length: 0\r\n\r\n"});
+  send("PUT", {"HTTP/1.1 412 No\r\nContent-Length: 0\r\n\r\n"});
+  send("PUT", {});
+  EXPECT_THAT(seen, ElementsAre("1 GET /", "1 PUT /", "2 PUT /"));
+}
+
 // Property: a proxy gets the absolute URL and the decoded credentials. Fails if its connection is kept without its consent.
 TEST_F(HttpClientTest, forwards_plain_requests) {
   use("http://origin:81", "http://u:%40@server");
