@@ -3,11 +3,14 @@
 import json
 import os
 import re
+import subprocess
 import tempfile
 from pathlib import Path
 
+from support.downloads import require_program
 from support.node import NodeTest
-from support.pins import require_pinned
+from support.pins import MINIO, require_pinned
+from support.ports import free_ports
 from support.waiting import Failure
 
 # Neither the node nor a reader may use the credentials or the endpoint of whoever runs the tests.
@@ -17,6 +20,7 @@ os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 
 require_pinned("pyarrow", "pyiceberg", "duckdb")
 
+KEY_ID, SECRET = "weir", "wJalr/K7MDENG+bPxRfi"
 MANUAL = Path(__file__).resolve().parents[2] / "docs/lake.md"
 
 
@@ -100,3 +104,33 @@ class LakeTest(NodeTest):
             return pattern if re.search(pattern, text) else text
 
         self.eventually(status, pattern)
+
+
+class MinioTest(LakeTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.program = require_program(*MINIO)
+
+    def setUp(self):
+        super().setUp()
+        self.port = free_ports(1)
+        self.secrets = self.directory / "s3.properties"
+        self.secrets.write_text(f"id={KEY_ID}\nsecret={SECRET}\n")
+        self.credentials = f"access_key_id = '{KEY_ID}', secret_access_key = '${{file:{self.secrets}:secret}}'"
+        (self.directory / "objects/lake").mkdir(parents=True)  # the bucket
+        (self.directory / "certs").mkdir()
+
+    def start_minio(self):
+        settings = {"ROOT_USER": KEY_ID, "ROOT_PASSWORD": SECRET, "UPDATE": "off", "BROWSER": "off", "CI_CD": "on"}
+        environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory)}
+        environment |= {f"MINIO_{name}": value for name, value in settings.items()}
+        options = ["--quiet", "--address", f"127.0.0.1:{self.port}", "--certs-dir", self.directory / "certs"]
+        command = [self.program, "server", *options, self.directory / "objects"]
+        return self.start_program(command, self.port, env=environment)
+
+    def make_certificate(self):
+        certificate = self.directory / "certs/public.crt"
+        key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", self.directory / "certs/private.key"]
+        subject = ["-subj", "/CN=minio", "-addext", "subjectAltName=IP:127.0.0.1"]
+        subprocess.run(["openssl", "req", "-x509", *key, *subject, "-out", certificate], check=True, capture_output=True)
+        return certificate
