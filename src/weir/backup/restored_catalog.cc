@@ -17,7 +17,8 @@ namespace {
 // Also true for an alert or a sink that cannot be planned.
 bool affects_other_systems(const engine::Objects& objects, const engine::ObjectEntry& entry) {
   const engine::DataflowDefinition* const dataflow = objects.dataflow(entry.name);
-  if (dataflow == nullptr) return engine::has_source_connector(&entry) || entry.kind == "alert" || entry.kind == "sink";
+  if (dataflow == nullptr)
+    return engine::has_source_connector(&entry) || entry.kind == sql::ObjectKind::kAlert || entry.kind == sql::ObjectKind::kSink;
   const auto* const alert = std::get_if<alert::Definition>(&dataflow->definition);
   return dataflow->connector() != nullptr || (alert != nullptr && !alert->notifications.empty());
 }
@@ -26,7 +27,7 @@ void add_object_warnings(const engine::CatalogState& saved, const engine::Object
   std::vector<std::string>& warnings = restored.warnings;
   std::set<std::string> owners;
   for (const engine::ObjectEntry& entry : objects.file.objects) {
-    const std::string about = fmt::format("{} \"{}\"", entry.kind, entry.name);
+    const std::string about = fmt::format("{} \"{}\"", name_of(entry.kind), entry.name);
     const std::string member = engine::file_member_of(restored.catalog, entry.name);
     const std::string saved_member = engine::file_member_of(saved, entry.name);
     const engine::DataflowDefinition* const dataflow = objects.dataflow(entry.name);

@@ -103,7 +103,7 @@ Task<Result<void>> SqlRestore::plan() {
   if (const std::vector<engine::ObjectEntry>& existing = target.catalog.objects.objects; !existing.empty()) {
     co_return fail(ErrorCode::kAlreadyExists,
                    fmt::format("the {} already has {}, such as {} \"{}\"", sql.group.empty() ? "cluster" : "group",
-                               counted(existing.size(), "SQL object"), existing.front().kind, existing.front().name));
+                               counted(existing.size(), "SQL object"), name_of(existing.front().kind), existing.front().name));
   }
   if (target.is_catalog_lost && !args_.resume && !args_.overwrite) {
     co_return fail(ErrorCode::kAlreadyExists,
@@ -157,7 +157,7 @@ Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
     if (!has_renumbered_source_ || !mentions_offset_column(entry.sql)) continue;
     warn(fmt::format(
         "{} \"{}\" may use _offset; stored rows keep the offsets of the original topic, whose records were renumbered",
-        entry.kind, entry.name));
+        name_of(entry.kind), entry.name));
   }
   translate_skip_offsets(offsets_, plan_.catalog.objects);
   WEIR_CO_CHECK(co_await store_catalog());

@@ -98,7 +98,7 @@ Task<http::Response> AlertRoutes::list(http::Request /*request*/) {
   codec::JsonWriter json;
   json.begin_object().key("alerts").begin_array();
   for (const engine::ObjectStatus& object : *objects) {
-    if (object.kind == "alert") write_alert(object, json);
+    if (object.kind == sql::ObjectKind::kAlert) write_alert(object, json);
   }
   co_return http::json_response(json.end_array().end_object().take());
 }
@@ -107,7 +107,7 @@ Task<http::Response> AlertRoutes::get(http::Request request) {
   const auto objects = co_await engine_.objects();
   if (!objects) co_return http::json_error(objects.error());
   for (const engine::ObjectStatus& object : *objects) {
-    if (object.kind != "alert" || object.name != request.path_value("name")) continue;
+    if (object.kind != sql::ObjectKind::kAlert || object.name != request.path_value("name")) continue;
     codec::JsonWriter json;
     write_alert(object, json);
     co_return http::json_response(json.take());

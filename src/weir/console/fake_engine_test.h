@@ -85,7 +85,12 @@ class FakeEngine final : public EngineAccess {
     std::vector<engine::ObjectStatus> objects;
     for (const auto& [name, users] : views_) {
       engine::ObjectStatus& object = objects.emplace_back();
-      object = {.kind = "materialized view", .name = name, .unit = "shop", .sql = "CREATE ...", .rows = users.size(), .job = {}};
+      object = {.kind = sql::ObjectKind::kMaterializedView,
+                .name = name,
+                .unit = "shop",
+                .sql = "CREATE ...",
+                .rows = users.size(),
+                .job = {}};
       object.job.records_lag = behind;
       object.job.frontier = frontier();
       if (!failure.empty()) object.job.failure = Error(ErrorCode::kDiskError, failure);

@@ -48,7 +48,10 @@ std::string changes_json(const std::vector<engine::StatementResult>& results, bo
   if (last.changes.empty()) return json.end_object().take();
   json.key("changes").begin_array();
   for (const engine::ObjectChange& change : last.changes) {
-    json.begin_object().field("name", change.name).field("kind", change.kind).field("action", engine::name_of(change.action));
+    json.begin_object()
+        .field("name", change.name)
+        .field("kind", name_of(change.kind))
+        .field("action", engine::name_of(change.action));
     json.field("loses_records", change.loses_records).end_object();
   }
   return json.end_array().end_object().take();

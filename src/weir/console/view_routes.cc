@@ -110,7 +110,11 @@ Task<http::Response> ViewRoutes::list(http::Request request) {
   json.begin_object().key("objects").begin_array();
   for (const engine::ObjectStatus& object : *objects) {
     codec::JsonWriter line;
-    line.begin_object().field("name", object.name).field("kind", object.kind).field("unit", object.unit).field("sql", object.sql);
+    line.begin_object()
+        .field("name", object.name)
+        .field("kind", name_of(object.kind))
+        .field("unit", object.unit)
+        .field("sql", object.sql);
     line.field("job", null_if_empty(object.job_name)).field("owner", null_if_empty(object.job_owner));
     line.key("warnings").array(object.warnings).field("rows", object.rows).field("state", state_of(object));
     line.field("reason", null_if_empty(reason_of(object)));

@@ -76,7 +76,7 @@ Task<Result<Names>> Engine::State::load_alerts(std::string alert, const auth::Ca
   if (!alert.empty() && store.objects().entry(alert) == nullptr) co_await deployment->refresh();
   std::vector<std::string> wanted;
   for (const ObjectEntry& entry : store.objects().file.objects) {
-    if (entry.kind == "alert" && (alert.empty() || entry.name == alert)) wanted.push_back(entry.name);
+    if (entry.kind == sql::ObjectKind::kAlert && (alert.empty() || entry.name == alert)) wanted.push_back(entry.name);
   }
   Names readable = co_await privileges.allowed(caller, auth::Permission::kRead, std::move(wanted));
   co_await deployment->load(std::vector(readable.begin(), readable.end()), kShortLoadTimeMax, {});
@@ -168,7 +168,8 @@ namespace {
 
 // The target of a sink lacks the rows that the sink omits, so its connector has the sink's warnings, which include its own.
 void copy_warnings_to_connector(ObjectStatus& status) {
-  if (status.kind == "sink" && status.connector && !status.job.issues.empty()) status.connector->warnings = status.warnings;
+  if (status.kind == sql::ObjectKind::kSink && status.connector && !status.job.issues.empty())
+    status.connector->warnings = status.warnings;
 }
 
 // The last report of a job that runs nowhere says that it is running.

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "weir/sql/object_kind.h"
+
 namespace weir::engine {
 
 struct ObjectChange {
@@ -16,7 +18,7 @@ struct ObjectChange {
     kKept,
   };
   std::string name;
-  std::string kind;
+  sql::ObjectKind kind = {};
   Action action = Action::kKept;
   bool loses_records = false;  // kRebuilt: an input topic has lost records, or is read from its end
 };

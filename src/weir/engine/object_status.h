@@ -7,6 +7,7 @@
 
 #include "weir/alert/silence.h"
 #include "weir/connect/status.h"
+#include "weir/sql/object_kind.h"
 #include "weir/streams/job/job_status.h"
 
 namespace weir::engine {
@@ -24,7 +25,7 @@ struct ObjectFlow {
 };
 
 struct ObjectStatus {
-  std::string kind;  // "source", "table", "view", "materialized view", "alert", "sink", "index", "dashboard"
+  sql::ObjectKind kind = {};
   std::string name;
   std::string unit;
   std::string sql;
@@ -54,7 +55,9 @@ struct ObjectStatus {
     if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");
   }
   // Sources, tables and plain views have no state to maintain.
-  bool has_job() const { return kind == "materialized view" || kind == "alert" || kind == "sink"; }
+  bool has_job() const {
+    return kind == sql::ObjectKind::kMaterializedView || kind == sql::ObjectKind::kAlert || kind == sql::ObjectKind::kSink;
+  }
 };
 
 }  // namespace weir::engine

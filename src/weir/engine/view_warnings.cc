@@ -32,7 +32,8 @@ std::string issue_summary(const RowIssue& issue, bool has_ttl) {
 std::string issue_text(const RowIssue& issue, const WarningSubject& subject, bool shows_details) {
   std::string text;
   if (!issue.view.empty()) text = shows_details ? fmt::format("reads view \"{}\", which ", issue.view) : "reads a view that ";
-  const bool is_source = subject.kind == "source" || subject.kind == "table";  // only its dead letters have a status
+  const bool is_source =
+      subject.kind == sql::ObjectKind::kSource || subject.kind == sql::ObjectKind::kTable;  // only its dead letters have a status
   const bool is_gap = issue.kind == RowIssue::Kind::kInputGap || issue.kind == RowIssue::Kind::kOutputGap;
   text += is_source && !is_gap ? fmt::format("has {}", counted_noun(issue.count, "dead letter"))
                                : issue_summary(issue, subject.has_ttl);
@@ -78,11 +79,11 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   const streams::JobStatus& status = subject.status;
   std::vector<std::string> warnings;
   const auto add = [&](std::string_view text) {
-    warnings.push_back(warning_line(fmt::format("{} \"{}\" {}", subject.kind, subject.name, text)));
+    warnings.push_back(warning_line(fmt::format("{} \"{}\" {}", name_of(subject.kind), subject.name, text)));
   };
   // The failure of a sink that is retrying is reported with its connector.
   const bool has_stopped =
-      status.failure && (subject.kind != "sink" || std::ranges::none_of(subject.connectors, [&](const auto& one) {
+      status.failure && (subject.kind != sql::ObjectKind::kSink || std::ranges::none_of(subject.connectors, [&](const auto& one) {
                            return one.first == subject.name && one.second.state == connect::State::kRetrying;
                          }));
   if (has_stopped)
@@ -100,7 +101,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     const std::string input = shows_details ? fmt::format("reads source \"{}\", which ", name) : "reads a source that ";
     // Nobody reads the rows of a sink, so only its errors matter.
     const bool has_error = connector.state == connect::State::kRetrying || connector.state == connect::State::kFailed;
-    const bool is_covered = is_own && (has_stopped || (subject.kind == "sink" && !has_error));
+    const bool is_covered = is_own && (has_stopped || (subject.kind == sql::ObjectKind::kSink && !has_error));
     // The warnings of a paused source start with the reason.
     const bool has_reason = is_own && shows_details && connector.state == connect::State::kPaused && !connector.warnings.empty();
     if (!state.empty() && !is_covered && !has_reason) add(is_own ? state : input + state);

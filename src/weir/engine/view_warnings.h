@@ -7,12 +7,13 @@
 #include <vector>
 
 #include "weir/connect/status.h"
+#include "weir/sql/object_kind.h"
 #include "weir/streams/job/job.h"
 
 namespace weir::engine {
 
 struct WarningSubject {
-  std::string kind;  // as in ObjectStatus
+  sql::ObjectKind kind = {};
   std::string name;
   streams::JobStatus status;  // the status of this object only
   bool is_paused = false;

@@ -9,7 +9,7 @@ namespace {
 using streams::RowIssue;
 using testing::ElementsAre;
 
-WarningSubject revenue_view() { return {.kind = "materialized view", .name = "revenue", .status = {}}; }
+WarningSubject revenue_view() { return {.kind = sql::ObjectKind::kMaterializedView, .name = "revenue", .status = {}}; }
 
 WarningSubject view_with_issues() {
   WarningSubject view = revenue_view();

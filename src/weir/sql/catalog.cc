@@ -11,19 +11,14 @@
 
 namespace weir::sql {
 
-std::string_view name_of(ObjectKind kind) {
-  switch (kind) {
-    case ObjectKind::kSource: return "source";
-    case ObjectKind::kTable: return "table";
-    case ObjectKind::kView: return "view";
-    case ObjectKind::kMaterializedView: return "materialized view";
-    case ObjectKind::kAlert: return "alert";
-    case ObjectKind::kSystemTable: return "system table";
-    case ObjectKind::kSink: return "sink";
-    case ObjectKind::kIndex: return "index";
-    case ObjectKind::kDashboard: return "dashboard";
-  }
-  WEIR_UNREACHABLE(static_cast<int>(kind));
+constexpr std::string_view kObjectKindNames[] = {"source", "table",        "view",  "materialized view", "alert",
+                                                 "sink",   "system table", "index", "dashboard"};
+
+std::string_view name_of(ObjectKind kind) { return kObjectKindNames[static_cast<size_t>(kind)]; }
+
+std::optional<ObjectKind> parse_object_kind(std::string_view name) {
+  const auto* const found = std::ranges::find(kObjectKindNames, name);
+  return found == std::end(kObjectKindNames) ? std::nullopt : std::optional(static_cast<ObjectKind>(found - kObjectKindNames));
 }
 
 std::string kind_with_article(ObjectKind kind) {

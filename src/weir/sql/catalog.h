@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/sql/object_kind.h"
 #include "weir/sql/state_options.h"
 #include "weir/streams/plan.h"
 
@@ -17,10 +18,6 @@ struct ConnectorOptions;
 }
 
 namespace weir::sql {
-
-enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable, kIndex, kDashboard };
-std::string_view name_of(ObjectKind kind);       // "materialized view"
-std::string kind_with_article(ObjectKind kind);  // "an alert"
 
 // The constraints that INSERT applies, by column index.
 struct TableConstraints {

@@ -65,8 +65,11 @@ Task<Result<engine::ViewRows>> Lists::objects() {
   WEIR_CO_TRY(const std::vector<engine::ObjectStatus> objects, co_await engine_.objects());
   ListRows rows({"name", "kind", "rows", "state", "reason", "warning", "connector", "dead_letters", "job", "owner"});
   for (const engine::ObjectStatus& object : objects) {
-    if (object.kind == "index") continue;  // a part of its view
-    rows.text(object.name).text(object.kind).integer(static_cast<int64_t>(object.rows)).text(std::string(state_of(object)));
+    if (object.kind == sql::ObjectKind::kIndex) continue;  // a part of its view
+    rows.text(object.name)
+        .text(std::string(name_of(object.kind)))
+        .integer(static_cast<int64_t>(object.rows))
+        .text(std::string(state_of(object)));
     rows.text_or_null(reason_of(object)).text_or_null(fmt::format("{}", fmt::join(object.warnings, "\n")));
     rows.json(object.connector ? json_of_connector(*object.connector) : "null");
     rows.integer_or_null(object.dead_letters ? static_cast<int64_t>(*object.dead_letters) : -1);
@@ -93,7 +96,7 @@ Task<Result<engine::ViewRows>> Lists::alerts() {
   }
   ListRows rows({"name", "text", "notifications", "sent_today", "pending", "failed", "paused", "silenced_until"});
   for (const engine::ObjectStatus& object : objects) {
-    if (object.kind != "alert") continue;
+    if (object.kind != sql::ObjectKind::kAlert) continue;
     const FiringCounts& of_alert = counts[object.name];
     rows.text(object.name)
         .text(object.sql)

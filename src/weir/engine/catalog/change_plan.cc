@@ -251,7 +251,7 @@ class ChangePlanner {
     const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);
     if (running != nullptr && running->is_view())
       entry.previous = old->previous.value_or(PreviousVersion{old->job, {before_.statements_of(*old), old->recipe.not_inlined}});
-    if (entry.kind != sql::name_of(sql::ObjectKind::kAlert)) return;
+    if (entry.kind != sql::ObjectKind::kAlert) return;
     entry.recipe.not_inlined.emplace();
     for (const ObjectEntry& earlier : plan_.next.file.objects) {
       if (&earlier == &entry) break;

@@ -82,7 +82,7 @@ void sort_entries(const sql::Catalog& catalog, ObjectsFile& file) {
 
 std::string resume_statement(const ObjectEntry& entry) {
   const bool is_plain = entry.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
-  return fmt::format("ALTER {} {} RESUME", ascii_upper(entry.kind), is_plain ? entry.name : as_identifier(entry.name));
+  return fmt::format("ALTER {} {} RESUME", ascii_upper(name_of(entry.kind)), is_plain ? entry.name : as_identifier(entry.name));
 }
 
 RemainingObjects without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
@@ -118,11 +118,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
     } else if (const sql::ObjectPtr object = sql::object_of(one)) {
       auto entry = std::ranges::find(entries, object->name, &ObjectEntry::name);
       if (entry == entries.end()) {
-        ObjectEntry made{.unit = options.unit,
-                         .name = object->name,
-                         .kind = std::string(sql::name_of(object->kind)),
-                         .sql = {},
-                         .origin = options.origin};
+        ObjectEntry made{.unit = options.unit, .name = object->name, .kind = object->kind, .sql = {}, .origin = options.origin};
         entry = entries.insert(entries.begin() + static_cast<ptrdiff_t>(rest.insert_at++), std::move(made));
       }
       // A statement that is repeated unchanged keeps its planner version, and therefore its columns.

@@ -27,12 +27,8 @@ Result<void> plan_statement(const StoredStatement& statement, sql::Catalog& cata
 }
 
 sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
-  using sql::ObjectKind;
   auto object = std::make_shared<sql::Object>();
-  for (const ObjectKind kind : {ObjectKind::kTable, ObjectKind::kView, ObjectKind::kMaterializedView, ObjectKind::kAlert,
-                                ObjectKind::kSink, ObjectKind::kIndex, ObjectKind::kDashboard}) {
-    if (sql::name_of(kind) == entry.kind) object->kind = kind;
-  }
+  object->kind = entry.kind;
   object->name = entry.name;
   object->text = entry.sql;
   object->resolution = entry.resolution;
@@ -119,7 +115,7 @@ Objects Objects::without_dataflows(ObjectsFile file) {
       objects.catalog.add(std::move(commented));
     }
     if (planned) continue;
-    objects.invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
+    objects.invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", name_of(entry.kind), entry.name)));
     objects.catalog.add(object_without_plan(entry));
   }
   objects.file = std::move(file);
@@ -132,7 +128,7 @@ void Objects::plan_dataflows() {
     const ActivityScope activity(Activity::Kind::kObject, entry.name);
     Result<DataflowDefinition> planned = plan_dataflow(definitions, entry);
     if (!planned) {
-      invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", entry.kind, entry.name)));
+      invalid.emplace(entry.name, planned.error().within(fmt::format("{} \"{}\"", name_of(entry.kind), entry.name)));
       continue;
     }
     trim_not_inlined(entry.recipe, *planned);

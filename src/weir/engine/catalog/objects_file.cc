@@ -147,7 +147,8 @@ Result<void> parse_silences(const codec::JsonValue& list, std::vector<alert::Sil
 
 std::string entry_text(const ObjectEntry& entry) {
   codec::JsonWriter json;
-  json.begin_object().field("unit", entry.unit).field("name", entry.name).field("kind", entry.kind).field("sql", entry.sql);
+  json.begin_object().field("unit", entry.unit).field("name", entry.name);
+  json.field("kind", entry.unknown_kind.empty() ? name_of(entry.kind) : entry.unknown_kind).field("sql", entry.sql);
   json.field("job", entry.job).field("since", entry.since_us).field("planner", entry.planner);
   if (!entry.owner.empty()) json.field("owner", entry.owner).field("host", entry.host);
   if (!entry.user.is_zero()) json.field("user", fmt::format("{}", entry.user));
@@ -204,7 +205,7 @@ void convert_version_1(ObjectsFile& file) {
   for (auto entry = file.objects.begin(); entry != file.objects.end(); ++entry) {
     if (entry->job == 0) continue;
     entry->recipe.not_inlined.emplace();
-    for (auto earlier = file.objects.begin(); earlier != entry && entry->kind != "alert"; ++earlier) {
+    for (auto earlier = file.objects.begin(); earlier != entry && entry->kind != sql::ObjectKind::kAlert; ++earlier) {
       if (earlier->job == entry->job) entry->recipe.not_inlined->push_back(earlier->name);
     }
   }
@@ -272,7 +273,9 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
     ObjectEntry entry;
     WEIR_TRY(entry.unit, text_field(object, "unit"));
     WEIR_TRY(entry.name, text_field(object, "name"));
-    WEIR_TRY(entry.kind, text_field(object, "kind"));
+    WEIR_TRY(const std::string kind, text_field(object, "kind"));
+    entry.kind = sql::parse_object_kind(kind).value_or(sql::ObjectKind::kSource);
+    if (name_of(entry.kind) != kind) entry.unknown_kind = kind;
     WEIR_TRY(entry.sql, text_field(object, "sql"));
     WEIR_TRY(entry.job, number_field(object, "job"));
     WEIR_TRY(const uint64_t since, number_field(object, "since"));

@@ -15,6 +15,7 @@
 #include "weir/alert/silence.h"
 #include "weir/base/error.h"
 #include "weir/base/uuid.h"
+#include "weir/sql/object_kind.h"
 #include "weir/streams/resume_request.h"
 
 namespace weir::codec {
@@ -63,7 +64,7 @@ struct Pause {
 struct ObjectEntry {
   std::string unit;
   std::string name;
-  std::string kind;
+  sql::ObjectKind kind = {};
   std::string sql;
   uint64_t job = 0;         // 0 for sources, tables and plain views, which have no job
   int64_t since_us = 0;     // when an alert replaced its predecessor; otherwise 0
@@ -79,6 +80,7 @@ struct ObjectEntry {
   std::shared_ptr<const sql::Resolution> resolution = {};  // see sql/resolution.h
   std::vector<alert::Silence> silences = {};               // of an alert; some may have expired
   std::optional<streams::ResumeRequest> resume = {};       // the last one; its job may have applied it
+  std::string unknown_kind = {};                           // of a later release; the object is then an invalid source
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }

@@ -21,9 +21,14 @@ TEST(ObjectsFile, reads_a_file_without_owners) {
 // user.
 TEST(ObjectsFile, keeps_owners) {
   ObjectsFile file{.next_job = 7, .objects = {}};
-  file.objects.push_back(
-      {.unit = "u", .name = "n", .kind = "table", .sql = "q", .owner = R"(User:"a",{b})", .host = "10.0.0.1", .user = {5, 6}});
-  file.objects.push_back({.unit = "", .name = "m", .kind = "sink", .sql = "\"\n", .job = 6, .since_us = 5});
+  file.objects.push_back({.unit = "u",
+                          .name = "n",
+                          .kind = sql::ObjectKind::kTable,
+                          .sql = "q",
+                          .owner = R"(User:"a",{b})",
+                          .host = "10.0.0.1",
+                          .user = {5, 6}});
+  file.objects.push_back({.unit = "", .name = "m", .kind = sql::ObjectKind::kSink, .sql = "\"\n", .job = 6, .since_us = 5});
   const auto read = parse_objects_file(text_of(file));
   ASSERT_TRUE(read) << read.error().message();
   EXPECT_EQ(read->next_job, 7U);
@@ -52,8 +57,13 @@ TEST(ObjectsFile, version_1_inlines_the_views_of_other_jobs) {
 
 // Property: recipes, previous versions and pauses are read back, and a planner of a later release is rejected.
 TEST(ObjectsFile, keeps_plans_and_pauses) {
-  ObjectEntry entry{
-      .unit = "u", .name = "v", .kind = "materialized view", .sql = "new", .job = 2, .origin = "/a/u", .planner = 2};
+  ObjectEntry entry{.unit = "u",
+                    .name = "v",
+                    .kind = sql::ObjectKind::kMaterializedView,
+                    .sql = "new",
+                    .job = 2,
+                    .origin = "/a/u",
+                    .planner = 2};
   entry.recipe.statements = {{"source", 1}, {"view", 2}};
   entry.previous = PreviousVersion{1, {{{"old", 1}}, std::vector<std::string>{"w"}}};
   entry.pause = Pause{Pause::Cause::kMemory, "too \"large\"", 77};
@@ -72,6 +82,14 @@ TEST(ObjectsFile, keeps_plans_and_pauses) {
   entry.planner = 1000;
   EXPECT_EQ(parse_objects_file(engine::text_of({.next_job = 3, .objects = {entry}})).error().code(),
             ErrorCode::kUnsupportedVersion);
+}
+
+// Property: an object of a later release is stored unchanged. Fails if its kind is rejected or replaced.
+TEST(ObjectsFile, keeps_an_unknown_kind) {
+  const auto file = parse_objects_file(
+      R"({"version":2,"next_job":1,"objects":[{"unit":"","name":"a","kind":"trigger","sql":"","job":0,"since":0,"planner":1}]})");
+  ASSERT_TRUE(file);
+  EXPECT_TRUE(text_of(*file).contains(R"("kind":"trigger")"));
 }
 
 }  // namespace

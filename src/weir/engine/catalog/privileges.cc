@@ -77,7 +77,7 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
     id = co_await context_.options.authorizer->user_id(caller->principal);
   for (const ObjectEntry& entry : store_.objects().file.objects) {
     if (entry.owner == name && is_same_user(entry.user, id)) visible.own.insert(entry.name);
-    if (entry.kind == "alert") alerts.push_back(entry.name);
+    if (entry.kind == sql::ObjectKind::kAlert) alerts.push_back(entry.name);
   }
   visible.alterable_alerts = co_await allowed(caller, auth::Permission::kAlter, std::move(alerts));
   visible.describable = co_await allowed(caller, auth::Permission::kDescribe, names_in(store_.objects().catalog));

@@ -28,7 +28,7 @@ void rename_in_file(ObjectsFile& file, const std::string& from, const std::strin
     if (entry.name != from) continue;
     entry.name = to;
     // A subscription to the new name must notice that it now means another view.
-    if (entry.kind == sql::name_of(sql::ObjectKind::kMaterializedView)) entry.since_us = now_us;
+    if (entry.kind == sql::ObjectKind::kMaterializedView) entry.since_us = now_us;
     if (!entry.pause || entry.pause->cause != Pause::Cause::kUser) continue;
     entry.pause.reset();  // its reason contains the name
     apply_pauses({{"", sql::SetPaused{to}}}, file);
@@ -43,7 +43,7 @@ std::string named_plan_text(const DataflowDefinition& dataflow, const streams::P
 std::unexpected<Error> rename_would_lose_state(const ObjectEntry& entry) {
   return fail(SqlState::kObjectNotInPrerequisiteState,
               fmt::format("cannot rename, because {} \"{}\" could not continue from its state; drop or replace it first",
-                          entry.kind, entry.name));
+                          name_of(entry.kind), entry.name));
 }
 
 const DataflowDefinition* version_in(const Objects& objects, const std::string& name, bool is_previous) {
@@ -96,7 +96,8 @@ Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Pr
     if (old.previous) WEIR_CHECK(rename_version(before, old, true, plan));
     // The table keeps its topic, so a new table with the old name needs another one.
     std::vector<TableTopic>& topics = plan.next.file.table_topics;
-    const bool leaves_topic = entry.kind == "table" && entry.name != old.name && before.catalog.find(old.name)->topic == old.name;
+    const bool leaves_topic =
+        entry.kind == sql::ObjectKind::kTable && entry.name != old.name && before.catalog.find(old.name)->topic == old.name;
     if (leaves_topic && std::ranges::find(topics, old.name, &TableTopic::name) == topics.end()) topics.push_back({old.name});
   }
   for (const auto& [id, job] : plan.jobs) {

@@ -14,7 +14,7 @@
 namespace weir::engine {
 namespace {
 
-std::string described(const ObjectChange& change) { return fmt::format("{} \"{}\"", change.kind, change.name); }
+std::string described(const ObjectChange& change) { return fmt::format("{} \"{}\"", name_of(change.kind), change.name); }
 
 bool is_dropped_by_name(const std::string& name, const std::vector<sql::Prepared>& prepared) {
   return std::ranges::any_of(prepared, [&](const sql::Prepared& one) {

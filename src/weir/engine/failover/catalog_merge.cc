@@ -41,7 +41,8 @@ bool is_same_declaration(const ObjectEntry& a, const ObjectEntry& b) {
 }
 
 std::unexpected<Error> import_conflict(const ObjectEntry& entry, std::string_view reason) {
-  return fail(SqlState::kDuplicateTable, fmt::format("{} \"{}\" {}; drop or rename it here", entry.kind, entry.name, reason));
+  return fail(SqlState::kDuplicateTable,
+              fmt::format("{} \"{}\" {}; drop or rename it here", name_of(entry.kind), entry.name, reason));
 }
 
 // Nodes may have different files of the same name. In one unit, the next load of either would drop the objects of the other.
@@ -134,7 +135,7 @@ std::vector<std::string> duplicated_outputs(const DirectoryObjects& directory, c
   for (const ObjectEntry& entry : directory.objects.file.objects) {
     const ObjectEntry* const other = shared.entry(entry.name);
     if (other == nullptr || other->kind != entry.kind) continue;
-    if (entry.kind != "sink" && entry.kind != "alert" && !has_source_connector(&entry)) continue;
+    if (entry.kind != sql::ObjectKind::kSink && entry.kind != sql::ObjectKind::kAlert && !has_source_connector(&entry)) continue;
     // Names are unique among the nodes, so the other object was created to replace this one, after its node was removed.
     const bool is_replaced =
         directory.is_node && written_topic(directory.objects.dataflow(entry.name)) == written_topic(shared.dataflow(entry.name));

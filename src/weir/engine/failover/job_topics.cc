@@ -98,7 +98,7 @@ Task<Result<void>> JobTopics::inherit(RunningJob* job, ObjectEntry predecessor, 
   if (done) done = streams::catch_spill_failure([&] { job->inherit(predecessor.name, *old); });
   co_await old->release();
   if (done || !is_unreadable_state(done.error().code())) co_return done;
-  context_.env.log.warning("{} \"{}\" starts without the state of its previous definition: {}", predecessor.kind,
+  context_.env.log.warning("{} \"{}\" starts without the state of its previous definition: {}", name_of(predecessor.kind),
                            predecessor.name, done.error().describe());
   co_return Result<void>();
 }

@@ -117,7 +117,7 @@ Result<void> pin_local_objects(const Objects& objects, const std::string& member
   std::set<std::string> kept;
   std::set<std::string_view> sink_members;
   for (const ObjectEntry& entry : objects.file.objects) {
-    const bool is_sink = entry.kind == sql::name_of(sql::ObjectKind::kSink);
+    const bool is_sink = entry.kind == sql::ObjectKind::kSink;
     const std::string key = is_sink ? sink_member_property(entry.name) : source_member_property(entry.name);
     const streams::ConnectorOptions* const options = connector_options_of(objects, entry.name);
     const bool is_invalid = objects.invalid.contains(entry.name);
@@ -153,7 +153,7 @@ Result<void> explain_failover_limits(const Objects& before, const ChangePlan& pl
   size_t named = 0;
   for (const ObjectChange& change : plan.changes) {
     if (change.action == ObjectChange::Action::kKept || change.action == ObjectChange::Action::kDropped) continue;
-    const std::string subject = fmt::format("{} \"{}\"", change.kind, change.name);
+    const std::string subject = fmt::format("{} \"{}\"", name_of(change.kind), change.name);
     if (const std::string owner = file_member_of(next, change.name); !owner.empty()) {
       append_warning(result.notice,
                      warning_line(fmt::format("{} uses the files of {} {}, so it runs only there and has no failover", subject,

@@ -186,7 +186,7 @@ Result<void> SharedDeployment::check_loaded(std::string_view name) const {
   if (entry == nullptr || entry->job == 0) return {};
   const RunningJob* const job = serving(name);
   if (job != nullptr && (job->is_open() || !job->has_failed())) return {};
-  const std::string subject = fmt::format("{} \"{}\"", entry->kind, name);
+  const std::string subject = fmt::format("{} \"{}\"", name_of(entry->kind), name);
   if (job != nullptr) {
     // The callers report an object that cannot be opened anywhere.
     const ObjectReport* const remote = remote_report(name);

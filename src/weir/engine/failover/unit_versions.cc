@@ -39,7 +39,7 @@ std::string choose_group_unit(const ObjectsFile& file, const std::string& file_n
   if (std::ranges::count(file.objects, file_name, &ObjectEntry::unit) > 0) return file_name;
   const std::vector<std::string> defined = sql::defined_names(sql);
   for (const ObjectEntry& entry : file.objects) {
-    const bool is_declaration = entry.job == 0 || entry.kind == "source" || entry.kind == "table";
+    const bool is_declaration = entry.job == 0 || entry.kind == sql::ObjectKind::kSource || entry.kind == sql::ObjectKind::kTable;
     if (!is_declaration && !entry.unit.empty() && std::ranges::count(defined, entry.name) > 0) return entry.unit;
   }
   return file_name;

@@ -88,7 +88,7 @@ std::optional<Objects> JobSupervisor::next_objects() {
       changed().previous_dataflows.erase(entry.name);
     }
     if (can_resume(entry)) {
-      context_.env.log.info("{} \"{}\" resumed: {}", entry.kind, entry.name,
+      context_.env.log.info("{} \"{}\" resumed: {}", name_of(entry.kind), entry.name,
                             is_waiting_for_budget(entry) ? "enough memory is available" : "its state may spill to disk");
       changed().entry(entry.name)->pause.reset();
     } else if (is_waiting_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
@@ -127,7 +127,7 @@ void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const s
     }
     const std::string_view subject = dataflow.name == over.dataflow ? "" : "the copy of a view that it reads is too large: ";
     entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
-    context_.env.log.error("{} \"{}\" has stopped: {}", entry->kind, entry->name, entry->pause->reason);
+    context_.env.log.error("{} \"{}\" has stopped: {}", name_of(entry->kind), entry->name, entry->pause->reason);
     resumptions_[entry->name].extend(context_.env.executor.now());
   }
 }

@@ -141,7 +141,7 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
     const bool is_stopped = stored.pause || context.deployment.status(stored.name).failure;
     const Result<std::vector<std::string>> gaps = co_await check_resume(context, &stored, statement);
     const bool shows_details = co_await may_see_inputs(context, stored.name);
-    const std::string subject = fmt::format("{} \"{}\"", stored.kind, stored.name);
+    const std::string subject = fmt::format("{} \"{}\"", name_of(stored.kind), stored.name);
     if (!gaps && !shows_details)
       co_return fail(gaps.error().sql_state(), fmt::format("cannot resume {}: the reason is visible to its owner", subject));
     if (!gaps) co_return fail(gaps.error().within("cannot resume " + subject));

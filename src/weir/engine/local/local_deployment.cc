@@ -23,10 +23,11 @@ constexpr Duration kRetryPause = 2s;
 // A source with a connector and its tables are not mere declarations: they exist on one node.
 std::string claimed_kind(const ObjectEntry& entry, const ObjectsFile& file) {
   if (has_source_connector(&entry)) return "connector source";
+  std::string kind(name_of(entry.kind));
   const size_t dot = entry.name.find('.');
-  if (dot == std::string::npos || entry.kind != "source") return entry.kind;
+  if (dot == std::string::npos || entry.kind != sql::ObjectKind::kSource) return kind;
   const auto source = std::ranges::find(file.objects, entry.name.substr(0, dot), &ObjectEntry::name);
-  return source != file.objects.end() && has_source_connector(&*source) ? "source table" : entry.kind;
+  return source != file.objects.end() && has_source_connector(&*source) ? "source table" : kind;
 }
 
 // Commits the waiting rows of the connector sinks that `plan` drops, rebuilds or pauses. Returns a warning if rows are discarded.

@@ -153,7 +153,7 @@ Result<void> Subscription::follow_view() {
         "Read the rows faster, or write the view to a topic with CREATE SINK.");
   }
   const ObjectEntry* const entry = store_.objects().entry(name);
-  if (entry == nullptr || entry->kind != sql::name_of(sql::ObjectKind::kMaterializedView))
+  if (entry == nullptr || entry->kind != sql::ObjectKind::kMaterializedView)
     return subscription_error(SqlState::kUndefinedTable, name, "the view was dropped", "");
   if (entry->since_us != since_us_ || entry->previous.has_value() != is_previous_version_)
     return subscription_error(kInterrupted, name, "the view was replaced", kAgain);

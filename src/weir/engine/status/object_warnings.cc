@@ -49,7 +49,7 @@ std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const D
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
   const ObjectEntry* const entry = store_.objects().entry(name);
   const RunningJob* const job = deployment_->serving(name);
-  if (entry == nullptr) return {.kind = "", .name = std::string(name), .status = {}};
+  if (entry == nullptr) return {.name = std::string(name), .status = {}};
   const ObjectReport* const remote = deployment_->remote_report(name);
   WarningSubject subject{.kind = entry->kind,
                          .name = entry->name,

@@ -33,9 +33,9 @@ Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting
     if (!object.has_job()) continue;
     const std::string_view state = sampled_state_of(object);
     const bool is_open = object.flow.memory_bytes >= 0;
-    const bool is_view = object.kind == "materialized view";
+    const bool is_view = object.kind == sql::ObjectKind::kMaterializedView;
     const auto count = [](bool is_known, uint64_t value) { return is_known ? static_cast<int64_t>(value) : -1; };
-    SampledRow& row = sample.add().text(object.name).text(object.kind).text(state);
+    SampledRow& row = sample.add().text(object.name).text(name_of(object.kind)).text(state);
     row.integer(object.flow.is_paused ? -1 : object.job.records_lag);
     row.integer(count(is_open && is_view, object.rows)).integer(count(is_open && !is_view, object.unsent));
     row.integer(object.flow.memory_bytes).integer(object.flow.spilled_bytes);
@@ -52,7 +52,7 @@ Sample sample_gaps(const std::vector<ObjectStatus>& objects, bool is_restarting)
     if (is_restarting && object.has_job() && sampled_state_of(object) == "starting") sample.has_all_rows = false;
     const int64_t input = issue_count_of(object.job, streams::RowIssue::Kind::kInputGap);
     const int64_t output = issue_count_of(object.job, streams::RowIssue::Kind::kOutputGap);
-    if (input + output > 0) sample.add().text(object.name).text(object.kind).integer(input).integer(output);
+    if (input + output > 0) sample.add().text(object.name).text(name_of(object.kind)).integer(input).integer(output);
   }
   return sample;
 }
@@ -62,7 +62,8 @@ Sample sample_connectors(const std::vector<ObjectStatus>& objects, bool is_resta
   for (const ObjectStatus& object : objects) {
     if (!object.connector) continue;
     const connect::Status& status = *object.connector;
-    SampledRow& row = sample.add().text(object.name).text(object.kind).text(status.connector).text(name_of(status.state));
+    SampledRow& row =
+        sample.add().text(object.name).text(name_of(object.kind)).text(status.connector).text(name_of(status.state));
     row.interval_ms(status.lag_ms).integer(status.lag_bytes).integer(status.lag_records);
     for (const uint64_t count : {status.records, status.dead_letters, status.errors}) row.integer(static_cast<int64_t>(count));
     row.integer(status.last_error_ms > 0 ? status.last_error_ms * 1000 : -1);

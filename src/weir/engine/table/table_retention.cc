@@ -20,7 +20,7 @@ Task<void> TableRetention::check(runtime::StopToken stopping) {
   runtime::Environment& env = context_.env;
   if (env.executor.now() < next_check_) co_return;
   for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (entry.kind != "table" || entry.planner > kLastPlannerWithDefaultRetention) continue;
+    if (entry.kind != sql::ObjectKind::kTable || entry.planner > kLastPlannerWithDefaultRetention) continue;
     const streams::SourceDefinition* const table = store_.objects().definitions.source(entry.name);
     if (table == nullptr || !table->key.empty() || checked_.contains(table->topic)) continue;
     const client::Patience patience{Deadline::at(env.executor.now() + kRetentionRequestMax), stopping};

@@ -100,7 +100,7 @@ struct GroupLoad {
     using Action = engine::ObjectChange::Action;
     for (const engine::ObjectChange& change : changes) {
       if (change.action == Action::kDropped || change.action == Action::kRebuilt)
-        environment.log.warning("{} {} \"{}\"", name_of(change.action), change.kind, change.name);
+        environment.log.warning("{} {} \"{}\"", name_of(change.action), name_of(change.kind), change.name);
     }
   }
 

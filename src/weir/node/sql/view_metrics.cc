@@ -8,9 +8,6 @@
 namespace weir::node {
 namespace {
 
-constexpr std::string_view kAlert = "alert";
-constexpr std::string_view kSink = "sink";
-
 using Objects = std::vector<engine::ObjectStatus>;
 
 // Adds a metric family with one sample for each object that has a value.
@@ -20,7 +17,7 @@ void add_family(std::string& text, const Objects& objects, std::string_view name
   MetricRows rows(text, name, type, help);
   for (const engine::ObjectStatus& object : objects) {
     const std::optional<uint64_t> value = value_of(object);
-    if (value) rows.add(fmt::format("name=\"{}\",kind=\"{}\"", escaped_label(object.name), object.kind), *value);
+    if (value) rows.add(fmt::format("name=\"{}\",kind=\"{}\"", escaped_label(object.name), name_of(object.kind)), *value);
   }
 }
 
@@ -60,7 +57,7 @@ void add_connector_metrics(std::string& text, const Objects& objects) {
       {"weir_connector_errors_total", "Failed attempts since startup.",
        [](Status object) { return static_cast<int64_t>(object.connector->errors); }}};
   const auto labels = [](Status object) {
-    return fmt::format(R"(name="{}",kind="{}",connector="{}")", escaped_label(object.name), object.kind,
+    return fmt::format(R"(name="{}",kind="{}",connector="{}")", escaped_label(object.name), name_of(object.kind),
                        object.connector->connector);
   };
   for (const Family& family : kFamilies) {
@@ -104,17 +101,17 @@ void add_view_metrics(std::string& text, std::vector<engine::ObjectStatus> objec
              "Disk space used by the object's spilled state, which is shared with the other views of the same SQL file.",
              [](const Status& object) -> Value { return object.job.spilled_bytes; });
   add_family(text, objects, "weir_view_rows", "gauge", "Number of rows in the view.", [](const Status& object) -> Value {
-    if (object.kind == kAlert || object.kind == kSink) return std::nullopt;
+    if (object.kind == sql::ObjectKind::kAlert || object.kind == sql::ObjectKind::kSink) return std::nullopt;
     return object.rows;
   });
   add_family(text, objects, "weir_alert_unsent", "gauge", "Firings of the alert that have an unsent notification.",
              [](const Status& object) -> Value {
-               if (object.kind != kAlert) return std::nullopt;
+               if (object.kind != sql::ObjectKind::kAlert) return std::nullopt;
                return object.unsent;
              });
   add_family(text, objects, "weir_sink_unsent", "gauge", "Records that the sink has not yet written to its topic.",
              [](const Status& object) -> Value {
-               if (object.kind != kSink) return std::nullopt;
+               if (object.kind != sql::ObjectKind::kSink) return std::nullopt;
                return object.unsent;
              });
 }

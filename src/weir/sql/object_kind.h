@@ -1,0 +1,16 @@
+// The kinds of SQL objects.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace weir::sql {
+
+enum class ObjectKind : uint8_t { kSource, kTable, kView, kMaterializedView, kAlert, kSink, kSystemTable, kIndex, kDashboard };
+std::string_view name_of(ObjectKind kind);       // "materialized view"
+std::string kind_with_article(ObjectKind kind);  // "an alert"
+std::optional<ObjectKind> parse_object_kind(std::string_view name);
+
+}  // namespace weir::sql
