@@ -26,6 +26,12 @@ struct Counted {
 // Where a record went whose batch was split: the part, and its place in it.
 std::pair<std::shared_ptr<OutBatch>, int32_t> part_of(std::shared_ptr<OutBatch> batch, int32_t index) {
   while (!batch->parts.empty()) {
+    if (!batch->new_indexes.empty()) {
+      const auto at = static_cast<size_t>(index);
+      index = batch->new_indexes[at];
+      batch = batch->parts[at];
+      continue;
+    }
     size_t part = 0;
     for (; index >= batch->parts[part]->records; ++part) index -= batch->parts[part]->records;
     batch = batch->parts[part];
@@ -84,7 +90,12 @@ Task<Result<Delivery>> Producer::send(OutRecord record, Patience patience) {
     WEIR_CO_TRY(topic, co_await topic_state(std::string(record.topic), patience));
   }
   if (env_.executor.now() - topic->known->asked >= cluster_.options().metadata_age_max) begin_refresh(topic);
-  WEIR_CO_CHECK(check_partition(*topic, record));
+  if (!check_partition(*topic, record)) {  // the partition may be new
+    cluster_.forget(topic->name);
+    WEIR_CO_TRY(TopicPtr current, co_await cluster_.topic(topic->name, patience));
+    if (current->partitions.size() > topic->known->partitions.size()) (void)adopt(*topic, std::move(current));
+    WEIR_CO_CHECK(check_partition(*topic, record));
+  }
   const size_t bytes = record::BatchBuilder::record_bytes_max(record.key, record.value, record.headers);
   if (bytes + record::kHeaderBytes > options_.buffer_bytes) {
     co_return fail(ErrorCode::kRecordListTooLarge, fmt::format("a record of {} bytes exceeds the producer's buffer of {} bytes", bytes, options_.buffer_bytes));
@@ -141,6 +152,7 @@ Delivery Producer::append(OutTopic& topic, const OutRecord& record, size_t bytes
     wake_.set();
   }
   batch->builder->add(record.timestamp == kNoTimestamp ? env_.clock.wall_ms() : record.timestamp, record.key, record.value, record.headers);
+  batch->has_fixed_partition = batch->has_fixed_partition || record.partition;
   batch->charged_bytes += static_cast<int64_t>(bytes);
   return Delivery(batch, batch->records++);
 }
@@ -218,6 +230,7 @@ bool Producer::split(PartitionQueue& queue, const BatchPtr& batch) {
     if (!built) return false;
     part->bytes = SharedBytes::copy_of(*built);
     part->partition = batch->partition;
+    part->has_fixed_partition = batch->has_fixed_partition;
     part->created = batch->created;
     part->charged_bytes = parts.empty() ? batch->charged_bytes / 2 : batch->charged_bytes - batch->charged_bytes / 2;
     if (batch->base_sequence >= 0) {
@@ -233,6 +246,51 @@ bool Producer::split(PartitionQueue& queue, const BatchPtr& batch) {
   batch->parts = std::move(parts);
   batch->waiters.notify_all();
   return true;
+}
+
+// If the topic was recreated with another number of partitions, the waiting records are partitioned again. Returns false, and
+// changes nothing, while that must wait for responses.
+bool Producer::adopt(OutTopic& topic, TopicPtr known) {
+  std::vector<std::pair<QueuePtr, BatchPtr>> waiting;
+  if (known->id != topic.known->id && known->partitions.size() != topic.known->partitions.size() && !is_transactional()) {
+    for (const QueuePtr& queue : topic.queues) {
+      if (queue == nullptr) continue;
+      if (queue->in_flight > 0) return false;
+      for (const BatchPtr& batch : queue->batches) waiting.emplace_back(queue, batch);
+    }
+  }
+  topic.known = std::move(known);
+  std::erase_if(waiting, [&](const auto& one) { return one.second->builder && !close_batch(one.first, one.second); });
+  for (const auto& [queue, batch] : waiting) repartition(queue, batch);
+  return true;
+}
+
+void Producer::repartition(const QueuePtr& queue, const BatchPtr& batch) {
+  OutTopic& topic = *queue->topic;
+  OutRecord out{.topic = topic.name, .partition = queue->index};
+  const Result<void> exists = check_partition(topic, out);
+  // A request that named the topic instead of its ID may have stored the batch.
+  if (exists && batch->refusal != ErrorCode::kNone && batch->refusal != ErrorCode::kUnknownTopicId) return;
+  queue->gap = queue->gap || batch->base_sequence >= 0;
+  if (!exists && batch->has_fixed_partition) return finish(*queue, batch, fail(exists.error()));
+  if (!batch->has_fixed_partition) out.partition.reset();
+  Bytes scratch;
+  const auto view = record::BatchView::parse(batch->bytes.view());
+  const auto records = view ? record::read_records(*view, codecs_, options_.buffer_bytes * 2, scratch) : fail(view.error());
+  if (!records) return finish(*queue, batch, fail(records.error()));
+  std::erase(queue->batches, batch);
+  for (const record::Record& record : *records) {
+    const std::vector<record::Header> headers = record.headers.list();
+    out = {out.topic, out.partition, record.key, record.value, record.timestamp, headers};
+    const auto bytes = std::min<int64_t>(batch->charged_bytes, record::BatchBuilder::record_bytes_max(out.key, out.value, headers));
+    batch->charged_bytes -= bytes;
+    const Delivery moved = append(topic, out, static_cast<size_t>(bytes));
+    batch->parts.push_back(moved.batch_);
+    batch->new_indexes.push_back(moved.index_);
+  }
+  room_.release(batch->charged_bytes);
+  batch->bytes = SharedBytes();
+  batch->waiters.notify_all();
 }
 
 void Producer::finish(PartitionQueue& queue, BatchPtr batch, Result<Offset> outcome) {

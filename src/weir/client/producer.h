@@ -167,6 +167,8 @@ class Producer {
   void settle_failure(const Sent& sent, ErrorCode code, std::string message);
   void retry_later(detail::PartitionQueue& queue, ErrorCode code);
   bool split(detail::PartitionQueue& queue, const BatchPtr& batch);
+  bool adopt(detail::OutTopic& topic, TopicPtr known);
+  void repartition(const QueuePtr& queue, const BatchPtr& batch);
   void finish(detail::PartitionQueue& queue, BatchPtr batch, Result<Offset> outcome);
 
   Cluster& cluster_;

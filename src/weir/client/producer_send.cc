@@ -186,8 +186,7 @@ Task<void> Producer::refresh(Producer* self, TopicState topic) {
     self->cluster_.forget(topic->name);
     const Patience once = self->cluster_.one_attempt({Deadline::never(), stop});
     const Result<TopicPtr> known = co_await self->cluster_.topic(topic->name, once);
-    if (known && !(*known)->partitions.empty()) {
-      topic->known = *known;
+    if (known && !(*known)->partitions.empty() && self->adopt(*topic, *known)) {
       topic->stale = false;
       const bool is_led = std::ranges::any_of((*known)->partitions, [](const Partition& one) { return one.leader != kNoBroker; });
       if (is_led) break;
