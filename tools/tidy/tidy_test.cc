@@ -96,6 +96,15 @@ TEST(FloorsRule, reports_each_bad_include) {
               ElementsAre("src/weir/attic/x.cc:1", "src/weir/storage/log.cc:2", "src/weir/storage/near.cc:1"));
 }
 
+// Property: only engine.cc includes a higher folder of the engine.
+TEST(FloorsRule, orders_the_folders_of_the_engine) {
+  Tree tree;
+  tree.add("src/weir/FLOORS", "engine:\n");
+  for (const std::string name : {"engine.cc", "context.h", "job/a.cc", "ddl/a.cc", "failover/a.cc"})
+    tree.add("src/weir/engine/" + name, "#include \"weir/engine/ddl/x.h\"\n");
+  EXPECT_THAT(floor_places(tree), ElementsAre("src/weir/engine/context.h:1", "src/weir/engine/job/a.cc:1"));
+}
+
 // Property: heavy headers are kept out of our headers, but a source file may sort with <functional>.
 TEST(IncludeRule, keeps_headers_light) {
   EXPECT_THAT(places_of(tree_of({{"src/weir/base/a.h", "#include <string>\n#include <functional>\n#  include <ranges>\n"},
