@@ -20,6 +20,8 @@ from .waiting import WAIT_SECONDS, Failure, eventually
 
 # WEIR_LONG=1 selects more rounds and further scenarios. Define those under `if IS_LONG:`, because a skip fails in CI.
 IS_LONG = os.environ.get("WEIR_LONG") == "1"
+# WEIR_SHARED_SQL=1 makes the nodes of a NodeTest store their SQL objects in topics, as those of a cluster do.
+SHARES_SQL = os.environ.get("WEIR_SHARED_SQL") == "1"
 # Nothing may expire, however old the timestamps of a test's records are.
 NO_RETENTION = ("log.retention.ms=-1", "offsets.retention.minutes=2147483647")
 NO_COMPACTION = f"log.cleaner.min.compaction.lag.ms={2**62}"
@@ -86,6 +88,11 @@ class Node(Server):
     def restart(self, how=signal.SIGKILL):
         self.stop(how)
         self.start()
+
+    def share_sql(self):
+        """A node uses the shared catalog once its topic exists."""
+        self.create_topic("__weir_sql_catalog")
+        eventually(lambda: self.request("/api/jobs")["shared"], True, what="the shared catalog")
 
     def save_logs(self):
         self.pause()
@@ -189,6 +196,10 @@ class Node(Server):
 class SqlRunner(Node):
     """`weir sql run`. Its `arguments` name the file and the brokers."""
 
+    def share_sql(self):
+        self.arguments += ["--group", "runners"]
+        self.restart(signal.SIGTERM)
+
     def command_line(self):
         overrides = [f"weir.postgres.listener=127.0.0.1:{self.port + 3}", *self.relay_overrides(), *self.overrides]
         words = ["sql", "run", *self.arguments, "--state-dir", self.work / "data", "--http", f"127.0.0.1:{self.port + 2}"]
@@ -249,6 +260,8 @@ class NodeTest(unittest.TestCase):
         node = self.new_node(*overrides, node_class=node_class)
         node.arguments += arguments
         node.start()
+        if SHARES_SQL:
+            node.share_sql()
         return node
 
     def start_sql_runner(self, file, bootstrap):
