@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "weir/sql/object_kind.h"
+#include "weir/sql/planner_rules.h"
 #include "weir/sql/state_options.h"
 #include "weir/streams/plan.h"
 
@@ -64,15 +65,12 @@ struct Object {
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
-// Stored objects are planned by the version of the planner that created them, so that their state stays valid. A change to the
-// plan of a statement that an earlier version accepted applies only from a new version on.
-inline constexpr int kPlannerVersion = 5;
-
 struct SessionContext;
 
 class Catalog {
  public:
   int planner_version() const { return planner_version_; }
+  PlannerRules rules() const { return {.version = planner_version_}; }
   void set_planner_version(int version) { planner_version_ = version; }
 
   // The user on whose behalf statements are prepared; the value of current_user.

@@ -117,7 +117,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
                                       columnar::TimestampUs now) {
   SourceText source(text, parameters, now, catalog.user());
   // The limits are constants, not the configured ones, because a stored object must be planned the same way at every start.
-  const bool is_bounded = catalog.planner_version() >= 2;
+  const bool is_bounded = catalog.rules().limits_planning;
   PlanningBudget budget(text.size());
   if (is_bounded) source.set_budget(&budget);
   const columnar::ValueLimitScope values(is_bounded ? columnar::ValueLimit{kConstantBytesMax, kConstantBytesMax}

@@ -25,13 +25,12 @@ columnar::ZoneContext zone_of_setting(const std::optional<std::string>& value) {
 }
 
 columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalog& catalog) {
-  constexpr int kZoneNamesVersion = 5;
   const auto is_create = [](const auto& what) {
     if constexpr (requires { what.creation; }) return !what.name.text.empty();  // EXPLAIN SELECT has no name
     return false;
   };
   if (catalog.session() != nullptr && !std::visit(is_create, statement.what)) return zone_of_session(*catalog.session());
-  return {.zone = {}, .has_zone_names = catalog.planner_version() >= kZoneNamesVersion};
+  return {.zone = {}, .has_zone_names = catalog.rules().has_zone_names};
 }
 
 std::string time_zone_warning(std::string_view name, const SessionContext& session) {

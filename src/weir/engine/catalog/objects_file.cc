@@ -234,7 +234,7 @@ std::string text_of(const ObjectsFile& file) {
 }
 
 Result<void> check_planner_version(int planner) {
-  if (planner >= 1 && planner <= sql::kPlannerVersion) return {};
+  if (planner >= sql::kFirstPlannerVersion && planner <= sql::kPlannerVersion) return {};
   return fail(
       ErrorCode::kUnsupportedVersion,
       fmt::format("unsupported planner version {}; this release supports versions up to {}", planner, sql::kPlannerVersion));

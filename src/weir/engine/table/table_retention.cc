@@ -5,7 +5,6 @@
 namespace weir::engine {
 namespace {
 
-constexpr int kLastPlannerWithDefaultRetention = 1;
 constexpr Duration kRetentionRequestMax = 5s;
 constexpr Duration kRetentionRetry = 30s;
 
@@ -20,7 +19,7 @@ Task<void> TableRetention::check(runtime::StopToken stopping) {
   runtime::Environment& env = context_.env;
   if (env.executor.now() < next_check_) co_return;
   for (const ObjectEntry& entry : store_.objects().file.objects) {
-    if (entry.kind != sql::ObjectKind::kTable || entry.planner > kLastPlannerWithDefaultRetention) continue;
+    if (entry.kind != sql::ObjectKind::kTable || sql::PlannerRules{.version = entry.planner}.sets_table_retention) continue;
     const streams::SourceDefinition* const table = store_.objects().definitions.source(entry.name);
     if (table == nullptr || !table->key.empty() || checked_.contains(table->topic)) continue;
     const client::Patience patience{Deadline::at(env.executor.now() + kRetentionRequestMax), stopping};

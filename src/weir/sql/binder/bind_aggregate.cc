@@ -28,9 +28,9 @@ ExpressionPtr number(int64_t value) { return columnar::make_literal({{TypeKind::
 ExpressionPtr double_number(double value) { return columnar::make_literal({{TypeKind::kFloat8}, value}); }
 
 // A factor for squaring `value`. The operator * rejects a product that underflows, while PostgreSQL's variance takes it as 0. The
-// factor is therefore 0 for such a value, from planner version 4 on.
+// factor is therefore 0 for such a value.
 Result<ExpressionPtr> square_factor(const ExpressionPtr& value, const BindContext* context) {
-  if (value->type().kind != TypeKind::kFloat8 || context == nullptr || context->planner_version() < 4) return value;
+  if (value->type().kind != TypeKind::kFloat8 || context == nullptr || !context->rules().guards_variance_underflow) return value;
   constexpr double kSquareUnderflowsBelow = 1.6e-162;
   WEIR_TRY(ExpressionPtr size, columnar::make_call("abs", {value}));
   WEIR_TRY(ExpressionPtr is_tiny, columnar::make_call("<", {std::move(size), double_number(kSquareUnderflowsBelow)}));
@@ -68,7 +68,7 @@ Result<ExpressionPtr> Binder::add_aggregate(const Expr& expr, Result<Aggregate> 
     return std::ranges::any_of(scope_.columns,
                                [&](const ScopeColumn& known) { return known.column == column && known.is_outer; });
   };
-  if (!read.empty() && std::ranges::all_of(read, is_outer) && !is_planner_v1()) {
+  if (!read.empty() && std::ranges::all_of(read, is_outer) && rules().rejects_outer_aggregates) {
     return text_.error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
                           "an aggregate of the outer query's columns is not supported in a subquery",
                           "compute it in a subquery in FROM");
@@ -158,7 +158,7 @@ Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
   WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
   if (name == "any_value") {
     ExpressionPtr filter;
-    if (expr.filter != nullptr && !is_planner_v1()) {
+    if (expr.filter != nullptr && rules().filters_any_value) {
       WEIR_TRY(filter, bind(*expr.filter));
     }
     return add_aggregate(expr, columnar::make_aggregate("min", std::move(value), false, std::move(filter)));
@@ -177,7 +177,7 @@ Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
   if (name.starts_with("bit_")) {
     const columnar::Type type = element_of(all->type());
     WEIR_TRY(ExpressionPtr bits, call(expr, expr.words[0].at, name, {std::move(all)}));
-    return is_planner_v1() ? bits : columnar::make_cast(std::move(bits), type);
+    return rules().keeps_bit_aggregate_type ? columnar::make_cast(std::move(bits), type) : bits;
   }
   return call(expr, expr.words[0].at, "to_jsonb", {std::move(all)});
 }
@@ -200,7 +200,7 @@ Result<ExpressionPtr> Binder::string_aggregate(const Expr& expr, ExpressionPtr v
   const ExpressionPtr empty = columnar::make_literal({{TypeKind::kText}, std::string()});
   if (columns_read(*separator).empty()) {
     const bool is_null = separator->literal() != nullptr && separator->literal()->is_null() && separator->parameter() == nullptr;
-    if (is_null && !is_planner_v1()) separator = empty;
+    if (is_null && rules().accepts_null_delimiter) separator = empty;
     WEIR_TRY(ExpressionPtr all, collect_values(expr, std::move(value), std::move(order), false));
     return finish(apply("array_to_string", {std::move(all), std::move(separator)}));
   }
@@ -264,7 +264,7 @@ Result<ExpressionPtr> Binder::sum_of_squares(const Expr& expr, const ExpressionP
     return add_aggregate(expr, columnar::make_aggregate("sum", std::move(of), expr.is_distinct, filter));
   };
   WEIR_TRY(const ExpressionPtr factor, square_factor(value, context_));
-  if (!expr.is_distinct || is_planner_v1()) {
+  if (!expr.is_distinct || !rules().squares_distinct_values) {
     WEIR_TRY(ExpressionPtr square, columnar::make_call("*", {factor, value}));
     return sum(std::move(square));
   }
@@ -318,7 +318,7 @@ Result<ExpressionPtr> Binder::variance(const Expr& expr) {
   }
   WEIR_TRY(const ExpressionPtr has_enough, apply(">", std::move(count), number(is_population ? 0 : 1)));
   WEIR_TRY(ExpressionPtr is_same, apply("=", numerator, number(0)));  // a numeric 0 then has no fractional digits
-  if (kind == TypeKind::kFloat8 && context_ != nullptr && !is_planner_before(4)) {
+  if (kind == TypeKind::kFloat8 && context_ != nullptr && rules().guards_variance_underflow) {
     // The result is also 0 if the quotient would underflow, or if rounding has made the numerator negative.
     WEIR_TRY(ExpressionPtr least, apply("*", denominator, double_number(std::numeric_limits<double>::denorm_min())));
     WEIR_TRY(is_same, apply("<", numerator, std::move(least)));
@@ -341,7 +341,7 @@ Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
   WEIR_TRY(std::vector<SortKey> by, order(expr.order));
   ExpressionPtr value = by[0].value;
   const columnar::Type type = value->type();
-  if (wanted == 1 && context_ != nullptr && !is_planner_before(5)) {
+  if (wanted == 1 && context_ != nullptr && rules().has_incremental_percentiles) {
     WEIR_TRY(std::optional<Aggregate> incremental, bind_constant_percentile(*this, expr, by[0]));
     if (incremental) return add_aggregate(expr, std::move(*incremental));
   }

@@ -225,7 +225,7 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
   const bool is_swapped = (name.text == "trim" && expr.has_last) || (name.text == "position" && expr.has_last);
   if (is_swapped && arguments.size() == 2) std::swap(arguments[0], arguments[1]);
   // format() prints a boolean as t or f, unlike a cast to text.
-  for (size_t i = 1; function == "format" && i < arguments.size() && !is_planner_v1(); ++i) {
+  for (size_t i = 1; function == "format" && i < arguments.size() && rules().formats_boolean_as_letter; ++i) {
     if (arguments[i]->type().kind != TypeKind::kBoolean) continue;
     WEIR_TRY(ExpressionPtr word, columnar::make_cast(std::move(arguments[i]), {TypeKind::kText}));
     WEIR_TRY(arguments[i],
@@ -236,7 +236,7 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
     if (!known) return text_.error_at(name.at, known.error());
     if (*known != nullptr) return known;
   }
-  if (function == "initcap" && is_planner_before(3))
+  if (function == "initcap" && !rules().has_unicode_initcap)
     return locate_error(expr, name.at, columnar::make_initcap_v1(std::move(arguments)));
   return call(expr, name.at, function, std::move(arguments));
 }

@@ -149,7 +149,7 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
     unsigned_part = &*unsigned_part->operands[0];
     is_negative = !is_negative;
   }
-  if (unsigned_part->kind == Kind::kNumber && !is_planner_v1())
+  if (unsigned_part->kind == Kind::kNumber && rules().folds_sign_into_number)
     return locate_error(expr, expr.at, number((is_negative ? "-" : "") + unsigned_part->words[0].text));
   WEIR_TRY(std::vector<ExpressionPtr> operands, bind_all(expr.operands));
   if (expr.kind == Kind::kPrefix) {

@@ -16,6 +16,7 @@
 #include "weir/sql/binder/scope.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/parser/syntax.h"
+#include "weir/sql/planner_rules.h"
 
 namespace weir::sql {
 
@@ -46,8 +47,7 @@ class BindContext {
   virtual Result<ExpressionPtr> bind_set_function(const Expr& expr, ExpressionPtr array, Binder& binder) = 0;
   // Resolves a name in the enclosing queries. Returns null if they have no such column.
   virtual Result<ExpressionPtr> outer_column(const Expr& name) = 0;
-  // The planner version whose behavior to reproduce, including its bugs. The state of a stored object depends on that plan.
-  virtual int planner_version() const = 0;
+  virtual PlannerRules rules() const = 0;
   // Whether the query is that of a view, a sink or an alert.
   virtual bool is_stored_query() const = 0;
   // Functions and casts that read the catalog, such as pg_get_viewdef() and ::regclass. They return null for any other name.
@@ -124,8 +124,7 @@ class Binder {
   Result<ExpressionPtr> regression_aggregate(const Expr& expr);
   Result<ExpressionPtr> json_object_aggregate(const Expr& expr);
 
-  bool is_planner_before(int version) const { return context_ != nullptr && context_->planner_version() < version; }
-  bool is_planner_v1() const { return is_planner_before(2); }
+  PlannerRules rules() const { return context_ == nullptr ? PlannerRules() : context_->rules(); }
   ExpressionPtr match_grouping_key(ExpressionPtr result, size_t ungrouped_before);
   Result<void> check_grouped(const Expr& expr) const;
 

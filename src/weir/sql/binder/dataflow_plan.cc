@@ -56,13 +56,13 @@ Result<void> set_dataflow_plan(const StatementContext& context, Span at, const P
                                  .options = options,
                                  .stores_result = object.kind == ObjectKind::kMaterializedView};
   WEIR_TRY(object.physical_plan, physical_plan(logical, physical));
-  object.is_append_only = context.catalog.planner_version() < 5 ? is_append_only(*logical, context.catalog)
-                                                                : streams::properties_of(*object.physical_plan).is_append_only;
+  object.is_append_only = context.catalog.rules().has_step_methods ? streams::properties_of(*object.physical_plan).is_append_only
+                                                                   : is_append_only(*logical, context.catalog);
   return {};
 }
 
 std::optional<std::vector<size_t>> derived_key_of(const Object& object, const Catalog& catalog) {
-  if (catalog.planner_version() < 5) return std::nullopt;
+  if (!catalog.rules().has_step_methods) return std::nullopt;
   streams::PlanProperties properties = streams::properties_of(*object.physical_plan);
   if (properties.unique_keys.empty()) return std::nullopt;
   return std::move(properties.unique_keys.front());

@@ -65,7 +65,7 @@ Result<PlanPtr> with_methods(const PlanPtr& plan, const PhysicalContext& context
 }  // namespace
 
 Result<PlanPtr> physical_plan(const PlanPtr& logical, const PhysicalContext& context) {
-  if (context.catalog.planner_version() < 5) return logical;
+  if (!context.catalog.rules().has_step_methods) return logical;
   std::map<std::string, std::shared_ptr<const PlanProperties>> leaves;
   WEIR_TRY(PlanPtr plan, apply_ttl(with_leaf_properties(logical, context, leaves), context));
   WEIR_TRY(plan, with_methods(plan, context));

@@ -79,7 +79,7 @@ PlanPtr with_time_filters(PlanPtr plan, const TimeBounds& bounds) {
 
 Result<void> ClausePlanner::bind_filter(const Expr& condition, Binder& binder) {
   constexpr size_t kTimeBoundsMax = 16;
-  if (!planner_.is_stored_query() || planner_.is_planner_before(5) || find_current_time(condition) == nullptr) {
+  if (!planner_.is_stored_query() || !planner_.rules().has_time_filters || find_current_time(condition) == nullptr) {
     WEIR_TRY(conditions_, binder.conditions(condition));
     return {};
   }
@@ -120,7 +120,7 @@ Result<PlanPtr> ClausePlanner::apply_filter(PlanPtr plan, const std::vector<Expr
     resolve(time_bounds_.valid_until);
     plan = with_time_filters(std::move(plan), std::exchange(time_bounds_, {}));
   };
-  const bool is_reordered = !planner_.is_planner_before(5);
+  const bool is_reordered = planner_.rules().filters_before_subqueries;
   if (is_reordered) {
     conditions_ = with_common_conjuncts(conditions_);
     std::vector<ExpressionPtr> plain = take_plain_conditions(conditions_);

@@ -162,11 +162,9 @@ bool ClausePlanner::has_same_window(const Window& a, const Window& b) {
 }
 
 PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns) {
-  // Version 1 takes the outer values of a correlated subquery from the plan with the earlier subqueries, which doubles it each
-  // time.
-  const bool is_version_1 = planner_.catalog().planner_version() < 2;
+  // Taking the outer values from the plan with the earlier subqueries doubles that plan each time.
   const PlanPtr input = plan;
-  for (Subquery& subquery : subqueries_) plan = attach(plan, is_version_1 ? plan : input, by, subquery);
+  for (Subquery& subquery : subqueries_) plan = attach(plan, rules().shares_subquery_input ? input : plan, by, subquery);
   std::vector<Window*> open;
   for (Window& window : windows_) open.push_back(&window);
   while (!open.empty()) {  // one step for all functions with the same partitioning and order

@@ -29,9 +29,8 @@ class ClausePlanner final : public BindContext {
   Result<ExpressionPtr> bind_window_call(const Expr& expr, Binder& binder) override;
   Result<ExpressionPtr> bind_set_function(const Expr& expr, ExpressionPtr array, Binder& binder) override;
   Result<ExpressionPtr> outer_column(const Expr& name) override;
-  int planner_version() const override { return planner_.catalog().planner_version(); }
+  PlannerRules rules() const override { return planner_.rules(); }
   bool is_stored_query() const override { return planner_.is_stored_query(); }
-  bool is_planner_v1() const { return planner_.is_planner_v1(); }
   Result<ExpressionPtr> catalog_call(std::string_view name, std::vector<ExpressionPtr>& arguments) override;
   Result<ExpressionPtr> catalog_cast(const ExpressionPtr& value, std::string_view type) override;
 

@@ -64,7 +64,7 @@ PlanPtr ClausePlanner::attach(PlanPtr plan, const PlanPtr& outer_rows, const std
   Query& query = subquery.query;
   std::vector<ExpressionPtr> outer_values;
   for (const OuterReferences::Column& column : subquery.outer.columns) outer_values.push_back(column.value->substitute(by));
-  const bool is_optimized = !subquery.domain.empty() && !planner_.is_planner_before(5);
+  const bool is_optimized = !subquery.domain.empty() && planner_.rules().decorrelates_subqueries;
   const bool is_total = subquery.kind == Expr::Kind::kQuery && query.is_single_row;
   if (const auto total = is_optimized && is_total ? as_correlated_total(query.plan, subquery.domain) : std::nullopt) {
     const auto [groups, has_domain] = decorrelated(total->groups, *subquery.outer.domain, outer_rows, outer_values, true);

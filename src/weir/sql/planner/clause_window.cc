@@ -269,7 +269,7 @@ PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, 
   std::vector<columnar::SortKey> order;
   for (const columnar::SortKey& key : windows[0]->order) order.push_back({key.value->substitute(by), key.order});
   // The step stores all columns of its input, and unused ones can be pruned only from a projection.
-  if (planner_version() >= 5 || columns.size() > plan->schema->fields.size())
+  if (rules().projects_window_input || columns.size() > plan->schema->fields.size())
     plan = mapped(std::move(plan), std::move(columns), std::move(names));
   for (streams::RankFunction& function : functions) {
     if (function.aggregate && function.argument) function.aggregate->argument = column_of(*plan->schema, *function.argument);

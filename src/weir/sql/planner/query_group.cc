@@ -90,8 +90,8 @@ Result<PlanPtr> QueryPlanner::plan_groups(const Select& query, const Input& inpu
   }
   plan = grouped(std::move(plan), grouping.keys, grouping.aggregates, std::move(names));
   if (domain == nullptr) return plan;
-  // Earlier versions treat GROUP BY with only outer columns as no GROUP BY.
-  const bool is_total = is_planner_before(5) ? grouping.keys.size() == domain->schema->fields.size() : sets.front().empty();
+  const bool is_total =
+      rules().groups_by_outer_columns ? sets.front().empty() : grouping.keys.size() == domain->schema->fields.size();
   return is_total ? with_empty_groups(plan, domain) : plan;
 }
 
@@ -170,7 +170,7 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
   Query result;
   std::vector<size_t> key;
   for (size_t i = outer_columns; i < key_count; ++i) key.push_back(i);
-  const bool is_row_per_group = !select_clause.has_set_returning_calls() || is_planner_v1();
+  const bool is_row_per_group = !select_clause.has_set_returning_calls() || !rules().set_functions_remove_key;
   result.is_keyed = is_row_per_group;
   for (const size_t column : key) {
     const auto visible = std::span(columns).first(items.visible);

@@ -78,7 +78,7 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
 
 Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& name) {
   // public.name never refers to a WITH query.
-  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && !is_planner_v1();
+  const bool has_schema = !name.is_quoted && text_.at(name.at).contains('.') && rules().qualified_name_skips_with;
   for (size_t i = has_schema ? 0 : with_.size(); i-- > 0;) {
     if (with_[i].first == name.text) return with_[i].second;
   }
@@ -252,7 +252,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   if (from.has_ordinal) names.push_back(generate_column_name("ordinality"));
   if (returns_set(function)) {
     arrays.push_back(std::move(array));
-    if (function == kRegexpMatches && is_planner_v1()) keeps_empty = false;
+    if (function == kRegexpMatches && !rules().keeps_unmatched_regexp_rows) keeps_empty = false;
     input.query.plan = unnested(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, keeps_empty);
     if (function == kRegexpMatches) {
       std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);

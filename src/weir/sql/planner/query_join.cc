@@ -93,7 +93,7 @@ std::vector<ExpressionPtr> for_swapped_sides(std::vector<ExpressionPtr> conditio
 
 // Sets the key of `both`, the join of `left` and `right`. It is the same in all planner versions (see Query::key), so it ignores
 // the keys of a join that has a condition, or whose keys come from an OR (`has_written_keys` is false).
-void derive_join_key(JoinKind kind, bool has_written_keys, const Query& left, const Query& right, bool is_planner_v1,
+void derive_join_key(JoinKind kind, bool has_written_keys, const Query& left, const Query& right, const PlannerRules& rules,
                      Query& both) {
   // If each row of one side has at most one match, the key of that side identifies the joined row.
   const auto is_join_key = [&](size_t column) {
@@ -107,8 +107,9 @@ void derive_join_key(JoinKind kind, bool has_written_keys, const Query& left, co
   const auto may_be_null = [](const Query& side) {
     return std::ranges::none_of(side.key, [&](size_t column) { return is_primary_key(*side.plan, column); });
   };
-  both.has_ambiguous_null_key = left.has_ambiguous_null_key || right.has_ambiguous_null_key ||
-                                (kind == JoinKind::kFull && !is_planner_v1 && may_be_null(left) && may_be_null(right));
+  both.has_ambiguous_null_key =
+      left.has_ambiguous_null_key || right.has_ambiguous_null_key ||
+      (kind == JoinKind::kFull && rules.detects_ambiguous_null_key && may_be_null(left) && may_be_null(right));
   if (left.is_keyed && (kind == JoinKind::kInner || kind == JoinKind::kLeft) && is_found_by_key) return;
   for (const size_t column : right.key) both.key.push_back(left.plan->schema->fields.size() + column);
   if (!both.is_keyed) both.key.clear();
@@ -167,11 +168,11 @@ Result<QueryPlanner::Input> QueryPlanner::join_relation(const Join& join, const 
                           "use a subquery without LATERAL");
   }
   if (from.function != nullptr) return plan_function_join(join, left, from);
-  if (from.is_lateral && !is_planner_before(5)) return plan_lateral_join(join, left, from);
+  if (from.is_lateral && rules().has_lateral_subqueries) return plan_lateral_join(join, left, from);
   Result<Input> planned = input(from, &from == &join.right);
   // JOIN binds more tightly than a comma, but in `a, LATERAL (...) AS b JOIN c` the subquery can still refer to `a`.
   if (!planned && is_undefined_name(planned.error()) && join.is_comma_join && can_join_in_sequence(from) &&
-      !is_planner_before(5)) {
+      rules().has_lateral_subqueries) {
     WEIR_TRY(const Input first, join_relation(join, left, from.join->left));
     return join_relation(*from.join, first, from.join->right);
   }
@@ -202,7 +203,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, c
   }
   WEIR_TRY(const std::vector<ExpressionPtr> conditions, std::move(bound));
   const columnar::Value* const known = conditions.size() == 1 ? conditions[0]->literal() : nullptr;
-  const bool is_always = known != nullptr && (is_planner_v1() || (!known->is_null() && std::get<bool>(known->datum)));
+  const bool is_always =
+      known != nullptr && (!rules().checks_function_join_constant || (!known->is_null() && std::get<bool>(known->datum)));
   if (join.kind == JoinKind::kLeft && !is_always)
     return text_.error_at(join.condition->at, SqlState::kFeatureNotSupported, "LEFT JOIN with a function supports only ON true",
                           "move the condition to WHERE");
@@ -233,7 +235,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, 
     both.query.is_keyed = left.query.is_keyed;
     both.query.has_ambiguous_null_key = left.query.has_ambiguous_null_key;
   } else {
-    derive_join_key(join.kind, !bound.is_factored, left.query, right.query, is_planner_v1(), both.query);
+    derive_join_key(join.kind, !bound.is_factored, left.query, right.query, rules(), both.query);
   }
   if (join.kind == JoinKind::kFull && !bound.merged.empty())
     add_coalesced_columns(bound.merged, left.query, right.query, both.query);
@@ -268,17 +270,18 @@ Result<QueryPlanner::BoundJoin> QueryPlanner::bind_join(const Join& join, const 
                             "move the condition to WHERE");
   }
   WEIR_CHECK(check_plan(text_, join.at, *pairs, both.conditions));
-  if (is_planner_before(5)) return both;
   // The outer columns must be joined once, and must not be NULL-extended.
   const bool left_has_outer = std::ranges::any_of(left.scope.columns, &ScopeColumn::is_outer);
   const bool right_has_outer = std::ranges::any_of(right.scope.columns, &ScopeColumn::is_outer);
   const bool keeps_left = join.kind == JoinKind::kLeft || join.kind == JoinKind::kFull;
   const bool keeps_right = join.kind == JoinKind::kRight || join.kind == JoinKind::kFull;
-  if ((left_has_outer && (right_has_outer || keeps_right)) || (right_has_outer && keeps_left)) {
+  const bool is_misplaced = (left_has_outer && (right_has_outer || keeps_right)) || (right_has_outer && keeps_left);
+  if (is_misplaced && rules().has_lateral_subqueries) {
     return text_.error_at(join.at, SqlState::kFeatureNotSupported,
                           "in a correlated subquery, a function or LATERAL subquery is not supported on this side of the join",
                           "move it to the end of the FROM clause");
   }
+  if (!rules().factors_join_conditions) return both;
   const size_t written = both.conditions.size();
   both.conditions = with_common_conjuncts(both.conditions);
   both.is_factored = both.conditions.size() != written;
@@ -289,7 +292,7 @@ Result<QueryPlanner::BoundJoin> QueryPlanner::bind_join(const Join& join, const 
 Result<PlanPtr> QueryPlanner::plan_outer_join(const Join& join, const PlanPtr& left, const PlanPtr& right,
                                               const std::vector<ExpressionPtr>& conditions, std::vector<JoinKey> correlation) {
   const JoinSides sides(*left, *right);
-  const bool has_condition = !is_planner_before(5);
+  const bool has_condition = rules().has_outer_join_conditions;
   JoinConditions parts = has_condition ? classify_join_conditions(conditions, sides) : keys_and_residual(conditions, sides);
   const bool is_full = join.kind == JoinKind::kFull;
   if (is_full && !parts.residual.empty() && (!has_condition || parts.keys.empty())) {
@@ -309,7 +312,7 @@ Result<void> QueryPlanner::merge_columns(const Join& join, const Input& left, co
   if (join.is_natural) {
     for (const ScopeColumn& column : left.scope.columns) {
       const auto is_same = [&](const ScopeColumn& other) { return other.is_visible && other.name == column.name; };
-      if (column.requires_qualifier && !is_planner_before(5)) continue;  // an earlier join has merged it
+      if (column.requires_qualifier && rules().natural_join_skips_merged) continue;  // an earlier join has merged it
       if (column.is_visible && std::ranges::any_of(right.scope.columns, is_same)) names.push_back({column.name, join.at});
     }
   }

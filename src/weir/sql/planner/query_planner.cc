@@ -57,7 +57,7 @@ Result<Query> QueryPlanner::plan(const Select& query) {
 }
 
 Result<PlanPtr> QueryPlanner::optimize(Span at, PlanPtr plan) const {
-  if (!is_planner_before(5)) plan = with_join_order(plan, true);
+  if (rules().orders_joins) plan = with_join_order(plan, true);
   return simplify_within_budget(text_, at, plan);
 }
 
@@ -133,7 +133,8 @@ Result<void> QueryPlanner::plan_with(const Select& query) {
 Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
   const size_t before = with_.size();
   Result<Query> planned = fail(ErrorCode::kInvalidArgument);
-  const std::vector<columnar::Type>* const target_types = is_planner_v1() ? nullptr : std::exchange(target_types_, nullptr);
+  const std::vector<columnar::Type>* const target_types =
+      rules().target_types_skip_with ? std::exchange(target_types_, nullptr) : nullptr;
   const Result<void> with = plan_with(query);
   if (target_types != nullptr) target_types_ = target_types;  // the types apply to this query's columns, not to its WITH queries
   if (!with) {
@@ -156,7 +157,8 @@ void QueryPlanner::join_outer_domain(Input& input) const {
   const size_t before = input.query.plan->schema->fields.size();
   input.query.plan = joined(input.query.plan, outer_->domain, {}, false, false);
   input.query.outer_columns = outer_->columns.size();
-  if (is_planner_before(5)) input.query.is_keyed = false;  // later, a key identifies a row among those of one outer value
+  // With LATERAL, a key identifies a row among those of one outer value.
+  if (!rules().has_lateral_subqueries) input.query.is_keyed = false;
   input.scope.schema = input.query.plan->schema;
   for (size_t i = 0; i < outer_->columns.size(); ++i) {
     const OuterReferences::Column& column = outer_->columns[i];
@@ -181,7 +183,8 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
     const bool is_given =
         item.expr != nullptr && !(item.expr->kind == Expr::Kind::kName && item.expr->words.back().text == item.name);
     if (is_given) from.scope.output_aliases.push_back(item.name);
-    const Expr* const clock = is_view_ && item.expr != nullptr && !is_planner_before(5) ? find_current_time(*item.expr) : nullptr;
+    const Expr* const clock =
+        is_view_ && item.expr != nullptr && rules().has_time_filters ? find_current_time(*item.expr) : nullptr;
     if (clock != nullptr) return current_time_error(text_, clock->at);
   }
   if (query.where != nullptr && role == QueryRole::kAdHoc && from.scope.is_topic_log)

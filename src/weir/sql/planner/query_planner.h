@@ -71,8 +71,7 @@ class QueryPlanner {
   Result<Query> plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer);
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
-  bool is_planner_v1() const { return catalog_.planner_version() == 1; }
-  bool is_planner_before(int version) const { return catalog_.planner_version() < version; }
+  PlannerRules rules() const { return catalog_.rules(); }
   bool is_stored_query() const { return is_view_; }
   // A unique name for a generated column. These names are part of the stored plan text.
   std::string generate_column_name(std::string_view prefix);

@@ -159,7 +159,7 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
       const Result<Type> type = columnar::common_type("VALUES", values);
       if (!type) return text_.error_at(query.rows.front()[column]->at, type.error());
       // common_type() lets an array follow jsonb, to which it can be converted. Its text cannot.
-      if (type->kind != TypeKind::kArray && catalog_.planner_version() >= 4) {
+      if (type->kind != TypeKind::kArray && rules().rejects_mixed_array_values) {
         const Type array = (*std::ranges::find_if(values, is_array))->type();
         return text_.error_at(query.rows.front()[column]->at, SqlState::kDatatypeMismatch,
                               fmt::format("VALUES types {} and {} cannot be matched", name_of(*type), name_of(array)));

@@ -40,13 +40,13 @@ Result<int64_t> window_duration(const SourceText& text, const Relation& from, co
   return bind_duration(text, expr.at, value, false);
 }
 
-// The slide of HOP or the step of CUMULATE; otherwise 0. From version 5 on, the physical plan limits the number of windows.
-Result<int64_t> window_slide(const SourceText& text, const Relation& from, int64_t window_us, int planner_version) {
+// The slide of HOP or the step of CUMULATE; otherwise 0. With step methods, the physical plan limits the number of windows.
+Result<int64_t> window_slide(const SourceText& text, const Relation& from, int64_t window_us, const PlannerRules& rules) {
   constexpr int64_t kOverlapsMax = 1000;
   if (from.slide == nullptr) return 0;
   WEIR_TRY(const int64_t slide_us, window_duration(text, from, *from.slide));
   const std::string_view slide = from.window_function == WindowFunction::kHop ? "slide" : "step";
-  const bool has_too_many = planner_version < 5 && window_us / slide_us > kOverlapsMax;
+  const bool has_too_many = !rules.has_step_methods && window_us / slide_us > kOverlapsMax;
   if (window_us % slide_us == 0 && !has_too_many) return slide_us;
   return text.error_at(from.window->at, SqlState::kInvalidParameterValue,
                        fmt::format("window size must be a multiple of the {}", slide),
@@ -124,7 +124,7 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
                           "rename it in a view");
   }
   WEIR_TRY(const int64_t window_us, window_duration(text_, from, *from.window));
-  WEIR_TRY(const int64_t slide_us, window_slide(text_, from, window_us, catalog_.planner_version()));
+  WEIR_TRY(const int64_t slide_us, window_slide(text_, from, window_us, rules()));
   WEIR_TRY(std::string time_zone, window_time_zone(text_, from, before->fields[time].type));
   if (from.window_function == WindowFunction::kSession) {
     const ExpressionPtr unknown = columnar::make_literal({before->fields[time].type, {}});
@@ -138,7 +138,8 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
     input.query.plan = std::move(window);
     // A row belongs to several windows. Those of CUMULATE differ only in their end.
     const bool has_overlaps = slide_us != 0 && slide_us != window_us;
-    if (has_overlaps && input.query.is_keyed && !is_planner_v1()) input.query.key.push_back(is_cumulative ? start + 1 : start);
+    if (has_overlaps && input.query.is_keyed && rules().adds_window_to_key)
+      input.query.key.push_back(is_cumulative ? start + 1 : start);
   }
   input.scope.schema = input.query.plan->schema;
   const std::string relation = input.scope.columns.empty() ? "" : input.scope.columns.front().relation;

@@ -1,0 +1,54 @@
+// The differences between the versions of the planner. A stored object is planned by the version that created it, including that
+// version's bugs, so that its state stays valid.
+//
+// Invariants: other files test a rule, never a version number. A change to the plan of a statement that a release has accepted is
+// a new rule of a new version. A release adds at most one version.
+#pragma once
+
+namespace weir::sql {
+
+inline constexpr int kFirstPlannerVersion = 1;
+inline constexpr int kPlannerVersion = 5;
+
+struct PlannerRules {
+  int version = kPlannerVersion;
+
+  bool limits_planning = version >= 2;                // planning_budget.h, and the size of constants
+  bool folds_sign_into_number = version >= 2;         // -2147483648 is an integer
+  bool formats_boolean_as_letter = version >= 2;      // format() prints t or f
+  bool rejects_outer_aggregates = version >= 2;       // an aggregate of only the outer query's columns
+  bool filters_any_value = version >= 2;              // any_value() applies FILTER
+  bool keeps_bit_aggregate_type = version >= 2;       // bit_and() and the like return the type of their argument
+  bool accepts_null_delimiter = version >= 2;         // string_agg() takes it as an empty string
+  bool squares_distinct_values = version >= 2;        // variance(DISTINCT x) removes duplicates of x, not of its square
+  bool shares_subquery_input = version >= 2;          // the subqueries of a clause take their outer values from its input
+  bool qualified_name_skips_with = version >= 2;      // public.name is never a WITH query
+  bool target_types_skip_with = version >= 2;         // INSERT's column types do not apply to WITH queries
+  bool keeps_unmatched_regexp_rows = version >= 2;    // in a LEFT JOIN with regexp_matches()
+  bool checks_function_join_constant = version >= 2;  // a LEFT JOIN with a function rejects ON false and ON NULL
+  bool set_functions_remove_key = version >= 2;       // in the select list of a grouped query
+  bool detects_ambiguous_null_key = version >= 2;     // of a FULL JOIN
+  bool adds_window_to_key = version >= 2;             // if windows overlap
+  bool sets_table_retention = version >= 2;           // the topic of a table without a key does not use the broker's default
+
+  bool has_unicode_initcap = version >= 3;  // words end at Unicode's punctuation marks and symbols
+
+  bool guards_variance_underflow = version >= 4;   // the result is 0 instead of an error
+  bool rejects_mixed_array_values = version >= 4;  // an array and jsonb in one column of VALUES
+
+  bool has_step_methods = version >= 5;             // optimizer/physical_plan.h; also derives keys and limits windows
+  bool has_zone_names = version >= 5;               // such as 'Europe/Berlin'
+  bool has_time_filters = version >= 5;             // comparisons with now() in stored queries
+  bool has_incremental_percentiles = version >= 5;  // for a constant fraction
+  bool has_lateral_subqueries = version >= 5;       // which also need the keys of correlated subqueries
+  bool has_outer_join_conditions = version >= 5;    // besides equality keys
+  bool orders_joins = version >= 5;                 // optimizer/join_order.h
+  bool factors_join_conditions = version >= 5;      // optimizer/common_conjuncts.h
+  bool filters_before_subqueries = version >= 5;    // conditions without subqueries are applied first
+  bool decorrelates_subqueries = version >= 5;      // optimizer/decorrelate.h
+  bool groups_by_outer_columns = version >= 5;      // GROUP BY with only outer columns differs from no GROUP BY
+  bool natural_join_skips_merged = version >= 5;    // the columns that an earlier join has merged
+  bool projects_window_input = version >= 5;        // so that its unused columns can be pruned
+};
+
+}  // namespace weir::sql
