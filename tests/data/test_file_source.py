@@ -224,7 +224,7 @@ class Statements(FileSourceTest):
             f"{file}'{work}/logs/file', start = 'now'": "expected earliest or latest",
             f"{file}'{work}/logs/file', format = 'avro'": "expected text, json or csv",
             "connector = 'file'": 'parameter "path" is required',
-            "connector = 'mysql'": "expected postgres or file",
+            "connector = 'unknown'": "write to a topic with Kafka Connect",
             f"{database}, password = 'hunter2'": "${env:NAME}",
             database.replace("me@", "me:hunter2@"): "contains a password",
             f"{database}, password = '${{file:{work}/logs/file:password}}'": "weir.connectors.secret.paths",

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/alternatives.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/columnar/time/time_text.h"
@@ -63,12 +64,10 @@ Result<std::string> Options::required(std::string_view name) {
 
 Result<std::string> Options::choice(std::string_view name, std::initializer_list<std::string_view> choices) {
   WEIR_TRY(const std::string value, text(name, *choices.begin()));
-  std::string all;
-  for (const std::string_view& one : choices) {
+  for (const std::string_view one : choices) {
     if (equals_ignore_case(one, value)) return std::string(one);
-    all += fmt::format("{}{}", all.empty() ? "" : &one + 1 == choices.end() ? " or " : ", ", one);
   }
-  return invalid(name, "expected " + all);
+  return invalid(name, "expected " + alternatives_text(choices));
 }
 
 Result<bool> Options::boolean(std::string_view name, bool otherwise) {

@@ -1,25 +1,35 @@
 // The list of source connectors.
+#include <algorithm>
+
 #include "weir/connect/cdc/postgres_source.h"
 #include "weir/connect/file/file_source.h"
 #include "weir/connect/source_connector.h"
+#include "weir/streams/source_traits.h"
 
 namespace weir::connect {
 namespace {
 
-SourceFactory source_factory_of(std::string_view connector) {
-  if (connector == "file") return &make_file_source;
-  if (connector == "postgres") return &cdc::make_postgres_source;
-  return nullptr;
-}
+struct SourceKind {
+  std::string_view connector;
+  SourceFactory make;
+};
+
+constexpr SourceKind kSourceKinds[] = {
+    {"postgres", &cdc::make_postgres_source},
+    {"file", &make_file_source},
+};
+static_assert(std::ranges::equal(kSourceKinds, streams::kSourceTraits, {}, &SourceKind::connector,
+                                 &streams::SourceTraits::connector),
+              "streams/source_traits.h must list the same connectors in the same order");
 
 }  // namespace
 
 Result<std::unique_ptr<SourceConnector>> make_source_connector(Context& context, const SourceIdentity& identity,
                                                                const streams::ConnectorOptions& options) {
   Options reader(options);
-  const SourceFactory factory = source_factory_of(reader.connector());
-  if (factory == nullptr) return reader.invalid("connector", "expected postgres or file");
-  WEIR_TRY(std::unique_ptr<SourceConnector> connector, factory(context, identity, reader));
+  const auto* const kind = std::ranges::find(kSourceKinds, reader.connector(), &SourceKind::connector);
+  if (kind == std::end(kSourceKinds)) return reader.invalid("connector", "expected " + streams::source_connectors_text());
+  WEIR_TRY(std::unique_ptr<SourceConnector> connector, kind->make(context, identity, reader));
   WEIR_CHECK(reader.check_all_read());
   return connector;
 }

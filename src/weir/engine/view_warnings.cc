@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
+#include "weir/streams/source_traits.h"
 
 namespace weir::engine {
 namespace {
@@ -54,11 +55,12 @@ std::string failure_text(const Error& failure, const WarningSubject& subject, bo
 }  // namespace
 
 std::string skipped_records_remedy(const WarningSubject& subject) {
-  const bool reads_postgres = std::ranges::any_of(
-      subject.connectors, [&](const auto& one) { return one.first != subject.name && one.second.connector == "postgres"; });
-  return reads_postgres ? "; to read a PostgreSQL value that Weir's type cannot hold, list its column in the source's option "
-                          "text_columns"
-                        : "";
+  for (const auto& [name, status] : subject.connectors) {
+    const streams::SourceTraits* const traits = streams::find_source_traits(status.connector);
+    if (name != subject.name && traits != nullptr && !traits->skipped_records_hint.empty())
+      return fmt::format("; {}", traits->skipped_records_hint);
+  }
+  return "";
 }
 
 std::string warning_line(std::string_view text) {

@@ -16,6 +16,7 @@
 #include "weir/streams/record_format.h"
 #include "weir/streams/secret_reference.h"
 #include "weir/streams/sink/connector_sink_definition.h"
+#include "weir/streams/source_traits.h"
 
 namespace weir::engine {
 namespace {
@@ -98,7 +99,8 @@ std::set<std::string> local_requirements(const Objects& objects, const std::stri
 }  // namespace
 
 bool uses_local_files(const streams::ConnectorOptions& options) {
-  return options.connector.value == "file" ||
+  const streams::SourceTraits* const source = streams::find_source_traits(options.connector.value);
+  return (source != nullptr && source->uses_local_files) ||
          (options.connector.value == "lake" && connector_option_value(options, "url").starts_with("file:"));
 }
 

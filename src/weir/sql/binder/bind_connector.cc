@@ -5,11 +5,13 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/is_among.h"
 #include "weir/base/topic_name.h"
 #include "weir/sql/binder/connector_options.h"
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/resolution.h"
+#include "weir/streams/source_traits.h"
 
 namespace weir::sql {
 namespace {
@@ -28,22 +30,28 @@ Result<void> check_connector_source_name(const SourceText& text, const Identifie
   return {};
 }
 
-Result<void> check_connector_kind(const SourceText& text, const CreateConnectorStatement& statement) {
+Result<const streams::SourceTraits*> bind_source_traits(const SourceText& text, const CreateConnectorStatement& statement) {
   const Identifier& connector = find_option(statement.options, "connector")->value;
   const Option* const format = find_option(statement.source.options, "format");
-  if (connector.text != "file" && connector.text != "postgres") {
-    return text.error_at(connector.at, SqlState::kInvalidParameterValue,
-                         fmt::format("invalid value for parameter \"connector\": \"{}\"", connector.text),
-                         "expected postgres or file; for other systems, write to a topic with Kafka Connect");
+  const streams::SourceTraits* const traits = streams::find_source_traits(connector.text);
+  if (traits == nullptr) {
+    return text.error_at(
+        connector.at, SqlState::kInvalidParameterValue,
+        fmt::format("invalid value for parameter \"connector\": \"{}\"", connector.text),
+        fmt::format("expected {}; for other systems, write to a topic with Kafka Connect", streams::source_connectors_text()));
   }
-  if (connector.text == "file" && find_option(statement.options, "path") == nullptr)
-    return text.error_at(connector.at, SqlState::kInvalidParameterValue, "parameter \"path\" is required for connector \"file\"");
-  if (format != nullptr && format->value.text != "text" && format->value.text != "json" && format->value.text != "csv") {
+  for (const std::string_view required : traits->required_options) {
+    if (find_option(statement.options, required) != nullptr) continue;
+    return text.error_at(connector.at, SqlState::kInvalidParameterValue,
+                         fmt::format("parameter \"{}\" is required for connector \"{}\"", required, connector.text));
+  }
+  constexpr std::string_view kLineFormats[] = {"text", "json", "csv"};
+  if (traits->reads_lines && format != nullptr && !is_among(kLineFormats, format->value.text)) {
     return text.error_at(format->value.at, SqlState::kInvalidParameterValue,
                          fmt::format("invalid value for parameter \"format\": \"{}\"", format->value.text),
                          "a file is read line by line; expected text, json or csv");
   }
-  if (connector.text == "file" || statement.source.columns.empty()) return {};
+  if (!traits->has_tables || statement.source.columns.empty()) return traits;
   return text.error_at(statement.source.columns.front().name.at, SqlState::kInvalidTableDefinition,
                        fmt::format("a {} source has no column list", connector.text),
                        "remove it; each table has the columns that it has in the database");
@@ -72,11 +80,11 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateCon
   }
   for (const Option& option : statement.source.options) WEIR_CHECK(reject_literal_secret(option));
   WEIR_TRY(streams::ConnectorOptions options, bind_connector_options(text, statement.options));
-  WEIR_CHECK(check_connector_kind(text, statement));
+  WEIR_TRY(const streams::SourceTraits* const traits, bind_source_traits(text, statement));
   WEIR_CHECK(check_connector_source_name(text, statement.name));
   WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kSource, statement.creation));
   if (exists) return Prepared{"CREATE SOURCE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
-  if (options.connector.value == "file") {
+  if (!traits->has_tables) {
     WEIR_TRY(object, bind_topic_source(context, statement.source, prepared));
   }
   object->name = statement.name.text;
@@ -102,9 +110,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const SnapshotS
     tables += (tables.empty() ? "" : ", ") + name.substr(source->name.size() + 1);
   }
   if (table != nullptr) return Prepared{"ALTER SOURCE", SnapshotTable{source->name, table->name}};
+  const std::string with_tables = streams::source_connectors_text(&streams::SourceTraits::has_tables);
   return context.text.error_at(statement.table.at, SqlState::kUndefinedTable,
                                fmt::format("source \"{}\" has no table \"{}\"", source->name, statement.table.text),
-                               tables.empty() ? "only a postgres source has tables" : "its tables are " + tables);
+                               tables.empty() ? "only a " + with_tables + " source has tables" : "its tables are " + tables);
 }
 
 }  // namespace weir::sql

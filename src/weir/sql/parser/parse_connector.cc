@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "weir/base/is_among.h"
 #include "weir/sql/parser/grammar.h"
+#include "weir/streams/source_traits.h"
 
 namespace weir::sql {
 namespace {
@@ -14,14 +16,14 @@ const Option* source_option_named(const std::vector<Option>& options, std::strin
   return found == options.end() ? nullptr : &*found;
 }
 
-// A file source is an ordinary source over the topic that its connector writes. By default it has one column of text.
-void split_file_options(CreateConnectorStatement& statement) {
+// A source without tables is an ordinary source over the topic that its connector writes. Its default is one text column.
+void split_connector_options(const streams::SourceTraits& traits, CreateConnectorStatement& statement) {
   CreateSourceStatement& source = statement.source;
   const Span at = source.options_at;
   for (Option& option : std::exchange(source.options, {})) {
     const std::string& name = option.name.text;
-    const bool is_of_connector = name == "connector" || name == "path" || name == "start";
-    if (is_of_connector || name == "format") statement.options.push_back(option);
+    const bool is_of_connector = name == "connector" || is_among(traits.options, name);
+    if (is_of_connector || (traits.reads_lines && name == "format")) statement.options.push_back(option);
     if (!is_of_connector) source.options.push_back(std::move(option));
   }
   if (source_option_named(source.options, "topic") == nullptr) source.options.push_back({{"topic", at}, source.name});
@@ -30,7 +32,7 @@ void split_file_options(CreateConnectorStatement& statement) {
   source.columns.push_back({.name = {"line", at}, .type = {.name = "text", .parameters = {}, .at = at}});
   if (format != nullptr) return;
   source.options.push_back({{"format", at}, {"text", at}});
-  statement.options.push_back(source.options.back());
+  if (traits.reads_lines) statement.options.push_back(source.options.back());
 }
 
 }  // namespace
@@ -46,15 +48,16 @@ Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMod
     return statement;
   }
   CreateConnectorStatement wrapped{.name = source.name, .source = {}, .options = {}, .parent = {}, .creation = source.creation};
-  const bool is_file = parent == nullptr && connector->value.text == "file";
+  const streams::SourceTraits* const traits = parent == nullptr ? streams::find_source_traits(connector->value.text) : nullptr;
+  const bool has_one_topic = traits != nullptr && !traits->has_tables;
   if (parent != nullptr) {
     wrapped.parent = parent->value.text;
     source.options.erase(source.options.begin() + (parent - source.options.data()));
-  } else if (!is_file) {
+  } else if (!has_one_topic) {
     wrapped.options = std::exchange(source.options, {});
   }
   wrapped.source = std::move(source);
-  if (is_file) split_file_options(wrapped);
+  if (has_one_topic) split_connector_options(*traits, wrapped);
   statement.what = std::move(wrapped);
   return statement;
 }
