@@ -4,6 +4,7 @@
 
 #include "weir/columnar/value_limit.h"
 #include "weir/sql/binder/bind_select.h"
+#include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
@@ -65,9 +66,9 @@ Result<PreparedPanel> bind_panel_query(const StatementContext& context, const Se
   QueryPlanner planner(context.text, context.catalog);
   WEIR_TRY(QueryPlanner::AdHocQuery planned, planner.plan_ad_hoc(statement));
   PreparedPanel panel;
-  const bool is_chart = !kind.empty() && kind != "table" && kind != "text" && kind != "funnel";
-  const std::optional<size_t> time = is_chart ? first_time_column(planned.query) : std::nullopt;
-  panel.is_filtered = time && (kind == "line" || kind == "area" || kind == "heatmap");
+  const PanelTime use = kind.empty() ? PanelTime::kIgnored : find_panel_kind(kind)->time;
+  const std::optional<size_t> time = use != PanelTime::kIgnored ? first_time_column(planned.query) : std::nullopt;
+  panel.is_filtered = time && use == PanelTime::kFiltered;
   if (panel.is_filtered && selection.from_us) {
     WEIR_TRY(planned.query.plan, within_time_range(planned.query.plan, *time, selection));
   }

@@ -17,8 +17,6 @@ namespace weir::sql {
 
 struct StatementContext;  // binder/statements.h
 
-inline constexpr std::string_view kPanelKinds[] = {"number",  "line",  "area", "bar",    "funnel",
-                                                   "heatmap", "table", "text", "firings"};
 inline constexpr size_t kDashboardPanelsMax = 100;
 inline constexpr size_t kDashboardVariablesMax = 20;
 inline constexpr size_t kDashboardRowsMax = 10'000;  // per query

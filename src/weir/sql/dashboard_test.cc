@@ -3,6 +3,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <fstream>
+
+#include "weir/base/paths_test.h"
+#include "weir/sql/binder/panel_options.h"
+#include "weir/sql/panel_kinds.h"
+
 namespace weir::sql {
 namespace {
 
@@ -55,6 +62,44 @@ TEST(SqlDashboard, mistakes_are_reported_with_a_position) {
     const auto prepared = prepare_dashboard_items(items);
     ASSERT_FALSE(prepared) << items;
     EXPECT_THAT(prepared.error().message(), testing::AllOf(testing::HasSubstr(std::string(message)), testing::HasSubstr("^")));
+  }
+}
+
+// The text after the first `begin`, up to the next `end`. Empty if `begin` does not occur.
+std::string text_between(const std::string& text, const std::string& begin, std::string_view end) {
+  const size_t at = text.find(begin);
+  if (at == std::string::npos) return "";
+  const std::string rest = text.substr(at + begin.size());
+  return rest.substr(0, rest.find(end));
+}
+
+void expect_matching_row(const PanelKind& kind, const std::string& row) {
+  constexpr std::string_view kQueries[] = {"", "optional", "none"};
+  EXPECT_EQ(text_between(row, "query: '", "'"), kQueries[static_cast<size_t>(kind.query)]);
+  EXPECT_EQ(row.contains("is_filtered: true"), kind.time == PanelTime::kFiltered);
+  const std::string component = "web/src/dashboards/kinds/" + text_between(row, " component: '", "'") + ".svelte";
+  EXPECT_TRUE(std::ifstream(source_path(component)).is_open()) << component;
+  const std::string options = text_between(row, "options: [", "]");
+  EXPECT_EQ(std::ranges::count(options, '\''), 2 * std::ssize(kind.options)) << options;
+  for (const std::string_view option : kind.options) {
+    EXPECT_THAT(options, testing::HasSubstr("'" + std::string(option) + "'"));
+    const auto bound = bind_panel_options(SourceText(""), kind.name, {{{std::string(option), {}}, {"1", {}}}}, {});
+    EXPECT_TRUE(bound || !bound.error().message().contains("have no option")) << option;
+  }
+}
+
+// Property: the server and the web console have the same kinds of panels. Fails if a row, an option or a component is missing, or
+// if the two rows of a kind disagree.
+TEST(SqlDashboard, panel_kinds_match_the_web_console) {
+  std::string model;
+  std::getline(std::ifstream(source_path("web/src/dashboards/model.ts")), model, '\0');
+  const std::string rows = text_between(model, "const kKindRows = {", "\n}");
+  size_t count = 0;
+  for (size_t at = rows.find(": {"); at != std::string::npos; at = rows.find(": {", at + 1)) ++count;
+  EXPECT_EQ(count, std::size(kPanelKinds));
+  for (const PanelKind& kind : kPanelKinds) {
+    SCOPED_TRACE(kind.name);
+    expect_matching_row(kind, text_between(rows, "\n  " + std::string(kind.name) + ": {", " },"));
   }
 }
 

@@ -2,9 +2,6 @@
 // docs/dashboards.md.
 import type { Cell, Column } from '../lib/query.js';
 
-export const kKinds = ['number', 'line', 'area', 'bar', 'funnel', 'heatmap', 'table', 'text', 'firings'] as const;
-export type Kind = (typeof kKinds)[number];
-
 // Values are text, as in a WITH clause: "6", "true", "°C". Use the functions below to read them.
 export type Options = Record<string, string>;
 
@@ -80,70 +77,96 @@ export type OptionName = keyof typeof kOptions;
 
 export interface KindSpec {
   label: string;
+  component: `${string}Panel`; // a file in kinds/
+  time_component?: `${string}Panel`; // replaces it if the result has a time column
+  size: [width: number, height: number]; // the default
+  options: OptionName[]; // besides those of all kinds; see options_of()
   columns: string; // how result columns are read
-  needs_query: boolean;
-  width: number; // defaults
-  height: number;
-  options: OptionName[];
+  query?: 'optional' | 'none'; // by default it is required
+  is_filtered?: true; // by the time range
 }
 
-const kCommon: OptionName[] = ['width', 'height', 'description'];
-const kValues: OptionName[] = [...kCommon, 'unit', 'decimals'];
-const kScaled: OptionName[] = [...kValues, 'thresholds', 'min', 'max'];
 const kSeries = 'A time, then either one numeric column per series, or a series name and a value.';
 
-const kind = (
-  label: string,
-  width: number,
-  height: number,
-  options: OptionName[],
-  columns: string,
-  needs_query = true,
-): KindSpec => ({
-  label,
-  columns,
-  needs_query,
-  width,
-  height,
-  options,
-});
+// src/weir/sql/dashboard_test.cc compares the text of these rows with src/weir/sql/panel_kinds.h, so write the options out.
+const kKindRows = {
+  number: {
+    label: 'Number',
+    component: 'NumberPanel',
+    size: [3, 4],
+    options: ['unit', 'decimals', 'thresholds'],
+    columns: 'A value. With a time column, the latest value and its trend; with a second value, the change from it.',
+  },
+  line: {
+    label: 'Line',
+    component: 'SeriesPanel',
+    size: [6, 8],
+    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'separate'],
+    columns: kSeries,
+    is_filtered: true,
+  },
+  area: {
+    label: 'Area',
+    component: 'SeriesPanel',
+    size: [6, 8],
+    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'separate', 'stacked'],
+    columns: kSeries,
+    is_filtered: true,
+  },
+  bar: {
+    label: 'Bar',
+    component: 'BarPanel',
+    time_component: 'SeriesPanel',
+    size: [6, 8],
+    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'stacked'],
+    columns: 'A label or a time, then either one numeric column per series, or a series name and a value.',
+  },
+  funnel: {
+    label: 'Funnel',
+    component: 'FunnelPanel',
+    size: [6, 6],
+    options: ['unit', 'decimals'],
+    columns: 'One row with a numeric column per step, or one row per step with its name and value.',
+  },
+  heatmap: {
+    label: 'Heatmap',
+    component: 'HeatmapPanel',
+    size: [6, 8],
+    options: ['unit', 'decimals', 'thresholds', 'min', 'max'],
+    columns: 'A time or a label for the columns, a label for the rows, and a value; or one numeric column per row.',
+    is_filtered: true,
+  },
+  table: {
+    label: 'Table',
+    component: 'TablePanel',
+    size: [6, 8],
+    options: ['unit', 'decimals', 'units', 'thresholds', 'bars'],
+    columns: 'Any columns.',
+  },
+  text: {
+    label: 'Text',
+    component: 'TextPanel',
+    size: [6, 3],
+    options: ['template', 'headline', 'units', 'decimals'],
+    columns: 'The first row provides the values of the template.',
+    query: 'optional',
+  },
+  firings: {
+    label: 'Recent firings',
+    component: 'FiringsPanel',
+    size: [4, 8],
+    options: ['alert', 'limit', 'template'],
+    columns: 'No query.',
+    query: 'none',
+  },
+} satisfies Record<string, KindSpec>;
 
-export const kKindSpecs: Record<Kind, KindSpec> = {
-  number: kind(
-    'Number',
-    3,
-    4,
-    [...kValues, 'thresholds'],
-    'A value. With a time column, the latest value and its trend; with a second value, the change from it.',
-  ),
-  line: kind('Line', 6, 8, [...kScaled, 'separate'], kSeries),
-  area: kind('Area', 6, 8, [...kScaled, 'separate', 'stacked'], kSeries),
-  bar: kind(
-    'Bar',
-    6,
-    8,
-    [...kScaled, 'stacked'],
-    'A label or a time, then either one numeric column per series, or a series name and a value.',
-  ),
-  funnel: kind('Funnel', 6, 6, kValues, 'One row with a numeric column per step, or one row per step with its name and value.'),
-  heatmap: kind(
-    'Heatmap',
-    6,
-    8,
-    kScaled,
-    'A time or a label for the columns, a label for the rows, and a value; or one numeric column per row.',
-  ),
-  table: kind('Table', 6, 8, [...kValues, 'units', 'thresholds', 'bars'], 'Any columns.'),
-  text: kind(
-    'Text',
-    6,
-    3,
-    [...kCommon, 'template', 'headline', 'units', 'decimals'],
-    'The first row provides the values of the template.',
-    false,
-  ),
-  firings: kind('Recent firings', 4, 8, [...kCommon, 'alert', 'limit', 'template'], 'No query.', false),
-};
+export type Kind = keyof typeof kKindRows;
+export const kKindSpecs: Record<Kind, KindSpec> = kKindRows;
+export const kKinds = Object.keys(kKindRows) as Kind[];
+
+export const needs_query = (kind: Kind): boolean => kKindSpecs[kind].query == null;
+export const options_of = (kind: Kind): OptionName[] => ['width', 'height', 'description', ...kKindSpecs[kind].options];
 
 export const number_option = (options: Options, name: OptionName): number | null => {
   const text = options[name]?.trim();
@@ -152,8 +175,8 @@ export const number_option = (options: Options, name: OptionName): number | null
 export const flag_option = (options: Options, name: OptionName): boolean => /^(true|on|yes|1)$/i.test(options[name] ?? '');
 
 export const size_of = ({ kind, options }: Pick<Panel, 'kind' | 'options'>): { width: number; height: number } => ({
-  width: number_option(options, 'width') ?? kKindSpecs[kind].width,
-  height: number_option(options, 'height') ?? kKindSpecs[kind].height,
+  width: number_option(options, 'width') ?? kKindSpecs[kind].size[0],
+  height: number_option(options, 'height') ?? kKindSpecs[kind].size[1],
 });
 
 export interface Threshold {

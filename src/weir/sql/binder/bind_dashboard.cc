@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/clock_functions.h"
@@ -13,6 +14,7 @@
 #include "weir/sql/binder/panel_options.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/dashboard.h"
+#include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/planner/planning_budget.h"
 #include "weir/sql/system_views.h"
@@ -72,7 +74,8 @@ Result<SelectRows> add_dashboard_query(const StatementContext& context, const Se
 
 Result<void> check_panel_columns(const SourceText& text, const PanelDeclaration& panel, const SelectRows& rows) {
   const std::string& kind = panel.kind.text;
-  if (kind == "table" || kind == "text" || kind == "number") return {};  // these show a value of any type
+  const PanelColumns needed = find_panel_kind(kind)->columns;
+  if (needed == PanelColumns::kAny) return {};
   const size_t count = rows.names.size();
   bool has_value = false;
   std::string found;
@@ -81,7 +84,7 @@ Result<void> check_panel_columns(const SourceText& text, const PanelDeclaration&
     has_value = has_value || columnar::is_number(type.kind) || type.kind == columnar::TypeKind::kBoolean;
     found += fmt::format("{}{} {}", i == 0 ? "" : ", ", rows.names[i], name_of(type));
   }
-  const bool needs_axis = kind == "heatmap" || kind == "line" || kind == "area";
+  const bool needs_axis = needed == PanelColumns::kSeries;
   if (has_value && (count > 1 || !needs_axis)) return {};
   return text.error_at(panel.query->query.at, SqlState::kDatatypeMismatch,
                        fmt::format("{} panels need {}a numeric column", kind, needs_axis ? "a time or a label, and " : ""),
@@ -110,10 +113,12 @@ Result<void> add_dashboard_variable(const StatementContext& context, const Varia
 
 Result<void> add_dashboard_panel(const StatementContext& context, const PanelDeclaration& declared, Dashboard& dashboard) {
   Dashboard::Panel panel{.kind = declared.kind.text, .title = declared.title.text};
-  if (declared.query && panel.kind == "firings")
-    return context.text.error_at(declared.query->query.at, SqlState::kSyntaxError, "firings panels have no query",
-                                 "select an alert with WITH (alert = 'name')");
-  if (!declared.query && panel.kind != "firings" && panel.kind != "text")
+  const PanelKind& kind = *find_panel_kind(panel.kind);
+  if (declared.query && kind.query == PanelQuery::kNone)
+    return context.text.error_at(declared.query->query.at, SqlState::kSyntaxError,
+                                 fmt::format("{} panels have no query", panel.kind),
+                                 is_among(kind.options, "alert") ? "select an alert with WITH (alert = 'name')" : "");
+  if (!declared.query && kind.query == PanelQuery::kRequired)
     return context.text.error_at(declared.title.at, SqlState::kSyntaxError, fmt::format("{} panels need a query", panel.kind),
                                  "add AS SELECT ...");
   std::vector<std::string> columns;

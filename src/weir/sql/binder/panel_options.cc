@@ -10,6 +10,7 @@
 #include "weir/base/text.h"
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/binder/scope.h"
+#include "weir/sql/panel_kinds.h"
 
 namespace weir::sql {
 namespace {
@@ -18,33 +19,37 @@ enum class PanelValue : uint8_t { kText, kInteger, kNumber, kBoolean, kThreshold
 
 struct PanelOptionRule {
   std::string_view name;
-  std::string_view kinds;  // empty for all panels
   PanelValue value = PanelValue::kText;
   int min = 0;
   int max = 0;
 };
 
 constexpr PanelOptionRule kPanelOptionRules[] = {
-    {"title", "dashboard"},
-    {"time_range", "dashboard"},
-    {"width", "", PanelValue::kInteger, 1, 12},
-    {"height", "", PanelValue::kInteger, 2, 30},
-    {"description", ""},
-    {"unit", "number line area bar funnel heatmap table"},
-    {"units", "table text", PanelValue::kUnits},
-    {"decimals", "number line area bar funnel heatmap table text", PanelValue::kInteger, 0, 10},
-    {"thresholds", "number line area bar heatmap table", PanelValue::kThresholds},
-    {"min", "line area bar heatmap", PanelValue::kNumber},
-    {"max", "line area bar heatmap", PanelValue::kNumber},
-    {"stacked", "area bar", PanelValue::kBoolean},
-    {"separate", "line area", PanelValue::kBoolean},
-    {"bars", "table", PanelValue::kColumns},
-    {"template", "text", PanelValue::kTemplate},
-    {"template", "firings"},
-    {"headline", "text", PanelValue::kBoolean},
-    {"alert", "firings"},
-    {"limit", "firings", PanelValue::kInteger, 1, 100},
+    {"title"},
+    {"time_range"},
+    {"width", PanelValue::kInteger, 1, 12},
+    {"height", PanelValue::kInteger, 2, 30},
+    {"description"},
+    {"unit"},
+    {"units", PanelValue::kUnits},
+    {"decimals", PanelValue::kInteger, 0, 10},
+    {"thresholds", PanelValue::kThresholds},
+    {"min", PanelValue::kNumber},
+    {"max", PanelValue::kNumber},
+    {"stacked", PanelValue::kBoolean},
+    {"separate", PanelValue::kBoolean},
+    {"bars", PanelValue::kColumns},
+    {"template", PanelValue::kTemplate},
+    {"headline", PanelValue::kBoolean},
+    {"alert"},
+    {"limit", PanelValue::kInteger, 1, 100},
 };
+
+// `panel` is null for the dashboard itself.
+bool has_panel_option(const PanelKind* panel, std::string_view name) {
+  if (panel == nullptr) return name == "title" || name == "time_range";
+  return name == "width" || name == "height" || name == "description" || is_among(panel->options, name);
+}
 
 std::optional<double> panel_number(std::string_view text) {
   text = trim(text);
@@ -109,13 +114,16 @@ std::string expected_panel_value(const PanelOptionRule& rule, std::string_view v
 
 Result<Dashboard::Options> bind_panel_options(const SourceText& text, std::string_view kind, const std::vector<Option>& options,
                                               const std::vector<std::string>& columns) {
+  const PanelKind* const panel = find_panel_kind(kind);
+  // The columns of a kind that takes no query are known only to the web console.
+  const bool checks_columns = panel != nullptr && panel->query != PanelQuery::kNone;
   Dashboard::Options bound;
   for (const Option& option : options) {
     const std::string& name = option.name.text;
     const PanelOptionRule* rule = nullptr;
     std::vector<std::string_view> known;
     for (const PanelOptionRule& one : kPanelOptionRules) {
-      if (one.kinds.empty() ? kind == "dashboard" : !one.kinds.contains(kind)) continue;
+      if (!has_panel_option(panel, one.name)) continue;
       known.push_back(one.name);
       if (one.name == name) rule = &one;
     }
@@ -128,7 +136,7 @@ Result<Dashboard::Options> bind_panel_options(const SourceText& text, std::strin
     if (const std::string expected = expected_panel_value(*rule, option.value.text); !expected.empty())
       return text.error_at(option.value.at, SqlState::kInvalidParameterValue, fmt::format("{} must be {}", name, expected));
     for (const std::string_view column : columns_in_option(rule->value, option.value.text)) {
-      if (std::ranges::find(columns, column) != columns.end()) continue;
+      if (!checks_columns || is_among(columns, column)) continue;
       return text.error_at(option.value.at, SqlState::kUndefinedColumn,
                            fmt::format("\"{}\" in option {} is not a column of the query", column, name),
                            columns.empty() ? "add AS SELECT ..." : suggest_names(column, {columns.begin(), columns.end()}));

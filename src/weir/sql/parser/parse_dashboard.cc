@@ -4,9 +4,10 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/is_among.h"
+#include "weir/base/alternatives.h"
 #include "weir/columnar/keywords.h"
 #include "weir/sql/dashboard.h"
+#include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/nearest.h"
 
@@ -28,7 +29,7 @@ bool begins_dashboard_item(std::span<const Token> tokens, bool is_in_select_list
   if (has_query || (at(2).is_word("with") && at(3).is_symbol("("))) return true;
   // text 'x' is also a typed literal.
   if (at(0).is_word("text")) return at(2).is_symbol(")") || (at(2).is_symbol(",") && !is_in_select_list);
-  return is_among(kPanelKinds, at(0).text);
+  return find_panel_kind(at(0).text) != nullptr;
 }
 
 // The number of tokens before the comma or the parenthesis that ends the query.
@@ -110,10 +111,12 @@ Result<VariableDeclaration> parse_variable_declaration(TokenStream& in, const Pa
 // kind 'title' [WITH (...)] [AS query]
 Result<PanelDeclaration> parse_panel_declaration(TokenStream& in, const ParseState& state,
                                                  const std::vector<VariableBinding>& variables) {
-  if (in.peek().kind != TokenKind::kName || !is_among(kPanelKinds, in.peek().text)) {
-    const std::string_view meant = nearest(in.peek().text, kPanelKinds);
-    return in.unexpected(fmt::format("VARIABLE or a panel: number, line, area, bar, funnel, heatmap, table, text or firings{}",
-                                     meant.empty() ? "" : "; " + did_you_mean(meant)));
+  if (in.peek().kind != TokenKind::kName || find_panel_kind(in.peek().text) == nullptr) {
+    std::vector<std::string_view> names;
+    for (const PanelKind& kind : kPanelKinds) names.push_back(kind.name);
+    const std::string_view meant = nearest(in.peek().text, names);
+    return in.unexpected(
+        fmt::format("VARIABLE or a panel: {}{}", alternatives_text(names), meant.empty() ? "" : "; " + did_you_mean(meant)));
   }
   PanelDeclaration panel;
   panel.kind = identifier_of(in.take());

@@ -43,7 +43,7 @@
   const view_order = order_on_view(order, columns);
   const time = columns.findIndex(is_time);
   const last = extent_of(rows.map((row) => time_in(row[time])))[1];
-  const newest = $derived(Number.isFinite(last) && ['line', 'area', 'heatmap'].includes(kind) ? last : null);
+  const newest = $derived(Number.isFinite(last) && kKindSpecs[kind].is_filtered ? last : null);
 
   // For a query that scans a topic: why it cannot be a view, or what the node says about the view's state.
   let scan = $state.raw<{ error: string | null; remarks: string } | null>(null);

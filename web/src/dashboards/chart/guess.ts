@@ -1,12 +1,12 @@
 // Chooses how to draw and to sort a query result. Pure.
 import type { Cell, Column } from '../../lib/query.js';
 import { quoted } from '../../lib/names.js';
-import { kKinds, kKindSpecs, type Kind } from '../model.js';
+import { kKinds, needs_query, type Kind } from '../model.js';
 import { is_identifier, is_numeric, is_time } from '../values.js';
 
 const kBarsMax = 100;
 
-export const kResultKinds = kKinds.filter((kind) => kKindSpecs[kind].needs_query);
+export const kResultKinds = kKinds.filter(needs_query);
 
 export const guess_kind = (columns: Column[], rows: Cell[][]): Kind => {
   const values = columns.filter((column) => is_numeric(column) && !is_identifier(column));

@@ -1,17 +1,17 @@
 <!-- The form fields for the options of one kind of panel. -->
 <script lang="ts">
   import Field from '../../parts/Field.svelte';
-  import { flag_option, kKindSpecs, kOptions, type Kind, type Options, type OptionSpec } from '../model.js';
+  import { flag_option, kOptions, options_of, size_of, type Kind, type Options, type OptionSpec } from '../model.js';
   import { with_option } from './statement.js';
 
   let { kind, options = $bindable() }: { kind: Kind; options: Options } = $props();
 
-  const spec = $derived(kKindSpecs[kind]);
+  const default_size = $derived(size_of({ kind, options: {} }));
   const set = (name: string, value: string) => (options = with_option(options, name, value));
 </script>
 
 <div class="options">
-  {#each spec.options as name (name)}
+  {#each options_of(kind) as name (name)}
     {@const { type, label, help, min, max } = kOptions[name] as OptionSpec}
     {#if type === 'boolean'}
       <label class="flag">
@@ -27,7 +27,7 @@
             type={type === 'integer' ? 'number' : 'text'}
             {min}
             {max}
-            placeholder={name === 'width' || name === 'height' ? String(spec[name]) : undefined}
+            placeholder={name === 'width' || name === 'height' ? String(default_size[name]) : undefined}
             value={options[name] ?? ''}
             oninput={(event) => set(name, event.currentTarget.value)}
           />

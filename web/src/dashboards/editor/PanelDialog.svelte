@@ -5,7 +5,7 @@
   import Field from '../../parts/Field.svelte';
   import SqlError from '../../parts/SqlError.svelte';
   import { relations } from '../../pages/sql/relations.js';
-  import { kKinds, kKindSpecs, type Kind, type OptionName, type Panel } from '../model.js';
+  import { kKinds, kKindSpecs, needs_query, options_of, type Kind, type OptionName, type Panel } from '../model.js';
   import FormDialog from './FormDialog.svelte';
   import OptionFields from './OptionFields.svelte';
   import { PanelPreview, preview_statement } from './panel_preview.svelte.js';
@@ -34,11 +34,11 @@
   let dialog = $state<FormDialog>();
 
   const spec = $derived(kKindSpecs[kind]);
-  const has_query = $derived(kind !== 'firings' && (spec.needs_query || sql.trim() !== ''));
+  const has_query = $derived(spec.query !== 'none' && (needs_query(kind) || sql.trim() !== ''));
   const panel: Panel = $derived({
     kind,
     title,
-    options: Object.fromEntries(Object.entries(options).filter(([name]) => spec.options.includes(name as OptionName))),
+    options: Object.fromEntries(Object.entries(options).filter(([name]) => options_of(kind).includes(name as OptionName))),
     sql: has_query ? trim_query(sql) : null,
   });
   const unusable = $derived(has_query ? embedding_error(sql) : null);
@@ -84,7 +84,7 @@
           <select bind:value={kind}>{#each kKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}</select>
         </Field>
       </div>
-      {#if kind !== 'firings'}
+      {#if spec.query !== 'none'}
         <SqlInput bind:value={sql} error_range={is_current ? shown!.error_range(sql) : null} submit={() => dialog?.submit()} />
         <p class="note">{spec.columns} Parameters: <code>{parameters.join(', ')}</code></p>
         {#if !sql.trim() && views.length}

@@ -1,0 +1,49 @@
+// The kinds of dashboard panels.
+//
+// Invariants: web/src/dashboards/model.ts has a matching row for each kind; dashboard_test.cc compares them.
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <string_view>
+
+namespace weir::sql {
+
+// The query must return any columns, a number, or a number and a time or a label.
+enum class PanelColumns : uint8_t { kAny, kNumber, kSeries };
+// The use of the first time column. With kOrdered, the row limit keeps the newest rows. kFiltered also applies the time range.
+enum class PanelTime : uint8_t { kIgnored, kOrdered, kFiltered };
+enum class PanelQuery : uint8_t { kRequired, kOptional, kNone };
+
+struct PanelKind {
+  std::string_view name;
+  PanelColumns columns;
+  PanelTime time;
+  std::initializer_list<std::string_view> options;  // of binder/panel_options.cc, besides width, height and description
+  PanelQuery query = PanelQuery::kRequired;
+};
+
+inline constexpr PanelKind kPanelKinds[] = {
+    {"number", PanelColumns::kAny, PanelTime::kOrdered, {"unit", "decimals", "thresholds"}},
+    {"line", PanelColumns::kSeries, PanelTime::kFiltered, {"unit", "decimals", "thresholds", "min", "max", "separate"}},
+    {"area",
+     PanelColumns::kSeries,
+     PanelTime::kFiltered,
+     {"unit", "decimals", "thresholds", "min", "max", "separate", "stacked"}},
+    {"bar", PanelColumns::kNumber, PanelTime::kOrdered, {"unit", "decimals", "thresholds", "min", "max", "stacked"}},
+    {"funnel", PanelColumns::kNumber, PanelTime::kIgnored, {"unit", "decimals"}},
+    {"heatmap", PanelColumns::kSeries, PanelTime::kFiltered, {"unit", "decimals", "thresholds", "min", "max"}},
+    {"table", PanelColumns::kAny, PanelTime::kIgnored, {"unit", "decimals", "units", "thresholds", "bars"}},
+    {"text", PanelColumns::kAny, PanelTime::kIgnored, {"template", "headline", "units", "decimals"}, PanelQuery::kOptional},
+    {"firings", PanelColumns::kAny, PanelTime::kIgnored, {"alert", "limit", "template"}, PanelQuery::kNone},
+};
+
+// Null if there is no such kind.
+inline const PanelKind* find_panel_kind(std::string_view name) {
+  for (const PanelKind& kind : kPanelKinds) {
+    if (kind.name == name) return &kind;
+  }
+  return nullptr;
+}
+
+}  // namespace weir::sql
