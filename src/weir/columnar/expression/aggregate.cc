@@ -2,7 +2,9 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/is_among.h"
 #include "weir/columnar/expression/aggregate_extension.h"
+#include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
@@ -38,6 +40,8 @@ constexpr AggregateRow kAggregates[] = {
     {"bool_or", AggregateKind::kBoolOr, kBoolean, kBoolean},
 };
 
+constexpr std::string_view kAggregatesOfAnyType[] = {"count", "min", "max"};
+
 std::string_view sql_name(AggregateKind kind) {
   switch (kind) {
     case AggregateKind::kCountRows:
@@ -55,7 +59,7 @@ std::string_view sql_name(AggregateKind kind) {
 }
 
 bool is_aggregate(std::string_view name) {
-  return name == "count" || name == "min" || name == "max" ||
+  return is_among(kAggregatesOfAnyType, name) ||
          std::any_of(std::begin(kAggregates), std::end(kAggregates), [&](const AggregateRow& row) { return row.name == name; });
 }
 
@@ -109,6 +113,11 @@ Result<Aggregate> make_aggregate(std::string_view name, ExpressionPtr argument, 
     }
   }
   return undefined_aggregate(name, type);
+}
+
+void list_basic_aggregates(Signatures& list) {
+  for (const std::string_view name : kAggregatesOfAnyType) list.push_back({name, {kUnknown}, kUnknown, 'a'});
+  for (const AggregateRow& row : kAggregates) list.push_back({row.name, {row.argument}, row.result, 'a'});
 }
 
 }  // namespace weir::columnar

@@ -9,6 +9,7 @@
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/zone_argument.h"
@@ -225,6 +226,11 @@ Result<ExpressionPtr> folded_call(ExpressionPtr made) {
   return value ? make_literal(std::move(*value)) : made;
 }
 
+auto array_families() {
+  return std::array{array_functions(), series_functions(),  regex_array_functions(), quoting_array_functions(),
+                    json_builders(),   time_constructors(), statistics_functions()};
+}
+
 }  // namespace
 
 ColumnPtr ArrayRow::elements(size_t argument) const {
@@ -270,15 +276,19 @@ Result<Type> convert_to_array(std::string_view name, std::vector<ExpressionPtr>&
   return without_modifiers(array->type());
 }
 
+void list_array_functions(Signatures& list) {
+  for (const auto family : array_families()) {
+    for (const ArrayFunction& function : family)
+      list_arities(list, {.name = function.name, .is_strict = function.is_strict}, function.arguments_min,
+                   function.arguments_max);
+  }
+}
+
 const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments) {
   // The operators are overloaded for other types; the function names are not.
   const auto is_array = [](const ExpressionPtr& argument) { return argument->type().kind == TypeKind::kArray; };
-  const bool has_array = std::ranges::any_of(arguments, is_array);
-  for (const ArrayFunction& function : array_functions()) {
-    if (function.name == name && (has_array || !is_operator(name) || name == "[]")) return &function;
-  }
-  for (const auto family : {series_functions(), regex_array_functions(), quoting_array_functions(), json_builders(),
-                            time_constructors(), statistics_functions()}) {
+  if (is_operator(name) && name != "[]" && !name.starts_with('_') && std::ranges::none_of(arguments, is_array)) return nullptr;
+  for (const auto family : array_families()) {
     const auto found = std::ranges::find(family, name, &ArrayFunction::name);
     if (found != family.end()) return &*found;
   }

@@ -4,6 +4,7 @@
 
 #include "weir/base/is_among.h"
 #include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/families.h"
@@ -209,6 +210,22 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     return fail(SqlState::kCannotCoerce, fmt::format("cannot cast type {} to {}", name_of(from), name_of(type)));
   }
   return check_depth(apply(*cast, {std::move(value)}, type));
+}
+
+void list_special_forms(Signatures& list) {
+  for (const SpecialForm& form : kSpecialForms) list_arities(list, {form.name}, form.arguments_min, form.arguments_max);
+}
+
+void list_scalar_functions(Signatures& list) {
+  for (const auto family : function_families()) {
+    for (const Function& function : family) {
+      const auto parameters = std::span(function.parameters).first(function.arity());
+      list.push_back({.name = function.name,
+                      .arguments = {parameters.begin(), parameters.end()},
+                      .result = function.result,
+                      .is_strict = function.is_strict});
+    }
+  }
 }
 
 }  // namespace weir::columnar

@@ -7,6 +7,7 @@
 
 #include "weir/sql/binder/bind_extended_aggregate.h"
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/function_tables.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {
@@ -23,6 +24,10 @@ constexpr std::string_view kCompositeAggregates[] = {
     "bit_and",    "bit_or",         "bit_xor",  "corr",       "covar_pop",       "covar_samp",       "regr_avgx", "regr_avgy",
     "regr_count", "regr_intercept", "regr_r2",  "regr_slope", "regr_sxx",        "regr_sxy",         "regr_syy",
 };
+
+bool is_regression_name(std::string_view name) {
+  return name.starts_with("corr") || name.starts_with("covar") || name.starts_with("regr");
+}
 
 ExpressionPtr number(int64_t value) { return columnar::make_literal({{TypeKind::kInteger}, value}); }
 ExpressionPtr double_number(double value) { return columnar::make_literal({{TypeKind::kFloat8}, value}); }
@@ -147,7 +152,7 @@ Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
   if (name.starts_with("std") || name.starts_with("var")) return variance(expr);
   if (name.starts_with("percentile") || name == "mode") return percentile(expr);
   if (name.ends_with("object_agg")) return json_object_aggregate(expr);
-  if (name.starts_with("corr") || name.starts_with("covar") || name.starts_with("regr")) return regression_aggregate(expr);
+  if (is_regression_name(name)) return regression_aggregate(expr);
   const size_t wanted = name == "string_agg" ? 2 : 1;
   if (expr.operands.size() != wanted) {
     return text_.error_at(
@@ -358,6 +363,11 @@ Result<ExpressionPtr> Binder::percentile(const Expr& expr) {
   }
   WEIR_TRY(ExpressionPtr result, call(expr, name.at, name.text, std::move(arguments)));
   return is_array ? locate_error(expr, name.at, columnar::make_cast(std::move(result), type)) : result;
+}
+
+void list_composite_aggregates(columnar::Signatures& list) {
+  for (const std::string_view name : kCompositeAggregates)
+    list.push_back({.name = name, .arguments = std::vector<TypeKind>(is_regression_name(name) ? 2 : 1), .kind = 'a'});
 }
 
 }  // namespace weir::sql

@@ -6,7 +6,9 @@
 
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/clock_functions.h"
+#include "weir/sql/function_tables.h"
 #include "weir/sql/parser/nearest.h"
+#include "weir/sql/parser/window_functions.h"
 
 namespace weir::sql {
 
@@ -22,9 +24,6 @@ constexpr std::pair<std::string_view, std::string_view> kIdentity[] = {
 };
 
 constexpr std::string_view kUserNames[] = {"current_user", "session_user", "user", "current_role"};
-
-constexpr std::string_view kWindowOnlyFunctions[] = {"row_number", "rank", "dense_rank",  "percent_rank", "cume_dist", "ntile",
-                                                     "lag",        "lead", "first_value", "last_value",   "nth_value"};
 
 // Functions that return one row per element, in a select list or in FROM.
 constexpr std::string_view kSetReturningFunctions[] = {
@@ -180,16 +179,12 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
     }
     return context_->bind_window_call(expr, *this);
   }
-  if (std::ranges::find(kWindowOnlyFunctions, name.text) != std::end(kWindowOnlyFunctions)) {
+  if (is_window_function_name(name.text)) {
     return text_.error_at(name.at, SqlState::kWrongObjectType,
                           fmt::format("window function {} requires an OVER clause", name.text),
                           "use OVER (PARTITION BY ... ORDER BY ...)");
   }
   if (is_aggregate_name(name.text)) return aggregate(expr);
-  if (is_window_function_name(name.text)) {
-    return text_.error_at(name.at, SqlState::kWrongObjectType,
-                          fmt::format("window function {} requires an OVER clause", name.text), "add OVER (ORDER BY ...)");
-  }
   if (returns_set(name.text)) {
     WEIR_TRY(ExpressionPtr array, set_function_array(expr));
     if (returns_pairs(name.text))
@@ -239,6 +234,18 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
   if (function == "initcap" && !rules().has_unicode_initcap)
     return locate_error(expr, name.at, columnar::make_initcap_v1(std::move(arguments)));
   return call(expr, name.at, function, std::move(arguments));
+}
+
+void list_special_functions(columnar::Signatures& list) {
+  for (const auto& [name, value] : kIdentity) list.push_back({.name = name, .result = TypeKind::kText, .volatility = 's'});
+  for (const std::string_view name : kTimestampFunctions)
+    list.push_back({.name = name, .result = TypeKind::kTimestamptz, .volatility = 's'});
+  for (const WindowFunctionSyntax& window : kWindowFunctionSyntax) {
+    list.push_back(
+        {.name = window.word, .arguments = {TypeKind::kUnknown, TypeKind::kUnknown, TypeKind::kInterval}, .returns_set = true});
+    if (window.has_slide) list.back().arguments.push_back(TypeKind::kInterval);
+  }
+  list.push_back({.name = "grouping", .arguments = {TypeKind::kUnknown}, .result = TypeKind::kInteger, .is_variadic = true});
 }
 
 }  // namespace weir::sql

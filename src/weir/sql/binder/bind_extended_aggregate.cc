@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/expression/aggregate_extension.h"
+#include "weir/sql/function_tables.h"
 #include "weir/sql/planner/columns.h"
 
 namespace weir::sql {
@@ -109,6 +110,11 @@ Result<std::optional<columnar::Aggregate>> bind_constant_percentile(Binder& bind
   Result<columnar::Aggregate> aggregate = columnar::make_percentile(percentile, order.value, std::move(filter));
   if (!aggregate) return binder.text().error_at(call.words[0].at, aggregate.error());
   return std::move(*aggregate);
+}
+
+void list_extended_aggregates(columnar::Signatures& list) {
+  for (const ExtendedAggregateEntry& entry : kExtendedAggregates)
+    list_arities(list, {.name = entry.name, .kind = 'a'}, entry.arguments, entry.arguments);
 }
 
 }  // namespace weir::sql

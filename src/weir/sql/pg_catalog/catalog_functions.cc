@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/lookup.h"
+#include "weir/sql/function_tables.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/pg_catalog/object_names.h"
 #include "weir/sql/pg_catalog/session_functions.h"
@@ -379,6 +380,16 @@ Result<ExpressionPtr> bind_catalog_function(const Catalog& catalog, std::string_
   }
   return columnar::make_lookup(std::string(name), std::move(taken), function->result,
                                std::make_shared<CatalogLookup>(catalog, *function));
+}
+
+void list_catalog_functions(columnar::Signatures& list) {
+  list.push_back({"pg_typeof", {TypeKind::kUnknown}});
+  for (const CatalogFunction& function : kCatalogFunctions) {
+    for (size_t count = 0; count <= function.parameters.size(); ++count) {
+      if (takes(function, count))
+        list.push_back({function.name, std::vector<TypeKind>(count), function.result.kind, 'f', 's', !function.accepts_nulls});
+    }
+  }
 }
 
 }  // namespace weir::sql

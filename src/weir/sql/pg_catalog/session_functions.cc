@@ -7,6 +7,7 @@
 #include "weir/base/text.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
+#include "weir/sql/function_tables.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/pg_catalog/session_context.h"
 #include "weir/sql/pg_catalog/setting_rules.h"
@@ -188,6 +189,12 @@ Result<void> check_effects(const SessionContext& session) {
   const std::string hint = "Choose the sessions in a subquery: SELECT pg_cancel_backend(pid) FROM (SELECT pid ... LIMIT 1) AS s.";
   return fail(Error(SqlState::kFeatureNotSupported, fmt::format("{}\n{}", summary, hint))
                   .with(SqlDetail{.summary = summary, .hint = hint}));
+}
+
+void list_session_functions(columnar::Signatures& list) {
+  list.push_back({"pg_sleep_for", {TypeKind::kInterval}, TypeKind::kText, 'f', 'v'});
+  for (const EffectFunction& function : kEffectFunctions)
+    list.push_back({function.name, {function.parameters, function.parameters + function.arity}, function.result, 'f', 'v'});
 }
 
 }  // namespace weir::sql

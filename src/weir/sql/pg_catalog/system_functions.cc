@@ -3,12 +3,19 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <set>
 
 #include "weir/base/assert.h"
+#include "weir/base/crc32c.h"
+#include "weir/columnar/functions/function.h"
+#include "weir/columnar/keywords.h"
+#include "weir/sql/binder/binder.h"
+#include "weir/sql/function_tables.h"
 
 namespace weir::sql {
 namespace {
 
+// PostgreSQL's rows. A new function needs no entry here.
 // A name, then each overload as oid:result(arguments). Suffixes: 'a' aggregate, 'w' window function, 's' stable, 'v' volatile,
 // '?' not strict, '*' set-returning, '+' variadic.
 constexpr std::string_view kFunctionList = R"(
@@ -312,7 +319,54 @@ std::vector<SystemFunction> functions_from(std::string_view list) {
     else
       name = word;
   }
-  WEIR_ASSERT(std::ranges::is_sorted(functions, {}, &SystemFunction::name));
+  return functions;
+}
+
+// The tables also have operators, syntax such as ARRAY and CURRENT_TIMESTAMP, and the last step of json_object_agg().
+bool is_public_function(std::string_view name) {
+  return !columnar::is_operator(name) && columnar::keyword_category(name) != columnar::KeywordCategory::kReserved &&
+         name != "json_object_of_arrays";
+}
+
+const SystemType* type_in_signature(columnar::TypeKind kind) {
+  if (kind == columnar::TypeKind::kUnknown) return type_in_list("any");
+  return kind == columnar::TypeKind::kArray ? type_in_list("anyarray") : system_type(oid_of(columnar::Type{kind}));
+}
+
+// The OID is a hash of the signature, so that it stays the same when a release adds functions.
+SystemFunction function_from(const columnar::Signature& signature) {
+  constexpr int64_t kFirstHashedOid = 16384;  // PostgreSQL's own functions are below it
+  SystemFunction function{.oid = 0,
+                          .name = signature.name,
+                          .arguments = {},
+                          .result = type_in_signature(signature.result),
+                          .kind = signature.kind,
+                          .volatility = signature.volatility,
+                          .is_strict = signature.is_strict,
+                          .returns_set = signature.returns_set || returns_set(signature.name),
+                          .is_variadic = signature.is_variadic};
+  for (const columnar::TypeKind kind : signature.arguments) function.arguments.push_back(type_in_signature(kind));
+  const std::string text = std::string(function.name) + " " + function.arguments_text();
+  function.oid = kFirstHashedOid + crc32c(as_bytes(text)) % (INT32_MAX - kFirstHashedOid);
+  return function;
+}
+
+// All rows of a name come from `functions`, or else from the first table that has the name.
+std::vector<SystemFunction> with_function_tables(std::vector<SystemFunction> functions) {
+  std::set<std::string_view> listed;
+  std::set<std::string_view> callable;
+  for (const auto list_table : kFunctionTables) {
+    for (const SystemFunction& function : functions) listed.insert(function.name);
+    columnar::Signatures table;
+    list_table(table);
+    for (const columnar::Signature& signature : table) {
+      if (!is_public_function(signature.name)) continue;
+      callable.insert(signature.name);
+      if (!listed.contains(signature.name)) functions.push_back(function_from(signature));
+    }
+  }
+  for (SystemFunction& function : functions) function.is_callable = callable.contains(function.name);
+  std::ranges::sort(functions, {}, [](const SystemFunction& function) { return std::pair(function.name, function.oid); });
   return functions;
 }
 
@@ -329,7 +383,7 @@ std::string SystemFunction::arguments_text() const {
 }
 
 std::span<const SystemFunction> system_functions() {
-  static const std::vector<SystemFunction> functions = functions_from(kFunctionList);
+  static const std::vector<SystemFunction> functions = with_function_tables(functions_from(kFunctionList));
   return functions;
 }
 

@@ -1,4 +1,5 @@
-// The rows of pg_proc, with PostgreSQL 15's OIDs: the functions that Weir supports, and the support functions of the types.
+// The rows of pg_proc: those of PostgreSQL 15 that clients look up, with their OIDs, and the other functions of
+// function_tables.h.
 //
 // Owner: static data, built once and never modified.
 #pragma once
@@ -23,6 +24,7 @@ struct SystemFunction {
   bool is_strict = true;  // returns NULL if any argument is NULL
   bool returns_set = false;
   bool is_variadic = false;  // the last argument may be repeated
+  bool is_callable = false;  // a function table has its name; false for the support functions of the types
 
   std::string arguments_text() const;  // "text, integer"
 };

@@ -79,7 +79,8 @@ void fill_proc(const OidMap&, SystemRows& rows) {
     }
     rows.set("prokind", function.kind).set("proisstrict", function.is_strict).set("proretset", function.returns_set);
     rows.set("provolatile", function.volatility).set("proparallel", 's').set("pronargs", arguments.size());
-    rows.set("prorettype", function.result->oid).set_list("proargtypes", arguments).set("prosrc", function.name);
+    rows.set("prorettype", function.result->oid).set_list("proargtypes", arguments);
+    rows.set("prosrc", function.is_callable ? function.name : std::string_view(""));  // completion relies on this
   }
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/sql/function_tables.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"
 
@@ -280,6 +281,11 @@ PlanPtr ClausePlanner::rank(PlanPtr plan, const std::vector<ExpressionPtr>& by, 
   plan = ranked(std::move(plan), std::move(partition), std::move(order), std::move(functions), std::move(ranks));
   for (size_t i = 0; i < windows.size(); ++i) *windows[i]->slot = column_of(*plan->schema, before + i);
   return plan;
+}
+
+void list_window_functions(columnar::Signatures& list) {
+  for (const WindowFunctionEntry& entry : kFunctions)
+    list_arities(list, {.name = entry.name, .result = entry.type, .kind = 'w'}, entry.arguments_min, entry.arguments_max);
 }
 
 }  // namespace weir::sql
