@@ -16,19 +16,11 @@ constexpr std::string_view kBeginnings[] = {"BACKTEST", "CREATE", "DESCRIBE",  "
 constexpr std::string_view kCreated[] = {"ALERT", "MATERIALIZED VIEW", "OR REPLACE", "SOURCE", "VIEW"};
 constexpr std::string_view kDropped[] = {"ALERT", "MATERIALIZED VIEW", "SOURCE", "VIEW"};
 constexpr std::string_view kShown[] = {"ALERTS", "CREATE", "MATERIALIZED VIEWS", "SOURCES", "VIEWS"};
-constexpr std::string_view kWords[] = {
-    "AND",      "AS",     "BETWEEN", "CASE",      "COOLDOWN", "DELAY",         "DESC", "DISTINCT", "ELSE",
-    "END",      "FILTER", "FROM",    "GROUP BY",  "HAVING",   "ILIKE",         "IN",   "INTERVAL", "IS NOT NULL",
-    "IS NULL",  "KEY",    "LIKE",    "LIMIT",     "NOT",      "NOTIFY",        "NULL", "OFFSET",   "OR",
-    "ORDER BY", "SELECT", "THEN",    "TIMESTAMP", "TUMBLE(",  "WATERMARK FOR", "WHEN", "WHERE",    "WITH"};
-constexpr std::string_view kFunctions[] = {"abs(",          "age(",      "avg(",     "bool_and(",     "bool_or(",
-                                           "ceil(",         "coalesce(", "concat(",  "count(",        "date_bin(",
-                                           "date_trunc(",   "extract(",  "floor(",   "greatest(",     "jsonb_array_length(",
-                                           "jsonb_typeof(", "least(",    "left(",    "length(",       "lower(",
-                                           "max(",          "min(",      "now()",    "nullif(",       "position(",
-                                           "replace(",      "right(",    "round(",   "split_part(",   "starts_with(",
-                                           "substring(",    "sum(",      "to_char(", "to_timestamp(", "trim(",
-                                           "upper("};
+constexpr std::string_view kWords[] = {"AND",      "AS",   "BETWEEN",   "CASE",          "COOLDOWN", "DELAY",    "DESC",
+                                       "DISTINCT", "ELSE", "END",       "FILTER",        "FROM",     "GROUP BY", "HAVING",
+                                       "ILIKE",    "IN",   "INTERVAL",  "IS NOT NULL",   "IS NULL",  "KEY",      "LIKE",
+                                       "LIMIT",    "NOT",  "NOTIFY",    "NULL",          "OFFSET",   "OR",       "ORDER BY",
+                                       "SELECT",   "THEN", "TIMESTAMP", "WATERMARK FOR", "WHEN",     "WHERE",    "WITH"};
 
 bool is_of_word(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '$' || c == '.' ||
@@ -143,7 +135,8 @@ Completions command_completions(std::string_view line, std::span<const Relation>
 
 }  // namespace
 
-Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations) {
+Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations,
+                           std::span<const std::string> functions) {
   const size_t line = before.rfind('\n') + 1;  // 0 when there is none
   if (before.substr(line).starts_with('\\')) return command_completions(before.substr(line), relations);
   const size_t begin = word_begin(before);
@@ -168,7 +161,7 @@ Completions completions_at(std::string_view before, std::string_view after, std:
     std::vector<std::string> statement = words;
     for (std::string& word : words_of(after)) statement.push_back(std::move(word));
     builder.add_columns(statement);
-    builder.add_words(kFunctions);
+    builder.add_words(std::vector<std::string_view>(functions.begin(), functions.end()));
     builder.add_words(kWords);
   }
   return builder.take();

@@ -11,6 +11,7 @@
 namespace weir::shell {
 
 // `before` is the statement up to the cursor, including earlier lines. `after` is the rest of the line.
-Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations);
+Completions completions_at(std::string_view before, std::string_view after, std::span<const Relation> relations,
+                           std::span<const std::string> functions);
 
 }  // namespace weir::shell

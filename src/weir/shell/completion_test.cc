@@ -17,7 +17,8 @@ const std::vector<Relation> kRelations = {
 };
 
 std::vector<std::string> words(std::string_view before, std::string_view after = "") {
-  return completions_at(before, after, kRelations).words;
+  const std::string functions[] = {"max(", "max_by(", "now()"};
+  return completions_at(before, after, kRelations, functions).words;
 }
 
 // Property: only relations are offered where a relation is expected, and those in a schema only after the schema is typed.
@@ -40,6 +41,12 @@ TEST(Completion, columns) {
   EXPECT_THAT(words("SELECT pri", " FROM topics.shop.events"), ElementsAre("price"));
 }
 
+// Property: the server's functions are offered in an expression, but not as relations.
+TEST(Completion, functions) {
+  EXPECT_THAT(words("SELECT MAX"), ElementsAre("max(", "max_by("));
+  EXPECT_THAT(words("SELECT * FROM max"), IsEmpty());
+}
+
 // Property: keywords follow the case of the typed prefix.
 TEST(Completion, keywords) {
   EXPECT_THAT(words("sel"), ElementsAre("select"));
@@ -57,8 +64,8 @@ TEST(Completion, not_in_strings_or_comments) {
 
 // Property: a completion replaces the typed word, including its quotes.
 TEST(Completion, replaces_the_word) {
-  EXPECT_EQ(completions_at("SELECT * FROM topics.\"my-t", "", kRelations).prefix_length, 12u);
-  EXPECT_EQ(completions_at("SELECT * FROM ", "", kRelations).prefix_length, 0u);
+  EXPECT_EQ(completions_at("SELECT * FROM topics.\"my-t", "", kRelations, {}).prefix_length, 12u);
+  EXPECT_EQ(completions_at("SELECT * FROM ", "", kRelations, {}).prefix_length, 0u);
 }
 
 }  // namespace

@@ -95,6 +95,14 @@ Result<std::vector<ColumnName>> fetch_columns(Client& client, const std::string&
   return columns;
 }
 
+Result<std::vector<std::string>> fetch_functions(Client& client) {
+  WEIR_TRY(const Rows rows,
+           fetch_rows(client, "SELECT proname, max(pronargs) FROM pg_catalog.pg_proc WHERE prosrc <> '' GROUP BY 1"));
+  std::vector<std::string> functions;
+  for (const std::vector<std::string>& row : rows) functions.push_back(row[0] + (row[1] == "0" ? "()" : "("));
+  return functions;
+}
+
 std::string sql_name(std::string_view name) {
   const auto is_plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; };
   const bool begins_well = !name.empty() && !(name[0] >= '0' && name[0] <= '9');

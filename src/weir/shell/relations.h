@@ -1,4 +1,4 @@
-// Fetches a server's relations and columns, for completion and \d.
+// Fetches a server's relations, columns and functions, for completion and \d.
 #pragma once
 
 #include <string>
@@ -36,6 +36,8 @@ class RowCollector final : public ResultHandler {
 Result<std::vector<Relation>> fetch_relations(Client& client);
 // Returns the columns of the relation `name`, given in SQL syntax.
 Result<std::vector<ColumnName>> fetch_columns(Client& client, const std::string& name);
+// Returns the functions as they are completed: "abs(", or "now()" for one without arguments.
+Result<std::vector<std::string>> fetch_functions(Client& client);
 
 // Quotes an identifier if necessary.
 std::string sql_name(std::string_view name);

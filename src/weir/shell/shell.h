@@ -65,6 +65,7 @@ class Shell {
   bool is_interactive_ = false;
   size_t script_depth_ = 0;
   std::optional<std::vector<Relation>> relations_;  // cached for completion until the next statement
+  std::vector<std::string> functions_;              // fetched with `relations_`, until that succeeds
 };
 
 }  // namespace weir::shell

@@ -24,9 +24,13 @@ std::string product_of(const Connection& connection) {
 }  // namespace
 
 Completions Shell::complete(const Input& input, std::string_view before, std::string_view after) {
-  if (!relations_) relations_ = fetch_relations(client_).value_or(std::vector<Relation>());
+  if (!relations_) {
+    Result<std::vector<Relation>> fetched = fetch_relations(client_);
+    if (fetched && functions_.empty()) functions_ = fetch_functions(client_).value_or(std::vector<std::string>());
+    relations_ = std::move(fetched).value_or(std::vector<Relation>());
+  }
   const std::string statement = input.text.substr(input.begin) + std::string(before);
-  return completions_at(statement, after, *relations_);
+  return completions_at(statement, after, *relations_, functions_);
 }
 
 void Shell::run_terminal(std::string history_file) {
