@@ -100,6 +100,8 @@ describe('sql', () => {
     assert.equal(await editor_text(page), 'SELECT * FROM views_per_user');
     await page.keyboard.type(' WHERE use');
     await offers('user_id');
+    await page.keyboard.type('r_id = width_b');
+    await offers('width_bucket'); // from pg_proc
   });
 
   // Fails if a query that was run is missing from the history.

@@ -2,8 +2,8 @@
 // keywords.
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete';
 import { quoted } from '../../lib/names.js';
-import type { Column } from '../../lib/query.js';
-import { kFunctions, kWords } from './words.js';
+import { run, type Column } from '../../lib/query.js';
+import { kChannels, kWords } from './words.js';
 
 export interface Schema {
   relations: () => { name: string; kind: string }[];
@@ -32,10 +32,20 @@ export const statement_at = (text: string, at: number): string => {
   return text.slice(begin, end < 0 ? undefined : end);
 };
 
-const words: Completion[] = [
-  ...kWords.map((label) => ({ label, type: 'keyword', boost: -1 })),
-  ...kFunctions.map((label) => ({ label, type: 'function', apply: label + '(', boost: -1 })),
-];
+const call = (label: string): Completion => ({ label, type: 'function', apply: label + '(', boost: -1 });
+const words: Completion[] = [...kWords.map((label) => ({ label, type: 'keyword', boost: -1 })), ...kChannels.map(call)];
+
+const kFunctionsQuery = "SELECT DISTINCT proname FROM pg_catalog.pg_proc WHERE prosrc <> ''";
+const kFunctionsTimeout = 5000; // ms
+let functions: Promise<Completion[]> | null = null; // fetched on first use, and again after a failure
+
+const fetch_functions = async (): Promise<Completion[]> => {
+  const found: Completion[] = [];
+  const stop = AbortSignal.timeout(kFunctionsTimeout);
+  const error = await run(kFunctionsQuery, { rows: (rows) => found.push(...rows.map(([name]) => call(name!))) }, stop);
+  if (error != null || stop.aborted) functions = null;
+  return found;
+};
 
 export const completion = (schema: Schema) => {
   const columns = async (of: Named[]): Promise<Completion[]> => {
@@ -69,6 +79,8 @@ export const completion = (schema: Schema) => {
         ? []
         : named.filter(({ relation, alias }) => owner === alias || owner === relation || relation.endsWith('.' + owner));
     if (own.length) return { ...result(typed.from + dot + 1, await columns(own)), validFor: /^\w*$/ };
-    return result(typed.from, [...(await columns(named)), ...words, ...relations()]);
+    functions ??= fetch_functions();
+    const fetched = await Promise.all([columns(named), functions]);
+    return result(typed.from, [...fetched.flat(), ...words, ...relations()]);
   };
 };

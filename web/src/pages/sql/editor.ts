@@ -10,7 +10,7 @@ import { EditorState, StateEffect, StateField } from '@codemirror/state';
 import { Decoration, drawSelection, EditorView, keymap, lineNumbers, type DecorationSet } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
 import { completion, type Schema } from './complete.js';
-import { kFunctions, kTypes, kWords } from './words.js';
+import { kTypes, kWords } from './words.js';
 
 export interface Editor {
   text: string;
@@ -25,7 +25,6 @@ export interface Editor {
 const dialect = SQLDialect.define({
   keywords: kWords.join(' ').toLowerCase(),
   types: kTypes,
-  builtin: kFunctions.join(' '),
   operatorChars: '+-*/<>=~!@#%^&|?',
   doubleDollarQuotedStrings: true,
 });
