@@ -285,7 +285,7 @@ void list_array_functions(Signatures& list) {
 }
 
 const ArrayFunction* find_array_function(std::string_view name, std::span<const ExpressionPtr> arguments) {
-  // The operators are overloaded for other types; the function names are not.
+  // The operators are overloaded for other types; the function names, such as _pg_expandarray, are not.
   const auto is_array = [](const ExpressionPtr& argument) { return argument->type().kind == TypeKind::kArray; };
   if (is_operator(name) && name != "[]" && !name.starts_with('_') && std::ranges::none_of(arguments, is_array)) return nullptr;
   for (const auto family : array_families()) {
