@@ -101,6 +101,8 @@ def main():
     one.types("SELECT pri FROM typed_\t", "typed_events ")
     one.types("\x01" + 10 * RIGHT + "\t", "price")
     one.types("\x03", "^C", "weir=> ")
+    one.types("SELECT width_b\t", "width_bucket(")  # from pg_proc
+    one.types("\x03", "^C", "weir=> ")
     one.types("SELECT nothing FROM typed_events;\r", 'column "nothing" does not exist', "^", "weir=> ")
     one.types("\\d typed_events\r", "price", "numeric", "weir=> ")
     one.types("\\copy x\r", "unsupported command \\copy", "weir=> ")
