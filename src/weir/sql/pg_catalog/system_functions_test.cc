@@ -20,7 +20,7 @@ std::set<std::string> names_in_source_code() {
   std::set<std::string> names;
   for (const std::string_view folder : {"src/weir/columnar", "src/weir/sql"}) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(source_path(folder))) {
-      if (!entry.is_regular_file()) continue;
+      if (!entry.is_regular_file() || entry.path().string().ends_with("_test.cc")) continue;
       std::ifstream file(entry.path());
       for (std::string word; std::getline(file, word, '"');) {
         if (word >= "a" && word.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos)
