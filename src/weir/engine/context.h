@@ -6,13 +6,10 @@
 #include "weir/connect/context.h"
 #include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
+#include "weir/engine/registry_client.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/view/view.h"
-
-namespace weir::streams {
-class SchemaRegistries;
-}
 
 namespace weir::engine {
 
@@ -27,7 +24,7 @@ struct EngineContext {
   std::unique_ptr<runtime::WorkerPool> workers = runtime::make_worker_pool(env, options.workers);  // may be null
   connect::Context connectors{env, options.sender.outbound, options.connector_access, options.sender.proxy};
   ChangeNotifier notifier = {};
-  streams::SchemaRegistries* schemas = nullptr;  // set by Engine
+  RegistryClient schemas{*this};
   runtime::StopSource stop = {};
 };
 

@@ -17,7 +17,6 @@
 #include "weir/engine/query/dashboard_reader.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/query/view_reading.h"
-#include "weir/engine/registry_client.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/status/object_flow.h"
 #include "weir/engine/status/object_warnings.h"
@@ -54,7 +53,6 @@ struct Engine::State {
   Task<Result<Names>> load_alerts(std::string alert, const auth::Caller* caller);
 
   EngineContext context;
-  RegistryClient schemas{context};
   ObjectStore store{context};
   Privileges privileges{context, store};
   SystemViews system_views{context, store};
@@ -108,7 +106,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   co_await state.failover.hand_over();
   co_await state.ddl.close();
   state.context.stop.request_stop();
-  state.schemas.request_stop();
+  state.context.schemas.request_stop();
   co_await state.queries.close();
   co_await state.failover.close();
   co_await state.local.stop();

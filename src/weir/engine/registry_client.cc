@@ -8,6 +8,7 @@
 
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
+#include "weir/engine/context.h"
 #include "weir/registry/records.h"
 #include "weir/registry/topic_reader.h"
 #include "weir/schema/limits.h"
@@ -39,6 +40,8 @@ Error registry_error(int status, const Result<codec::JsonValue>& body) {
 }
 
 }  // namespace
+
+RegistryClient::RegistryClient(EngineContext& context) : context_(context), own_(context.cluster) {}
 
 Task<Result<http::Response>> RegistryClient::send(const streams::RegistryLocation* registry, http::Request request,
                                                   Deadline deadline) {

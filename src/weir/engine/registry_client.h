@@ -1,7 +1,7 @@
 // Finds and registers schemas through Confluent's REST API: in the process for the cluster's own registry, and over HTTP for an
 // external one. The cluster's registry is used with the node's permissions, so callers authorize subjects themselves.
 //
-// Owner: Engine, on its shard. The constructor sets EngineContext::schemas.
+// Owner: EngineContext, on the engine's shard.
 //
 // Errors: as in streams/schema_registries.h.
 #pragma once
@@ -12,16 +12,19 @@
 #include <utility>
 
 #include "weir/codec/json.h"
-#include "weir/engine/context.h"
 #include "weir/http/client.h"
 #include "weir/registry/registry.h"
 #include "weir/streams/schema_registries.h"
 
 namespace weir::engine {
 
+using runtime::Task;
+
+struct EngineContext;
+
 class RegistryClient final : public streams::SchemaRegistries {
  public:
-  explicit RegistryClient(EngineContext& context) : context_(context), own_(context.cluster) { context.schemas = this; }
+  explicit RegistryClient(EngineContext& context);
 
   Task<Result<streams::RegisteredSchema>> by_id(streams::RegistryLocation registry, int32_t id,
                                                 client::Patience patience) override;

@@ -22,7 +22,7 @@ Task<Result<void>> register_sink_schemas(EngineContext* context, const ChangePla
     const auto* const sink = dataflow == nullptr ? nullptr : std::get_if<streams::SinkDefinition>(&dataflow->definition);
     if (sink == nullptr || sink->encoder == nullptr || change.action == ObjectChange::Action::kKept) continue;
     const Result<streams::SchemaIds> ids =
-        co_await streams::register_schemas(context->schemas, sink->encoder, streams::SchemaIds(), patience);
+        co_await streams::register_schemas(&context->schemas, sink->encoder, streams::SchemaIds(), patience);
     if (ids) continue;
     if (ids.error().code() == ErrorCode::kInvalidArgument)
       co_return fail(SqlState::kInvalidObjectDefinition, fmt::format("sink \"{}\": {}", sink->name, ids.error().message()));

@@ -24,7 +24,7 @@ Task<Result<std::shared_ptr<const schema::Schema>>> schema_of_part(EngineContext
                                                                    streams::DataFormat part, std::string subject,
                                                                    bool is_optional, client::Patience patience) {
   if (!part.uses_registry()) co_return part.schema;
-  const Result<streams::RegisteredSchema> found = co_await context->schemas->latest(std::move(registry), subject, patience);
+  const Result<streams::RegisteredSchema> found = co_await context->schemas.latest(std::move(registry), subject, patience);
   if (!found && found.error().code() == ErrorCode::kUnavailable && is_optional) {
     co_return fail(
         ErrorCode::kUnavailable,
@@ -92,7 +92,7 @@ Task<Result<sql::Resolution>> resolve_schemas(EngineContext* context, const sql:
               co_await schema_of_part(context, format.registry, format.value, format.value_subject(topic), false, patience));
   if (format.value.uses_registry() && schemas.value->avro() != nullptr) {
     WEIR_CO_TRY(schemas.earlier_values,
-                co_await context->schemas->earlier(format.registry, format.value_subject(topic), patience));
+                co_await context->schemas.earlier(format.registry, format.value_subject(topic), patience));
   }
   WEIR_CO_TRY(schemas.key,
               co_await schema_of_part(context, format.registry, key, format.key_subject(topic), !format.key, patience));

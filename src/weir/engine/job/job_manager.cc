@@ -75,7 +75,7 @@ JobManager::JobManager(EngineContext& context, const ObjectStore& store, SystemV
       dispatcher_(context.env, context.options.sender),
       readers_(std::make_unique<streams::TopicReaders>(context.env, context.cluster, context.workers.get(),
                                                        streams::MemoryLimits{context.options.memory_max, &context.budget},
-                                                       context.schemas)) {
+                                                       &context.schemas)) {
   system_views.set_on_ready([this] { connect_inputs(); });
 }
 

@@ -123,7 +123,7 @@ void RunningJob::start() {
       writers_.push_back(std::make_unique<streams::IdempotentSinkWriter>(context_.env, context_.cluster, *sink, *job_));
     if (sink->definition().encoder != nullptr)
       writers_.back() =
-          std::make_unique<streams::RegisteringSinkWriter>(context_.env, context_.schemas, *sink, std::move(writers_.back()));
+          std::make_unique<streams::RegisteringSinkWriter>(context_.env, &context_.schemas, *sink, std::move(writers_.back()));
     tasks_.spawn(&run_sink_writer, writers_.back().get(), stop_.token());
   }
   for (connect::ConnectorSink* const sink : connector_sinks_) {

@@ -188,7 +188,7 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
     offsets += retained;
   }
   WEIR_CO_CHECK(
-      co_await query->read(&context_.cluster, context_.schemas, state->sources, std::make_unique<BacktestInput>(*state)));
+      co_await query->read(&context_.cluster, &context_.schemas, state->sources, std::make_unique<BacktestInput>(*state)));
 
   const BacktestClock& clock = state->clock;
   columnar::TimestampUs end = statement->now;

@@ -147,7 +147,7 @@ Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {
   WEIR_CO_CHECK(co_await read_sample(topic, &sample, patience));
   if (2 * sample.prefixed <= sample.objects + sample.others) sample.schema_ids.clear();
   for (const auto& [id, payload] : sample.schema_ids) {
-    const Result<streams::RegisteredSchema> found = co_await context_.schemas->by_id({}, id, patience);
+    const Result<streams::RegisteredSchema> found = co_await context_.schemas.by_id({}, id, patience);
     if (found) co_return definition_of(std::move(topic), sample, found->schema.get(), payload);
     if (found.error().code() == ErrorCode::kUnavailable) co_return fail(found.error());
   }

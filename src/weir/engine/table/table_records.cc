@@ -33,7 +33,7 @@ Task<Result<TableEncoding>> table_encoding(EngineContext* context, streams::Sour
   if (!table.key.empty()) layout.key = table.key;
   streams::RecordFormat format = table.format != nullptr ? *table.format : streams::RecordFormat();
   Result<streams::RegisteredEncoder> made = co_await streams::table_encoder(
-      context->schemas, std::move(format), std::move(layout), context->patience(kTableRequestTimeMax));
+      &context->schemas, std::move(format), std::move(layout), context->patience(kTableRequestTimeMax));
   if (!made) co_return fail(made.error().within(fmt::format("cannot write to table \"{}\"", table.name)));
   co_return TableEncoding{std::move(*made), !table.key.empty(), context->env.clock.wall_ms(), context->env.random.word() >> 16};
 }
