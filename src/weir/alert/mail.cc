@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/alert/domain_name.h"
+#include "weir/base/loopback.h"
 #include "weir/base/text.h"
 
 namespace weir::alert {
@@ -82,8 +83,6 @@ std::string mail_part(std::string_view subtype, std::string_view body) {
   return fmt::format("Content-Type: text/{}; charset=utf-8\r\nContent-Transfer-Encoding: quoted-printable\r\n\r\n{}", subtype,
                      quoted_printable(body));
 }
-
-bool is_this_machine(std::string_view host) { return host == "localhost" || host.starts_with("127.") || host == "[::1]"; }
 
 }  // namespace
 
@@ -168,7 +167,7 @@ Result<TransferRequest> mail_request(const Message& message, const SenderOptions
   request.to = to->mail;
   request.needs_utf8 = !is_ascii(request.from) || !is_ascii(request.to);
   // A local relay often has no certificate, and its traffic cannot be intercepted. A password always requires TLS.
-  request.needs_tls = !url.user.empty() || !is_this_machine(url.host);
+  request.needs_tls = !url.user.empty() || !is_loopback_address(url.host);
   request.user = std::move(url.user);
   request.password = std::move(password);
   request.ca_file = options.ca_file;

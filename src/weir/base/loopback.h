@@ -7,7 +7,8 @@ namespace weir {
 
 // A host that starts with a slash is the path of a Unix socket.
 constexpr bool is_loopback_address(std::string_view host) {
-  return host == "localhost" || host.starts_with("127.") || host == "::1" || host.starts_with('/');
+  if (host.starts_with("127.")) return host.find_first_not_of("0123456789.") == std::string_view::npos;
+  return host == "localhost" || host == "::1" || host == "[::1]" || host.starts_with('/');
 }
 
 }  // namespace weir

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "weir/base/loopback.h"
 #include "weir/client/bootstrap.h"
 #include "weir/command/client_properties.h"
 #include "weir/runtime/real/holder.h"
@@ -46,7 +47,7 @@ std::string saved_login_for_brokers(const std::string& brokers) {
 
 std::string saved_login_for_host(std::string_view host) {
   std::string file = saved_login();
-  if (file.empty() || host == "localhost" || host == "::1" || host.starts_with("127.")) return "";
+  if (file.empty() || is_loopback_address(host)) return "";
   const auto saved = read_client_security(file);
   if (!saved) return "";
   const auto brokers = client::parse_bootstrap(saved->bootstrap);

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "weir/base/loopback.h"
 #include "weir/runtime/network.h"
 
 namespace weir::http {
@@ -17,7 +18,7 @@ struct Url {
   // The root of `server`, which may be a Unix socket.
   static Url of(const runtime::Endpoint& server, bool is_secure = false);
 
-  bool is_loopback() const { return server.host == "localhost" || server.host == "::1" || server.host.starts_with("127."); }
+  bool is_loopback() const { return is_loopback_address(server.host); }
 
   bool is_secure = false;
   runtime::Endpoint server;

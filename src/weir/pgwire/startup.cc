@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "weir/auth/token_login.h"
+#include "weir/base/loopback.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"
 #include "weir/pgwire/login.h"
@@ -14,8 +15,6 @@ constexpr int32_t kVersion3 = 3 << 16;
 constexpr int32_t kCancelCode = 80877102;
 constexpr int32_t kSslCode = 80877103;
 constexpr int32_t kGssCode = 80877104;
-
-bool is_loopback(std::string_view address) { return address == "::1" || address.starts_with("127."); }
 
 }  // namespace
 
@@ -139,7 +138,7 @@ Task<Result<void>> Startup::identify_client(std::string* user) {
 
 Task<Result<void>> Startup::authenticate(const auth::AccessControl* access_control, std::string* user) {
   const std::string address = connection_.stream().peer().host;
-  if (!connection_.stream().is_encrypted() && !is_loopback(address)) {
+  if (!connection_.stream().is_encrypted() && !is_loopback_address(address)) {
     const Result<void> rejected =
         co_await send_fatal(SqlState::kInvalidAuthorizationSpecification, ErrorCode::kInvalidRequest,
                             "no encryption: remote password authentication requires TLS\nConnect with sslmode=verify-full.");

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/loopback.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/doctor/log_directories.h"
 #include "weir/cli/doctor/served_certificate.h"
@@ -20,8 +21,6 @@ constexpr uint16_t kUsualKafkaPort = 9092;
 constexpr uint16_t kUsualHttpPort = 8080;
 constexpr int kHttpPortDistance = 2;  // from --port
 constexpr Duration kViewsTimeout = 5s;
-
-bool is_loopback_name(std::string_view host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
 std::string text_field_of(const codec::JsonValue& object, std::string_view name) {
   const codec::JsonValue* const field = object.field(name);
@@ -70,7 +69,7 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options) {
   const auto option = options.find(kHttpListenerOption);
   if (option == options.end() || option->second.empty()) return {};
-  const bool is_local = is_loopback_name(broker.host);
+  const bool is_local = is_loopback_address(broker.host);
   const bool has_tls = tls_listener_address(options).has_value();
   const auto url = [&](std::string_view scheme, int port) {
     return fmt::format("{}{}", scheme, runtime::Endpoint{broker.host, static_cast<uint16_t>(port)}.text());
@@ -88,7 +87,7 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
     address.remove_prefix(scheme.size());
   }
   const std::optional<runtime::Endpoint> bound = runtime::Endpoint::parse(address);
-  if (!bound || (is_loopback_name(bound->host) && !is_local)) return {};
+  if (!bound || (is_loopback_address(bound->host) && !is_local)) return {};
   return {url(scheme, bound->port)};
 }
 

@@ -9,6 +9,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/loopback.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/engine.h"
 #include "weir/engine/failover/catalog_change.h"
@@ -69,7 +70,7 @@ bool names_own_machine(std::string_view url) {
   host = host.substr(0, host.find_first_of("/?"));
   host.remove_prefix(host.rfind('@') + 1);
   const std::string_view name = host.substr(0, host.find(':'));
-  return name == "localhost" || name.starts_with("127.") || host.starts_with("[::1]") || host.starts_with("%2F");
+  return is_loopback_address(name) || host.starts_with("[::1]") || host.starts_with("%2F");
 }
 
 // What each member that runs the object must have on its own machine.

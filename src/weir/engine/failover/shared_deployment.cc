@@ -35,7 +35,7 @@ std::string loopback_webhook_warning(const sql::Prepared& prepared) {
       if (name != "url") continue;
       // A placeholder in the port or the path need not be valid in a URL.
       const std::string host = ascii_lower(alert::parts_of(value.substr(0, value.find("{{"))).host);
-      if (!is_loopback_address(host) && host != "[::1]" && !host.ends_with(".localhost")) continue;
+      if (!is_loopback_address(host) && !host.ends_with(".localhost")) continue;
       return fmt::format(
           "alert \"{}\" has a webhook to the loopback address {}, but it may run on any node: use an address that every node can "
           "reach, or run the receiver on each",

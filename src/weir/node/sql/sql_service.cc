@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/loopback.h"
 #include "weir/base/metric_text.h"
 #include "weir/node/broker.h"
 #include "weir/node/inter_broker_listener.h"
@@ -20,8 +21,6 @@ constexpr Duration kCancelWaitMax = 5s;
 constexpr Duration kSessionsEndWaitMax = 1s;
 constexpr Duration kQuorumCheckInterval = 1s;
 constexpr Duration kStopWithoutQuorumMax = 2s;
-
-bool is_this_machine(const std::string& host) { return host == "localhost" || host == "::1" || host.starts_with("127."); }
 
 // Without a quorum, the SQL process can neither commit nor hand its jobs over, and would wait for each request to time out.
 Task<void> kill_without_quorum(NodeContext* context, server::Services* services, SqlSupervisor* supervisor,
@@ -43,7 +42,7 @@ Task<void> kill_without_quorum(NodeContext* context, server::Services* services,
 }  // namespace
 
 std::string sql_address(const runtime::Endpoint& listener, const std::string& host) {
-  const bool is_elsewhere = is_this_machine(listener.host) && !is_this_machine(host);
+  const bool is_elsewhere = is_loopback_address(listener.host) && !is_loopback_address(host);
   return is_elsewhere ? fmt::format("{} on {}", listener.text(), host) : listener.text();
 }
 
