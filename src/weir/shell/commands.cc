@@ -36,7 +36,7 @@ constexpr PsqlAlternative kPsqlAlternatives[] = {
     {"\\connect", "use weir sql --server HOST:PORT to connect to another server"},
     {"\\conninfo", "use \\l to show the server address"},
     {"\\copy", "export with weir sql --format csv -c 'SELECT ...' > FILE; import with weir produce TOPIC FILE"},
-    {"\\df", "see docs/sql.md for the list of functions"},
+    {"\\df", "see docs/sql-functions.md for the list of functions"},
     {"\\du", "use weir user list to list users"},
     {"\\e", "press Up to edit the previous statement, with all its lines"},
     {"\\h", "see docs/sql.md for the syntax; press Tab to complete keywords"},

@@ -17,9 +17,11 @@ namespace weir::sql {
 namespace {
 
 std::vector<std::string> manual() {
-  std::ifstream file(source_path("docs/sql.md"));
   std::vector<std::string> lines;
-  for (std::string line; std::getline(file, line);) lines.push_back(line);
+  for (const char* const page : {"docs/sql.md", "docs/sql-streaming.md", "docs/sql-functions.md"}) {
+    std::ifstream file(source_path(page));
+    for (std::string line; std::getline(file, line);) lines.push_back(line);
+  }
   return lines;
 }
 

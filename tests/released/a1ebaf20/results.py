@@ -8,7 +8,7 @@ from support.waiting import Failure, eventually
 QUERIES = {
     "index": "SELECT id FROM latest WHERE k = 1",
     "comments": "SELECT description FROM pg_description WHERE objoid = 'items'::regclass",
-    # After a restart, a view with a ttl on its keys may count too many late rows (docs/sql.md).
+    # After a restart, a view with a ttl on its keys may count too many late rows (docs/sql-streaming.md).
     "issues": "SELECT name, skipped_records, late_rows, failed_rows FROM weir.views"
     " WHERE skipped_records + late_rows + failed_rows > 0 AND name NOT IN ('expiring_groups', 'expiring_top')",
     "stopped": "SELECT name FROM weir.views WHERE state IN ('paused', 'stopped')",
