@@ -320,8 +320,8 @@ def security_bearer_sql(t):
         return done.out.strip() if done.returncode == 0 else done.err
 
     assert ask("token", identity.make_token(keys, "ida")) == "ida"
-    assert "has ended" in ask("token", identity.make_token(keys, "ida", seconds=-100))
-    assert "has ended" in ask("token", "guessed")
+    assert "has expired" in ask("token", identity.make_token(keys, "ida", seconds=-100))
+    assert "has expired" in ask("token", "guessed")
     assert "password authentication failed" in ask("ida", identity.make_token(keys, "ida"))
     assert ask("paula", _PLAIN["paula"]) == "paula"
     with identity.Provider(keys) as provider:
