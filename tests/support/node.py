@@ -92,7 +92,7 @@ class Node(Server):
     def share_sql(self):
         """A node uses the shared catalog once its topic exists."""
         self.create_topic("__weir_sql_catalog")
-        eventually(lambda: self.request("/api/jobs")["shared"], True, what="the shared catalog")
+        eventually(lambda: "job 99 does not exist" in self.psql("ALTER JOB 99 MOVE TO DEFAULT").stderr, what="the shared catalog")
 
     def save_logs(self):
         self.pause()
