@@ -3,6 +3,7 @@
 import json
 
 from mqtt_support import MqttTest, mosquitto_pub
+from support.waiting import Failure
 
 KEYS = [f"key{number}" for number in range(20)]
 
@@ -51,3 +52,14 @@ class ChangedTopics(MqttTest):
         self.node.command("topic", "alter", "t", "--partitions", "3")
         self.node.produce("t", [{"key": "new", "value": 1, "partition": 2}])
         self.assertEqual([partition for partition, _ in self.by_key("t")['"new"']], [2])
+
+    def test_removed_partition(self):
+        """Property: only the record that names a removed partition is rejected. Fails if its batch shares its fate."""
+        self.start()
+        self.create("t", 2)
+        self.over_http("t")
+        self.node.command("topic", "delete", "t")
+        self.create("t", 1)
+        with self.assertRaisesRegex(Failure, "record 21: .*partition 1 does not exist"):
+            self.node.produce("t", [*({"key": key, "value": 1} for key in KEYS), {"key": "x", "value": 1, "partition": 1}])
+        self.assertEqual(len(self.by_key("t")), len(KEYS))

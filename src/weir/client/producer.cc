@@ -152,7 +152,7 @@ Delivery Producer::append(OutTopic& topic, const OutRecord& record, size_t bytes
     wake_.set();
   }
   batch->builder->add(record.timestamp == kNoTimestamp ? env_.clock.wall_ms() : record.timestamp, record.key, record.value, record.headers);
-  batch->has_fixed_partition = batch->has_fixed_partition || record.partition;
+  batch->names_partition.push_back(record.partition.has_value());
   batch->charged_bytes += static_cast<int64_t>(bytes);
   return Delivery(batch, batch->records++);
 }
@@ -230,7 +230,8 @@ bool Producer::split(PartitionQueue& queue, const BatchPtr& batch) {
     if (!built) return false;
     part->bytes = SharedBytes::copy_of(*built);
     part->partition = batch->partition;
-    part->has_fixed_partition = batch->has_fixed_partition;
+    for (size_t i = first; i < last; ++i) part->names_partition.push_back(batch->names_partition[i]);
+    part->may_be_stored = batch->may_be_stored;
     part->created = batch->created;
     part->charged_bytes = parts.empty() ? batch->charged_bytes / 2 : batch->charged_bytes - batch->charged_bytes / 2;
     if (batch->base_sequence >= 0) {
@@ -248,14 +249,17 @@ bool Producer::split(PartitionQueue& queue, const BatchPtr& batch) {
   return true;
 }
 
-// If the topic was recreated with another number of partitions, the waiting records are partitioned again. Returns false, and
-// changes nothing, while that must wait for responses.
+// If the topic was recreated with another number of partitions, the waiting records are partitioned again. Returns false
+// while that must wait for responses.
 bool Producer::adopt(OutTopic& topic, TopicPtr known) {
   std::vector<std::pair<QueuePtr, BatchPtr>> waiting;
   if (known->id != topic.known->id && known->partitions.size() != topic.known->partitions.size() && !is_transactional()) {
     for (const QueuePtr& queue : topic.queues) {
       if (queue == nullptr) continue;
+      topic.stale = topic.stale || queue->in_flight > 0;  // no more is sent
       if (queue->in_flight > 0) return false;
+      // Such a batch must keep its sequence: it may have been sent by name, or `known` may come from a broker that lags.
+      if (std::ranges::any_of(queue->batches, &OutBatch::may_be_stored)) continue;
       for (const BatchPtr& batch : queue->batches) waiting.emplace_back(queue, batch);
     }
   }
@@ -267,13 +271,7 @@ bool Producer::adopt(OutTopic& topic, TopicPtr known) {
 
 void Producer::repartition(const QueuePtr& queue, const BatchPtr& batch) {
   OutTopic& topic = *queue->topic;
-  OutRecord out{.topic = topic.name, .partition = queue->index};
-  const Result<void> exists = check_partition(topic, out);
-  // A request that named the topic instead of its ID may have stored the batch.
-  if (exists && batch->refusal != ErrorCode::kNone && batch->refusal != ErrorCode::kUnknownTopicId) return;
   queue->gap = queue->gap || batch->base_sequence >= 0;
-  if (!exists && batch->has_fixed_partition) return finish(*queue, batch, fail(exists.error()));
-  if (!batch->has_fixed_partition) out.partition.reset();
   Bytes scratch;
   const auto view = record::BatchView::parse(batch->bytes.view());
   const auto records = view ? record::read_records(*view, codecs_, options_.buffer_bytes * 2, scratch) : fail(view.error());
@@ -281,10 +279,17 @@ void Producer::repartition(const QueuePtr& queue, const BatchPtr& batch) {
   std::erase(queue->batches, batch);
   for (const record::Record& record : *records) {
     const std::vector<record::Header> headers = record.headers.list();
-    out = {out.topic, out.partition, record.key, record.value, record.timestamp, headers};
+    OutRecord out{topic.name, std::nullopt, record.key, record.value, record.timestamp, headers};
+    if (batch->names_partition[batch->parts.size()]) out.partition = queue->index;
+    if (const Result<void> exists = check_partition(topic, out); !exists) {
+      finish(*queue, batch->parts.emplace_back(std::make_shared<OutBatch>(batch_options(), record::kHeaderBytes)), fail(exists.error()));
+      batch->new_indexes.push_back(0);
+      continue;
+    }
     const auto bytes = std::min<int64_t>(batch->charged_bytes, record::BatchBuilder::record_bytes_max(out.key, out.value, headers));
     batch->charged_bytes -= bytes;
     const Delivery moved = append(topic, out, static_cast<size_t>(bytes));
+    moved.batch_->created = std::min(moved.batch_->created, batch->created);
     batch->parts.push_back(moved.batch_);
     batch->new_indexes.push_back(moved.index_);
   }

@@ -298,6 +298,7 @@ void Producer::settle_failure(const Sent& sent, ErrorCode code, std::string mess
   PartitionQueue& queue = *sent.queue;
   const BatchPtr& batch = sent.batch;
   batch->refusal = code;
+  if (code != ErrorCode::kUnknownTopicId && code != ErrorCode::kUnknownTopicOrPartition) batch->may_be_stored = true;
   batch->refusal_message = message;
   const auto fail_for_good = [&] {
     if (batch->base_sequence >= 0) queue.gap = true;

@@ -23,7 +23,8 @@ struct OutBatch {
   std::optional<Result<Offset>> outcome;
   std::vector<std::shared_ptr<OutBatch>> parts;  // it was too large: these stand for it, in order
   std::vector<int32_t> new_indexes;              // if it was repartitioned: record i is in parts[i], at this index
-  bool has_fixed_partition = false;              // a record named its partition
+  std::vector<bool> names_partition;             // by record
+  bool may_be_stored = false;                    // an attempt failed without a clear rejection
   runtime::WaitQueue waiters;
 
   bool is_over() const { return outcome.has_value() || !parts.empty(); }
