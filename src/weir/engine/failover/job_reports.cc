@@ -186,7 +186,7 @@ std::optional<connect::Status> JobReports::source_status(std::string_view name) 
   return sources_.status(name, report == nullptr || report->objects.empty() ? std::nullopt : report->objects.front().connector);
 }
 
-Task<bool> JobReports::request_report(uint64_t job, runtime::StopToken stop) {
+Task<const JobSpec*> JobReports::request_report(uint64_t job, runtime::StopToken stop) {
   runtime::Executor& executor = context_.env.executor;
   const std::string workload = job_workload(job);
   StatusTopic::Record request{workload, "", Bytes()};
@@ -194,10 +194,10 @@ Task<bool> JobReports::request_report(uint64_t job, runtime::StopToken stop) {
   const Deadline deadline = Deadline::at(executor.now() + kReportRequestTimeMax);
   while (written && executor.now() < deadline.when) {
     const JobReport* const report = of_owner(workload);
-    if (report != nullptr && report->answered_request >= written->value()) co_return true;
+    if (report != nullptr && report->answered_request >= written->value()) co_return scheduler_.spec(job);
     if (!co_await context_.notifier.waiting.wait(executor, deadline, stop)) break;
   }
-  co_return false;
+  co_return nullptr;
 }
 
 }  // namespace weir::engine

@@ -130,8 +130,8 @@ class Deployment {
   // That, or the report of the job that runs here. Nullopt unless the job has a dataflow for the object.
   std::optional<ObjectReport> report(std::string_view name) const;
   // Makes another process store what the job has computed, and publish a report that reflects all changes that the upstream views
-  // had at the time of the call. Returns false if there is none after a few seconds.
-  virtual Task<bool> request_report(uint64_t /*job*/, runtime::StopToken /*stop*/) { co_return false; }
+  // had at the time of the call. Returns the job's spec, or null if there is no report after a few seconds.
+  virtual Task<const JobSpec*> request_report(uint64_t /*job*/, runtime::StopToken /*stop*/) { co_return nullptr; }
   // Nullopt unless `name` is a source with a connector. If it is paused, its first warning is the reason: "paused by a user".
   virtual std::optional<connect::Status> source_status(std::string_view name) const = 0;
   virtual JobHealth job_health(uint64_t /*job*/) const { return {.owner = member()}; }

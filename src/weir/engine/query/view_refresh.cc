@@ -97,12 +97,11 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
       const bool is_replacing = entry->previous.has_value();
       if (const JobHealth health = deployment->job_health(id); health.state == JobHealth::State::kUnassigned)
         co_return fail(SqlState::kObjectNotInPrerequisiteState, "a view cannot become up to date, because " + health.problem);
-      const bool is_answered = co_await deployment->request_report(id, control->token());
-      const ObjectReport* const report = is_answered ? deployment->published(id, name) : nullptr;
+      const JobSpec* const spec = co_await deployment->request_report(id, control->token());
+      const ObjectReport* const report = spec != nullptr ? deployment->published(id, name) : nullptr;
       if (report != nullptr && (report->is_stopped || !report->is_open)) co_return false;
       if (report != nullptr && report->status.failure) co_return true;
-      if (report != nullptr && report->has_caught_up && !is_replacing &&
-          has_records(deployment->jobs().desired_jobs()[id], report->status)) {
+      if (report != nullptr && report->has_caught_up && !is_replacing && has_records(*spec, report->status)) {
         if (!is_read) co_return true;
         const uint64_t epoch = std::max(report->changed_epoch, report->status.durable_epoch);
         WEIR_CO_TRY(const bool has_arrived, co_await wait_for_local_epoch(context, deployment, name, epoch, control));
