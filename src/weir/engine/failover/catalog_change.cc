@@ -193,6 +193,12 @@ std::vector<placement::Unit> placement_units(const CatalogState& catalog, const 
     if (has_source_connector(&entry)) dropped_sources.erase(entry.name);
   }
   for (const std::string& name : dropped_sources) units.push_back({.workloads = {source_workload(name)}, .has_state = false});
+  for (const SourceRequest& request : source_requests(catalog)) {
+    const auto is_its_unit = [&](const placement::Unit& unit) {
+      return unit.workloads.front() == source_workload(request.source);
+    };
+    WEIR_ASSERT(std::ranges::any_of(units, is_its_unit), request.source);
+  }
   return units;
 }
 

@@ -42,7 +42,7 @@ Task<Result<void>> DirectoryImport::open() {
     co_await switch_to_shared();
     co_return Result<void>();
   }
-  if (!is_due()) co_return exists ? co_await local_.start() : Result<void>();
+  if (!is_due()) co_return exists ? co_await start_local() : Result<void>();
   // So that the first request does not see an empty catalog.
   if (store_.objects().file.objects.empty()) (void)co_await failover_.catalog().sync(context_.patience(kImportReadTimeMax));
   co_await local_.stop();
@@ -168,6 +168,11 @@ Task<Result<void>> DirectoryImport::write_marker() {
   return store_.write_catalog_copy(import_marker(store_.objects().file));
 }
 
+Task<Result<void>> DirectoryImport::start_local() {
+  WEIR_ASSERT(current_ == &local_ && !has_marker_);
+  return local_.start();
+}
+
 Task<void> DirectoryImport::switch_to_shared() {
   WEIR_ASSERT(current_ == &local_ && local_.jobs().jobs().empty());
   current_ = &shared_;
@@ -176,7 +181,6 @@ Task<void> DirectoryImport::switch_to_shared() {
 
 Task<Result<void>> DirectoryImport::resume() {
   if (!local_.is_stopped() && !has_marker_) co_return Result<void>();
-  WEIR_ASSERT(current_ == &local_);
   Objects next = store_.objects();
   std::vector<std::string> duplicates;
   if (local_.is_stopped()) duplicates = duplicated_outputs(directory(), failover_.catalog().latest());
@@ -187,7 +191,7 @@ Task<Result<void>> DirectoryImport::resume() {
   }
   if (has_marker_ || !duplicates.empty()) WEIR_CO_CHECK(co_await store_.commit(std::move(next)));
   has_marker_ = false;
-  co_return local_.is_stopped() ? co_await local_.start() : Result<void>();
+  co_return local_.is_stopped() ? co_await start_local() : Result<void>();
 }
 
 Task<void> DirectoryImport::remove_copied_logs() {

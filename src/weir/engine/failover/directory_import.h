@@ -43,6 +43,7 @@ class DirectoryImport final : public DeploymentSelector {
   // Sets `*is_absent` if the catalog certainly does not have the objects after an error.
   Task<Result<void>> merge(bool* is_absent, runtime::StopToken stop);
   Task<Result<void>> write_marker();
+  Task<Result<void>> start_local();
   Task<void> switch_to_shared();
   // Removes the marker, and starts the jobs if they are stopped.
   Task<Result<void>> resume();

@@ -125,7 +125,9 @@ Result<void> pin_local_objects(const Objects& objects, const std::string& member
     const streams::ConnectorOptions* const options = connector_options_of(objects, entry.name);
     const bool is_invalid = objects.invalid.contains(entry.name);
     if (is_invalid ? !catalog.properties.contains(key) : options == nullptr || !uses_local_files(*options)) continue;
+    const std::string before = catalog.properties.contains(key) ? catalog.properties.at(key) : member;
     const std::string& pinned = catalog.properties.try_emplace(key, member).first->second;
+    WEIR_ASSERT(pinned == before, key, pinned, before);
     kept.insert(key);
     if (!is_sink) continue;
     catalog.jobs[entry.job].required_member = pinned;
@@ -135,7 +137,6 @@ Result<void> pin_local_objects(const Objects& objects, const std::string& member
     const std::string& key = property.first;
     return is_file_member_property(key) && !kept.contains(key);
   });
-  for (const std::string& key : kept) WEIR_ASSERT(catalog.properties.contains(key), key);
   if (sink_members.size() > 1) WEIR_CHECK(pinned_dataflows(objects, catalog));
   return {};
 }
