@@ -1,6 +1,7 @@
 #include "weir/server/direct_call.h"
 
 #include "weir/protocol/fetch.h"
+#include "weir/protocol/produce.h"
 #include "weir/runtime/disk.h"
 #include "weir/server/context.h"
 #include "weir/server/handler_table.h"
@@ -30,6 +31,17 @@ Task<Result<void>> read_fetched(protocol::FetchResponse& response) {
   co_return Result<void>();
 }
 
+// The log assigns offsets in place and keeps the buffers, while the caller may send its batches again.
+protocol::ProduceRequest with_copied_records(protocol::ProduceRequest request) {
+  for (auto& topic : request.topic_data) {
+    for (auto& partition : topic.partition_data) {
+      if (!partition.records.empty())
+        partition.records = protocol::Records(SharedBytes::copy_of(partition.records.joined().view()));
+    }
+  }
+  return request;
+}
+
 }  // namespace
 
 Task<Result<void>> call_directly(Services& services, const RequestInfo& info, const void* request, void* response) {
@@ -37,6 +49,9 @@ Task<Result<void>> call_directly(Services& services, const RequestInfo& info, co
   WEIR_ASSERT(handler != nullptr, info.api_key);
   HandlerContext context(services, info);
   const MonoTime started = services.environment.executor.now();
+  std::optional<protocol::ProduceRequest> copy;
+  if (info.api_key == static_cast<int16_t>(protocol::ApiKey::kProduce))
+    request = &copy.emplace(with_copied_records(*static_cast<const protocol::ProduceRequest*>(request)));
   co_await handler->call(context, request, response);
   services.request_metrics.count(info.api_key, services.environment.executor.now() - started);
   if (info.api_key == static_cast<int16_t>(protocol::ApiKey::kFetch)) {
