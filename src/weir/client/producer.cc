@@ -259,10 +259,15 @@ bool Producer::adopt(OutTopic& topic, TopicPtr known) {
       topic.stale = topic.stale || queue->in_flight > 0;  // no more is sent
       if (queue->in_flight > 0) return false;
       // Such a batch must keep its sequence: it may have been sent by name, or `known` may come from a broker that lags.
-      if (std::ranges::any_of(queue->batches, &OutBatch::may_be_stored)) continue;
+      const auto is_in_doubt = [&](const BatchPtr& batch) {
+        const bool is_unwritten = batch->refusal == ErrorCode::kNone || batch->refusal == ErrorCode::kUnknownTopicId;
+        return batch->may_be_stored || (known->id == topic.replaced_id && !is_unwritten);
+      };
+      if (std::ranges::any_of(queue->batches, is_in_doubt)) continue;
       for (const BatchPtr& batch : queue->batches) waiting.emplace_back(queue, batch);
     }
   }
+  if (known->id != topic.known->id) topic.replaced_id = topic.known->id;
   topic.known = std::move(known);
   std::erase_if(waiting, [&](const auto& one) { return one.second->builder && !close_batch(one.first, one.second); });
   for (const auto& [queue, batch] : waiting) repartition(queue, batch);

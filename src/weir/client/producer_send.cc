@@ -249,6 +249,7 @@ Task<void> Producer::send_request(Producer* self, BrokerId leader, std::vector<S
     request.timeout_ms = static_cast<int32_t>(self->cluster_.options().request_timeout / 1ms);
     OutTopic* last = nullptr;
     for (const Sent& sent : batches) {  // grouped by topic already
+      sent.batch->is_sent_by_name = *version < kProduceTopicIdVersion;
       if (sent.queue->topic != last) {
         last = sent.queue->topic;
         auto& topic = request.topic_data.emplace_back();
@@ -298,7 +299,7 @@ void Producer::settle_failure(const Sent& sent, ErrorCode code, std::string mess
   PartitionQueue& queue = *sent.queue;
   const BatchPtr& batch = sent.batch;
   batch->refusal = code;
-  if (code != ErrorCode::kUnknownTopicId && code != ErrorCode::kUnknownTopicOrPartition) batch->may_be_stored = true;
+  if (is_transport_failure(code) || (batch->is_sent_by_name && code != ErrorCode::kUnknownTopicOrPartition)) batch->may_be_stored = true;
   batch->refusal_message = message;
   const auto fail_for_good = [&] {
     if (batch->base_sequence >= 0) queue.gap = true;

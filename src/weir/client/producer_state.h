@@ -24,7 +24,8 @@ struct OutBatch {
   std::vector<std::shared_ptr<OutBatch>> parts;  // it was too large: these stand for it, in order
   std::vector<int32_t> new_indexes;              // if it was repartitioned: record i is in parts[i], at this index
   std::vector<bool> names_partition;             // by record
-  bool may_be_stored = false;                    // an attempt failed without a clear rejection
+  bool is_sent_by_name = false;                  // not by the topic's ID
+  bool may_be_stored = false;                    // possibly in the topic that has this name now
   runtime::WaitQueue waiters;
 
   bool is_over() const { return outcome.has_value() || !parts.empty(); }
@@ -51,6 +52,7 @@ struct OutTopic {
   explicit OutTopic(size_t stick_bytes) : partitioner(stick_bytes) {}
   std::string name;
   TopicPtr known;
+  Uuid replaced_id;  // of the topic that `known` has replaced
   bool stale = false;
   bool refreshing = false;
   MonoTime refreshed;
