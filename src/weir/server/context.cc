@@ -34,6 +34,12 @@ Result<replication::PartitionRef> HandlerContext::partition(Uuid topic_id, Parti
   return fail(absence_here(services_.partitions.absence(topic_id, index), image().partition(topic_id, index), self()));
 }
 
+Result<replication::PartitionRef> HandlerContext::appended_to(replication::PartitionId id, LeaderEpoch epoch) const {
+  replication::PartitionRef found = services_.partitions.find(id.topic_id, id.index);
+  if (!found || found->leader_epoch() < epoch) return fail(ErrorCode::kNotLeaderOrFollower);
+  return found;
+}
+
 bool HandlerContext::may(security::Operation operation, const security::Resource& resource) const {
   const Session& session = *request_.session;
   if (session.is_this_node || services_.authorizer.may(session.principal, session.peer->host, operation, resource)) return true;

@@ -114,6 +114,9 @@ class HandlerContext {
   Result<replication::PartitionRef> partition(std::string_view topic, PartitionIndex index) const;
   // Errors: also kUnknownTopicId.
   Result<replication::PartitionRef> partition(Uuid topic_id, PartitionIndex index) const;
+  // The partition that took an append in `epoch`. A handler that waits for several appends references one partition at a time, because
+  // the deletion of a topic waits until each partition is unreferenced. Errors: kNotLeaderOrFollower.
+  Result<replication::PartitionRef> appended_to(replication::PartitionId id, LeaderEpoch epoch) const;
   // Where clients of this request's listener reach `broker`; nullptr where they do not.
   const metadata::Endpoint* endpoint_of(const metadata::Broker* broker) const;
 

@@ -43,7 +43,7 @@ constexpr int16_t kFirstVersionThatAdds = 12;
 
 // An append that waits for its acknowledgement, and where its answer goes.
 struct Pending {
-  replication::PartitionRef partition;
+  replication::PartitionId partition;
   Offset last_offset;
   LeaderEpoch epoch;   // of the leadership that took it
   PartitionResponse* response;
@@ -155,7 +155,7 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
   response.log_append_time_ms = appended->duplicate ? appended->append_time : validated->log_append_time;
   response.log_start_offset = partition->log_start_offset();
   if (!appended->duplicate) partition->traffic().count_in(record_count, bytes);
-  return Pending{partition, appended->last_offset, partition->leader_epoch(), &response};
+  return Pending{partition->id(), appended->last_offset, partition->leader_epoch(), &response};
 }
 
 // What is wrong with the whole request. Errors: kInvalidRequiredAcks, kTransactionalIdAuthorizationFailed.
@@ -334,17 +334,20 @@ Task<ProduceResponse> produce(HandlerContext& context, const ProduceRequest& req
     // Nobody waits for these, but until they are written they count as a request in process: who sends faster than the disk
     // writes is slowed down, and does not fill the memory.
     for (const Pending& append : pending) {
-      (void)co_await append.partition->wait_written(append.last_offset, append.epoch, context.deadline_in(kUnacknowledgedMs));
+      const Result<replication::PartitionRef> partition = context.appended_to(append.partition, append.epoch);
+      if (partition) (void)co_await (*partition)->wait_written(append.last_offset, append.epoch, context.deadline_in(kUnacknowledgedMs));
     }
     co_return response;
   }
   const Deadline deadline = context.deadline_in(request.timeout_ms);
   for (Pending& append : pending) {
     Result<void> acknowledged;
-    if (request.acks == kAcksAll) {
-      acknowledged = co_await append.partition->wait_committed(append.last_offset, append.epoch, deadline);
+    if (const Result<replication::PartitionRef> partition = context.appended_to(append.partition, append.epoch); !partition) {
+      acknowledged = std::unexpected(partition.error());
+    } else if (request.acks == kAcksAll) {
+      acknowledged = co_await (*partition)->wait_committed(append.last_offset, append.epoch, deadline);
     } else {
-      acknowledged = co_await append.partition->wait_written(append.last_offset, append.epoch, deadline);
+      acknowledged = co_await (*partition)->wait_written(append.last_offset, append.epoch, deadline);
     }
     if (!acknowledged) refuse(*append.response, acknowledged.error());
   }

@@ -24,7 +24,7 @@ constexpr int64_t kMarkersTimeoutMs = 30'000;
 struct WrittenMarker {
   ProducerId producer_id;
   ErrorCode* code;
-  replication::PartitionRef partition;  // awaited unless `offsets` is set
+  replication::PartitionId partition;  // awaited unless `offsets` is set
   std::shared_ptr<coordinator::WriteOutcome> offsets;
   Offset at = kNoOffset;
   LeaderEpoch epoch = kNoLeaderEpoch;
@@ -53,7 +53,8 @@ Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarker
                                    const std::string& topic, PartitionIndex index) {
   const record::MarkerBatch batch = batch_of(marker, context.wall_ms());
   WrittenMarker written{.producer_id = marker.producer_id, .code = nullptr, .partition = {}, .offsets = nullptr};
-  WEIR_TRY(written.partition, context.partition(topic, index));
+  WEIR_TRY(const replication::PartitionRef partition, context.partition(topic, index));
+  written.partition = partition->id();
   if (topic == kOffsetsTopic) {
     WEIR_TRY(written.offsets, context.services().groups.offsets().end_transaction(index, batch, marker.transaction_version));
     return written;
@@ -61,9 +62,9 @@ Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarker
   WEIR_TRY(const Bytes bytes, record::build_marker_batch(batch, context.services().codecs));
   const storage::AppendInfo info{
       .now = context.wall_ms(), .origin = storage::AppendOrigin::kCoordinator, .transaction_version = marker.transaction_version};
-  WEIR_TRY(const storage::AppendResult appended, written.partition->append(SharedBytes::copy_of(bytes), info, -1));
+  WEIR_TRY(const storage::AppendResult appended, partition->append(SharedBytes::copy_of(bytes), info, -1));
   written.at = appended.last_offset;
-  written.epoch = written.partition->leader_epoch();
+  written.epoch = partition->leader_epoch();
   return written;
 }
 
@@ -112,8 +113,10 @@ Task<WriteTxnMarkersResponse> write_txn_markers(HandlerContext& context, const W
     Result<void> done;
     if (marker.offsets != nullptr)
       done = co_await context.services().groups.offsets().wait_visible(marker.offsets);
+    else if (const Result<replication::PartitionRef> partition = context.appended_to(marker.partition, marker.epoch))
+      done = co_await (*partition)->wait_committed(marker.at, marker.epoch, deadline);
     else
-      done = co_await marker.partition->wait_committed(marker.at, marker.epoch, deadline);
+      done = std::unexpected(partition.error());
     if (!done) *marker.code = to_leader_error(done.error().code());
   }
   for (const auto& marker : request.markers) context.services().txn_verifier.on_markers_written(marker.producer_id);
