@@ -135,6 +135,8 @@ class Proxy(MinioTest):
         self.wait_for_status("retrying.*407; check the user")
         for url in (endpoint, self.receiver.url):
             self.assertIn("407; check the user", self.notify(url))
+        self.use_proxy(f"weir.outbound.proxy.url=http://weir:wrong@127.0.0.1:{self.proxy.port}")
+        self.assertIn("; check the user", self.notify(self.receiver.url))
 
     def test_rules_and_exclusions(self):
         """Property: the rules apply to the destination, not to the proxy. Fails if it sees a denied or an excluded request."""

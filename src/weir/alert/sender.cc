@@ -126,6 +126,10 @@ Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt)
     if (!result) co_return stopped();
     if (request->proxy != nullptr && result->status == http::kProxyAuthenticationRequired)
       co_return outcome_of(Error(ErrorCode::kUnavailable, http::proxy_rejection(result->status)));
+    // Tinyproxy rejects a password with 401, which cannot be told from the receiver's response without TLS.
+    const bool may_be_from_proxy = request->proxy != nullptr && url.scheme == "http" && !options.proxy.authorization().empty();
+    if (may_be_from_proxy && result->status == 401)
+      co_return outcome_of(Error(ErrorCode::kUnavailable, "the receiver or " + http::proxy_rejection(result->status)));
     if (!is_redirect(*result)) co_return webhook_outcome(*result);
     request = make_redirect_request(message, *request, *result);
     attempt->may_have_arrived = attempt->was_processed = request && request->is_get;
