@@ -127,8 +127,8 @@ class Live {
     const disconnected = this.#disconnected_at ? Date.now() - this.#disconnected_at : 0;
     this.lost = disconnected > kGrace ? (this.#message?.last_contact ?? this.#disconnected_at) - this.#skew : null;
     this.is_unreachable = disconnected > kTimeout;
-    if (!this.#changed.size) return;
     this.epoch = this.#message?.epoch ?? null;
+    if (!this.#changed.size) return;
     const shown = { ...this.#shown };
     for (const panel of this.#changed) shown[panel] = sorted(panel, this.#rows.get(panel)!);
     this.#changed.clear();
