@@ -8,7 +8,7 @@
 namespace weir::sql {
 
 inline constexpr int kFirstPlannerVersion = 1;
-inline constexpr int kPlannerVersion = 5;
+inline constexpr int kPlannerVersion = 6;
 
 struct PlannerRules {
   int version = kPlannerVersion;
@@ -49,6 +49,10 @@ struct PlannerRules {
   bool groups_by_outer_columns = version >= 5;      // GROUP BY with only outer columns differs from no GROUP BY
   bool natural_join_skips_merged = version >= 5;    // the columns that an earlier join has merged
   bool projects_window_input = version >= 5;        // so that its unused columns can be pruned
+
+  bool has_column_watermarks = version >= 6;  // a column loses its watermark where old values can appear or be retracted
+  bool delays_temporal_joins = version >= 6;  // with EMIT ON WINDOW CLOSE, until the watermark has passed the left row
+  bool has_long_idle_timeout = version >= 6;  // the default of idle_timeout is a minute instead of a second
 };
 
 }  // namespace weir::sql

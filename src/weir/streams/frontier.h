@@ -31,6 +31,9 @@ struct Frontier {
   TimestampUs now = 0;              // wall clock at the end of the epoch; the only clock that operators see
   // The watermark of each input of the dataflow that is finishing the epoch. If empty, `watermark` applies to all inputs.
   std::vector<Watermark> inputs = {};
+  // The inputs are not in a state that may be seen, for example between two cuts (cut.h). The epoch computes and is stored, but
+  // time does not advance, and its output is released by the next epoch that is not held.
+  bool is_held = false;
 };
 
 }  // namespace weir::streams

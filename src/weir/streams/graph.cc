@@ -215,6 +215,7 @@ struct Graph::State {
     for (Node& node : nodes) {
       node.at.epoch = at.epoch;
       node.at.now = at.now;
+      node.at.is_held = at.is_held;
       node.at.watermark = at.inputs.empty() ? at.watermark : INT64_MAX;
       std::ranges::fill(node.at.inputs, at.inputs.empty() ? Watermark({.time = at.watermark}) : Watermark());
     }
