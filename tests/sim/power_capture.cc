@@ -73,9 +73,8 @@ Task<void> CaptureLoad::run(client::Cluster* cluster) {
   SlotConnector prototype(*this, drained);
   connect::SourceSpec spec{.name = name(),
                            .options = {.connector = {.name = "connector", .value = "slot"}, .others = {}},
-                           .tables = {{.name = kCaptureTopic, .topic = kCaptureTopic}},
-                           .connector_override = &prototype};
-  connect::Context context(cluster->environment(), http::OutboundRules(), {});
+                           .tables = {{.name = kCaptureTopic, .topic = kCaptureTopic}}};
+  connect::Context context(cluster->environment(), http::OutboundRules(), {.source_override = &prototype});
   connect::Status status;
   connect::SourceTask task(context, *cluster, std::move(spec), status, nullptr);
   co_await task.run(drained.token());

@@ -7,12 +7,16 @@
 
 namespace weir::connect {
 
+class SourceOverride;  // source_connector.h
+
 struct AccessOptions {
   // Absolute paths of files, or of directories with everything below them. "/" allows any path.
   std::vector<std::string> data_paths = {};    // weir.connectors.paths
   std::vector<std::string> secret_paths = {};  // weir.connectors.secret.paths
   // weir.connectors.secret.variables. A name that ends in * is a prefix.
   std::vector<std::string> secret_variables = {};
+  // For the simulator, which cannot reach other systems. Outlives the connectors. No configuration can set it.
+  SourceOverride* source_override = nullptr;
 };
 
 }  // namespace weir::connect

@@ -41,6 +41,7 @@ class Context {
   // and cannot listen. A host that cannot be resolved is kUnreachable. A Unix socket must be an allowed path. For TLS, put a
   // tls::Dialer or a tls::Network on top of this environment.
   runtime::Environment& env() { return env_; }
+  SourceOverride* source_override() const { return access_.source_override; }
 
   // Returns the value of ${file:PATH:KEY}, ${file:PATH} or ${env:NAME}, and any other text unchanged. Call it for each connection
   // attempt, so that a rotated secret takes effect. Errors: kUnavailable if the file, the key or the variable is missing.

@@ -134,6 +134,13 @@ struct SourceIdentity {
 using SourceFactory = Result<std::unique_ptr<SourceConnector>> (*)(Context& context, const SourceIdentity& identity,
                                                                    Options& options);
 
+// For tests: replaces the connector that the options of a source name.
+class SourceOverride {
+ public:
+  virtual ~SourceOverride() = default;
+  virtual std::unique_ptr<SourceConnector> make_connector() = 0;
+};
+
 // Calls the factory that `options` names (source_factory.cc).
 Result<std::unique_ptr<SourceConnector>> make_source_connector(Context& context, const SourceIdentity& identity,
                                                                const streams::ConnectorOptions& options);

@@ -99,7 +99,6 @@ Task<Result<void>> SourceTask::attempt() {
 }
 
 Result<std::unique_ptr<SourceConnector>> SourceTask::make_connector() {
-  if (spec_.connector_override != nullptr) return spec_.connector_override->make_connector();
   return make_source_connector(context_, {spec_.name, cluster_.cluster_id()}, spec_.options);
 }
 

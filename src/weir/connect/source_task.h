@@ -27,18 +27,10 @@ class Transaction;
 
 namespace weir::connect {
 
-// For tests: replaces the connector that the options of a source name.
-class SourceOverride {
- public:
-  virtual ~SourceOverride() = default;
-  virtual std::unique_ptr<SourceConnector> make_connector() = 0;
-};
-
 struct SourceSpec {
   std::string name;
   streams::ConnectorOptions options;
-  std::vector<SourceTable> tables;               // as in SourceStart; the entry of a source without tables has no columns
-  SourceOverride* connector_override = nullptr;  // outlives the task
+  std::vector<SourceTable> tables;  // as in SourceStart; the entry of a source without tables has no columns
 };
 
 // Decides which member of a group runs a source.
