@@ -31,7 +31,7 @@ Coordinator::Coordinator(RuntimeServices services, Peers& peers, ProducerIds& pr
       producer_ids_(producer_ids),
       options_(options),
       tasks_(services.environment.executor),
-      markers_(services.environment, peers),
+      markers_(services.environment, peers, options.planted.marker_delay_max_ms * 1ms),
       runtime_(services, topic_of(options), [this](WriterPlace where) -> std::shared_ptr<CoordinatorPartition> {
         const PartitionIndex index = where.partition.partition;
         const TxnPartitionServices partition_services{.metadata = services_.metadata,

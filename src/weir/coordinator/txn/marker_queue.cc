@@ -34,6 +34,26 @@ Results results_of(const protocol::WriteTxnMarkersResponse& response) {
 }  // namespace
 
 Task<std::vector<ErrorCode>> MarkerQueue::write(BrokerId leader, Marker marker, runtime::StopToken stop) {
+  if (planted_delay_max_ > 0ms) return enqueue_with_delays(leader, std::move(marker), std::move(stop));
+  return enqueue(leader, std::move(marker), std::move(stop));
+}
+
+Task<std::vector<ErrorCode>> MarkerQueue::enqueue_with_delays(BrokerId leader, Marker marker, runtime::StopToken stop) {
+  const std::vector<TopicPartition> partitions = marker.partitions;
+  std::vector<ErrorCode> results(partitions.size());
+  const size_t first = environment_.random.word() % partitions.size();
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    const Duration delay(environment_.random.word() % planted_delay_max_.count());
+    (void)co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + delay, stop);
+    const size_t index = (first + i) % partitions.size();
+    marker.partitions = {partitions[index]};
+    const std::vector<ErrorCode> written = co_await enqueue(leader, marker, stop);
+    results[index] = written.front();
+  }
+  co_return results;
+}
+
+Task<std::vector<ErrorCode>> MarkerQueue::enqueue(BrokerId leader, Marker marker, runtime::StopToken stop) {
   const auto pending = std::make_shared<PendingMarker>();
   const std::vector<ErrorCode> unavailable(marker.partitions.size(), ErrorCode::kUnavailable);
   if (stop_.stop_requested()) co_return unavailable;

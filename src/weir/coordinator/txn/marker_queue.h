@@ -38,8 +38,8 @@ class MarkerQueue {
   static constexpr size_t kRequestsMax = 8;
   static constexpr size_t kMarkersMax = 1'000;
 
-  MarkerQueue(runtime::Environment& environment, Peers& peers)
-      : environment_(environment), peers_(peers), senders_(environment.executor) {}
+  MarkerQueue(runtime::Environment& environment, Peers& peers, Duration planted_delay_max)
+      : environment_(environment), peers_(peers), planted_delay_max_(planted_delay_max), senders_(environment.executor) {}
 
   // Writes the marker and returns the leader's error code for each partition, in order. If the request fails, all codes are
   // kUnavailable.
@@ -59,11 +59,14 @@ class MarkerQueue {
     size_t requests = 0;
   };
 
+  Task<std::vector<ErrorCode>> enqueue(BrokerId leader, Marker marker, runtime::StopToken stop);
+  Task<std::vector<ErrorCode>> enqueue_with_delays(BrokerId leader, Marker marker, runtime::StopToken stop);
   static Task<void> send(MarkerQueue* self, BrokerId leader);
   Task<void> send_batch(BrokerId leader, Batch batch);
 
   runtime::Environment& environment_;
   Peers& peers_;
+  Duration planted_delay_max_;
   std::map<BrokerId, BrokerQueue> queues_;
   runtime::StopSource stop_;
   runtime::TaskGroup senders_;

@@ -13,6 +13,7 @@ struct PlantedBugs {
   bool marker_before_prepare = false;  // markers are sent before the prepare record is committed
   bool zombie_epoch = false;           // a new producer gets the epoch of the previous one
   bool late_end_hits_next = false;     // EndTxn of an earlier transaction ends the open one
+  int32_t marker_delay_max_ms = 0;     // each partition gets its marker after a random delay, as from a slow leader
 };
 
 struct Options {
