@@ -100,6 +100,7 @@ class RelationRenamer {
   void visit(const Relation& relation) {
     if (relation.query != nullptr) visit(*relation.query);
     for (const ExprPtr* const expr : {&relation.function, &relation.window, &relation.slide, &relation.as_of}) visit(*expr);
+    for (const ExprPtr& expr : relation.alignment) visit(expr);
     if (relation.join != nullptr) {
       visit(relation.join->left);
       visit(relation.join->right);

@@ -120,6 +120,22 @@ struct RankFunction {
   std::string text() const;
 };
 
+// How the windows of TUMBLE, HOP and CUMULATE differ from multiples of a fixed length since 1970-01-01.
+struct WindowCalendar {
+  // PlanNode::window_us and slide_us count a month as this long, so they are upper bounds.
+  static constexpr int64_t kMonthUs = int64_t{31} * 24 * 3600 * 1'000'000;
+
+  bool has_size_in_months = false;
+  bool has_slide_in_months = false;
+  // In a time zone: slides of an hour or less also follow the clock, and window_start closes when its own window ends.
+  bool follows_clock = false;
+  // All bounds are this much later on the local clock.
+  int32_t offset_months = 0;
+  int64_t offset_us = 0;
+
+  bool operator==(const WindowCalendar&) const = default;
+};
+
 struct PlanNode;
 using PlanPtr = std::shared_ptr<const PlanNode>;
 
@@ -165,6 +181,7 @@ struct PlanNode {
 
   WindowKind window_kind = WindowKind::kFixed;  // kWindow
   std::string time_zone;                        // kWindow: windows are aligned in this zone; empty for UTC
+  WindowCalendar calendar = {};                 // kWindow
   std::optional<TemporalMatch> temporal;        // kJoin
   ExpressionPtr valid_from;                     // kTimeFilter: a timestamp; null for no bound
   ExpressionPtr valid_until;                    // kTimeFilter

@@ -7,9 +7,12 @@
 #include <optional>
 #include <vector>
 
+#include <memory>
 #include "weir/streams/plan.h"
 
 namespace weir::streams {
+
+class WindowStarts;  // window_starts.h
 
 // A timestamp column that follows the watermark: a change is late if its value is below the watermark minus `lag_us` minus the
 // allowed lateness. Sources deliver late rows, so an operator that discards state must skip and count them.
@@ -18,6 +21,8 @@ struct WatermarkColumn {
   int64_t lag_us = 0;
   // If the column is a bound of a window: the window closes when the watermark reaches the column's value plus `lag_us`.
   bool is_window_bound = false;
+  // Set if the column is an unchanged window_start. `lag_us` includes the longest window, and a shorter one closes earlier.
+  std::shared_ptr<const WindowStarts> starts = {};
 };
 
 struct PlanProperties {

@@ -67,7 +67,7 @@ std::optional<WindowFunction> window_function_at(const TokenStream& in) {
   return std::nullopt;
 }
 
-// function(relation, time_column, [slide,] size [, time_zone])
+// function(relation, time_column, [slide,] size [, time_zone] [, offset])
 Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFunction function) {
   in.skip(2);
   const std::string_view example = syntax_of(function).hint;
@@ -95,8 +95,9 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFun
     WEIR_CHECK(in.expect_symbol(","));
   }
   WEIR_TRY(relation.window, parse_expression(in, state));
-  if (in.take_symbol(",")) {
-    WEIR_TRY(relation.time_zone, parse_expression(in, state));
+  while (relation.alignment.size() < 2 && in.take_symbol(",")) {
+    WEIR_TRY(ExprPtr argument, parse_expression(in, state));
+    relation.alignment.push_back(std::move(argument));
   }
   WEIR_CHECK(in.expect_symbol(")"));
   return relation;

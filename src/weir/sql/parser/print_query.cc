@@ -39,9 +39,10 @@ std::string print_join(const Join& join) {
 std::string print_time_window(const Relation& from) {
   std::string out = fmt::format("{}({}, {}", syntax_of(from.window_function).word, print_name(from.name.text),
                                 print_name(from.time_column.text));
-  for (const Expr* const argument : {from.slide.get(), from.window.get(), from.time_zone.get()}) {
+  for (const Expr* const argument : {from.slide.get(), from.window.get()}) {
     if (argument != nullptr) out += ", " + print(*argument);
   }
+  for (const ExprPtr& argument : from.alignment) out += ", " + print(*argument);
   return out + ")";
 }
 

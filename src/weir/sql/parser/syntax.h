@@ -122,11 +122,11 @@ struct Relation {
   bool has_ordinal = false;    // WITH ORDINALITY
   bool is_lateral = false;
   WindowFunction window_function = WindowFunction::kTumble;
-  ExprPtr window;               // the window size; SESSION: the gap
-  ExprPtr slide;                // HOP: the interval between window starts; CUMULATE: the step
-  ExprPtr time_zone;            // the zone in which the windows are aligned
-  ExprPtr as_of;                // AS OF, or FOR SYSTEM_TIME AS OF
-  bool is_system_time = false;  // FOR SYSTEM_TIME was written
+  ExprPtr window;                  // the window size; SESSION: the gap
+  ExprPtr slide;                   // HOP: the interval between window starts; CUMULATE: the step
+  std::vector<ExprPtr> alignment;  // of the windows: a time zone, an offset, or both
+  ExprPtr as_of;                   // AS OF, or FOR SYSTEM_TIME AS OF
+  bool is_system_time = false;     // FOR SYSTEM_TIME was written
   Identifier time_column;
   std::optional<Identifier> alias;
   std::vector<Identifier> column_names;  // alias (name, ...)

@@ -56,12 +56,12 @@ Result<int64_t> window_slide(const SourceText& text, const Relation& from, int64
 
 // The canonical name of the zone; empty for UTC.
 Result<std::string> window_time_zone(const SourceText& text, const Relation& from, const columnar::Type& time) {
-  if (from.time_zone == nullptr) return std::string();
-  const Span at = from.time_zone->at;
+  if (from.alignment.empty()) return std::string();
+  const Span at = from.alignment.front()->at;
   if (from.window_function == WindowFunction::kSession)
     return text.error_at(at, SqlState::kFeatureNotSupported, "SESSION does not take a time zone",
                          syntax_of(from.window_function).hint);
-  WEIR_TRY(const columnar::Value value, window_argument(text, from, *from.time_zone, TypeKind::kText, kWindowZoneHint));
+  WEIR_TRY(const columnar::Value value, window_argument(text, from, *from.alignment.front(), TypeKind::kText, kWindowZoneHint));
   if (value.type.kind == TypeKind::kInterval) {
     return text.error_at(at, SqlState::kFeatureNotSupported, "window offsets are not supported",
                          "to align windows to local time, pass a time zone such as 'Europe/Berlin'");

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include <memory>
 #include "weir/streams/operator.h"
 #include "weir/streams/plan_properties.h"
 
@@ -26,7 +27,8 @@ struct Closing {
 
   int64_t lag_us = 0;  // without lateness, a value closes when the watermark reaches it plus this
   int64_t lateness_us = 0;
-  bool is_window = true;  // the value is the bound of a window
+  bool is_window = true;                            // the value is the bound of a window
+  std::shared_ptr<const WindowStarts> starts = {};  // set if the value is the start of windows whose length varies
 };
 
 // Counts a row that has no usable time. Its retraction is not counted again.
