@@ -21,6 +21,7 @@
 #include "weir/connect/options.h"
 #include "weir/connect/status.h"
 #include "weir/rpc/connection.h"
+#include "weir/streams/cut.h"
 
 namespace weir::connect {
 
@@ -39,6 +40,13 @@ struct SourceTable {
 // Returns `name` with each byte that a topic name cannot contain written as "-" and two hex digits.
 std::string topic_name_of(std::string_view name);
 
+// What readers may use of a table at a cut; see streams::TableCut.
+struct TableCompleteness {
+  bool has_all_rows = false;
+  streams::ColumnDigests columns = {};
+  std::string warning = {};
+};
+
 struct SourceBatch {
   static constexpr uint32_t kNull = UINT32_MAX;
   struct Record {
@@ -54,8 +62,11 @@ struct SourceBatch {
   std::vector<Record> records;
   std::string bytes;  // the key and then the value of each record, without gaps
   // Where to continue after these records, in the connector's own format. If it is empty or unchanged and there are no records,
-  // nothing is written.
+  // and no new cut, nothing is written.
   std::string position;
+  // For a source with tables: set if the batch ends between two transactions of the other system, with an entry for each table.
+  // Readers see records only once such a batch has followed or included them.
+  std::optional<std::vector<TableCompleteness>> cut;
 };
 
 // Reads back what the source has written, for example to delete the rows of a truncated table.
@@ -89,6 +100,8 @@ struct SourceStart {
   std::vector<SourceTable> tables;
   CommittedRecords* committed = nullptr;  // valid until close()
   SourceFence* fence = nullptr;           // likewise
+  // The tables whose topics lack what precedes the position. request_snapshot() is called for each before the first batch.
+  std::vector<size_t> lost_tables = {};
 };
 
 class SourceConnector {

@@ -1,5 +1,7 @@
 #include "weir/connect/source_task.h"
 
+#include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/core.h>
@@ -16,6 +18,9 @@ constexpr Duration kSourceAbortTimeMax = 2s;  // otherwise the next writer abort
 constexpr Duration kSourceIdleTime = 1s;
 // The least time between two commits of small batches. It limits their cost for the broker and the views.
 constexpr Duration kSourceCommitInterval = 40ms;
+// A checkpoint grows with the number of tables. The interval grows with it, so that checkpoints take at most 2.5 MB/s.
+constexpr Duration kCommitIntervalPerCheckpointByte = 400ns;
+constexpr Duration kSourceTopicCheckInterval = 10s;
 constexpr size_t kSourceBatchBytes = size_t{2} << 20;
 
 client::TransactionOptions source_transaction_options(const std::string& source) {
@@ -38,6 +43,10 @@ Error source_write_error(const Error& error) {
   }
   if (error.code() == ErrorCode::kMalformedFile || error.sql_state() != SqlState::kNone) return error;
   return {ErrorCode::kUnavailable, "cannot write to Kafka: " + reason};
+}
+
+Error lost_topic_error(std::string_view topic) {
+  return {ErrorCode::kUnavailable, fmt::format("topic \"{}\" was deleted, so its table is read again", topic)};
 }
 
 }  // namespace
@@ -79,11 +88,14 @@ Task<Result<void>> SourceTask::attempt() {
   Result<std::unique_ptr<SourceConnector>> connector = topics ? make_connector() : fail(source_write_error(topics.error()));
   Result<void> ended;
   if (connector) {
-    ended = co_await (*connector)->open({checkpoint_.position, spec_.tables, this, this}, within(kSourceRequestTimeMax));
+    SourceStart start{checkpoint_.position, spec_.tables, this, this};
     // A topic that was deleted lacks what precedes the position.
     for (size_t i = 0; i < topics->size(); ++i) {
-      if (!is_among(checkpoint_.topics, (*topics)[i])) snapshots_.insert(i);
+      if (!is_among(checkpoint_.topics, (*topics)[i])) start.lost_tables.push_back(i);
     }
+    snapshots_.insert(start.lost_tables.begin(), start.lost_tables.end());
+    checkpoint_.is_past_cut = checkpoint_.is_past_cut || !start.lost_tables.empty();
+    ended = co_await (*connector)->open(std::move(start), within(kSourceRequestTimeMax));
     checkpoint_.topics = std::move(*topics);
     if (ended) ended = co_await copy(connector->get());
     co_await (*connector)->close();
@@ -132,6 +144,7 @@ Task<Result<std::vector<std::string>>> SourceTask::take_over() {
   WEIR_CO_TRY(std::optional<Checkpoint> stored,
               co_await read_checkpoint(&cluster_, spec_.name, connector, client::Isolation::kReadUncommitted, patience));
   std::vector<std::string> topics;
+  std::vector<client::TopicPtr> metadata;
   for (const SourceTable& table : spec_.tables) {
     if (!stored && !table.columns.empty()) {
       WEIR_CO_TRY(const bool is_foreign, co_await has_foreign_records(&cluster_, table.topic, &stored, patience));
@@ -140,20 +153,53 @@ Task<Result<std::vector<std::string>>> SourceTask::take_over() {
     cluster_.forget(table.topic);
     WEIR_CO_TRY(const client::TopicPtr topic, co_await cluster_.topic(table.topic, patience));
     topics.push_back(topic->id.text());
+    metadata.push_back(topic);
   }
   checkpoint_ = stored.value_or(Checkpoint{.connector = connector, .writer = {}, .topics = {}, .position = {}});
   if (checkpoint_.position.empty()) checkpoint_.topics = topics;
+  if (has_tables()) WEIR_CO_CHECK(co_await start_cuts(std::move(metadata), patience));
   const bool is_new_writer = std::exchange(checkpoint_.writer, writer_) != writer_;
   committed_text_ = text_of(checkpoint_);
-  const SourceBatch no_records;
-  if (is_new_writer) WEIR_CO_CHECK(co_await commit(&no_records, committed_text_));
+  if (is_new_writer) WEIR_CO_CHECK(co_await commit(committed_text_));
   has_written_ = true;
   co_return topics;
 }
 
+Task<Result<void>> SourceTask::start_cuts(std::vector<client::TopicPtr> topics, client::Patience patience) {
+  cuts_ = SourceCuts();
+  const TimestampMs now = context_.env().clock.wall_ms();
+  client::Admin admin(cluster_);
+  for (const client::TopicPtr& topic : topics) {
+    if (const std::optional<Offset> end = stored_end_of(checkpoint_, topic->name, topic->id)) {
+      cuts_.add_table(topic->name, topic->id, *end, kNoTimestamp);
+      continue;
+    }
+    WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic->name, {PartitionIndex(0)}, client::kLatest, patience));
+    WEIR_ASSERT(ends.size() == 1, ends.size());
+    cuts_.add_table(topic->name, topic->id, ends.front().offset, now);
+  }
+  if (checkpoint_.position.empty()) cuts_.cut(std::vector<TableCompleteness>(topics.size()), now, checkpoint_);
+  next_topic_check_ = context_.env().executor.now() + kSourceTopicCheckInterval;
+  co_return Result<void>();
+}
+
+Task<Result<void>> SourceTask::check_topics() {
+  next_topic_check_ = context_.env().executor.now() + kSourceTopicCheckInterval;
+  std::vector<std::string> names;
+  names.reserve(spec_.tables.size());
+  for (const SourceTable& table : spec_.tables) names.push_back(table.topic);
+  const auto existing = co_await cluster_.refresh(std::move(names), within(kSourceIdleTime));
+  if (!existing) co_return Result<void>();
+  std::set<Uuid> ids;
+  for (const client::TopicPtr& topic : *existing) ids.insert(topic->id);
+  for (size_t i = 0; i < spec_.tables.size(); ++i) {
+    if (!ids.contains(cuts_.topic_id(i))) co_return fail(lost_topic_error(spec_.tables[i].topic));
+  }
+  co_return Result<void>();
+}
+
 Task<Result<void>> SourceTask::confirm() {
-  const SourceBatch no_records;
-  const Result<void> committed = co_await commit(&no_records, committed_text_);
+  const Result<void> committed = co_await commit(committed_text_);
   if (!committed) co_return fail(source_write_error(committed.error()));
   co_return committed;
 }
@@ -162,14 +208,15 @@ Task<Result<void>> SourceTask::copy(SourceConnector* connector) {
   runtime::Executor& executor = context_.env().executor;
   if (status_.state == State::kStarting) connector->update_status(status_);
   while (!stop_.stop_requested()) {
+    if (has_tables() && executor.now() >= next_topic_check_) WEIR_CO_CHECK(co_await check_topics());
     const std::set<size_t> requested = snapshots_;
     for (const size_t table : requested) connector->request_snapshot(table);
     WEIR_CO_TRY(SourceBatch batch, co_await connector->next(kSourceBatchBytes, within(kSourceIdleTime)));
     const MonoTime began = executor.now();
     const bool has_moved = !batch.position.empty() && batch.position != checkpoint_.position;
     if (has_moved) checkpoint_.position = std::move(batch.position);
-    if (has_moved || !batch.records.empty()) {
-      const Result<void> stored = co_await commit(&batch, text_of(checkpoint_));
+    if (has_moved || !batch.records.empty() || (batch.cut && cuts_.is_new(*batch.cut, checkpoint_))) {
+      const Result<void> stored = co_await store(&batch);
       if (!stored) co_return fail(source_write_error(stored.error()));
       status_.records += batch.records.size();
       connector->acknowledge(checkpoint_.position);
@@ -179,12 +226,26 @@ Task<Result<void>> SourceTask::copy(SourceConnector* connector) {
     for (const size_t table : requested) snapshots_.erase(table);
     if (!requested.empty()) committed_.notify_all();
     const bool is_backlog = batch.bytes.size() >= kSourceBatchBytes / 4 || status_.state == State::kSnapshotting;
-    if (!is_backlog || batch.records.empty()) (void)co_await runtime::sleep_until(executor, began + kSourceCommitInterval, stop_);
+    const Duration interval =
+        std::max<Duration>(kSourceCommitInterval, kCommitIntervalPerCheckpointByte * std::ssize(committed_text_));
+    if (!is_backlog || batch.records.empty()) (void)co_await runtime::sleep_until(executor, began + interval, stop_);
   }
   co_return fail(ErrorCode::kCancelled);
 }
 
-Task<Result<void>> SourceTask::commit(const SourceBatch* batch, std::string checkpoint) {
+Task<Result<void>> SourceTask::store(const SourceBatch* batch) {
+  if (!batch->records.empty()) {
+    WEIR_CO_CHECK(co_await send_records(batch));
+    checkpoint_.is_past_cut = true;
+  }
+  if (batch->cut) cuts_.cut(*batch->cut, context_.env().clock.wall_ms(), checkpoint_);
+  co_return co_await commit(text_of(checkpoint_));
+}
+
+Task<Result<void>> SourceTask::send_records(const SourceBatch* batch) {
+  const TimestampMs now = context_.env().clock.wall_ms();
+  TimestampMs newest = kNoTimestamp;
+  std::vector<std::optional<client::Delivery>> last_records(spec_.tables.size());
   const client::Patience patience = within(kSourceRequestTimeMax);
   ByteView rest = as_bytes(batch->bytes);
   const auto take = [&rest](uint32_t size) -> std::optional<ByteView> {
@@ -199,18 +260,40 @@ Task<Result<void>> SourceTask::commit(const SourceBatch* batch, std::string chec
     out.topic = spec_.tables[record.table].topic;
     out.key = take(record.key_size);
     out.value = take(record.value_size);
-    out.timestamp = record.timestamp;
-    const Result<client::Delivery> sent = co_await transaction_->send(out, patience);
-    if (sent) continue;
+    out.timestamp = record.timestamp == kNoTimestamp ? now : record.timestamp;
+    newest = std::max(newest, out.timestamp);
+    Result<client::Delivery> sent = co_await transaction_->send(out, patience);
+    if (sent) {
+      last_records[record.table] = std::move(*sent);
+      continue;
+    }
     // kCancelled means that an earlier record has failed; flush() has its error.
     if (sent.error().code() == ErrorCode::kCancelled) WEIR_CO_CHECK(co_await transaction_->flush(patience));
     co_return fail(sent.error());
   }
+  if (!has_tables()) co_return Result<void>();
+  WEIR_CO_CHECK(co_await transaction_->flush(patience));
+  for (size_t i = 0; i < last_records.size(); ++i) {
+    std::optional<client::Delivery>& last = last_records[i];
+    if (!last) continue;
+    WEIR_CO_TRY(const client::Stored stored, co_await last->wait(context_.env().executor, patience));
+    WEIR_CO_TRY(const client::TopicPtr topic, co_await cluster_.topic(spec_.tables[i].topic, patience));
+    if (topic->id != cuts_.topic_id(i)) co_return fail(lost_topic_error(topic->name));
+    // A broker may acknowledge a repeated batch without its offset.
+    if (stored.offset == kNoOffset) co_return fail(ErrorCode::kUnavailable, "the offset of a record is unknown");
+    cuts_.on_written(i, stored.offset, newest);
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> SourceTask::commit(std::string checkpoint) {
+  const client::Patience patience = within(kSourceRequestTimeMax);
   const std::string topic = checkpoint_topic_of(spec_.name);
+  client::OutRecord out;
+  out.partition = PartitionIndex(0);
   out.topic = topic;
   out.key = as_bytes(spec_.name);
   out.value = as_bytes(checkpoint);
-  out.timestamp = kNoTimestamp;
   WEIR_CO_CHECK(co_await transaction_->send(out, patience));
   WEIR_CO_CHECK(co_await transaction_->commit(patience));
   committed_text_ = std::move(checkpoint);

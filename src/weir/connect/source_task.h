@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "weir/connect/retry.h"
-#include "weir/connect/source_topics.h"
+#include "weir/connect/source_cuts.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::client {
@@ -69,8 +69,17 @@ class SourceTask final : private CommittedRecords, private SourceFence {
   Task<Result<void>> wait_for_turn();
   // Takes the transactional ID, reads the checkpoint and commits it under this task's name. Returns the IDs of the topics.
   Task<Result<std::vector<std::string>>> take_over();
-  // Commits `batch` and the text of a checkpoint, and begins the next transaction.
-  Task<Result<void>> commit(const SourceBatch* batch, std::string checkpoint);
+  // Finds the ends of the tables' topics, and gives a new source its first cut.
+  Task<Result<void>> start_cuts(std::vector<client::TopicPtr> topics, client::Patience patience);
+  // Fails if the topic of a table was deleted, which a source that does not write to it would not notice.
+  Task<Result<void>> check_topics();
+  // Commits `batch` with its checkpoint.
+  Task<Result<void>> store(const SourceBatch* batch);
+  // Adds the records to the transaction. With tables, waits for their offsets.
+  Task<Result<void>> send_records(const SourceBatch* batch);
+  // Commits the transaction with the text of a checkpoint, and begins the next one.
+  Task<Result<void>> commit(std::string checkpoint);
+  bool has_tables() const { return !spec_.tables.empty() && !spec_.tables.front().columns.empty(); }
   client::Patience within(Duration time_max) const;
 
   Context& context_;
@@ -85,6 +94,8 @@ class SourceTask final : private CommittedRecords, private SourceFence {
   bool has_written_ = false;
   bool is_contested_ = false;  // the last attempt was fenced, or its transaction timed out
   Checkpoint checkpoint_;
+  SourceCuts cuts_;
+  MonoTime next_topic_check_;
   std::string committed_text_;  // `checkpoint_` may be ahead of it
   std::set<size_t> snapshots_;  // the tables whose request is not in a committed position yet
   runtime::WaitQueue committed_;

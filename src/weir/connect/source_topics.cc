@@ -49,19 +49,25 @@ Task<Result<void>> scan_offsets(client::Cluster* cluster, std::string topic, Par
 
 }  // namespace
 
-std::string checkpoint_topic_of(std::string_view source) { return fmt::format("__weir_source.{}", source); }
+std::string checkpoint_topic_of(std::string_view source) { return std::string(streams::kCheckpointTopicPrefix).append(source); }
 
 std::string text_of(const Checkpoint& checkpoint) {
   codec::JsonWriter json;
   json.begin_object().field("connector", checkpoint.connector).field("writer", checkpoint.writer);
-  return json.key("topics").array(checkpoint.topics).end_object().take_line() + checkpoint.position;
+  json.key("topics").array(checkpoint.topics);
+  if (checkpoint.cut) json.field("cut", streams::cut_text(*checkpoint.cut)).field("past_cut", checkpoint.is_past_cut);
+  return json.end_object().take_line() + checkpoint.position;
 }
 
 Result<Checkpoint> parse_checkpoint(std::string_view text) {
   const size_t line_end = text.find('\n');
   StoredJson head(text.substr(0, line_end));
   Checkpoint checkpoint{head.text(head["connector"]), head.text(head["writer"]), head.texts(head["topics"]), {}};
-  if (line_end == std::string_view::npos || !head.is_valid())
+  if (head["cut"] != nullptr) {
+    checkpoint.is_past_cut = head.flag(head["past_cut"]);
+    checkpoint.cut = streams::cut_of_checkpoint(text).value_or(std::nullopt);
+  }
+  if (line_end == std::string_view::npos || !head.is_valid() || (head["cut"] != nullptr && !checkpoint.cut))
     return fail(ErrorCode::kMalformedFile,
                 "its last record is not a checkpoint; to start over, drop the source or delete the topic");
   checkpoint.position = text.substr(line_end + 1);
@@ -106,10 +112,12 @@ Task<Result<void>> scan_topic(client::Cluster* cluster, std::string topic, Commi
 Task<Result<void>> create_source_topics(client::Cluster* cluster, std::string source, const std::vector<SourceTable>* tables,
                                         client::Patience patience) {
   // Small segments, because the active segment is never compacted.
-  std::vector<client::NewTopic> wanted{
-      {.name = checkpoint_topic_of(source),
-       .partitions = 1,
-       .configs = {{"cleanup.policy", "compact"}, {"segment.bytes", "8388608"}, {"delete.retention.ms", "600000"}}}};
+  std::vector<client::NewTopic> wanted{{.name = checkpoint_topic_of(source),
+                                        .partitions = 1,
+                                        .configs = {{"cleanup.policy", "compact"},
+                                                    {"segment.bytes", "8388608"},
+                                                    {"delete.retention.ms", "600000"},
+                                                    {"max.message.bytes", "8388608"}}}};
   for (const SourceTable& table : *tables) {
     wanted.push_back(
         {.name = table.topic, .partitions = 1, .configs = {{"max.message.bytes", std::to_string(kSourceRecordBytesMax)}}});

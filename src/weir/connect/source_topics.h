@@ -1,7 +1,8 @@
 // The topics of a source: those of its records, and one that holds its checkpoint.
 //
 // Format: the checkpoint topic __weir_source.NAME is compacted and has one partition and one key. A value is a line of JSON,
-// {"connector":"file","writer":"ID","topics":["ID"]}, followed by the connector's position.
+// {"connector":"file","writer":"ID","topics":["ID"]}, followed by the connector's position. A source with tables adds the
+// fields "cut" (streams/cut.h) and "past_cut".
 //
 // Errors: those of client::Admin and client::Consumer; kMalformedFile for a checkpoint that cannot be parsed.
 #pragma once
@@ -23,6 +24,8 @@ struct Checkpoint {
   std::string writer;               // random, for each SourceTask; in a group, followed by @GROUP
   std::vector<std::string> topics;  // the IDs of the topics that have everything before `position`
   std::string position;
+  std::optional<streams::Cut> cut = {};  // the last one; version 0.3.0 wrote none
+  bool is_past_cut = false;              // records follow it
 };
 
 std::string checkpoint_topic_of(std::string_view source);

@@ -1,6 +1,9 @@
 // A cut is a point between two transactions of a captured database, as offsets in the topics of its tables. The source stores its
 // last cut in every checkpoint (connect/source_topics.h), in the Kafka transaction of the records. Readers show the tables only
 // at cuts.
+//
+// Format: the string "cut" in the first line of a checkpoint. It needs no JSON escapes, so readers find it without parsing the
+// rest: "NUMBER MARKED TIME", and for each table ";TOPIC ID END[,END...] 0|1 COLUMNS WARNING". The warning is percent-encoded.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +15,18 @@
 #include "weir/base/error.h"
 #include "weir/base/ids.h"
 #include "weir/base/uuid.h"
-#include "weir/columnar/type.h"
+#include "weir/columnar/batch.h"
 
 namespace weir::streams {
+
+// Column names with their types, as a digest of five characters each.
+struct ColumnDigests {
+  std::string text;
+
+  void add(const columnar::Field& column);
+  bool contains(const columnar::Field& column) const;
+  friend bool operator==(const ColumnDigests&, const ColumnDigests&) = default;
+};
 
 struct TableCut {
   std::string topic;
@@ -22,9 +34,11 @@ struct TableCut {
   std::vector<Offset> ends;   // by partition; the cut includes the records below them, and none of any further partition
   bool has_all_rows = false;  // false during a first snapshot, and after a lost slot until the stale rows are deleted
   std::string warning = {};   // for every reader, if a schema change was accepted with a warning
+  ColumnDigests complete_columns = {};
 
-  // Whether every row has its value of this column, in this type.
+  // Whether every row has its value of this column, in this type. The hidden columns of a source are complete with the rows.
   bool is_complete(const columnar::Field& column) const;
+  friend bool operator==(const TableCut&, const TableCut&) = default;
 };
 
 struct Cut {
@@ -36,6 +50,11 @@ struct Cut {
   std::vector<TableCut> tables;
 };
 
+inline constexpr std::string_view kCheckpointTopicPrefix = "__weir_source.";
+
+std::string cut_text(const Cut& cut);
+// The part of `checkpoint` that cut_text() wrote, or nullopt if it has none.
+std::optional<std::string_view> find_cut_text(std::string_view checkpoint);
 // Returns nullopt for a checkpoint without a cut. Errors: kMalformedFile.
 Result<std::optional<Cut>> cut_of_checkpoint(std::string_view checkpoint);
 

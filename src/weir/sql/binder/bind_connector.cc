@@ -11,6 +11,7 @@
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/resolution.h"
+#include "weir/streams/cut.h"
 #include "weir/streams/source_traits.h"
 
 namespace weir::sql {
@@ -75,6 +76,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateCon
     WEIR_TRY(object, bind_topic_source(context, statement.source, prepared));
     object->parent = statement.parent;
     object->reads.push_back(statement.parent);
+    std::get<CreateSource>(prepared.what).source.checkpoint_topic =
+        std::string(streams::kCheckpointTopicPrefix) + statement.parent;
     std::get<CreateSource>(prepared.what).object = std::move(object);
     return prepared;
   }

@@ -97,6 +97,7 @@ Result<Prepared> bind_with_topics(const StatementContext& context, const Stateme
 }
 
 streams::SourceDefinition as_direct_topic(streams::SourceDefinition declared, std::string name) {
+  declared.checkpoint_topic.clear();
   declared.name = std::move(name);
   declared.skips_tombstones = true;
   declared.range = {};

@@ -1,0 +1,124 @@
+#include "weir/streams/cut.h"
+
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/base/crc32c.h"
+#include "weir/base/is_among.h"
+#include "weir/base/text.h"
+#include "weir/base/topic_name.h"
+#include "weir/codec/percent.h"
+#include "weir/streams/plan.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr size_t kColumnDigestChars = 5;
+constexpr int64_t kCutIntegerMax = INT64_MAX / 2;  // leaves room for arithmetic
+
+std::string column_digest(const columnar::Field& column) {
+  const uint32_t hash = crc32c(as_bytes(column.name + '\0' + columnar::name_of(column.type)));
+  std::string bytes;
+  for (int shift = 0; shift < 32; shift += 8) bytes += static_cast<char>(hash >> shift);
+  return base64url_encode(as_bytes(bytes)).substr(0, kColumnDigestChars);
+}
+
+std::string_view take_cut_part(std::string_view& rest, char separator) {
+  const std::string_view part = rest.substr(0, rest.find(separator));
+  rest.remove_prefix(std::min(rest.size(), part.size() + 1));
+  return part;
+}
+
+std::optional<int64_t> parse_cut_integer(std::string_view text, int64_t min = 0) {
+  int64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size() || number < min || number > kCutIntegerMax) return std::nullopt;
+  return number;
+}
+
+std::optional<TableCut> parse_table_cut(std::string_view text) {
+  TableCut table;
+  table.topic = take_cut_part(text, ' ');
+  const std::optional<Uuid> id = Uuid::parse(take_cut_part(text, ' '));
+  for (std::string_view ends = take_cut_part(text, ' '); !ends.empty();) {
+    const std::optional<int64_t> end = parse_cut_integer(take_cut_part(ends, ','));
+    if (!end) return std::nullopt;
+    table.ends.emplace_back(*end);
+  }
+  const std::string_view has_all_rows = take_cut_part(text, ' ');
+  const std::string_view columns = take_cut_part(text, ' ');
+  std::optional<std::string> warning = codec::percent_decoded(take_cut_part(text, ' '));
+  if (!is_topic_name(table.topic) || !id || (has_all_rows != "0" && has_all_rows != "1") || !warning) return std::nullopt;
+  if (columns.size() % kColumnDigestChars != 0 || !std::ranges::all_of(columns, is_topic_name_char)) return std::nullopt;
+  table.topic_id = *id;
+  table.has_all_rows = has_all_rows == "1";
+  table.complete_columns.text = columns;
+  table.warning = std::move(*warning);
+  return table;
+}
+
+std::optional<Cut> parse_cut_text(std::string_view text) {
+  std::string_view head = take_cut_part(text, ';');
+  const std::optional<int64_t> number = parse_cut_integer(take_cut_part(head, ' '));
+  const std::optional<int64_t> marked = parse_cut_integer(take_cut_part(head, ' '));
+  const std::optional<int64_t> time = parse_cut_integer(take_cut_part(head, ' '), kNoTimestamp);
+  if (!number || !marked || !time) return std::nullopt;
+  Cut cut{.number = *number, .marked = *marked, .time = *time, .tables = {}};
+  while (!text.empty()) {
+    std::optional<TableCut> table = parse_table_cut(take_cut_part(text, ';'));
+    if (!table) return std::nullopt;
+    cut.tables.push_back(std::move(*table));
+  }
+  return cut;
+}
+
+}  // namespace
+
+void ColumnDigests::add(const columnar::Field& column) { text += column_digest(column); }
+
+bool ColumnDigests::contains(const columnar::Field& column) const {
+  const std::string digest = column_digest(column);
+  for (size_t at = 0; at < text.size(); at += kColumnDigestChars) {
+    if (text.compare(at, kColumnDigestChars, digest) == 0) return true;
+  }
+  return false;
+}
+
+bool TableCut::is_complete(const columnar::Field& column) const {
+  return has_all_rows && (complete_columns.contains(column) || is_among(source_schema({})->fields, column));
+}
+
+std::string cut_text(const Cut& cut) {
+  std::string text = fmt::format("{} {} {}", cut.number, cut.marked, cut.time);
+  const auto out = std::back_inserter(text);
+  for (const TableCut& table : cut.tables) {
+    fmt::format_to(out, ";{} {} ", table.topic, table.topic_id);
+    for (size_t i = 0; i < table.ends.size(); ++i) fmt::format_to(out, "{}{}", i == 0 ? "" : ",", table.ends[i].value());
+    fmt::format_to(out, " {:d} {} {}", table.has_all_rows, table.complete_columns.text, codec::percent_encoded(table.warning));
+  }
+  return text;
+}
+
+std::optional<std::string_view> find_cut_text(std::string_view checkpoint) {
+  constexpr std::string_view kLabel = R"("cut":")";
+  std::string_view line = take_cut_part(checkpoint, '\n');
+  const size_t label = line.find(kLabel);
+  if (label == std::string_view::npos) return std::nullopt;
+  line.remove_prefix(label + kLabel.size());
+  const size_t end = line.find('"');
+  return line.substr(0, end == std::string_view::npos ? 0 : end);
+}
+
+Result<std::optional<Cut>> cut_of_checkpoint(std::string_view checkpoint) {
+  const std::optional<std::string_view> text = find_cut_text(checkpoint);
+  std::optional<Cut> cut = text ? parse_cut_text(*text) : std::nullopt;
+  if (!checkpoint.starts_with('{') || (text && !cut))
+    return fail(ErrorCode::kMalformedFile, "the checkpoint of the source is damaged; drop the source and create it again");
+  return cut;
+}
+
+}  // namespace weir::streams
