@@ -156,6 +156,15 @@ Batch pick(const Batch& batch, std::span<const uint32_t> rows) {
     picked.weights.reserve(rows.size());
     for (const uint32_t row : rows) picked.weights.push_back(batch.weights[row]);
   }
+  picked.origins = pick_origins(batch, rows);
+  return picked;
+}
+
+std::vector<RowOrigin> pick_origins(const Batch& batch, std::span<const uint32_t> rows) {
+  std::vector<RowOrigin> picked;
+  if (batch.origins.empty()) return picked;
+  picked.reserve(rows.size());
+  for (const uint32_t row : rows) picked.push_back(batch.origin(row));
   return picked;
 }
 

@@ -35,12 +35,17 @@ struct Schema {
 };
 using SchemaPtr = std::shared_ptr<const Schema>;
 
+// Opaque bytes that say where a row came from; null if that is unknown.
+using RowOrigin = std::shared_ptr<const std::string>;
+
 struct Batch {
   SchemaPtr schema;
   std::vector<ColumnPtr> columns;
   std::vector<int64_t> weights;
   uint32_t rows = 0;
+  std::vector<RowOrigin> origins = {};  // one for each row, or empty
 
+  RowOrigin origin(uint32_t row) const { return origins.size() == rows ? origins[row] : nullptr; }
   int64_t weight(uint32_t row) const { return weights.empty() ? 1 : weights[row]; }
 };
 
@@ -79,6 +84,7 @@ class BatchBuilder {
 // Returns a batch of the rows of `batch` with the given indexes, in that order.
 Batch pick(const Batch& batch, std::span<const uint32_t> rows);
 ColumnPtr pick(const Column& column, std::span<const uint32_t> rows);
+std::vector<RowOrigin> pick_origins(const Batch& batch, std::span<const uint32_t> rows);
 // Returns a column of `rows` NULLs.
 ColumnPtr null_column(const Type& type, uint32_t rows);
 

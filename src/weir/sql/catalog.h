@@ -47,6 +47,7 @@ struct Object {
   std::shared_ptr<const TableConstraints> table = {};
   std::string topic = {};               // sources, tables and sinks
   std::string dead_letter_topic = {};   // where the object writes what it cannot read or store; empty if it does not
+  std::string late_topic = {};          // sources and tables: the option of that name
   bool has_key = false;                 // `key` identifies a row; an empty key then means a single row
   bool is_append_only = false;          // no row is ever updated or deleted
   bool has_ambiguous_null_key = false;  // see Query::has_ambiguous_null_key

@@ -192,11 +192,9 @@ struct Graph::State {
     const auto record_of = [input](std::optional<uint32_t> row) {
       return input != nullptr && row ? record_position_of(*input, *row) : std::nullopt;
     };
-    if (output.late_rows > 0) {
-      dropped.late = {
-          dropped.late.count + static_cast<int64_t>(output.late_rows),
-          output.late_reason.empty() ? "the watermark was more than a day past the end of its window" : output.late_reason,
-          record_of(output.last_late_row)};
+    if (!output.late.empty()) {
+      const LateRow& last = output.late.back();
+      dropped.late = {dropped.late.count + std::ssize(output.late), std::string(output.reason_of(last)), record_of(last.row)};
     }
     if (output.untimed_rows > 0) {
       dropped.untimed = {dropped.untimed.count + static_cast<int64_t>(output.untimed_rows),

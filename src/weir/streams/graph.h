@@ -16,6 +16,8 @@
 
 namespace weir::streams {
 
+class OriginTracer;  // late/origin_tracer.h
+
 class Graph {
  public:
   explicit Graph(const PlanNode& plan);
@@ -39,6 +41,9 @@ class Graph {
   std::optional<TimestampUs> next_event_timer() const;
   // One element for each line of the plan's text, in that order.
   std::vector<StepStatistics> statistics() const;
+  // Shows the rows of every step to `tracer`, which must exist while the graph runs. Call it before the first epoch.
+  void set_tracer(OriginTracer& tracer);
+  OriginTracer* tracer() const;
   // The rows dropped since construction.
   const DroppedRowCounts& dropped_rows() const;
   // Memory outside the tables: batches between operators, results not yet taken, and the per-epoch state of operators.

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "weir/base/sql_state.h"
@@ -34,14 +35,27 @@ struct FailedRow {
   std::optional<uint32_t> row = {};  // index into the batch that was passed to change()
 };
 
+// A row that arrived after its state had closed.
+struct LateRow {
+  uint32_t row = 0;              // index into Output::late_input, or else into the batch that was passed to change()
+  std::string_view reason = {};  // a constant; empty for Output::late_reason
+};
+
 struct Output {
+  void add_late(uint32_t row, std::string_view reason = {}) {
+    ++late_rows;
+    late.push_back({row, reason});
+  }
+  std::string_view reason_of(const LateRow& row) const { return row.reason.empty() ? late_reason : row.reason; }
+
   std::vector<Batch> batches;
   std::vector<FailedRow> failed_rows;
   uint64_t untimed_rows = 0;  // rows dropped because their time is NULL or infinite
   std::optional<uint32_t> last_untimed_row = {};
   uint64_t late_rows = 0;
-  std::string late_reason = {};                // why the last of them was late; empty if its window closed a day ago
-  std::optional<uint32_t> last_late_row = {};  // index into the batch that was passed to change()
+  std::vector<LateRow> late = {};  // of one call of an operator
+  std::string late_reason = {};
+  std::optional<Batch> late_input = {};
 };
 
 class Operator {

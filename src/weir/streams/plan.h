@@ -57,6 +57,7 @@ struct SourceDefinition {
   std::shared_ptr<const ErrorPolicy> on_error = {};  // null: a record that cannot be read is skipped
   // These are not part of the identity of stored state.
   std::string checkpoint_topic = {};  // for a captured table: the topic that has its cuts (cut.h)
+  std::string late_topic = {};        // gets the records that are late for a reader (late/late_records.h)
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;

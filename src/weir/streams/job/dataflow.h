@@ -20,6 +20,9 @@
 
 namespace weir::streams {
 
+class Graph;
+class OriginLog;  // late/origin_log.h
+
 // The calls of a dataflow that may run on a worker thread.
 enum class WorkerCalls : uint8_t { kNone, kChange, kChangeAndFinish };
 
@@ -85,6 +88,10 @@ class Dataflow {
   virtual bool needs_epoch(TimestampUs now) const { return false; }
   // Running totals, such as Graph::dropped_rows(). The job stores their increases, so they may begin at zero after a restart.
   virtual DroppedRowCounts dropped_rows() const { return {}; }
+  // The graph that runs its plan, if it has one.
+  virtual Graph* graph() { return nullptr; }
+  // Of a view or its copy: the records that caused its changes. May be null.
+  virtual OriginLog* origin_log() { return nullptr; }
   // See Graph::statistics().
   virtual std::vector<StepStatistics> statistics() const { return {}; }
   // If this dataflow is the local copy of another job's view, returns that view's status as of the copied changes. Readers of the

@@ -18,10 +18,9 @@ std::optional<TimestampUs> Closing::closes_at(std::optional<TimestampUs> value) 
   return value ? std::optional(shifted_time(*value, lag_us + lateness_us)) : std::nullopt;
 }
 
-void Closing::count_late(uint64_t rows, uint32_t last, Output& out) const {
-  if (rows == 0) return;
-  out.late_rows += rows;
-  out.last_late_row = last;
+void Closing::count_late(uint32_t row, Output& out) const {
+  out.add_late(row);
+  if (!out.late_reason.empty()) return;
   const char* const what = is_window ? "the end of its window" : "its event time";
   if (lateness_us == 0) {
     out.late_reason = fmt::format("the watermark had passed {}", what);

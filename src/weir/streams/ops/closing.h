@@ -19,8 +19,8 @@ struct Closing {
   TimestampUs closed_at(TimestampUs watermark) const;
   // The watermark at which `value` closes.
   std::optional<TimestampUs> closes_at(std::optional<TimestampUs> value) const;
-  // Counts `rows` rows as late. `last` is the index of the last one in its batch.
-  void count_late(uint64_t rows, uint32_t last, Output& out) const;
+  // Counts a row of the current batch as late.
+  void count_late(uint32_t row, Output& out) const;
   std::string stored_text() const;
   // For StepState::until: "1 day after the end of its window".
   std::string until_text() const;

@@ -6,12 +6,6 @@
 
 namespace weir::streams {
 
-void count_late_row(std::string_view reason, uint32_t row, Output& out) {
-  ++out.late_rows;
-  out.last_late_row = row;
-  out.late_reason = reason;
-}
-
 void ExpiredKeys::advance(TimestampUs until) {
   until_ = until;
   behind_until_ = std::max(behind_until_, shifted_time(until, ttl_us_));
@@ -33,18 +27,18 @@ void ExpiredKeys::add(std::string_view key, TimestampUs latest) {
 
 bool ExpiredKeys::count_if_late(std::string_view key, const Arrival& arrival, Output& out) const {
   if (arrival.latest <= until_) {
-    count_late_row(kExpiredOnArrival, arrival.row, out);
+    out.add_late(arrival.row, kExpiredOnArrival);
     return true;
   }
   if (!needs_earlier_rows_) return false;
   const size_t hash = std::hash<std::string_view>()(key);
   const Slot slot = slots_.empty() ? Slot() : slots_[hash % kSlots];
   if (slot.hash == hash && arrival.time <= slot.end) {
-    count_late_row("the row's key had already expired, so the result lacks its earlier rows", arrival.row, out);
+    out.add_late(arrival.row, "the row's key had already expired, so the result lacks its earlier rows");
     return true;
   }
   if (!arrival.is_first || arrival.time > std::max(restored_end_, slot.overwritten_end)) return false;
-  count_late_row("the row's key may already have expired, so the result may lack its earlier rows", arrival.row, out);
+  out.add_late(arrival.row, "the row's key may already have expired, so the result may lack its earlier rows");
   return true;
 }
 

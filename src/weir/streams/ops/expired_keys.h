@@ -18,8 +18,6 @@ namespace weir::streams {
 // The reason for a row that is skipped because it has expired.
 inline constexpr std::string_view kExpiredOnArrival = "the row was skipped, because the watermark was more than the ttl past it";
 
-void count_late_row(std::string_view reason, uint32_t row, Output& out);
-
 class ExpiredKeys {
  public:
   struct Arrival {

@@ -138,13 +138,11 @@ std::vector<Table*> Group::tables() {
 void Group::skip_late_rows(const Column& times, Output& out) {
   const TimestampUs closed = closing_->closed_at(progress_->get());
   if (closed == kNoTime) return;
-  uint32_t last = 0;
-  const size_t late = std::erase_if(rows_, [&](uint32_t row) {
+  std::erase_if(rows_, [&](uint32_t row) {
     const bool is_late = times.get<TimestampUs>(row) <= closed && !times.is_null(row);
-    if (is_late) last = row;
+    if (is_late) closing_->count_late(row, out);
     return is_late;
   });
-  closing_->count_late(late, last, out);
 }
 
 Step Group::change(size_t, const Batch& delta, Output& out) {

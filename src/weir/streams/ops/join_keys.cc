@@ -39,15 +39,12 @@ void KeyedRows::skip_failed(columnar::RowErrors errors, const Batch& batch, Outp
 }
 
 void KeyedRows::skip_late(const columnar::Column& times, TimestampUs limit, Output& out) {
-  const uint64_t before = out.late_rows;
   for (uint32_t row = 0; row < times.rows; ++row) {
     // A row that cannot match needs no state, so it is never late.
     if (times.get<TimestampUs>(row) >= limit || times.is_null(row) || !has_key(row)) continue;
     groups_[row] = kSkipped;
-    ++out.late_rows;
-    out.last_late_row = row;
+    out.add_late(row, "the join had already discarded the rows that it could match");
   }
-  if (out.late_rows != before) out.late_reason = "the join had already discarded the rows that it could match";
 }
 
 template <typename IsEqual>

@@ -52,7 +52,7 @@ Step Map::change(size_t, const Batch& delta, Output& out) {
     selected_.resize(delta.rows);
     std::iota(selected_.begin(), selected_.end(), 0);
   }
-  Batch result{.schema = schema_, .weights = delta.weights, .rows = delta.rows};
+  Batch result{.schema = schema_, .weights = delta.weights, .rows = delta.rows, .origins = delta.origins};
   if (!selected_.empty()) {
     const Selection rows = selected_.size() < delta.rows ? &selected_ : nullptr;
     for (const ExpressionPtr& column : columns_) result.columns.push_back(held.hold(column->evaluate(delta, rows, errors)));

@@ -56,7 +56,6 @@ std::span<const uint32_t> RankInput::read(const Batch& delta, Output& out) {
 
 void RankInput::skip_late_rows(Output& out) {
   const TimestampUs until = closed_until();
-  const uint64_t late_before = out.late_rows;
   std::erase_if(rows_, [&](uint32_t row) {
     if (has_ttl() && times_->is_null(row)) {
       ++out.untimed_rows;
@@ -64,12 +63,9 @@ void RankInput::skip_late_rows(Output& out) {
       return true;
     }
     if (until == kNoTime || time(row) > until) return false;
-    ++out.late_rows;
-    out.last_late_row = row;
+    out.add_late(row, has_ttl() ? kExpiredOnArrival : "the watermark was past its time by more than the allowed lateness");
     return true;
   });
-  if (out.late_rows == late_before) return;
-  out.late_reason = has_ttl() ? kExpiredOnArrival : "the watermark was past its time by more than the allowed lateness";
 }
 
 void RankInput::count_if_late(std::string_view partition, uint32_t row, TimestampUs latest, Output& out) const {
@@ -80,8 +76,8 @@ void RankInput::count_if_late(std::string_view partition, uint32_t row, Timestam
     return;
   // Only the latest time of a partition is stored, so it is unknown whether a pause longer than the TTL follows this row.
   if (expired_keys_.needs_earlier_rows() && has_expired(at, latest))
-    count_late_row("the row is more than the ttl older than another row of its key, and was ranked although it may have expired",
-                   row, out);
+    out.add_late(row,
+                 "the row is more than the ttl older than another row of its key, and was ranked although it may have expired");
 }
 
 TimestampUs RankInput::advance(TimestampUs watermark, std::optional<TimestampUs> earliest) {

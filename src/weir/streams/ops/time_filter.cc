@@ -57,7 +57,7 @@ class TimeFilter final : public Operator {
       const Validity validity{has_from_ ? bounds.front()->get<TimestampUs>(row) : kNoTime,
                               has_until_ ? bounds.back()->get<TimestampUs>(row) : INT64_MAX};
       if (has_ttl_ && validity.until <= std::max(clock, last_time_) && delta.weight(row) > 0)
-        count_late_row(kExpiredOnArrival, row, out);
+        out.add_late(row, kExpiredOnArrival);
       if (validity.until <= std::max(validity.from, clock)) continue;
       rows_[kept++] = row;
       waiting.validities.push_back(validity);

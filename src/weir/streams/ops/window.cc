@@ -55,8 +55,7 @@ Step Window::change(size_t, const Batch& delta, Output& out) {
   next_window_offset_ = 0;
   for (uint32_t row = 0; row < delta.rows; ++row) {
     if (is_late_[row] == 0 || delta.weight(row) <= 0) continue;
-    ++out.late_rows;
-    out.last_late_row = row;
+    out.add_late(row, "the watermark was more than a day past the end of its window");
   }
   return Step::kDone;
 }

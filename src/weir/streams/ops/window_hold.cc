@@ -31,8 +31,6 @@ class WindowHold final : public Operator {
     }
     const columnar::Column& bounds = *delta.columns[column_];
     const TimestampUs closed = closing_->closed_at(progress_.get());
-    uint64_t late = 0;
-    uint32_t last_late = 0;
     for (uint32_t row = 0; row < delta.rows; ++row) {
       const auto bound = bounds.get<TimestampUs>(row);
       if (bounds.is_null(row)) {
@@ -40,11 +38,9 @@ class WindowHold final : public Operator {
       } else if (bound > closed) {
         held_.add(bound, delta, row, delta.weight(row));
       } else {
-        ++late;
-        last_late = row;
+        closing_->count_late(row, out);
       }
     }
-    closing_->count_late(late, last_late, out);
     return Step::kDone;
   }
 

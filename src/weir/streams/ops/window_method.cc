@@ -47,7 +47,6 @@ class WindowCopies final : public Operator {
     starts.reserve(delta.rows);
     ends.reserve(delta.rows);
     rows_.clear();
-    late_rows_ = 0;
     for (size_t bytes = 0; rows_.size() < columnar::kBatchRowsMax && bytes < kStepBytesMax;) {
       if (next_window_ > last_window_) {
         if (next_row_ == delta.rows) break;
@@ -62,7 +61,6 @@ class WindowCopies final : public Operator {
       bytes += row_bytes_;
       ++next_window_;
     }
-    if (closing_) closing_->count_late(late_rows_, last_late_row_, out);
     emit_windowed(schema_, delta, rows_, starts.finish(), ends.finish(), out);
     if (next_row_ < delta.rows || next_window_ <= last_window_) return Step::kMoreOutput;
     next_row_ = 0;
@@ -84,8 +82,7 @@ class WindowCopies final : public Operator {
     next_window_ = std::max(slice, closed + 1);
     last_window_ = grid_.last_window(slice);
     if (slice > closed) return;
-    ++late_rows_;
-    last_late_row_ = row;
+    if (closing_) closing_->count_late(row, out);
   }
 
   struct Bounds {
@@ -107,8 +104,6 @@ class WindowCopies final : public Operator {
   size_t row_bytes_ = 0;
   // Per-call state.
   std::vector<uint32_t> rows_;
-  uint64_t late_rows_ = 0;
-  uint32_t last_late_row_ = 0;
 };
 
 class WindowPositions final : public Operator {

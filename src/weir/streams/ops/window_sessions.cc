@@ -143,13 +143,12 @@ class SessionGroup final : public Operator {
     const TimestampUs closed = closing_ && !has_ttl_ ? closing_->closed_at(progress_.get()) : kNoTime;
     const std::span<const uint32_t> numbers = numbers_.row_groups();
     row_sessions_.clear();
-    uint32_t last_late = 0;
     for (size_t i = 0; i < rows_.size(); ++i) {
       const uint32_t row = rows_[i];
       const auto time = keys.position->get<TimestampUs>(row);
       Cursor& cursor = cursors_[numbers[i]];
       if (!extend(cursor, time) && !seek(cursor, prefixes_[numbers[i]], time, time <= closed, keys.others, row)) {
-        last_late = row;
+        if (closing_) closing_->count_late(row, out);
         continue;
       }
       if (expired_keys_.is_behind(time)) {
@@ -159,7 +158,6 @@ class SessionGroup final : public Operator {
       rows_[row_sessions_.size()] = row;
       row_sessions_.push_back(cursor.session);
     }
-    if (closing_) closing_->count_late(rows_.size() - row_sessions_.size(), last_late, out);
     rows_.resize(row_sessions_.size());
   }
 

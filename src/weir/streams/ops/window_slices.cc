@@ -102,16 +102,12 @@ class SlicedGroup final : public Operator {
   Step change(size_t, const Batch& delta, Output& out) override {
     const WindowStates::Keys keys = states_.keys_of(delta, rows_, out);
     const int64_t closed = closed_.get();
-    uint64_t late = 0;
-    uint32_t last_late = 0;
     std::erase_if(rows_, [&](uint32_t row) {
       const auto slice = keys.position->get<int64_t>(row);
       if (slice > closed) return false;
-      ++late;
-      last_late = row;
+      if (closing_) closing_->count_late(row, out);
       return grid_.last_window(slice) <= closed;
     });
-    if (closing_) closing_->count_late(late, last_late, out);
     if (rows_.empty()) return Step::kDone;
     std::vector<ColumnPtr> columns = keys.others.columns;
     columns.push_back(keys.position);

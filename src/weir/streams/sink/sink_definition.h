@@ -24,6 +24,7 @@ struct SinkDefinition {
   std::shared_ptr<const RowEncoder> encoder = {};  // null for JSON and for `text`
   bool writes_dead_letters = false;  // `plan` is a source, and the sink writes the records that the source cannot read
   std::shared_ptr<const ConnectorSinkDefinition> connector = {};  // if set, `topic` is empty
+  std::string table_prefix = {};                                  // precedes the table names of a BatchOutbox
 };
 
 }  // namespace weir::streams
