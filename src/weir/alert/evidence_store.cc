@@ -29,9 +29,13 @@ std::vector<uint32_t> rows_meeting(const std::vector<columnar::ExpressionPtr>& c
 
 void keep_window(std::vector<Evidence>& records, const Lineage::Window& window, const columnar::Batch& row) {
   const columnar::Column& bound = *row.columns[window.column];
-  if (bound.is_null(0)) return;
-  const TimestampUs start = bound.get<TimestampUs>(0) - (window.is_end ? window.size_us : 0);
-  std::erase_if(records, [&](const Evidence& record) { return record.time < start || record.time >= start + window.size_us; });
+  if (bound.is_null(0) || !window.grid.accepts(bound.get<TimestampUs>(0))) return;
+  const auto time = bound.get<TimestampUs>(0);
+  streams::WindowGrid grid = window.grid;
+  const int64_t number = window.is_end ? grid.slice_of(time - 1) : grid.last_window(grid.slice_of(time));
+  const TimestampUs start = grid.start_of(number);
+  const TimestampUs end = grid.end_of(number);
+  std::erase_if(records, [&](const Evidence& record) { return record.time < start || record.time >= end; });
 }
 
 }  // namespace

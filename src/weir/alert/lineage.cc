@@ -70,12 +70,16 @@ Lineage below_join(const PlanNode& join, const Lineage& above, size_t side) {
 }
 
 std::optional<Lineage::Window> window_in(const PlanNode& window, const Lineage& above) {
-  // The length of other windows varies, so their records are found by the other key columns alone.
-  if (window.window_kind != PlanNode::WindowKind::kFixed || !window.time_zone.empty()) return above.window;
+  // The records of other windows are found by the other key columns alone. Stored evidence depends on this choice.
+  const bool has_fixed_length = window.window_kind == PlanNode::WindowKind::kFixed && window.time_zone.empty();
+  if (!has_fixed_length && window.calendar == streams::WindowCalendar{}) return above.window;
   const size_t start = window.inputs[0]->schema->fields.size();
-  for (size_t i = 0; i < above.values.size(); ++i) {
-    const std::optional<size_t> column = plain_column(above.values[i]);
-    if (column && *column >= start) return Lineage::Window{above.columns[i], *column > start, window.window_us};
+  // The end comes first, because the windows of CUMULATE share their start.
+  for (const size_t bound : {start + 1, start}) {
+    for (size_t i = 0; i < above.values.size(); ++i) {
+      if (plain_column(above.values[i]) == bound)
+        return Lineage::Window{above.columns[i], bound > start, streams::WindowGrid(window)};
+    }
   }
   return above.window;
 }

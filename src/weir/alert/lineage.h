@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/streams/ops/window_grid.h"
 #include "weir/streams/plan.h"
 
 namespace weir::alert {
@@ -22,7 +23,7 @@ struct Lineage {
   struct Window {
     size_t column;  // the index of the window bound in the alert's row
     bool is_end;
-    int64_t size_us;
+    streams::WindowGrid grid;
   };
   std::string source;
   std::vector<size_t> columns;                      // indexes of key columns in the alert's row

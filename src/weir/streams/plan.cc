@@ -139,6 +139,10 @@ std::string attributes_text(const PlanNode& node) {
   if (node.window_kind == PlanNode::WindowKind::kCumulate) text += "; cumulate";
   if (node.window_kind == PlanNode::WindowKind::kSession) text += "; session";
   if (!node.time_zone.empty()) text += "; zone " + node.time_zone;
+  if (const WindowCalendar& calendar = node.calendar; calendar != WindowCalendar{}) {
+    text += fmt::format("; calendar {:d} {:d} {:d} offset {} {}", calendar.has_size_in_months, calendar.has_slide_in_months,
+                        calendar.follows_clock, calendar.offset_months, calendar.offset_us);
+  }
   if (node.kind == PlanNode::Kind::kJoin) add("condition", node.condition);
   if (node.method != nullptr && node.keeps_right && !node.keeps_left) text += "; right";
   if (node.temporal) {

@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/streams/shifted_watermark.h"
 #include "weir/streams/step_method.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::streams {
 namespace {
@@ -19,8 +20,6 @@ constexpr size_t kUniqueKeysMax = 8;
 constexpr int64_t kShiftDayUs = int64_t{24} * 3600 * 1'000'000;
 // Larger shifts are not tracked, so that sums of lags cannot overflow.
 constexpr int64_t kShiftMaxUs = kShiftDayUs * 366 * 100;
-// The most by which a change of a zone's offset lengthens a window.
-constexpr int64_t kZoneChangeMaxUs = int64_t{2} * 3600 * 1'000'000;
 
 bool is_timestamp_type(const columnar::Type& type) {
   return type.kind == columnar::TypeKind::kTimestamp || type.kind == columnar::TypeKind::kTimestamptz;
@@ -79,7 +78,8 @@ void add_constant_columns(const columnar::Expression& condition, std::vector<siz
 std::vector<WatermarkColumn> projected_watermarks(const std::vector<ExpressionPtr>& columns, const PlanProperties& input) {
   std::vector<WatermarkColumn> projected;
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (const auto known = shifted_watermark(*columns[i], input)) projected.push_back({i, known->lag_us, known->is_window_bound});
+    if (const auto known = shifted_watermark(*columns[i], input))
+      projected.push_back({i, known->lag_us, known->is_window_bound, known->starts});
   }
   return projected;
 }
@@ -114,7 +114,7 @@ PlanProperties window_properties(const PlanNode& window, PlanProperties input) {
   const size_t start = window.inputs[0]->schema->fields.size();
   const size_t end = start + 1;
   const WatermarkColumn* const time = input.watermark_column(window.time_column);
-  const int64_t lag_us = time == nullptr ? 0 : time->lag_us;
+  const int64_t lag_us = time == nullptr ? 0 : window_input_lag_us(window, *time);
   if (window.window_kind == PlanNode::WindowKind::kSession) {
     // A row moves to another session when two merge, and a session can be of any length.
     return {false, std::move(input.unique_keys), {{end, lag_us, true}}};
@@ -127,8 +127,8 @@ PlanProperties window_properties(const PlanNode& window, PlanProperties input) {
     }
     input.unique_keys = std::move(keys);
   }
-  const int64_t longest_us = window.window_us + (window.time_zone.empty() ? 0 : kZoneChangeMaxUs);
-  input.watermark_columns.push_back({start, lag_us + longest_us, true});
+  const auto starts = std::make_shared<const WindowStarts>(window);
+  input.watermark_columns.push_back({start, lag_us + starts->longest_us(), true, starts});
   input.watermark_columns.push_back({end, lag_us, true});
   return input;
 }
@@ -200,8 +200,9 @@ PlanProperties join_properties(const PlanNode& join, const std::vector<PlanPrope
     if (a == nullptr || b == nullptr) continue;
     const int64_t lag_us = std::max(a->lag_us, b->lag_us);
     const bool is_window_bound = a->is_window_bound && b->is_window_bound;
-    if (!join.keeps_right) properties.watermark_columns.push_back({a->column, lag_us, is_window_bound});
-    if (!join.keeps_left) properties.watermark_columns.push_back({left_width + b->column, lag_us, is_window_bound});
+    const WindowStartsPtr starts = WindowStarts::common(a->starts, b->starts);
+    if (!join.keeps_right) properties.watermark_columns.push_back({a->column, lag_us, is_window_bound, starts});
+    if (!join.keeps_left) properties.watermark_columns.push_back({left_width + b->column, lag_us, is_window_bound, starts});
   }
   return properties;
 }
@@ -214,6 +215,7 @@ PlanProperties union_properties(const std::vector<PlanProperties>& inputs) {
       if (own == nullptr) return false;
       common.lag_us = std::max(common.lag_us, own->lag_us);
       common.is_window_bound = common.is_window_bound && own->is_window_bound;
+      common.starts = WindowStarts::common(common.starts, own->starts);
       return true;
     };
     if (std::ranges::all_of(inputs, has_column)) properties.watermark_columns.push_back(common);

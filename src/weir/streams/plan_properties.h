@@ -4,10 +4,10 @@
 // precise derivation needs a new planner version.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <vector>
 
-#include <memory>
 #include "weir/streams/plan.h"
 
 namespace weir::streams {
@@ -21,7 +21,7 @@ struct WatermarkColumn {
   int64_t lag_us = 0;
   // If the column is a bound of a window: the window closes when the watermark reaches the column's value plus `lag_us`.
   bool is_window_bound = false;
-  // Set if the column is an unchanged window_start. `lag_us` includes the longest window, and a shorter one closes earlier.
+  // Set if the column is window_start plus a constant. `lag_us` includes the longest window, and a shorter one closes earlier.
   std::shared_ptr<const WindowStarts> starts = {};
 };
 

@@ -5,6 +5,7 @@
 
 #include "weir/columnar/expression/expression.h"
 #include "weir/streams/plan_properties.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::streams {
 
@@ -13,7 +14,8 @@ inline std::optional<WatermarkColumn> shifted_watermark(const columnar::Expressi
   const std::optional<ShiftedColumn> shifted = as_shifted_column(expression);
   const WatermarkColumn* const below = shifted ? input.watermark_column(shifted->column) : nullptr;
   if (below == nullptr) return std::nullopt;
-  return WatermarkColumn{below->column, below->lag_us - shifted->shift_us, below->is_window_bound};
+  return WatermarkColumn{below->column, below->lag_us - shifted->shift_us, below->is_window_bound,
+                         WindowStarts::shifted(below->starts, shifted->shift_us)};
 }
 
 }  // namespace weir::streams

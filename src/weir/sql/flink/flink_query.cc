@@ -108,6 +108,8 @@ class QueryWriter {
   // `reader` is the group directly above the window, or null.
   Result<FromItem> window(const PlanNode& node, const PlanNode* reader) {
     if (!node.time_zone.empty()) return unsupported("a window in a time zone");
+    if (node.calendar.has_size_in_months) return unsupported("a window of months, quarters or years");
+    if (node.calendar.offset_us != 0) return unsupported("a window of calendar weeks or with an offset");
     WEIR_TRY(FromItem input, step(*node.inputs[0]));
     WEIR_TRY(std::string intervals, interval_literal(node.window_us));
     std::string_view function = "TUMBLE";

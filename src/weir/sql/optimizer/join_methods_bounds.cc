@@ -11,6 +11,7 @@
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/closing.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::sql {
 namespace {
@@ -20,6 +21,7 @@ using columnar::TypeKind;
 using streams::PlanNode;
 using streams::PlanProperties;
 using streams::WatermarkColumn;
+using streams::WindowStarts;
 
 // A condition as seen from one input: `own` >= `other` + `shift_us` if it is a lower bound, otherwise <=.
 struct JoinComparison {
@@ -95,9 +97,11 @@ class JoinSidePlanner {
       if (time == nullptr || (own.expires_by_key && comparison.condition)) continue;
       const int64_t late_lag_us = lateness_lag_us(*time, options);
       if (own.expiry && own.expiry->lag_us <= late_lag_us - comparison.shift_us) continue;
-      own.expiry = {as_column(*comparison.own).value_or(0), late_lag_us - comparison.shift_us};
+      const streams::WindowStartsPtr starts = WindowStarts::if_variable(time->starts);
+      own.expiry = {as_column(*comparison.own).value_or(0), late_lag_us - comparison.shift_us,
+                    WindowStarts::shifted(starts, comparison.shift_us)};
       own.expires_by_key = !comparison.condition;
-      other.late = {time->column, late_lag_us};
+      other.late = {time->column, late_lag_us, starts};
       expiry_ = &comparison;
     }
   }
@@ -151,7 +155,8 @@ class JoinSidePlanner {
       if (own == nullptr || (is_delayed && &comparison != expiry_)) continue;
       const int64_t inclusive_us = own->is_window_bound && !other->is_window_bound ? 1 : 0;
       const int64_t lag_us = std::max(own->lag_us, other->lag_us - comparison.shift_us + inclusive_us);
-      columns.push_back({first + own->column, lag_us, own->is_window_bound});
+      columns.push_back({first + own->column, lag_us, own->is_window_bound,
+                         WindowStarts::common(own->starts, WindowStarts::shifted(other->starts, comparison.shift_us))});
     }
   }
 

@@ -244,6 +244,7 @@ PlanPtr windowed_like(const PlanNode& window, PlanPtr input, size_t time_column)
   auto node = std::make_shared<PlanNode>(*windowed(std::move(input), time_column, window.window_us, window.slide_us));
   node->window_kind = window.window_kind;
   node->time_zone = window.time_zone;
+  node->calendar = window.calendar;
   return node;
 }
 

@@ -12,6 +12,7 @@
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/accumulator.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::sql {
 namespace {
@@ -56,7 +57,7 @@ std::optional<Closing> closing_of_window(const PlanNode& window, const PhysicalC
   if (context.is_ad_hoc) return std::nullopt;
   const PlanProperties input = streams::properties_of(*window.inputs[0]);
   const streams::WatermarkColumn* const time = input.watermark_column(window.time_column);
-  int64_t lag_us = time == nullptr ? 0 : time->lag_us;
+  int64_t lag_us = time == nullptr ? 0 : streams::window_input_lag_us(window, *time);
   // A window stays open until its rows have expired, so that it applies their retractions at any speed of reading.
   if (const int64_t ttl_us = longest_ttl_us(window, context.catalog); ttl_us != 0) lag_us = std::max(lag_us, ttl_us);
   // A row at the very end of a session still extends it.

@@ -14,6 +14,7 @@
 #include "weir/sql/optimizer/ttl_time.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/ops/rank.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::sql {
 namespace {
@@ -111,12 +112,12 @@ class TtlRule {
       WEIR_TRY(const TimedPlan input, times_.of(step.inputs[0]));
       auto group = std::make_shared<PlanNode>(step);
       group->inputs[0] = input.plan;
-      group->ttl_time = input.time;
+      group->ttl_time = streams::with_due_time(input.time, *input.plan);
       group->ttl_us = ttl_us_;
       return Rewritten{group, Lifetime::kExpiring};
     }
     WEIR_TRY(EventTimes::TimedStep rank, times_.of_inputs(step, 1));
-    rank.step->ttl_time = rank.times[0];
+    rank.step->ttl_time = streams::with_due_time(rank.times[0], *rank.step->inputs[0]);
     rank.step->ttl_us = ttl_us_;
     return Rewritten{narrowed(rank.step, std::move(rank.columns), *step.schema), Lifetime::kExpiring};
   }
@@ -145,7 +146,7 @@ class TtlRule {
     filter->kind = Kind::kTimeFilter;
     filter->schema = timed.plan->schema;
     filter->inputs = {timed.plan};
-    filter->valid_until = later_by(timed.time, ttl_us_);
+    filter->valid_until = streams::with_due_time(later_by(timed.time, ttl_us_), *timed.plan);
     filter->ttl_us = ttl_us_;
     return narrowed(filter, columns_of(*input.plan->schema), *input.plan->schema);
   }

@@ -3,81 +3,19 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include <fmt/format.h>
 
-#include "weir/columnar/time/time_zone.h"
 #include "weir/sql/parser/window_functions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/sql/planner/window_arguments.h"
 
 namespace weir::sql {
 namespace {
 
 using columnar::TypeKind;
-
-constexpr std::string_view kWindowZoneHint = "use a name such as 'Europe/Berlin'";
-
-// The value of a constant argument. An untyped literal gets the type `untyped_as`.
-Result<columnar::Value> window_argument(const SourceText& text, const Relation& from, const Expr& expr, TypeKind untyped_as,
-                                        std::string_view hint) {
-  const Scope no_columns = Scope::empty();
-  WEIR_TRY(ExpressionPtr argument, Binder(text, no_columns, syntax_of(from.window_function).name).value(expr));
-  if (argument->type().kind == TypeKind::kUnknown) {
-    Result<ExpressionPtr> typed = columnar::make_cast(argument, {untyped_as});
-    if (!typed) return text.error_at(expr.at, typed.error(), hint);
-    argument = std::move(*typed);
-  }
-  Result<columnar::Value> value = columnar::constant(*argument);
-  if (!value) return text.error_at(expr.at, value.error());
-  return value;
-}
-
-Result<int64_t> window_duration(const SourceText& text, const Relation& from, const Expr& expr) {
-  WEIR_TRY(const columnar::Value value, window_argument(text, from, expr, TypeKind::kInterval, "for example: INTERVAL '1 hour'"));
-  return bind_duration(text, expr.at, value, false);
-}
-
-// The slide of HOP or the step of CUMULATE; otherwise 0. With step methods, the physical plan limits the number of windows.
-Result<int64_t> window_slide(const SourceText& text, const Relation& from, int64_t window_us, const PlannerRules& rules) {
-  constexpr int64_t kOverlapsMax = 1000;
-  if (from.slide == nullptr) return 0;
-  WEIR_TRY(const int64_t slide_us, window_duration(text, from, *from.slide));
-  const std::string_view slide = from.window_function == WindowFunction::kHop ? "slide" : "step";
-  const bool has_too_many = !rules.has_step_methods && window_us / slide_us > kOverlapsMax;
-  if (window_us % slide_us == 0 && !has_too_many) return slide_us;
-  return text.error_at(from.window->at, SqlState::kInvalidParameterValue,
-                       fmt::format("window size must be a multiple of the {}", slide),
-                       has_too_many ? fmt::format("the size can be at most {} times the slide", kOverlapsMax)
-                                    : std::string(syntax_of(from.window_function).hint));
-}
-
-// The canonical name of the zone; empty for UTC.
-Result<std::string> window_time_zone(const SourceText& text, const Relation& from, const columnar::Type& time) {
-  if (from.alignment.empty()) return std::string();
-  const Span at = from.alignment.front()->at;
-  if (from.window_function == WindowFunction::kSession)
-    return text.error_at(at, SqlState::kFeatureNotSupported, "SESSION does not take a time zone",
-                         syntax_of(from.window_function).hint);
-  WEIR_TRY(const columnar::Value value, window_argument(text, from, *from.alignment.front(), TypeKind::kText, kWindowZoneHint));
-  if (value.type.kind == TypeKind::kInterval) {
-    return text.error_at(at, SqlState::kFeatureNotSupported, "window offsets are not supported",
-                         "to align windows to local time, pass a time zone such as 'Europe/Berlin'");
-  }
-  const auto* const name = value.type.kind == TypeKind::kText ? std::get_if<std::string>(&value.datum) : nullptr;
-  if (name == nullptr) return text.error_at(at, SqlState::kInvalidParameterValue, "time zone must be a string", kWindowZoneHint);
-  const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find(*name);
-  if (!zone)
-    return text.error_at(at, SqlState::kInvalidParameterValue, fmt::format("time zone \"{}\" not recognized", *name),
-                         kWindowZoneHint);
-  if (time.kind != TypeKind::kTimestamptz) {
-    return text.error_at(at, SqlState::kDatatypeMismatch, "windows in a time zone require a column of type timestamptz",
-                         "a timestamp is already a local time; remove the time zone");
-  }
-  return zone->is_utc() ? std::string() : zone->name();
-}
 
 Result<size_t> window_time_column(const SourceText& text, const Relation& from, const Scope& scope, const PlanNode& plan,
                                   const Catalog& catalog) {
@@ -123,21 +61,20 @@ Result<void> QueryPlanner::add_windows(const Relation& from, Input& input) const
                           fmt::format("column \"{}\" of relation \"{}\" already exists", added, from.name.text),
                           "rename it in a view");
   }
-  WEIR_TRY(const int64_t window_us, window_duration(text_, from, *from.window));
-  WEIR_TRY(const int64_t slide_us, window_slide(text_, from, window_us, rules()));
-  WEIR_TRY(std::string time_zone, window_time_zone(text_, from, before->fields[time].type));
+  WEIR_TRY(const WindowArguments arguments, bind_window_arguments(text_, from, before->fields[time].type, rules()));
   if (from.window_function == WindowFunction::kSession) {
     const ExpressionPtr unknown = columnar::make_literal({before->fields[time].type, {}});
     input.query.plan = extended(input.query.plan, {unknown, unknown}, bounds);
-    input.sessions = SessionWindows{.time_column = time, .start_column = start, .gap_us = window_us, .at = from.at};
+    input.sessions = SessionWindows{.time_column = time, .start_column = start, .gap_us = arguments.window_us, .at = from.at};
   } else {
     const bool is_cumulative = from.window_function == WindowFunction::kCumulate;
-    auto window = std::make_shared<PlanNode>(*windowed(input.query.plan, time, window_us, slide_us));
+    auto window = std::make_shared<PlanNode>(*windowed(input.query.plan, time, arguments.window_us, arguments.slide_us));
     if (is_cumulative) window->window_kind = PlanNode::WindowKind::kCumulate;
-    window->time_zone = std::move(time_zone);
+    window->time_zone = arguments.time_zone;
+    window->calendar = arguments.calendar;
     input.query.plan = std::move(window);
     // A row belongs to several windows. Those of CUMULATE differ only in their end.
-    const bool has_overlaps = slide_us != 0 && slide_us != window_us;
+    const bool has_overlaps = arguments.slide_us != 0 && arguments.slide_us != arguments.window_us;
     if (has_overlaps && input.query.is_keyed && rules().adds_window_to_key)
       input.query.key.push_back(is_cumulative ? start + 1 : start);
   }

@@ -4,18 +4,24 @@
 
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/ops/event_time.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::streams {
 
 // A window excludes its end. Any other value can still change while it equals the watermark.
 Closing Closing::of(const WatermarkColumn& column, int64_t lateness_us) {
-  return {column.lag_us + (column.is_window_bound ? 0 : 1), lateness_us, column.is_window_bound};
+  return {column.lag_us + (column.is_window_bound ? 0 : 1), lateness_us, column.is_window_bound,
+          WindowStarts::if_variable(column.starts)};
 }
 
-TimestampUs Closing::closed_at(TimestampUs watermark) const { return shifted_time(watermark, -(lag_us + lateness_us)); }
+TimestampUs Closing::closed_at(TimestampUs watermark) const {
+  const TimestampUs due = shifted_time(watermark, -(lag_us + lateness_us));
+  return starts == nullptr ? due : starts->last_due_at(due);
+}
 
 std::optional<TimestampUs> Closing::closes_at(std::optional<TimestampUs> value) const {
-  return value ? std::optional(shifted_time(*value, lag_us + lateness_us)) : std::nullopt;
+  if (!value) return std::nullopt;
+  return shifted_time(starts == nullptr ? *value : starts->due_time_of(*value), lag_us + lateness_us);
 }
 
 void Closing::count_late(uint32_t row, Output& out) const {

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
-#include <memory>
 #include "weir/streams/operator.h"
 #include "weir/streams/plan_properties.h"
 

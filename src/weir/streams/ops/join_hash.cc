@@ -119,7 +119,7 @@ class HashJoin final : public Operator {
     for (const Side& side : sides_) {
       const std::optional<TimestampUs> due =
           delays_unmatched_ && side.is_preserved && side.spec.expiry ? side.store.next_due() : std::nullopt;
-      if (due) earliest = std::min(earliest.value_or(INT64_MAX), shifted_time(*due, side.spec.expiry->lag_us + 1));
+      if (due) earliest = std::min(earliest.value_or(INT64_MAX), side.spec.expiry->passed_at(*due));
     }
     return earliest;
   }
@@ -216,7 +216,7 @@ class HashJoin final : public Operator {
       }
     }
     if (own.spec.late && progress_)
-      own.rows.skip_late(*delta.columns[own.spec.late->column], shifted_time(progress_->get(), -own.spec.late->lag_us), out);
+      own.rows.skip_late(*delta.columns[own.spec.late->column], own.spec.late->limit_at(progress_->get()), out);
     own.rows.group();
     other.store.prefetch(own.rows.keys());
     key_matches_.clear();
@@ -358,7 +358,7 @@ class HashJoin final : public Operator {
     size_t bytes = 0;
     for (Side& side : sides_) {
       if (!side.spec.expiry) continue;
-      const TimestampUs limit = shifted_time(watermark, -side.spec.expiry->lag_us);
+      const TimestampUs limit = side.spec.expiry->limit_at(watermark);
       const auto expire = [&](std::string_view key, TimestampUs due) {
         if (bytes >= kExpiredJoinBytesPerStep) return side.store.schedule(key, due);
         bytes += expire_key(side, key, due, limit);

@@ -9,8 +9,10 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/ops/closing.h"
+#include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/join_operators.h"
 #include "weir/streams/step_method.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::streams {
 namespace {
@@ -62,6 +64,11 @@ std::string describe_join_expiry(std::string_view time, int64_t lag_us) {
   return fmt::format("{} {} {}", text, lag_us < 0 ? '-' : '+', span_text(lag_us < 0 ? -lag_us : lag_us));
 }
 
+std::string describe_join_limit(const std::string& time, const JoinTimeLimit& limit) {
+  if (limit.starts == nullptr) return describe_join_expiry(time, limit.lag_us);
+  return describe_join_expiry("the end of the window of " + time, limit.lag_us - limit.starts->longest_us());
+}
+
 class HashJoinMethod final : public StepMethod {
  public:
   explicit HashJoinMethod(HashJoinSpec spec) : spec_(std::move(spec)) {}
@@ -91,7 +98,7 @@ class HashJoinMethod final : public StepMethod {
       if (side.expiry) {
         const std::string& time = step.inputs[input]->schema->fields[side.expiry->column].name;
         state.until += fmt::format("{}on the {} when {}", state.until.empty() ? "" : ", ", kJoinInputNames[input],
-                                   describe_join_expiry(time, side.expiry->lag_us));
+                                   describe_join_limit(time, *side.expiry));
       } else if (!side.is_unique || !step.join_keys.empty()) {
         state.growth = std::max(state.growth, side.is_unique ? StepState::Growth::kPerKey : StepState::Growth::kPerRow);
         unexpiring = kJoinInputNames[input];
@@ -175,6 +182,15 @@ std::shared_ptr<const StepMethod> hash_join_method(HashJoinSpec spec) {
 
 std::shared_ptr<const StepMethod> as_of_join_method(AsOfJoinSpec spec) {
   return std::make_shared<AsOfJoinMethod>(std::move(spec));
+}
+
+TimestampUs JoinTimeLimit::limit_at(TimestampUs watermark) const {
+  const TimestampUs due = shifted_time(watermark, -lag_us);
+  return starts == nullptr ? due : shifted_time(starts->last_due_at(shifted_time(due, -1)), 1);
+}
+
+TimestampUs JoinTimeLimit::passed_at(TimestampUs time) const {
+  return shifted_time(starts == nullptr ? time : starts->due_time_of(time), lag_us + 1);
 }
 
 }  // namespace weir::streams

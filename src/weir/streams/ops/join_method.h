@@ -28,6 +28,12 @@ struct BandSpec {
 struct JoinTimeLimit {
   size_t column = 0;
   int64_t lag_us = 0;
+  std::shared_ptr<const WindowStarts> starts = {};  // as in Closing
+
+  // The least time that is not among them.
+  TimestampUs limit_at(TimestampUs watermark) const;
+  // The first watermark at which `time` is among them.
+  TimestampUs passed_at(TimestampUs time) const;
 };
 
 struct JoinSideSpec {

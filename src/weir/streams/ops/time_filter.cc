@@ -19,6 +19,7 @@
 #include "weir/streams/ops/group_changes.h"
 #include "weir/streams/ops/row_schedule.h"
 #include "weir/streams/ops/time_steps.h"
+#include "weir/streams/window_starts.h"
 
 namespace weir::streams {
 namespace {
@@ -155,7 +156,7 @@ class TimeFilterMethod final : public StepMethod {
     properties.is_append_only = inputs[0].is_append_only && (earliest_ || step.valid_until == nullptr);
     if (step.ttl_us == 0) return;
     // The last change of a row is its expiry.
-    const std::optional<ShiftedColumn> until = as_shifted_column(*step.valid_until);
+    const std::optional<ShiftedColumn> until = as_shifted_column(without_due_time(*step.valid_until));
     const WatermarkColumn* const time = until ? inputs[0].watermark_column(until->column) : nullptr;
     if (time != nullptr) properties.watermark_columns.push_back({time->column, std::max(time->lag_us, until->shift_us)});
   }

@@ -2,9 +2,10 @@
 // of consecutive slices, and has the number of its last one.
 //
 // Invariants:
-// - In UTC, slices begin at multiples of the slide since 1970-01-01. This also holds before 1970.
-// - In a time zone, a slice that is longer than an hour begins when the local clock first reaches such a multiple, so a day
-//   has 23 to 25 hours. Shorter slices all have the same length, and follow the zone's offset on 2025-01-01.
+// - In UTC, slices begin at multiples of the slide since 1970-01-01, plus the offset. This also holds before 1970.
+// - In a time zone, a slice begins when the local clock first reaches such a time, so a day has 23 to 25 hours.
+// - Slices of an hour or less follow only the part of a clock change that is not a multiple of their length, so a repeated hour
+//   has slices of its own. Without WindowCalendar::follows_clock, they keep the zone's offset of 2025-01-01.
 // - The windows of CUMULATE start where tumbling windows of the full size would.
 #pragma once
 
@@ -15,6 +16,19 @@
 #include "weir/streams/plan.h"
 
 namespace weir::streams {
+
+// A size or a slide.
+struct WindowLength {
+  int64_t us = 0;  // WindowCalendar::kMonthUs for each month
+  bool is_in_months = false;
+
+  int32_t months() const { return is_in_months ? static_cast<int32_t>(us / WindowCalendar::kMonthUs) : 0; }
+};
+inline WindowLength length_of(const PlanNode& window) { return {window.window_us, window.calendar.has_size_in_months}; }
+// That of TUMBLE is its size.
+inline WindowLength slide_of(const PlanNode& window) {
+  return window.slide_us == 0 ? length_of(window) : WindowLength{window.slide_us, window.calendar.has_slide_in_months};
+}
 
 class WindowGrid {
  public:
@@ -31,26 +45,37 @@ class WindowGrid {
   TimestampUs end_of(int64_t window) { return slices_.begin_of(window + 1); }
   // The last window that ends at or before `time`; kNoTime if there is none.
   int64_t last_window_until(TimestampUs time);
-  // The size of a window in slices. In a time zone, that of CUMULATE varies.
+  // The size of a window in slices. That of CUMULATE varies with months and time zones.
   int64_t slices_per_window() const { return slices_per_window_; }
 
  private:
   // Consecutive intervals of one length.
   class Intervals {
    public:
-    Intervals(int64_t length_us, const columnar::TimeZone& zone);
+    Intervals(WindowLength length, const WindowCalendar& calendar, const columnar::TimeZone& zone);
     int64_t index_of(TimestampUs time) {
       if (time < begin_ || time >= end_) find(time);
       return index_;
     }
-    TimestampUs begin_of(int64_t index) { return zone_ ? local_begin_of(index) : index * length_us_ - offset_us_; }
+    TimestampUs begin_of(int64_t index) {
+      const int64_t local = (months_ == 0 ? index * length_us_ : first_day_us(index)) + offset_us_;
+      return zone_ ? first_moment_at(local) : local - zone_offset_us_;
+    }
 
    private:
     void find(TimestampUs time);
-    TimestampUs local_begin_of(int64_t index);
+    // For a length in months: the local time at which the first month of an interval begins.
+    int64_t first_day_us(int64_t index) const;
+    // The offset from UTC of the clock that the intervals follow.
+    int64_t clock_offset_at(TimestampUs time);
+    // When that clock first reaches `local`.
+    TimestampUs first_moment_at(int64_t local);
 
     int64_t length_us_;
-    int64_t offset_us_ = 0;                        // if `zone_` is not set
+    int32_t months_;  // if not zero, the length
+    int32_t offset_months_;
+    int64_t offset_us_;
+    int64_t zone_offset_us_;                       // on 2025-01-01
     std::optional<columnar::ZoneConverter> zone_;  // set if the intervals follow a clock that changes
     // The interval that was found last.
     int64_t index_ = 0;
@@ -58,7 +83,7 @@ class WindowGrid {
     TimestampUs end_ = 0;
   };
 
-  WindowGrid(const PlanNode& window, int64_t slide_us, const columnar::TimeZone& zone);
+  WindowGrid(const PlanNode& window, const columnar::TimeZone& zone);
   // CUMULATE: the first slice of the period that contains `slice`, or of a later period.
   int64_t first_slice_of_period(int64_t slice, int64_t periods_later);
 

@@ -10,6 +10,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/event_time.h"
@@ -174,18 +175,37 @@ class TimeWindowMethod final : public StepMethod {
   std::optional<Closing> closing_;
 };
 
+std::string describe_window_length(WindowLength length) {
+  return columnar::interval_text({.months = length.months(), .microseconds = length.is_in_months ? 0 : length.us});
+}
+
+std::string describe_window_offset(const PlanNode& window) {
+  using columnar::detail::kDayUs;
+  const WindowCalendar& calendar = window.calendar;
+  if (calendar.offset_months == 0 && calendar.offset_us == 0) return "";
+  const columnar::Interval offset{.months = calendar.offset_months,
+                                  .days = static_cast<int32_t>(calendar.offset_us / kDayUs),
+                                  .microseconds = calendar.offset_us % kDayUs};
+  std::string text = ", offset " + columnar::interval_text(offset);
+  const WindowLength period = window.window_kind == PlanNode::WindowKind::kCumulate ? length_of(window) : slide_of(window);
+  if (period.is_in_months || period.us % (7 * kDayUs) != 0) return text;
+  constexpr const char* kWeekdays[] = {"Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"};
+  return fmt::format("{} (from {})", text, kWeekdays[columnar::detail::weekday_of(offset.days)]);
+}
+
 }  // namespace
 
 std::string describe_window(const PlanNode& window) {
   const std::string& time = window.inputs.front()->schema->fields[window.time_column].name;
-  const std::string size = columnar::interval_text({.microseconds = window.window_us});
-  const std::string slide = columnar::interval_text({.microseconds = window.slide_us});
-  const std::string zone = window.time_zone.empty() ? "" : ", time zone " + window.time_zone;
+  const std::string size = describe_window_length(length_of(window));
+  const std::string slide = describe_window_length(slide_of(window));
+  const std::string alignment =
+      describe_window_offset(window) + (window.time_zone.empty() ? "" : ", time zone " + window.time_zone);
   if (window.window_kind == PlanNode::WindowKind::kSession) return fmt::format("session window on {}, gap {}", time, size);
   if (window.window_kind == PlanNode::WindowKind::kCumulate)
-    return fmt::format("cumulative window on {}, size {}, step {}{}", time, size, slide, zone);
-  if (window.slide_us == 0) return fmt::format("tumbling window on {}, size {}{}", time, size, zone);
-  return fmt::format("hopping window on {}, size {}, slide {}{}", time, size, slide, zone);
+    return fmt::format("cumulative window on {}, size {}, step {}{}", time, size, slide, alignment);
+  if (window.slide_us == 0) return fmt::format("tumbling window on {}, size {}{}", time, size, alignment);
+  return fmt::format("hopping window on {}, size {}, slide {}{}", time, size, slide, alignment);
 }
 
 std::shared_ptr<const StepMethod> make_window_method(WindowOutput output, std::optional<Closing> closing) {
