@@ -31,4 +31,10 @@ std::vector<std::string> StoredJson::texts(const Value* value) {
   return all;
 }
 
+std::vector<int64_t> StoredJson::integers(const Value* value) {
+  std::vector<int64_t> all;
+  for (const Value& item : items(value)) all.push_back(integer(&item));
+  return all;
+}
+
 }  // namespace weir::connect

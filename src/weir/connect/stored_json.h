@@ -28,6 +28,7 @@ class StoredJson {
   int64_t integer(const Value* value, int64_t min = 0, int64_t max = kCountMax);
   const std::vector<Value>& items(const Value* value);
   std::vector<std::string> texts(const Value* value);
+  std::vector<int64_t> integers(const Value* value);
 
  private:
   const Value& expect(const Value* value, Value::Kind kind);

@@ -1,10 +1,13 @@
 #include "weir/connect/cdc/capture.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/core.h>
 
+#include "weir/base/is_among.h"
 #include "weir/connect/cdc/catalog.h"
+#include "weir/connect/cdc/completeness.h"
 #include "weir/connect/cdc/setup.h"
 #include "weir/connect/cdc/table_reader.h"
 
@@ -51,18 +54,27 @@ Task<Result<void>> Capture::refresh_tables() {
   server_lsn_ = server.current_lsn;
   decoder_.set_restart_lsn(server.restart_lsn);
   next_refresh_ = now() + kCatalogRefreshInterval;
-  co_return apply_tables(std::move(tables));
+  std::vector<size_t> extended;
+  for (size_t i = 0; i < decoder_.tables().size(); ++i) {
+    std::string added = added_partitions(decoder_.tables()[i], tables[i]);
+    if (added.empty()) continue;
+    WEIR_CO_TRY(const bool are_empty, co_await are_relations_empty(&connection_, std::move(added)));
+    if (are_empty) extended.push_back(i);
+  }
+  decoder_.set_time(env_.clock.wall_ms());
+  decoder_.set_tables(std::move(tables), extended);
+  co_return check_tables();
 }
 
-Result<void> Capture::apply_tables(std::vector<CapturedTable> tables) {
-  decoder_.set_time(env_.clock.wall_ms());
-  decoder_.set_tables(std::move(tables));
+Result<void> Capture::check_tables() {
+  all_columns_.clear();
   table_warnings_.clear();
   for (size_t i = 0; i < start_.tables.size(); ++i) {
     const CapturedTable& table = decoder_.tables()[i];
     const TableProgress& progress = decoder_.position().tables[i];
     WEIR_CHECK(check_key_format(table, decoder_.position()));
     WEIR_CHECK(compare_with_relation(settings_, table, start_.tables[i], table_warnings_));
+    all_columns_.push_back(complete_columns(table, start_.tables[i], {}));
     if (progress.generation != 0 && progress.fingerprint == table.fingerprint) continue;
     // A snapshot in progress cannot continue, because the rows that it has written may be outdated.
     if (progress.generation == 0 || progress.is_snapshotting || settings_.snapshots_on_schema_change) {
@@ -71,12 +83,46 @@ Result<void> Capture::apply_tables(std::vector<CapturedTable> tables) {
                       table.name.text());
       decoder_.begin_snapshot(i);
     } else {
-      table_warnings_.push_back(
-          fmt::format("the definition of table {} has changed, so its rows may be outdated; run ALTER SOURCE {} SNAPSHOT {}",
-                      table.name.text(), settings_.source, start_.tables[i].name));
+      table_warnings_.push_back(outdated_warning(i));
     }
   }
   return {};
+}
+
+std::string Capture::outdated_warning(size_t table) const {
+  const std::string remedy = decoder_.position().tables[table].is_snapshotting
+                                 ? "the source is reading it again"
+                                 : fmt::format("run ALTER SOURCE {} SNAPSHOT {}", settings_.source, start_.tables[table].name);
+  return fmt::format("the definition of table {} has changed, so its rows may be outdated; {}", settings_.tables[table].text(),
+                     remedy);
+}
+
+Task<Result<bool>> Capture::may_cut() {
+  if (!decoder_.is_at_boundary()) co_return false;
+  std::vector<uint32_t>& received = decoder_.received_xids();
+  if (received.empty()) co_return true;
+  WEIR_CO_TRY(const StorageVersion version, co_await read_storage_version(&connection_, &decoder_.tables()));
+  if (std::exchange(storage_version_, version.text) != version.text) WEIR_CO_CHECK(co_await refresh_tables());
+  // The stream can deliver a transaction before the catalog shows what it has done.
+  std::erase_if(received, [&](uint32_t xid) { return version.visibility.sees(xid) || !is_among(version.writers, xid); });
+  co_return received.empty();
+}
+
+std::vector<TableCompleteness> Capture::completeness() const {
+  std::vector<TableCompleteness> tables;
+  tables.reserve(all_columns_.size());
+  for (size_t i = 0; i < all_columns_.size(); ++i) {
+    const TableProgress& progress = decoder_.position().tables[i];
+    TableCompleteness& table = tables.emplace_back();
+    if (progress.lacks_rows || (progress.has_outdated_rows && settings_.snapshots_on_schema_change)) continue;
+    table = {.has_all_rows = true, .columns = all_columns_[i]};
+    if (!progress.has_outdated_rows && progress.outdated_columns.empty()) continue;
+    if (settings_.snapshots_on_schema_change)
+      table.columns = complete_columns(decoder_.tables()[i], start_.tables[i], progress.outdated_columns);
+    else
+      table.warning = outdated_warning(i);
+  }
+  return tables;
 }
 
 Task<Result<void>> Capture::start_stream(std::unique_ptr<postgres::Connection> connection) {
@@ -109,7 +155,10 @@ Task<Result<SourceBatch>> Capture::next(size_t bytes_max, rpc::Patience patience
     WEIR_CO_CHECK(co_await runtime::sleep_until(env_.executor, now() + kBlockedRetryInterval, patience.stop));
   }
   stream_blocked_since_.reset();
+  WEIR_CO_TRY(const bool is_cut, co_await may_cut());
+  is_cut_overdue_ = !is_cut;
   SourceBatch batch = decoder_.take_batch();
+  if (is_cut) batch.cut = completeness();
   batch.position = returned_position_ = position_text(decoder_.position());
   returned_lsn_ = decoder_.position().lsn;
   is_position_urgent_ = false;
@@ -119,6 +168,7 @@ Task<Result<SourceBatch>> Capture::next(size_t bytes_max, rpc::Patience patience
 Task<Result<void>> Capture::read_stream(size_t bytes_max, Deadline deadline) {
   std::optional<MonoTime> batch_ends;
   bool ends_at_commit = false;
+  if (is_cut_overdue_ && decoder_.is_at_boundary()) deadline = Deadline::at(now() + kBlockedRetryInterval);
   for (;;) {
     if (is_snapshot_step_wanted() && now() >= next_snapshot_step_) WEIR_CO_CHECK(co_await snapshot_step(bytes_max));
     const size_t bytes_before = decoder_.bytes();
@@ -158,11 +208,13 @@ Result<Capture::Drained> Capture::drain(size_t bytes_max, bool ends_at_commit) {
     }
     WEIR_TRY(const ChangeDecoder::Outcome outcome, decoder_.on_message(message->lsn, message->data));
     if (outcome == ChangeDecoder::Outcome::kReadCatalog) return Drained::kCatalogChanged;
+    if (outcome == ChangeDecoder::Outcome::kEndBatchAtCommit) is_cut_overdue_ = true;
     const bool is_between_transactions = !decoder_.is_in_transaction();
     const size_t share = is_between_transactions ? 2 : 1;
     const bool is_full = decoder_.bytes() >= bytes_max / share || decoder_.incomplete_rows().size() >= kIncompleteRowsMax / share;
     if (is_full) is_caught_up_ = false;
-    if (is_full || outcome == ChangeDecoder::Outcome::kEndBatch || (ends_at_commit && is_between_transactions))
+    if (is_full || outcome == ChangeDecoder::Outcome::kEndBatch ||
+        ((ends_at_commit || is_cut_overdue_) && is_between_transactions))
       return Drained::kBatchComplete;
   }
 }

@@ -2,7 +2,9 @@
 //
 // Owner: the connector, which awaits close() before it destroys this object. After an error, only close() may be called.
 //
-// Invariants: the server is told only positions that have been acknowledged.
+// Invariants:
+// - The server is told only positions that have been acknowledged.
+// - At a cut, the complete columns of all tables equal the database after one commit.
 #pragma once
 
 #include <memory>
@@ -41,7 +43,11 @@ class Capture {
   // Why drain() has returned.
   enum class Drained : uint8_t { kNoMessage, kBatchComplete, kCatalogChanged };
 
-  Result<void> apply_tables(std::vector<CapturedTable> tables);
+  Result<void> check_tables();
+  // Returns whether the decoder's records may end with a cut. Reads the catalog if a table may have changed without events.
+  Task<Result<bool>> may_cut();
+  std::vector<TableCompleteness> completeness() const;
+  std::string outdated_warning(size_t table) const;
   Task<Result<void>> read_stream(size_t bytes_max, Deadline deadline);
   Result<Drained> drain(size_t bytes_max, bool ends_at_commit);
   bool is_snapshot_step_wanted();
@@ -65,7 +71,10 @@ class Capture {
   std::optional<MonoTime> stream_blocked_since_;  // while missing TOAST values cannot be read
   size_t chunk_rows_ = 0;
   size_t chunk_table_ = 0;
-  bool is_position_urgent_ = true;  // at the start, and after a request for a snapshot
+  bool is_position_urgent_ = true;                   // at the start, and after a request for a snapshot
+  bool is_cut_overdue_ = false;                      // the batch ends at the next commit
+  std::string storage_version_;                      // read before the catalog was
+  std::vector<streams::ColumnDigests> all_columns_;  // by table
 
   std::string returned_position_;
   postgres::Lsn returned_lsn_ = 0;

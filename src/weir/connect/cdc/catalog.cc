@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <charconv>
 #include <map>
+#include <ranges>
 
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
 #include "weir/base/sql_state.h"
+#include "weir/connect/cdc/completeness.h"
 
 namespace weir::connect::cdc {
 namespace {
@@ -33,7 +35,9 @@ WITH RECURSIVE listed AS (
 )
 SELECT c.oid, relkind, relpersistence, relreplident, pg_has_role(relowner, 'USAGE'),
   has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(relnamespace, 'USAGE'), row_security_active(c.oid), unsupported,
-  concat_ws(' ', c.oid, files, p.oid, p.xmin, r.oid), scale(0::money::numeric), partitions
+  concat_ws(' ', c.oid, files, p.oid, p.xmin, r.oid), scale(0::money::numeric), partitions,
+  concat_ws(' ', c.oid, p.oid, p.xmin, r.oid), files,
+  coalesce((SELECT string_agg(tree.oid::text, ',') FROM tree WHERE tree.root = c.oid), c.oid::text)
 FROM listed LEFT JOIN pg_class c USING (oid) LEFT JOIN leaves ON root = c.oid
 LEFT JOIN pg_publication p ON pubname = {1} LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = c.oid
 ORDER BY n)";
@@ -48,7 +52,10 @@ enum TablesQueryColumn : uint8_t {
   kUnsupportedPartition,
   kTableVersion,
   kMoneyScale,
-  kPartitions
+  kPartitions,
+  kPublicationVersion,
+  kPartitionVersions,
+  kRelationOids
 };
 
 // One row for each column, with domains and arrays resolved to their base type. The argument is the list of OIDs. The key is the
@@ -62,7 +69,7 @@ WITH RECURSIVE resolved(attrelid, attnum, base, modifier, dimensions) AS (
   FROM resolved JOIN pg_type t ON t.oid = base WHERE typtype = 'd' OR typinput = 'array_in'::regproc
 )
 SELECT attrelid, attnum, attname, atttypid, atttypmod, base, modifier, CASE WHEN typdelim = ',' THEN dimensions ELSE 2 END,
-  attgenerated <> '', array_position(indkey[0:indnkeyatts - 1], attnum), pg_attribute.xmin
+  attgenerated <> '', array_position(indkey[0:indnkeyatts - 1], attnum), pg_attribute.xmin, relfilenode
 FROM resolved JOIN pg_attribute USING (attrelid, attnum) JOIN pg_type t ON t.oid = base JOIN pg_class c ON c.oid = attrelid
 LEFT JOIN pg_index ON indrelid = attrelid AND indimmediate AND indisvalid AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
 WHERE typtype <> 'd' AND typinput <> 'array_in'::regproc
@@ -78,8 +85,22 @@ enum ColumnsQueryColumn : uint8_t {
   kDimensions,
   kIsGenerated,
   kKeyPosition,
-  kColumnVersion
+  kColumnVersion,
+  kTableFile  // from the same snapshot as the columns, or a rewrite could be taken for a new constraint
 };
+
+// The argument is the list of OIDs. A row that a transaction is replacing has its ID as xmax.
+constexpr std::string_view kStorageQuery = R"(
+SELECT pg_current_snapshot(), count(*) || ' ' || sum(xmin::text::bigint), string_agg(DISTINCT nullif(xmax::text, '0'), ',')
+FROM (SELECT xmin, xmax FROM pg_class WHERE oid = ANY ('{{{0}}}')
+  UNION ALL SELECT xmin, xmax FROM pg_inherits WHERE inhparent = ANY ('{{{0}}}')) versions)";
+
+std::vector<std::string> sorted_items_of(std::string_view list) {
+  std::vector<std::string> items;
+  for (const auto item : std::views::split(list, ',')) items.emplace_back(item.begin(), item.end());
+  std::ranges::sort(items);
+  return items;
+}
 
 Result<void> check_table(const QueryResult& tables, size_t row, const Settings& settings) {
   const postgres::TableName& name = settings.tables[row];
@@ -121,9 +142,11 @@ Result<void> check_table(const QueryResult& tables, size_t row, const Settings& 
 Result<void> read_columns(CapturedTable& table, const QueryResult& columns, const Settings& settings, const std::string& relation,
                           int16_t money_scale, std::string version, size_t& text_columns) {
   std::map<int64_t, size_t> key;
-  for (size_t row = 0; row < columns.rows.size(); ++row) {
+  const auto owner = [&](size_t row) { return integer_of(columns.text(row, kOwningTable)); };
+  const auto all_rows = std::views::iota(size_t{0}, columns.rows.size());
+  for (const size_t row : std::ranges::equal_range(all_rows, int64_t{table.oid}, {}, owner)) {
     const auto number = [&](ColumnsQueryColumn column) { return integer_of(columns.text(row, column)); };
-    if (number(kOwningTable) != table.oid) continue;
+    table.file = number(kTableFile);
     const std::string name(columns.text(row, kColumnName));
     const bool is_key = !columns.text(row, kKeyPosition).empty();
     if (columns.text(row, kIsGenerated) == "t") {
@@ -148,6 +171,7 @@ Result<void> read_columns(CapturedTable& table, const QueryResult& columns, cons
     version += fmt::format(" {} {} {} {} {} {}", number(kColumnNumber), name, column.type, columns.text(row, kColumnVersion),
                            static_cast<int>(type.type.kind), columns.text(row, kKeyPosition));
     table.format.add(column, type);
+    table.columns.push_back({.number = number(kColumnNumber), .xmin = number(kColumnVersion), .is_text_column = listed > 0});
   }
   if (key.empty()) {
     return fail(SqlState::kObjectNotInPrerequisiteState,
@@ -174,13 +198,15 @@ Result<std::vector<CapturedTable>> tables_of(const QueryResult& tables, const Qu
   for (const postgres::TableName& name : settings.tables) {
     const size_t row = captured.size();
     WEIR_CHECK(check_table(tables, row, settings));
-    captured.push_back(
-        {.name = name,
-         .oid = static_cast<uint32_t>(integer_of(tables.text(row, kTableOid))),
-         .is_partitioned = tables.text(row, kRelkind) == "p",
-         .partitions = std::string(tables.text(row, kPartitions)),
-         .is_owned = tables.text(row, kIsOwned) == "t",
-         .source_fields = source_fields(settings.source, settings.server.address.database, name.schema, name.name)});
+    captured.push_back({.name = name,
+                        .oid = static_cast<uint32_t>(integer_of(tables.text(row, kTableOid))),
+                        .is_partitioned = tables.text(row, kRelkind) == "p",
+                        .partitions = std::string(tables.text(row, kPartitions)),
+                        .is_owned = tables.text(row, kIsOwned) == "t",
+                        .source_fields = source_fields(settings.source, settings.server.address.database, name.schema, name.name),
+                        .relations = std::string(tables.text(row, kRelationOids)),
+                        .publication_version = std::string(tables.text(row, kPublicationVersion)),
+                        .partition_versions = sorted_items_of(tables.text(row, kPartitionVersions))});
     WEIR_CHECK(read_columns(captured.back(), columns, settings, settings.relation_name(row),
                             static_cast<int16_t>(integer_of(tables.text(row, kMoneyScale))),
                             std::string(tables.text(row, kTableVersion)), text_columns));
@@ -211,6 +237,27 @@ Task<Result<std::vector<CapturedTable>>> read_tables(postgres::Connection* conne
   for (size_t row = 0; row < tables.rows.size(); ++row) list += fmt::format(", '{}'", integer_of(tables.text(row, kTableOid)));
   WEIR_CO_TRY(const QueryResult columns, co_await connection->query(fmt::format(kColumnsQuery, list)));
   co_return tables_of(tables, columns, *settings);
+}
+
+Task<Result<StorageVersion>> read_storage_version(postgres::Connection* connection, const std::vector<CapturedTable>* tables) {
+  std::string oids = "0";
+  for (const CapturedTable& table : *tables) oids.append(",").append(table.relations);
+  WEIR_CO_TRY(const QueryResult result, co_await connection->query(fmt::format(kStorageQuery, oids)));
+  std::optional<Visibility> visibility = Visibility::parse(result.text(0, 0));
+  if (!visibility) co_return postgres::protocol_violation();
+  StorageVersion version{.text = std::string(result.text(0, 1)), .visibility = std::move(*visibility), .writers = {}};
+  for (const std::string& xid : sorted_items_of(result.text(0, 2)))
+    version.writers.push_back(static_cast<uint32_t>(integer_of(xid)));
+  co_return version;
+}
+
+Task<Result<bool>> are_relations_empty(postgres::Connection* connection, std::string oids) {
+  const Result<QueryResult> result = co_await connection->query(
+      fmt::format("SELECT bool_and(pg_relation_size(r) IS NOT DISTINCT FROM 0) FROM unnest('{{{}}}'::oid[]) r "
+                  "WHERE set_config('lock_timeout', '50', true) <> ''",
+                  oids));
+  if (!result && postgres::sqlstate_of(result.error()) != "55P03") co_return fail(result.error());
+  co_return result.has_value() && result->text(0, 0) == "t";
 }
 
 SourceTable relation_of(const Settings& settings, size_t index, const CapturedTable& table) {
@@ -256,9 +303,7 @@ Result<void> compare_with_relation(const Settings& settings, const CapturedTable
     is_declared[*field] = true;
     const columnar::Type& type = format.fields[*field].type.type;
     if (type == column.type) continue;
-    // Reading a numeric with a smaller scale would round it.
-    if (column.type.precision > 0 && (type.precision == 0 || type.scale > column.type.scale) &&
-        !columnar::is_integer(type.kind)) {
+    if (!is_readable_as(type, column.type)) {
       return fail(SqlState::kDatatypeMismatch,
                   fmt::format("column {} of table {} is now {}, which does not fit {}; {}", column.name, table.name.text(),
                               columnar::name_of(type), columnar::name_of(column.type), refresh));

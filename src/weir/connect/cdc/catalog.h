@@ -9,6 +9,7 @@
 #include "weir/connect/cdc/captured_table.h"
 #include "weir/connect/cdc/position.h"
 #include "weir/connect/cdc/settings.h"
+#include "weir/connect/cdc/snapshot.h"
 #include "weir/connect/source_connector.h"
 #include "weir/postgres/connection.h"
 
@@ -16,6 +17,17 @@ namespace weir::connect::cdc {
 
 // Returns the tables in the order of the settings. Takes no table locks.
 Task<Result<std::vector<CapturedTable>>> read_tables(postgres::Connection* connection, const Settings* settings);
+
+struct StorageVersion {
+  std::string text;  // changes when a table is rewritten or replaced, gets a column, or gets or loses a partition
+  Visibility visibility;
+  std::vector<uint32_t> writers;  // includes the transactions that have made such a change and are not visible yet
+};
+// One query, which is cheap enough for every batch.
+Task<Result<StorageVersion>> read_storage_version(postgres::Connection* connection, const std::vector<CapturedTable>* tables);
+
+// `oids` is a list such as "16390,16395". Returns false if one of the relations is locked.
+Task<Result<bool>> are_relations_empty(postgres::Connection* connection, std::string oids);
 
 // The relation SOURCE.NAME for a table.
 SourceTable relation_of(const Settings& settings, size_t index, const CapturedTable& table);

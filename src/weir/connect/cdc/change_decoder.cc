@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/is_among.h"
+#include "weir/connect/cdc/completeness.h"
 #include "weir/postgres/replication.h"
 
 namespace weir::connect::cdc {
@@ -17,9 +19,10 @@ size_t stored_size(uint32_t size) { return size == SourceBatch::kNull ? 0 : size
 
 }  // namespace
 
-void ChangeDecoder::set_tables(std::vector<CapturedTable> tables) {
+void ChangeDecoder::set_tables(std::vector<CapturedTable> tables, const std::vector<size_t>& extended) {
   WEIR_ASSERT(tables.size() == position_.tables.size());
   tables_ = std::move(tables);
+  for (size_t i = 0; i < tables_.size(); ++i) observe_definition(tables_[i], is_among(extended, i), position_.tables[i]);
   for (auto& [oid, relation] : relations_) bind(oid, relation);
 }
 
@@ -44,7 +47,23 @@ bool ChangeDecoder::bind(uint32_t oid, Relation& relation) const {
   if (format.key.size() != current.key.size()) format.key.clear();
   relation.table = static_cast<size_t>(table - tables_.begin());
   relation.format = std::make_shared<const RowFormat>(std::move(format));
-  return is_current;
+  relation.missing_fields = fields_missing_from(relation.columns, *table);
+  return is_current && relation.missing_fields.empty();
+}
+
+ChangeDecoder::Outcome ChangeDecoder::on_relation(std::optional<size_t> root) {
+  Relation& relation = relations_[message_.relation];
+  relation.columns = message_.columns;
+  const bool is_current = bind(message_.relation, relation);
+  if (relation.table && tables_[*relation.table].is_partitioned) announced_root_ = relation.table;
+  // The partition of a change is announced after its root. An unknown one may have been removed since, with its rows.
+  const bool is_unknown_partition =
+      root && !relation.table && !tables_[*root].partitions.contains("," + std::to_string(message_.relation) + ",");
+  if (is_unknown_partition) {
+    position_.tables[*root].fingerprint = 0;
+    position_.tables[*root].has_outdated_rows = true;
+  }
+  return is_current && !is_unknown_partition ? Outcome::kContinue : Outcome::kReadCatalog;
 }
 
 Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView bytes) {
@@ -57,6 +76,7 @@ Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView 
       commit_lsn_ = message_.lsn;
       origin_.xid = message_.xid;
       origin_.sequence = 0;
+      received_xids_.push_back(message_.xid);
       origin_.commit_ms = message_.commit_time_us / 1000 + postgres::kEpoch2000Ms;
       break;
     case MessageKind::kCommit:
@@ -64,22 +84,11 @@ Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView 
       position_.lsn = std::max(position_.lsn, message_.lsn);
       if (position_.partial_commit_lsn <= commit_lsn_) position_.partial_commit_lsn = position_.partial_changes = 0;
       break;
-    case MessageKind::kRelation: {
-      Relation& relation = relations_[message_.relation];
-      relation.columns = message_.columns;
-      const bool is_current = bind(message_.relation, relation);
-      if (relation.table && tables_[*relation.table].is_partitioned) announced_root_ = relation.table;
-      // The partition of a change is announced after its root. An unknown one may have been removed since, with its rows.
-      const bool is_unknown_partition =
-          root && !relation.table && !tables_[*root].partitions.contains("," + std::to_string(message_.relation) + ",");
-      if (is_unknown_partition) position_.tables[*root].fingerprint = 0;
-      if (!is_current || is_unknown_partition) return Outcome::kReadCatalog;
-      break;
-    }
+    case MessageKind::kRelation: return on_relation(root);
     case MessageKind::kInsert:
     case MessageKind::kUpdate:
     case MessageKind::kDelete:
-      if (count_change()) WEIR_CHECK(on_row_change());
+      if (count_change()) return on_row_change();
       break;
     case MessageKind::kTruncate:
       if (!count_change()) break;
@@ -91,7 +100,7 @@ Result<ChangeDecoder::Outcome> ChangeDecoder::on_message(uint64_t lsn, ByteView 
       if (message_.prefix != kMarkerPrefix) break;
       if (const std::optional<Chunk> chunk = merge_.on_marker(message_.content)) {
         write_chunk(*chunk);
-        return Outcome::kEndBatch;
+        return Outcome::kEndBatchAtCommit;
       }
       break;
     case MessageKind::kOrigin:
@@ -104,6 +113,11 @@ void ChangeDecoder::on_keepalive(uint64_t lsn) {
   if (!is_in_transaction_) position_.lsn = std::max(position_.lsn, lsn);
 }
 
+bool ChangeDecoder::is_at_boundary() const {
+  const bool is_partial = position_.partial_changes > 0 && position_.partial_commit_lsn >= position_.lsn;
+  return !is_in_transaction_ && !is_partial && !cleanup_table();
+}
+
 bool ChangeDecoder::count_change() {
   ++origin_.sequence;
   if (commit_lsn_ == position_.partial_commit_lsn && origin_.sequence <= position_.partial_changes) return false;
@@ -112,12 +126,23 @@ bool ChangeDecoder::count_change() {
   return true;
 }
 
-Result<void> ChangeDecoder::on_row_change() {
+Result<ChangeDecoder::Outcome> ChangeDecoder::on_row_change() {
   const auto found = relations_.find(message_.relation);
   if (found == relations_.end() || !is_in_transaction_) return postgres::protocol_violation();
   const Relation& relation = found->second;
-  if (!relation.table) return {};
-  const size_t table = *relation.table;
+  if (!relation.table) return Outcome::kContinue;
+  WEIR_CHECK(write_row_change(*relation.table, relation));
+  return relation.missing_fields.empty() ? Outcome::kContinue : mark_missing_fields(*relation.table, relation.missing_fields);
+}
+
+ChangeDecoder::Outcome ChangeDecoder::mark_missing_fields(size_t table, const std::vector<size_t>& fields) {
+  TableProgress& progress = position_.tables[table];
+  for (const size_t field : fields) mark_outdated(tables_[table], field, progress);
+  const bool will_be_read = progress.is_snapshotting && progress.cursor.empty() && merge_.precedes_horizon(origin_.xid);
+  return will_be_read || std::exchange(progress.fingerprint, 0) == 0 ? Outcome::kContinue : Outcome::kReadCatalog;
+}
+
+Result<void> ChangeDecoder::write_row_change(size_t table, const Relation& relation) {
   const RowFormat& format = *relation.format;
   const bool is_delete = message_.kind == MessageKind::kDelete;
   const Tuple& old_row = message_.old_row;
@@ -131,6 +156,7 @@ Result<void> ChangeDecoder::on_row_change() {
   }
   if ((message_.has_old_row && !format.write_key(old_key_, old_row)) || (!is_delete && !format.write_key(key_, row))) {
     // The change is from a time when the table had another key.
+    position_.tables[table].lacks_rows = true;
     if (!position_.tables[table].is_snapshotting || !position_.tables[table].cursor.empty()) begin_snapshot(table);
     merge_.restart();
     return {};
@@ -233,6 +259,7 @@ void ChangeDecoder::begin_snapshot(size_t table) {
   TableProgress& progress = position_.tables[table];
   progress.fingerprint = tables_[table].fingerprint;
   progress.key_format = tables_[table].key_format;
+  progress.lacks_rows = progress.lacks_rows || progress.generation == 0 || progress.is_cleanup_due;
   progress.is_snapshotting = true;
   progress.is_cleanup_due = false;
   next_generation(table);
@@ -252,7 +279,8 @@ void ChangeDecoder::write_chunk(const Chunk& chunk) {
   progress.cursor = chunk.last_key;
   if (!chunk.is_last) return;
   progress.cursor.clear();
-  progress.is_snapshotting = false;
+  progress.is_snapshotting = progress.lacks_rows = progress.has_outdated_rows = false;
+  progress.outdated_columns.clear();
   progress.is_cleanup_due = progress.has_older_rows;
   if (!snapshot_table()) merge_.restart();
 }

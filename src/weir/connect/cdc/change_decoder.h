@@ -44,8 +44,9 @@ class ChangeDecoder {
  public:
   enum class Outcome : uint8_t {
     kContinue,
-    kEndBatch,     // after a chunk or a TRUNCATE
-    kReadCatalog,  // a table's columns or partitions differ from those of set_tables()
+    kEndBatch,          // after a TRUNCATE
+    kEndBatchAtCommit,  // after a chunk
+    kReadCatalog,       // a table's columns or partitions differ from those of set_tables()
   };
 
   // `position` has an entry for each table, in the order of set_tables().
@@ -53,13 +54,18 @@ class ChangeDecoder {
 
   void set_time(int64_t now_ms) { origin_.now_ms = now_ms; }
   void set_restart_lsn(uint64_t lsn) { position_.restart_lsn = lsn; }
-  void set_tables(std::vector<CapturedTable> tables);
+  // Also marks what the new definitions have outdated. `extended` lists the tables that have only got empty partitions.
+  void set_tables(std::vector<CapturedTable> tables, const std::vector<size_t>& extended = {});
   const std::vector<CapturedTable>& tables() const { return tables_; }
 
   // Errors: kMalformedFrame.
   Result<Outcome> on_message(uint64_t lsn, ByteView bytes);
   void on_keepalive(uint64_t lsn);
   bool is_in_transaction() const { return is_in_transaction_; }
+  // Whether the records so far, also those before a restart, end with a whole transaction and its deletions.
+  bool is_at_boundary() const;
+  // The IDs of the transactions that have begun. The owner removes them.
+  std::vector<uint32_t>& received_xids() { return received_xids_; }
   int64_t last_commit_ms() const { return origin_.commit_ms; }
 
   // Reads the table from the start. Rows that it no longer has are deleted at the end.
@@ -83,13 +89,18 @@ class ChangeDecoder {
     std::vector<RelationColumn> columns;
     std::optional<size_t> table = {};              // nullopt if it is not captured
     std::shared_ptr<const RowFormat> format = {};  // null if it is not captured
+    std::vector<size_t> missing_fields = {};       // of the table's definition
   };
 
   // Returns whether the columns are those of the table's definition.
   bool bind(uint32_t oid, Relation& relation) const;
   // Counts a change, and returns false if it was written before a restart.
   bool count_change();
-  Result<void> on_row_change();
+  Result<Outcome> on_row_change();
+  Result<void> write_row_change(size_t table, const Relation& relation);
+  // For a change that has another definition than its table.
+  Outcome mark_missing_fields(size_t table, const std::vector<size_t>& fields);
+  Outcome on_relation(std::optional<size_t> root);
   void on_truncate(size_t table);
   void write_chunk(const Chunk& chunk);
   void write(size_t table, Operation operation, std::string_view key, std::string_view before, std::string_view after);
@@ -105,6 +116,7 @@ class ChangeDecoder {
   PgoutputMessage message_;
   bool is_in_transaction_ = false;
   uint64_t commit_lsn_ = 0;
+  std::vector<uint32_t> received_xids_;
   EventOrigin origin_;
   SourceBatch batch_;
   std::vector<IncompleteRow> incomplete_;

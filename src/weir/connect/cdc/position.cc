@@ -8,6 +8,35 @@ namespace {
 
 constexpr int64_t kPositionVersion = 1;
 
+// Fields with their usual values are omitted.
+void write_completeness(codec::JsonWriter& json, const TableProgress& table) {
+  if (table.lacks_rows != table.is_snapshotting) json.field("lacks_rows", table.lacks_rows);
+  if (table.has_outdated_rows) json.field("outdated_rows", true);
+  if (!table.outdated_columns.empty()) json.key("outdated_columns").array(table.outdated_columns);
+  if (!table.definition) return;
+  const DefinitionSummary& seen = *table.definition;
+  json.key("seen").begin_array().value(seen.rows).value(seen.file).value(seen.last_column).value(seen.columns);
+  json.array(seen.xmins).array(seen.text_columns).end_array();
+}
+
+void read_completeness(StoredJson& json, const codec::JsonValue& stored, TableProgress& table) {
+  const auto flag_or = [&](std::string_view name, bool usual) {
+    return stored.field(name) == nullptr ? usual : json.flag(stored.field(name));
+  };
+  table.lacks_rows = flag_or("lacks_rows", table.is_snapshotting);
+  table.has_outdated_rows = flag_or("outdated_rows", false);
+  if (const codec::JsonValue* columns = stored.field("outdated_columns")) table.outdated_columns = json.integers(columns);
+  if (stored.field("seen") == nullptr) return;
+  const std::vector<codec::JsonValue>& seen = json.items(stored.field("seen"));
+  const auto item = [&](size_t index) { return index < seen.size() ? &seen[index] : nullptr; };
+  table.definition = {.rows = json.integer(item(0)),
+                      .file = json.integer(item(1)),
+                      .last_column = json.integer(item(2)),
+                      .columns = json.integer(item(3)),
+                      .xmins = json.integers(item(4)),
+                      .text_columns = json.integers(item(5))};
+}
+
 }  // namespace
 
 std::string position_text(const Position& position) {
@@ -22,7 +51,9 @@ std::string position_text(const Position& position) {
     json.begin_object().field("name", table.name).field("fingerprint", table.fingerprint).field("generation", table.generation);
     json.field("key_format", table.key_format);
     json.field("snapshot", table.is_snapshotting).key("cursor").array(table.cursor);
-    json.field("older_rows", table.has_older_rows).field("cleanup", table.is_cleanup_due).end_object();
+    json.field("older_rows", table.has_older_rows).field("cleanup", table.is_cleanup_due);
+    write_completeness(json, table);
+    json.end_object();
   }
   return json.end_array().end_object().take();
 }
@@ -48,6 +79,7 @@ Result<Position> parse_position(std::string_view text) {
                                .cursor = json.texts(table.field("cursor")),
                                .has_older_rows = json.flag(table.field("older_rows")),
                                .is_cleanup_due = json.flag(table.field("cleanup"))});
+    read_completeness(json, table, position.tables.back());
   }
   if (json.is_valid() && position.lsn != 0) return position;
   return fail(ErrorCode::kMalformedFile,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,15 +19,31 @@ struct DatabaseIdentity {
   friend bool operator==(const DatabaseIdentity&, const DatabaseIdentity&) = default;
 };
 
+// Enough of a table's definition to tell which columns a later one has changed (completeness.h). It is in every checkpoint, so
+// it has no entry for each column.
+struct DefinitionSummary {
+  int64_t rows = 0;  // a hash of the publication and the partitions
+  int64_t file = 0;
+  int64_t last_column = 0;
+  int64_t columns = 0;              // a hash of their numbers, names and types
+  std::vector<int64_t> xmins = {};  // of the columns, without duplicates
+  std::vector<int64_t> text_columns = {};
+};
+
 struct TableProgress {
   std::string name;             // quoted
-  int64_t fingerprint = 0;      // of the table's definition when the latest snapshot began
+  int64_t fingerprint = 0;      // of the definition that the latest snapshot is valid for; 0 if another one is due
   std::string key_format = {};  // of the records in the topic
   int64_t generation = 0;       // changes with each snapshot and TRUNCATE
   bool is_snapshotting = false;
   std::vector<std::string> cursor = {};  // the last key that the snapshot has read, in text format; empty at the start
   bool has_older_rows = false;           // the topic may have rows of other generations
   bool is_cleanup_due = false;           // these rows must be deleted before the stream continues
+  // The end of a snapshot clears these three.
+  bool lacks_rows = false;                           // the table is new, or changes were lost
+  bool has_outdated_rows = false;                    // a change of the definition may have added or removed rows
+  std::vector<int64_t> outdated_columns = {};        // by number
+  std::optional<DefinitionSummary> definition = {};  // as it was last seen; version 0.3.0 stored none
 };
 
 struct Position {

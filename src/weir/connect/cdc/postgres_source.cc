@@ -85,6 +85,7 @@ class PostgresSource final : public SourceConnector {
     position.identity = identity_;
     position.slot = settings_.slot;
     position.tables = progress_of_tables(settings_, stored_, needs_slot);
+    for (const size_t table : start.lost_tables) position.tables[table].lacks_rows = true;
     capture_.emplace(context_.env(), settings_, *connection_, std::move(start), std::move(position));
     // The source cannot reach a server that its URL no longer names.
     const std::string old_slot =
