@@ -149,7 +149,8 @@ Completions completions_at(std::string_view before, std::string_view after, std:
   const bool is_named_here = is_one_of(last, {"from", "join", "describe", "desc"}) && !(first != last && last == "desc");
   const bool is_of_drop = first == "drop" && words.size() > 1 && last != "materialized";
   const bool is_of_show = first == "show" && words.size() > 1 && words[1] == "create";
-  const bool is_of_window = last == "(" && words.size() > 1 && words[words.size() - 2] == "tumble";
+  const bool is_of_window =
+      last == "(" && words.size() > 1 && is_one_of(words[words.size() - 2], {"tumble", "hop", "cumulate", "session"});
   if (words.empty()) {
     builder.add_all(kBeginnings);
   } else if (is_named_here || is_of_drop || is_of_show || is_of_window) {

@@ -28,6 +28,7 @@ TEST(Completion, relations) {
   EXPECT_THAT(words("SELECT * FROM topics."), ElementsAre("topics.\"my-topic\"", "topics.shop.events"));
   EXPECT_THAT(words("SELECT * FROM topics.\"my-t"), ElementsAre("topics.\"my-topic\""));
   EXPECT_THAT(words("DROP MATERIALIZED VIEW pe"), ElementsAre("per_user"));
+  EXPECT_THAT(words("SELECT * FROM CUMULATE(e"), ElementsAre("events"));
   EXPECT_THAT(words("DESCRIBE e"), ElementsAre("events"));
   EXPECT_THAT(words("\\d pe"), ElementsAre("per_user"));
 }

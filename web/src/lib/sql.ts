@@ -7,7 +7,7 @@ export interface Piece {
 const words =
   'select|from|where|group|order|by|having|create|source|materialized|view|alert|as|on|join|left|inner|and|or|not|case|when|then|else|end|filter|limit|' +
   'table|sink|dashboard|insert|into|values|update|set|delete|primary|default|' +
-  'desc|asc|interval|watermark|for|key|delay|cooldown|notify|backtest|send|resolved|wait|replace|with|in|is|null|between|distinct|tumble|hop|session|count|sum|min|max|avg|email|webhook';
+  'desc|asc|interval|watermark|for|key|delay|cooldown|notify|backtest|send|resolved|wait|replace|with|in|is|null|between|distinct|tumble|hop|cumulate|session|count|sum|min|max|avg|email|webhook';
 const parts = new RegExp(`(--[^\\n]*)|('(?:[^']|'')*')|\\b(\\d+(?:\\.\\d+)?)\\b|\\b(${words})\\b`, 'gi');
 const kinds = ['com', 'str', 'num', 'k'] as const;
 

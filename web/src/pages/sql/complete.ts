@@ -3,7 +3,7 @@
 import type { Completion, CompletionContext, CompletionResult } from '@codemirror/autocomplete';
 import { quoted } from '../../lib/names.js';
 import { run, type Column } from '../../lib/query.js';
-import { kChannels, kWords } from './words.js';
+import { kChannels, kWindowFunctions, kWindowUnits, kWords } from './words.js';
 
 export interface Schema {
   relations: () => { name: string; kind: string }[];
@@ -12,8 +12,12 @@ export interface Schema {
 
 const kName = '(?:"(?:[^"]|"")*"|[\\w$]+)(?:\\.(?:"(?:[^"]|"")*"|[\\w$]+))*';
 const kAliasNot = 'where|group|order|limit|on|join|left|right|inner|full|cross|having|union|as';
+const kWindowCall = `(?:${kWindowFunctions.join('|')})\\s*\\(`;
+const kBeforeRelation = new RegExp(`\\b(?:from|join|describe|create|view|${kWindowCall})\\s*$`, 'i');
+// The opening quote of a window's size or slide.
+const kBeforeUnit = new RegExp(`\\b${kWindowCall}[^();]*,\\s*'$`, 'i');
 const kNamed = new RegExp(
-  `\\b(?:from|join|tumble\\s*\\(|hop\\s*\\()\\s*(${kName})(?:\\s+(?:as\\s+)?(?!(?:${kAliasNot})\\b)(\\w+))?`,
+  `\\b(?:(?:(?:from|join)\\s+)?${kWindowCall}|from|join)\\s*(${kName})(?:\\s+(?:as\\s+)?(?!(?:${kAliasNot})\\b)(\\w+))?`,
   'gi',
 );
 
@@ -34,6 +38,7 @@ export const statement_at = (text: string, at: number): string => {
 
 const call = (label: string): Completion => ({ label, type: 'function', apply: label + '(', boost: -1 });
 const words: Completion[] = [...kWords.map((label) => ({ label, type: 'keyword', boost: -1 })), ...kChannels.map(call)];
+const units: Completion[] = kWindowUnits.map((label) => ({ label, type: 'keyword' }));
 
 const kFunctionsQuery = "SELECT DISTINCT proname FROM pg_catalog.pg_proc WHERE prosrc <> ''";
 const kFunctionsTimeout = 5000; // ms
@@ -69,7 +74,9 @@ export const completion = (schema: Schema) => {
     const text = context.state.doc.toString();
     const before = text.slice(0, typed.from);
     const result = (from: number, options: Completion[]): CompletionResult => ({ from, options, validFor: /^[\w.$"-]*$/ });
-    if (/\b(?:from|join|describe|create|view|tumble\s*\(|hop\s*\()\s*$/i.test(before)) return result(typed.from, relations());
+    if (kBeforeUnit.test(before)) return result(typed.from, units);
+    if (/\b(?:from|join)\s+$/i.test(before)) return result(typed.from, [...relations(), ...kWindowFunctions.map(call)]);
+    if (kBeforeRelation.test(before)) return result(typed.from, relations());
 
     const named = named_in(statement_at(text, typed.from));
     const dot = typed.text.lastIndexOf('.');

@@ -11,3 +11,6 @@ export const kTypes =
 
 // The channels of NOTIFY, which are written like calls.
 export const kChannels = ['email', 'webhook'];
+
+export const kWindowFunctions = ['TUMBLE', 'HOP', 'CUMULATE', 'SESSION'];
+export const kWindowUnits = ['second', 'minute', 'hour', 'day', 'week', 'month', 'quarter', 'year'];
