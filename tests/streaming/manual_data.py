@@ -126,6 +126,7 @@ VIEWS = {
     "sales_so_far_today": [
         f"{t('23:00', 28)}|{t(f'{hour}:00')}|{sales(at('00:00'), at(f'{hour}:00'))}.00" for hour in range(10, 23)
     ],
+    "sales_per_week": [f"{t('23:00', 22)}|1220.00"],
     "user_sessions": [
         f"7|{t('09:00')}|{t('09:55')}|4",
         f"7|{t('10:30')}|{t('11:05')}|2",
