@@ -23,7 +23,9 @@ class CaptureLoad::SlotConnector final : public connect::SourceConnector, public
   // Stops `drained` when the load is stopping and all changes are committed.
   SlotConnector(CaptureLoad& load, runtime::StopSource& drained) : load_(load), drained_(drained) {}
 
-  std::unique_ptr<connect::SourceConnector> make_connector() override { return std::make_unique<SlotConnector>(load_, drained_); }
+  std::unique_ptr<connect::SourceConnector> make_connector(connect::Context&) override {
+    return std::make_unique<SlotConnector>(load_, drained_);
+  }
 
   Task<Result<void>> open(connect::SourceStart start, rpc::Patience) override {
     next_ = start.position.empty() ? 0 : std::stoull(start.position);

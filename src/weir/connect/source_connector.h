@@ -151,7 +151,7 @@ using SourceFactory = Result<std::unique_ptr<SourceConnector>> (*)(Context& cont
 class SourceOverride {
  public:
   virtual ~SourceOverride() = default;
-  virtual std::unique_ptr<SourceConnector> make_connector() = 0;
+  virtual std::unique_ptr<SourceConnector> make_connector(Context& context) = 0;
 };
 
 // Calls the factory that `options` names (source_factory.cc).

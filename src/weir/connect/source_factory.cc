@@ -26,7 +26,7 @@ static_assert(std::ranges::equal(kSourceKinds, streams::kSourceTraits, {}, &Sour
 
 Result<std::unique_ptr<SourceConnector>> make_source_connector(Context& context, const SourceIdentity& identity,
                                                                const streams::ConnectorOptions& options) {
-  if (SourceOverride* const model = context.source_override()) return model->make_connector();
+  if (SourceOverride* const model = context.source_override()) return model->make_connector(context);
   Options reader(options);
   const auto* const kind = std::ranges::find(kSourceKinds, reader.connector(), &SourceKind::connector);
   if (kind == std::end(kSourceKinds)) return reader.invalid("connector", "expected " + streams::source_connectors_text());
