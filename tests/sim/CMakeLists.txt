@@ -35,6 +35,7 @@ weir_add_scenario(views 60 15 --reach)
 weir_add_scenario(topic_log 16 4 --reach)
 weir_add_scenario(takeovers 15 15 --reach)
 weir_add_scenario(power 12 4 --reach)
+weir_add_scenario(arrivals 300 24 --reach)
 
 # weir_add_planted_bugs(<scenario> <seeds> <bug>...): one of the seeds must find each bug.
 function(weir_add_planted_bugs name seeds)

@@ -1,3 +1,4 @@
+#include "arrivals_scenario.h"
 #include "broker_scenario.h"
 #include "chain_scenario.h"
 #include "cluster_scenario.h"
@@ -30,6 +31,8 @@ constexpr Scenario kScenarios[] = {
      kTakeoverPoints, &run_takeovers_scenario},
     {"power", "transactions, a view, notifications, a sink, change capture, schemas and MQTT messages survive a power failure of all nodes",
      kPowerBugs, kPowerPoints, &run_power},
+    {"arrivals", "views, sinks and alerts equal their queries, whenever the records arrive", kArrivalsBugs, kArrivalsPoints,
+     &run_arrivals},
 };
 }  // namespace
 

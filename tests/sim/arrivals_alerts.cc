@@ -1,0 +1,93 @@
+// Alerts in scenario "arrivals". The expected firings are computed from the generated events.
+#include <algorithm>
+#include <map>
+
+#include <fmt/core.h>
+
+#include "arrivals_events.h"
+#include "arrivals_families.h"
+
+namespace weir::sim::arrivals {
+namespace {
+
+constexpr int64_t kSilenceMs = 12'000;
+constexpr int64_t kAlertResolutionMs = 1'000;
+
+// Returns the sorted rows for which the alert `watch` has fired.
+Rows fired_rows(System& system) {
+  Rows rows;
+  for (const alert::Firing& firing : system.firings("watch")) {
+    if (firing.state == alert::Firing::State::kWaiting || firing.state == alert::Firing::State::kCancelled) continue;
+    Row& row = rows.emplace_back();
+    for (const auto& [name, value] : firing.row) row.push_back(number_of(value));
+  }
+  std::ranges::sort(rows);
+  return rows;
+}
+
+// Returns the key and the time of each event after which its key has none for more than `length_ms`.
+Rows silences(const std::vector<Event>& events, int64_t length_ms) {
+  Rows all;
+  for (const Event& event : events) all.push_back({event.key, event.time_ms});
+  std::ranges::sort(all);
+  Rows rows;
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (i + 1 == all.size() || all[i + 1][0] != all[i][0] || all[i + 1][1] - all[i][1] > length_ms) rows.push_back(all[i]);
+  }
+  return rows;
+}
+
+}  // namespace
+
+// With the default timeout, each key fires once, and soon after its count is reached, whatever the other clocks show.
+void run_threshold_alert(Trial& trial) {
+  System system(trial, {});
+  const bool has_outage = trial.schedule.chance(30);
+  EventSource source(trial, system, {.has_outage = has_outage});
+  const int64_t threshold = trial.content.between(2, 6);
+  const int64_t wait_ms = source.delay_ms() + EventSource::kFastClockMs;
+  // Returns the keys whose count was reached before the system was healthy for `age_ms`.
+  const auto keys_due = [&](int64_t age_ms) {
+    std::map<int64_t, int64_t> counts;
+    Rows keys;
+    for (const Event& event : source.events()) {
+      if (event.acknowledged_ms == 0 || ++counts[event.key] != threshold) continue;
+      const int64_t reached_ms = std::max(event.acknowledged_ms, source.created_ms());
+      if (system.next_healthy_ms(reached_ms, age_ms) + age_ms <= system.now_ms()) keys.push_back({event.key});
+    }
+    std::ranges::sort(keys);
+    return keys;
+  };
+  Rows fired;
+  source.play({fmt::format("CREATE ALERT watch AS SELECT k FROM events GROUP BY k HAVING count(*) >= {}", threshold)}, [&] {
+    const Rows due = keys_due(wait_ms + System::kResultDelayMaxMs);
+    if (std::ranges::includes(fired, due) || system.next_healthy_ms(system.now_ms()) > system.now_ms()) return;
+    fired = fired_rows(system);
+    if (!std::ranges::includes(fired, due)) violate("delayed-firing", difference(fired, due));
+  });
+  system.expect_soon("wrong-firings", wait_ms, [&] { return difference(fired_rows(system), keys_due(0)); });
+  if (has_outage) trial.world.reached("arrivals: an alert received buffered records after an outage");
+}
+
+// With pauses within the timeout, the alert fires for the gaps in event time and for the final silence, and so does its backtest.
+void run_silence_alert(Trial& trial) {
+  System system(trial, {});
+  EventSource source(trial, system, {.idle_timeout_ms = pick(trial.schedule, {15'000, 30'000}), .allows_far_clocks = false});
+  source.play(
+      {"CREATE ALERT watch AS SELECT k, (extract(epoch FROM max(at)) * 1000)::bigint AS last_ms FROM events GROUP BY k "
+       "HAVING max(at) < now() - INTERVAL '12 seconds' KEY (k)"});
+  // A fault of the broker can prolong a pause beyond the timeout. Then only the final silence is certain.
+  const bool is_exact = source.possibly_late(kDayMs).empty();
+  const Rows required = silences(source.events(), is_exact ? kSilenceMs + 2 * kAlertResolutionMs : kDayMs);
+  const Rows permitted = silences(source.events(), is_exact ? kSilenceMs - kAlertResolutionMs : 0);
+  Rows fired;
+  system.expect_soon("missing-firing", source.idle_timeout_ms() + source.delay_ms() + EventSource::kFastClockMs + kSilenceMs,
+                     [&] {
+                       fired = fired_rows(system);
+                       if (!std::ranges::includes(permitted, fired)) violate("false-firing", difference(fired, permitted));
+                       return std::ranges::includes(fired, required) ? "" : difference(fired, required);
+                     });
+  if (is_exact) system.expect_soon("wrong-backtest", 0, [&] { return difference(system.backtest("watch"), fired); });
+}
+
+}  // namespace weir::sim::arrivals
