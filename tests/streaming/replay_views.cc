@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/ops/event_time.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/state/spill.h"
@@ -45,8 +46,7 @@ void add_rows(const std::vector<Batch>& batches, size_t columns, RowWeights& row
 
 void Views::add_source(streams::SourceDefinition definition) {
   const std::string name = definition.name;
-  Source& source = sources_.insert_or_assign(name, Source{.definition = std::move(definition)}).first->second;
-  source.watermark.add(source.definition.delay_us);
+  sources_.insert_or_assign(name, Source{.definition = std::move(definition)});
 }
 
 void Views::add_view(streams::ViewDefinition definition) {
@@ -87,9 +87,8 @@ bool Views::needs_epoch(columnar::TimestampUs now) const {
 }
 
 std::vector<Batch> Views::decode(const Source& source, size_t begin, size_t end, std::vector<size_t> columns,
-                                 streams::SourceWatermark* watermark) {
-  streams::SourceWatermark unused(Duration::max());
-  unused.add(0);
+                                 streams::PartitionWatermark* watermark) {
+  constexpr columnar::TimestampUs kNoClock = INT64_MAX / 2;
   const auto bytes = [](const std::optional<std::string>& text) { return text ? std::optional(as_bytes(*text)) : std::nullopt; };
   std::vector<record::Record> records;
   for (size_t i = begin; i < end; ++i) {
@@ -102,7 +101,9 @@ std::vector<Batch> Views::decode(const Source& source, size_t begin, size_t end,
   for (size_t done = 0; done < records.size();) {
     done += rows.add(std::span(records).subspan(done));
     streams::RowIssue skipped;
-    Batch batch = rows.rows_for(rows.take(watermark == nullptr ? unused : *watermark), columns, skipped);
+    std::vector<streams::EventTime> times;
+    Batch batch = rows.rows_for(rows.take(times), columns, skipped);
+    for (size_t i = 0; watermark != nullptr && i < times.size(); ++i) times[i].advance(*watermark, kNoClock);
     if (batch.rows > 0) batches.push_back(std::move(batch));
   }
   return batches;
@@ -123,6 +124,7 @@ void Views::backfill_new_views() {
 
 void Views::deliver(const std::string& name, size_t count) {
   backfill_new_views();
+  idle_clock_ = streams::kNoTime;
   Source& source = sources_.at(name);
   const size_t begin = std::exchange(source.delivered, source.delivered + count);
   decode(source, begin, source.delivered, {}, &source.watermark);
@@ -138,10 +140,13 @@ streams::Watermark Views::watermark_of(const std::string& input) {
   Source& source = found->second;
   const bool has_time_column = source.definition.time_column.has_value();
   const bool has_pending = source.delivered < source.records.size();
-  return streams::Watermark({.time = std::max(source.watermark.advance(), least_watermark_),
+  source.watermark.end_backlog();
+  const columnar::TimestampUs time = streams::shifted_time(source.watermark.time({}, INT64_MAX), -source.definition.delay_us);
+  return streams::Watermark({.time = std::max(time, least_watermark_),
                              .has_time_column = has_time_column,
                              .is_idle = !has_time_column && !has_pending,
-                             .is_catching_up = has_pending});
+                             .is_catching_up = has_pending,
+                             .idle_clock = idle_clock_});
 }
 
 void Views::finish_epoch(columnar::TimestampUs now) {

@@ -56,13 +56,15 @@ class Views {
   uint64_t state_rows(const std::string& view) const;
   int64_t late_rows(const std::string& view) const;
   int64_t failed_rows(const std::string& view) const;
+  // Applies to all sources, until the next record.
+  void set_idle_clock(columnar::TimestampUs time) { idle_clock_ = time; }
 
  private:
   struct Source {
     streams::SourceDefinition definition;
     std::vector<Record> records = {};
     size_t delivered = 0;
-    streams::SourceWatermark watermark{Duration::max()};
+    streams::PartitionWatermark watermark = streams::PartitionWatermark();
   };
   struct Member {
     std::unique_ptr<streams::View> view;
@@ -76,7 +78,7 @@ class Views {
   const Member& member(const std::string& name) const;
   // The rows of the records in [begin, end) as a plan that reads `source` sees them.
   static std::vector<columnar::Batch> decode(const Source& source, size_t begin, size_t end, std::vector<size_t> columns,
-                                             streams::SourceWatermark* watermark = nullptr);
+                                             streams::PartitionWatermark* watermark = nullptr);
   // The current content of an input of `plan`.
   std::vector<columnar::Batch> content(const streams::PlanNode& plan, const std::string& input) const;
   void backfill_new_views();
@@ -88,6 +90,7 @@ class Views {
   std::map<std::string, Source> sources_;
   std::vector<Member> members_;  // in the order of creation
   columnar::TimestampUs least_watermark_ = streams::kNoTime;
+  columnar::TimestampUs idle_clock_ = streams::kNoTime;
   uint64_t epoch_ = 0;
 };
 

@@ -61,6 +61,7 @@ class AlertDataflow final : public streams::Dataflow {
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
+  streams::IdleDefault idle_default() const override { return streams::IdleDefault::kAlert; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
   streams::Step change(size_t input, const streams::Batch& delta) override;

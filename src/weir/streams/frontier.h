@@ -34,6 +34,8 @@ struct Frontier {
   // The inputs are not in a state that may be seen, for example between two cuts (cut.h). The epoch computes and is stored, but
   // time does not advance, and its output is released by the next epoch that is not held.
   bool is_held = false;
+  // Watermark::idle_clock() of all inputs, if `inputs` is empty. Operators do not read it: see Operator::next_watermark_timer().
+  TimestampUs idle_clock = kNoTime;
 };
 
 }  // namespace weir::streams

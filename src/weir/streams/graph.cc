@@ -4,12 +4,14 @@
 #include <map>
 #include <optional>
 #include <queue>
+#include <ranges>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/base/cpu_time.h"
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/idle_release.h"
 #include "weir/streams/ops/group.h"
 #include "weir/streams/ops/join.h"
 #include "weir/streams/ops/map.h"
@@ -43,6 +45,8 @@ struct Node {
   bool is_window = false;
   bool waits_for_table = false;  // holds back the rows of its first input until its second has no lag
   Frontier at;                   // the watermarks of the current epoch
+  IdleRelease release = {};
+  bool has_ttl = false;
   StepStatistics totals = {};
   uint64_t epoch_rows = 0;   // the input of the current epoch
   uint64_t small_calls = 0;  // see timed()
@@ -106,7 +110,8 @@ struct Graph::State {
 
   std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
   size_t finished_nodes = 0;         // the number of finished nodes
-  Output result;                     // not yet taken
+  bool is_finishing = false;
+  Output result;                                               // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
   DroppedRowCounts dropped;
   size_t delivery_bytes = 0;
@@ -145,6 +150,7 @@ struct Graph::State {
                      .edges = {edge},
                      .is_window = closes_windows(plan),
                      .waits_for_table = plan.temporal && plan.temporal->kind == TemporalMatch::Kind::kVersion});
+    nodes.back().has_ttl = plan.ttl_us != 0;
     nodes.back().at.inputs.resize(plan.inputs.size());
     for (size_t input = 0; input < plan.inputs.size(); ++input)
       add(*plan.inputs[input], {.node = number, .input = input}, shared);
@@ -215,7 +221,10 @@ struct Graph::State {
       node.at.now = at.now;
       node.at.is_held = at.is_held;
       node.at.watermark = at.inputs.empty() ? at.watermark : INT64_MAX;
-      std::ranges::fill(node.at.inputs, at.inputs.empty() ? Watermark({.time = at.watermark}) : Watermark());
+      node.at.idle_clock = at.inputs.empty() ? at.idle_clock : INT64_MAX;
+      node.release = {};
+      std::ranges::fill(node.at.inputs,
+                        at.inputs.empty() ? Watermark({.time = std::max(at.watermark, at.idle_clock)}) : Watermark());
     }
     if (at.inputs.empty()) return;
     for (const Leaf& leaf : leaves) {
@@ -228,13 +237,17 @@ struct Graph::State {
       // No operator may be ahead of a window below it, or a group would drop the state of windows that still accept rows.
       const TimestampUs limit = node.at.watermark;
       node.at.watermark = std::min(below.for_windows(), limit);
+      const TimestampUs idle_limit = node.at.idle_clock;
+      node.at.idle_clock = std::min(below.idle_clock(), idle_limit);
       for (const Edge& edge : node.edges) {
         if (!edge.node) continue;
         Frontier& reader = nodes[*edge.node].at;
         reader.inputs[edge.input].merge(below);
         reader.watermark = std::min(reader.watermark, node.is_window ? node.at.watermark : limit);
-        if (node.waits_for_table && !node.at.inputs[1].is_at_end())
-          reader.watermark = std::min(reader.watermark, node.at.inputs[1].for_windows());
+        reader.idle_clock = std::min(reader.idle_clock, node.is_window ? node.at.idle_clock : idle_limit);
+        if (!node.waits_for_table || node.at.inputs[1].is_at_end()) continue;
+        reader.watermark = std::min(reader.watermark, node.at.inputs[1].for_windows());
+        reader.idle_clock = std::min(reader.idle_clock, reader.watermark);
       }
     }
   }
@@ -283,9 +296,22 @@ struct Graph::State {
     return Step::kDone;
   }
 
+  // Returns true if a step must finish again. The expiry of a result leaves the steps below it open.
+  bool close_released_inputs() {
+    bool is_raised = false;
+    for (const size_t number : std::views::reverse(finish_order)) {
+      Node& node = nodes[number];
+      for (const Edge& edge : node.edges) {
+        if (edge.node && !nodes[*edge.node].has_ttl && node.release.follow(nodes[*edge.node].release, node.at)) is_raised = true;
+      }
+    }
+    return is_raised;
+  }
+
   Step finish_epoch(const Frontier& at) {
-    if (finished_nodes == 0) set_frontiers(at);
+    if (!std::exchange(is_finishing, true)) set_frontiers(at);
     while (deliver() == Step::kDone && !is_memory_denied()) {
+      if (finished_nodes == nodes.size() && close_released_inputs()) finished_nodes = 0;
       if (finished_nodes == nodes.size()) return Step::kDone;
       Node& node = nodes[finish_order[finished_nodes]];
       Output output;
@@ -294,6 +320,7 @@ struct Graph::State {
       take(std::move(output), node);
       if (step == Step::kMoreOutput) break;
       node.totals.input_rows += std::exchange(node.epoch_rows, 0);
+      if (node.release.raise_to_timer(*node.op, node.at)) break;
       ++finished_nodes;
     }
     return Step::kMoreOutput;
@@ -341,6 +368,7 @@ Step Graph::finish_epoch(const Frontier& at, Output& out) {
   }
   state_->fault_bytes = 0;
   state_->finished_nodes = 0;
+  state_->is_finishing = false;
   return Step::kDone;
 }
 

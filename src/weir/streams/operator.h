@@ -68,7 +68,8 @@ class Operator {
   virtual void on_restored() {}
   // The earliest Frontier::now at which the result changes without input.
   virtual std::optional<TimestampUs> next_timer() const { return std::nullopt; }
-  // The earliest watermark at which the result changes without input. An alert finishes an epoch at that time.
+  // The earliest watermark at which the result changes without input. An alert finishes an epoch at that time. If the idle clock
+  // has reached it, finish_epoch() is called again in the same epoch with that watermark, so later epochs may have a lower one.
   virtual std::optional<TimestampUs> next_watermark_timer() const { return std::nullopt; }
   // The memory used outside the tables until the epoch is finished.
   virtual size_t pending_bytes() const { return 0; }

@@ -56,8 +56,9 @@ struct SourceDefinition {
   std::shared_ptr<const RecordFormat> format = {};   // null for JSON
   std::shared_ptr<const ErrorPolicy> on_error = {};  // null: a record that cannot be read is skipped
   // These are not part of the identity of stored state.
-  std::string checkpoint_topic = {};  // for a captured table: the topic that has its cuts (cut.h)
-  std::string late_topic = {};        // gets the records that are late for a reader (late/late_records.h)
+  std::string checkpoint_topic = {};            // for a captured table: the topic that has its cuts (cut.h)
+  std::optional<int64_t> idle_timeout_us = {};  // may be kNeverIdleUs; nullopt: the default of each reader
+  std::string late_topic = {};                  // gets the records that are late for a reader (late/late_records.h)
 };
 // The hidden columns: _key text, _partition integer, _offset bigint, _timestamp timestamptz, _headers jsonb.
 inline constexpr size_t kHiddenColumns = 5;
@@ -217,6 +218,7 @@ struct ViewDefinition {
   std::string name;
   PlanPtr plan;
   std::vector<size_t> key;  // the columns that identify a row; empty for all columns
+  IdleDefault idle_default = IdleDefault::kShort;
 };
 
 }  // namespace weir::streams

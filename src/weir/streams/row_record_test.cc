@@ -62,8 +62,8 @@ TEST(RowRecord, rows_round_trip) {
     if (random.chance(50)) source.key.push_back((source.key.front() + 1) % (std::size(kKinds) - 3));
     if (!std::ranges::all_of(source.key, [](size_t column) { return can_be_key(kKinds[column].type); })) continue;
     SourceRows rows(source, all);
-    SourceWatermark watermarks(1s);
-    rows.begin(PartitionIndex(0), watermarks.add(0));
+    std::vector<EventTime> times;
+    rows.begin(PartitionIndex(0), 0);
     std::vector<std::vector<Value>> written;
     std::vector<std::string> keys;
     for (int i = 0; i < 20; ++i) {
@@ -82,7 +82,7 @@ TEST(RowRecord, rows_round_trip) {
                                   .headers = {}};
       rows.add(std::span(&record, 1));
     }
-    const Batch batch = rows.take(watermarks).rows;
+    const Batch batch = rows.take(times).rows;
     ASSERT_EQ(rows.counts().bad_records, 0U) << rows.counts().last_bad_record;
     ASSERT_EQ(batch.rows, written.size()) << rows.counts().last_bad_record;
     for (uint32_t i = 0; i < batch.rows; ++i) {

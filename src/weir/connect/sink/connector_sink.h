@@ -43,6 +43,7 @@ class ConnectorSink final : public streams::Dataflow {
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
+  streams::IdleDefault idle_default() const override { return definition_.idle_default; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
   streams::WorkerCalls worker_calls() const override { return streams::WorkerCalls::kChange; }

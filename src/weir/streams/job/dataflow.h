@@ -40,6 +40,8 @@ class Dataflow {
   // writers of the dataflow use, nor read anything that they change, and it must not notify a WaitQueue. kChangeAndFinish also
   // covers changes().
   virtual WorkerCalls worker_calls() const { return WorkerCalls::kNone; }
+  // Applies to the sources among inputs(). A view passes on its own watermark.
+  virtual IdleDefault idle_default() const { return IdleDefault::kShort; }
 
   virtual Step change(size_t input, const Batch& delta) = 0;
   // If the consumer of the result is slower than the job, returns the queue that is notified when the job may continue. Otherwise

@@ -30,17 +30,29 @@ void inherit_lag(const DataflowStatus& upstream_status, const std::string& from,
     into.failure = Error(ErrorCode::kUnavailable, fmt::format("it reads \"{}\", which has stopped", from));
 }
 
+// A source that is reached by several paths is reported with the earliest of its times.
+void add_source_time(SourceTime time, std::vector<SourceTime>& into) {
+  const auto at = std::ranges::lower_bound(into, time.source, {}, &SourceTime::source);
+  if (at == into.end() || at->source != time.source)
+    into.insert(at, std::move(time));
+  else if (time.idle_clock < at->idle_clock)
+    *at = std::move(time);
+}
+
 }  // namespace
 
 DataflowProgress::DataflowProgress(const std::vector<const Dataflow*>& dataflows, const std::vector<SourceDefinition>& sources)
-    : sources_(sources), watermarks_(sources.size(), Watermark::unknown()), read_(sources.size()) {
+    : sources_(sources), times_(sources.size()), read_(sources.size()) {
   for (const Dataflow* const dataflow : dataflows) {
     std::vector<Input> inputs;
     std::set<size_t> upstream_sources;
     std::set<size_t> upstream_dataflows;
     for (const std::string& name : dataflow->inputs()) {
       if (const auto source = std::ranges::find(sources, name, &SourceDefinition::name); source != sources.end()) {
-        inputs.push_back({true, static_cast<size_t>(source - sources.begin())});
+        const IdleDefault reader = dataflow->idle_default();
+        inputs.push_back({true, static_cast<size_t>(source - sources.begin()), static_cast<size_t>(reader)});
+        std::vector<IdleDefault>& readers = times_[inputs.back().number].readers;
+        if (std::ranges::count(readers, reader) == 0) readers.push_back(reader);
         upstream_sources.insert(inputs.back().number);
         continue;
       }
@@ -76,8 +88,25 @@ void DataflowProgress::on_records_read(size_t source, PartitionIndex partition, 
   read_[source].try_emplace(partition, OffsetRange{first, last}).first->second.last = last;
 }
 
+void DataflowProgress::set_watermark(size_t source, IdleDefault reader, const Watermark& watermark, const SourceTime& time) {
+  times_[source].watermarks[static_cast<size_t>(reader)] = watermark;
+  times_[source].times[static_cast<size_t>(reader)] = time;
+}
+
+void DataflowProgress::add_source_times(const Member& member, std::vector<SourceTime>& into) const {
+  if (const DataflowStatus* const upstream_status = member.dataflow->upstream_status()) {
+    for (const SourceTime& time : upstream_status->sources) add_source_time(time, into);
+  }
+  for (const Input input : member.inputs) {
+    if (!input.is_source) continue;
+    SourceTime time = times_[input.number].times[input.reader];
+    time.source = sources_[input.number].name;
+    add_source_time(std::move(time), into);
+  }
+}
+
 Watermark DataflowProgress::watermark_of(Input input) const {
-  if (input.is_source) return watermarks_[input.number];
+  if (input.is_source) return times_[input.number].watermarks[input.reader];
   const Member& member = members_[input.number];
   const DataflowStatus* const upstream_status = member.dataflow->upstream_status();
   return upstream_status != nullptr ? upstream_status->watermark : member.watermark;
@@ -132,8 +161,10 @@ DataflowStatus DataflowProgress::status(size_t dataflow, DataflowStatus source_s
   DataflowStatus status = std::move(source_status);
   status.watermark = member.published;
   status.issues = member.issues.all();
+  add_source_times(member, status.sources);
   for (const size_t number : member.upstream_dataflows) {
     const Member& below = members_[number];
+    add_source_times(below, status.sources);
     const DataflowStatus* const upstream_status = below.dataflow->upstream_status();
     inherit_issues(upstream_status != nullptr ? upstream_status->issues : below.issues.all(), below.dataflow->name(),
                    status.issues);

@@ -7,6 +7,7 @@
 // Owner: JobDataflows.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <map>
 #include <span>
@@ -33,7 +34,9 @@ class DataflowProgress {
   void publish_watermarks();
 
   void on_records_read(size_t source, PartitionIndex partition, Offset first, Offset last);
-  void set_watermark(size_t source, Watermark watermark) { watermarks_[source] = watermark; }
+  // The distinct values of the dataflows that read a source directly.
+  std::span<const IdleDefault> idle_defaults(size_t source) const { return times_[source].readers; }
+  void set_watermark(size_t source, IdleDefault reader, const Watermark& watermark, const SourceTime& time);
   // Sets the watermarks in `at` to those of the dataflow. Call it before the dataflow's finish_epoch().
   void prepare(size_t dataflow, Frontier& at);
   void publish(size_t dataflow);
@@ -47,6 +50,7 @@ class DataflowProgress {
   struct Input {
     bool is_source;
     size_t number;
+    size_t reader = 0;  // of a source: the IdleDefault
   };
   struct Member {
     const Dataflow* dataflow = nullptr;
@@ -61,12 +65,19 @@ class DataflowProgress {
     Offset first;
     Offset last;
   };
+  // The arrays are indexed by IdleDefault.
+  struct SourceTimes {
+    std::vector<IdleDefault> readers;
+    std::array<Watermark, 3> watermarks = {Watermark::unknown(), Watermark::unknown(), Watermark::unknown()};
+    std::array<SourceTime, 3> times;
+  };
   Watermark watermark_of(Input input) const;
+  void add_source_times(const Member& member, std::vector<SourceTime>& into) const;
   std::string location(const Member& member, const DroppedRows& rows) const;
 
   const std::vector<SourceDefinition>& sources_;
   std::deque<Member> members_;
-  std::vector<Watermark> watermarks_;                        // indexed by source
+  std::vector<SourceTimes> times_;                           // indexed by source
   std::vector<std::map<PartitionIndex, OffsetRange>> read_;  // the offsets read in this epoch, indexed by source
 };
 

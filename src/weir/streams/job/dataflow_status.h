@@ -28,12 +28,24 @@ struct RowIssue {
   std::string view = {};      // the upstream view that omitted the rows; empty for this dataflow
 };
 
+// The event time of one source, as a dataflow sees it.
+struct SourceTime {
+  std::string source;
+  TimestampUs watermark = kNoTime;
+  TimestampUs idle_clock = kNoTime;  // equals the watermark unless `is_idle`
+  bool is_idle = false;              // all partitions are idle
+  int32_t partition = -1;            // the active partition with the oldest event time; -1 if there is none
+  int64_t held_back_us = 0;          // how far it keeps the watermark behind that of the newest partition
+  bool is_stalled = false;           // that has been an hour or more for some seconds, although the source has caught up
+};
+
 struct DataflowStatus {
   Watermark watermark = Watermark::unknown();
-  std::vector<RowIssue> issues = {};  // the nonzero counts since the dataflow was created
-  int64_t records_lag = -1;           // the lag on the dataflow's topics; -1 if not known yet
-  bool is_catching_up = true;         // the result has not reached the end offsets of a few seconds ago
-  std::optional<Error> failure = {};  // the error that blocks the dataflow
+  std::vector<RowIssue> issues = {};     // the nonzero counts since the dataflow was created
+  int64_t records_lag = -1;              // the lag on the dataflow's topics; -1 if not known yet
+  bool is_catching_up = true;            // the result has not reached the end offsets of a few seconds ago
+  std::optional<Error> failure = {};     // the error that blocks the dataflow
+  std::vector<SourceTime> sources = {};  // sorted by name; includes the sources of upstream views
 };
 
 }  // namespace weir::streams

@@ -46,11 +46,11 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
     : env(environment),
       sources(std::move(definitions)),
       options(std::move(job_options)),
-      watermarks(sources.size(), SourceWatermark(options.idle_partition)),
+      watermarks(sources),
       dataflows(environment, std::move(initial_dataflows), sources, {options.memory_max, options.budget}, options.workers,
                 [this] { interrupt(); }),
       own_readers(own_readers_for(environment, cluster, options)),
-      feed(own_readers != nullptr ? *own_readers : *options.readers, sources, source_reads_of(dataflows), watermarks,
+      feed(own_readers != nullptr ? *own_readers : *options.readers, sources, source_reads_of(dataflows), watermarks.of_sources(),
            !options.dir.empty()),
       directory_log(environment, options.dir),
       state_cluster(cluster),
@@ -88,12 +88,7 @@ void Job::State::restore(const Recovered& recovered) {
 }
 
 void Job::State::adopt_epoch(const Recovered& recovered) {
-  for (size_t source = 0; source < sources.size(); ++source) {
-    watermarks[source].restore(recovered.source_watermarks[source]);
-    dataflows.progress().set_watermark(source, Watermark({.time = watermarks[source].watermark(),
-                                                          .has_time_column = sources[source].time_column.has_value(),
-                                                          .is_catching_up = true}));
-  }
+  watermarks.restore(recovered, dataflows.progress());
   stored_positions = recovered.positions;
   frontier = {recovered.epoch, {}, recovered.watermark, recovered.now};
   frontier.positions = known_positions(recovered.positions);
@@ -270,7 +265,8 @@ JobStatus Job::status(std::string_view dataflow) const {
   const std::optional<size_t> number = state_->find_dataflow(dataflow);
   if (!number) return status;
   DataflowStatus own = state_->dataflow_status(*number);
-  status.frontier.watermark = own.watermark.for_alerts();
+  const bool is_alert = state_->dataflows[*number].idle_default() == IdleDefault::kAlert;
+  status.frontier.watermark = is_alert ? own.watermark.for_alerts() : own.watermark.for_windows();
   const std::span<const size_t> sources = state_->dataflows.progress().upstream_sources(*number);
   std::erase_if(status.frontier.positions, [&](const Position& one) { return std::ranges::count(sources, one.source) == 0; });
   status.records_lag = own.records_lag;

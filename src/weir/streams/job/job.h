@@ -43,8 +43,6 @@ inline constexpr Duration kEpochTimeMax = 50ms;
 inline constexpr Duration kEpochIdleTimeout = 5ms;
 inline constexpr Duration kStopGrace = 2s;
 inline constexpr Duration kOwnershipLease = 2s;
-// A source with a WATERMARK clause that has had no records for this long no longer delays alerts that also read other sources.
-inline constexpr Duration kSourceIdleAfter = 10s;
 
 class DurableEpochTracker;
 class JobInputs;
@@ -52,9 +50,8 @@ class SchemaRegistries;
 class TopicReaders;
 
 struct JobOptions {
-  std::string dir;               // if empty, no state is stored, and every start begins from scratch
-  uint64_t memory_max = 0;       // per dataflow; 0 means no limit
-  Duration idle_partition = 1s;  // a partition without records for this long does not hold back the watermark
+  std::string dir;          // if empty, no state is stored, and every start begins from scratch
+  uint64_t memory_max = 0;  // per dataflow; 0 means no limit
   // The fsync interval when no output is pending; also the minimum interval between state writes during catch-up.
   Duration sync_interval = 1s;
   std::string client_id = "weir-sql";

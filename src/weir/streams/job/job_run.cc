@@ -192,7 +192,7 @@ void Job::State::IdleTimer::on_fire() {
 void Job::State::prefetch() const {
   prefetch_object(*this);
   prefetch_front(sources);
-  prefetch_front(watermarks);
+  watermarks.prefetch();
   prefetch_front(frontier.positions);
   prefetch_front(stored_positions);
   __builtin_prefetch(taken.data());
@@ -245,34 +245,12 @@ Task<void> Job::State::process_taken() {
   taken.clear();
 }
 
-TimestampUs Job::State::advance_watermarks() {
-  Watermark all;
-  for (size_t source = 0; source < sources.size(); ++source) {
-    if (!dataflows.reads_source(source)) continue;
-    const bool is_known = feed.has_partition_metadata(source);
-    const bool has_time_column = sources[source].time_column.has_value();
-    SourceWatermark& own = watermarks[source];
-    if (has_time_column && options.readers != nullptr && now() < options.readers->records_delayed_until()) own.reset_idleness();
-    const TimestampUs time = own.advance(is_known);
-    // The watermark of a stream keeps advancing while it is idle, so waiting for it costs little. The watermark of a table is the
-    // time of its last change.
-    const Duration idle_after = has_time_column && time != kNoTime ? kSourceIdleAfter : options.idle_partition;
-    const Watermark watermark({.time = time,
-                               .has_time_column = has_time_column,
-                               .is_idle = is_known && own.is_idle_for(idle_after),
-                               .is_catching_up = feed.is_catching_up(std::span(&source, 1)),
-                               .is_at_end = is_known && feed.lag(std::span(&source, 1)) == 0});
-    dataflows.progress().set_watermark(source, watermark);
-    all.merge(watermark);
-  }
-  return std::max(frontier.watermark, all.for_alerts());
-}
-
 Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   if (!options.planted_position_before_state && !taken.empty()) co_await process_taken();
   feed.update();
   std::vector<StoredPosition> positions = feed.positions();
-  Frontier next{frontier.epoch + 1, known_positions(positions), advance_watermarks(), wall_us()};
+  Frontier next{frontier.epoch + 1, known_positions(positions), frontier.watermark, wall_us()};
+  watermarks.advance(feed, now(), dataflows.progress(), next);
   is_woken = false;
   co_await dataflows.finish_epoch(&next);
   if (dataflows.is_abandoned()) co_return Result<void>();
@@ -353,7 +331,7 @@ EpochHeader Job::State::epoch_header() const {
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
     if (dataflows.stopped(dataflow)) head.stopped.push_back({dataflow, *dataflows.stopped(dataflow)});
   }
-  for (const SourceWatermark& of_source : watermarks) head.source_watermarks.push_back(of_source.watermark());
+  head.source_watermarks = watermarks.stored(dataflows.progress());
   return head;
 }
 

@@ -11,6 +11,7 @@
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/job/job_follower.h"
+#include "weir/streams/job/job_watermarks.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/topic_readers.h"
@@ -67,8 +68,6 @@ struct Job::State {
   Task<Result<void>> store_start_offsets(client::Patience patience);
   // Stores the positions and the tables durably, as an epoch of their own. May be retried.
   Task<Result<void>> store_before_first_epoch(client::Patience patience = {});
-  // Advances the watermark of each source, and returns that of the job.
-  TimestampUs advance_watermarks();
   // Whether this epoch's changes may be stored together with those of later epochs.
   bool can_defer_store(const runtime::StopToken& stop) const;
   // The interval between two stores of a job that has no output to release, if it exceeds the usual one.
@@ -98,7 +97,7 @@ struct Job::State {
   runtime::Environment& env;
   const std::vector<SourceDefinition> sources;
   const JobOptions options;
-  std::vector<SourceWatermark> watermarks;  // indexed by source
+  JobWatermarks watermarks;
   JobDataflows dataflows;
   const std::unique_ptr<TopicReaders> own_readers;  // null if JobOptions::readers is set
   SourceFeed feed;

@@ -333,7 +333,7 @@ class SessionGroup final : public Operator {
     if (!closing_) return kNoTime;
     const bool is_needed = !cursors_.empty() || expiry_.next_time().value_or(INT64_MAX) <= closing_->closed_at(watermark);
     const TimestampUs stored = progress_.advance(watermark, is_needed);
-    const TimestampUs closed = closing_->closed_at(has_ttl_ ? watermark : stored);
+    const TimestampUs closed = closing_->closed_at(has_ttl_ ? std::max(watermark, stored) : stored);
     if (has_ttl_) expired_keys_.advance(shifted_time(closed, -gap_us_));
     return closed;
   }

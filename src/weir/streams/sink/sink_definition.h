@@ -24,7 +24,9 @@ struct SinkDefinition {
   std::shared_ptr<const RowEncoder> encoder = {};  // null for JSON and for `text`
   bool writes_dead_letters = false;  // `plan` is a source, and the sink writes the records that the source cannot read
   std::shared_ptr<const ConnectorSinkDefinition> connector = {};  // if set, `topic` is empty
-  std::string table_prefix = {};                                  // precedes the table names of a BatchOutbox
+  IdleDefault idle_default = IdleDefault::kShort;
+  bool writes_expired_rows = false;  // `plan` computes a view with a ttl, and each row is written before its tombstone
+  std::string table_prefix = {};     // precedes the table names of a BatchOutbox
 };
 
 }  // namespace weir::streams

@@ -61,6 +61,7 @@ class TopicSink final : public Dataflow {
 
   const std::string& name() const override { return definition_.name; }
   std::string plan_text() const override;
+  IdleDefault idle_default() const override { return definition_.idle_default; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
   WorkerCalls worker_calls() const override { return WorkerCalls::kChange; }

@@ -2,76 +2,81 @@
 
 #include <algorithm>
 
-#include "weir/base/assert.h"
+#include "weir/streams/ops/event_time.h"
 
 namespace weir::streams {
 
-void PartitionWatermark::advance(TimestampUs time) {
-  newest_ = time;
-  // Saturate, so that the result stays above kNoTime.
-  late_before_ = time < kNoTime + delay_us_ ? kNoTime + 1 : std::max(time - delay_us_, kNoTime + 1);
-}
-
-void PartitionWatermark::observe_future_time(TimestampUs record_time) {
-  // If there was no earlier row, the value 0 makes record timestamps count immediately.
-  if (future_times_since_ == kNoTime) future_times_since_ = newest_ == kNoTime ? 0 : record_time;
-  if (future_times_since_ == 0 || record_time - future_times_since_ > kAheadToleranceUs) observe(record_time);
-}
-
-void PartitionWatermark::set_log_end_confirmed(std::optional<MonoTime> confirmed_at) {
-  if (!confirmed_at) return on_records_read();
-  if (!at_log_end_since_) at_log_end_since_ = confirmed_at;
-  end_confirmed_at_ = *confirmed_at;
-}
-
-size_t SourceWatermark::add(int64_t delay_us, TimestampUs newest) {
-  WEIR_ASSERT(delay_us >= 0, delay_us);
-  PartitionWatermark& partition = partitions_.emplace_back(delay_us);
-  if (newest != kNoTime) partition.advance(newest);
-  return partitions_.size() - 1;
-}
-
-bool SourceWatermark::is_idle_for(Duration duration) const {
-  return std::ranges::all_of(partitions_,
-                             [duration](const PartitionWatermark& partition) { return partition.is_idle(duration); });
-}
-
-void SourceWatermark::reset_idleness() {
-  idle_confirmed_until_.reset();
-  for (PartitionWatermark& partition : partitions_) partition.at_log_end_since_.reset();
-}
-
-TimestampUs SourceWatermark::advance(bool all_known) {
-  TimestampUs least = INT64_MAX;
-  TimestampUs newest = kNoTime;
-  MonoTime confirmed_at = kFarFuture;
-  bool all_idle = all_known && !partitions_.empty();
-  for (const PartitionWatermark& partition : partitions_) {
-    newest = std::max(newest, partition.time());
-    if (partition.is_idle(idle_after_)) {
-      confirmed_at = std::min(confirmed_at, partition.end_confirmed_at_);
-    } else {
-      all_idle = false;
-      least = std::min(least, partition.time());
-    }
+void SilenceTimer::confirm(std::optional<MonoTime> at) {
+  if (at && confirmed_at_) {
+    if (*at <= *confirmed_at_) return;
+    elapsed_ += std::min(*at - *confirmed_at_, kStepMax);
   }
-  if (!all_idle && idle_confirmed_until_) {
-    reset_idleness();
-    return advance(all_known);
-  }
-  if (!all_idle) {
-    if (all_known && !partitions_.empty()) watermark_ = std::max(watermark_, least);
-    return watermark_;
-  }
-  // Use the newest partition, regardless of the order in which the partitions became idle.
-  watermark_ = std::max(watermark_, newest);
-  if (watermark_ == kNoTime) return watermark_;
-  if (idle_confirmed_until_ && confirmed_at > *idle_confirmed_until_) {
-    const Duration step = std::min(confirmed_at - *idle_confirmed_until_, kStepMax);
-    watermark_ += std::chrono::duration_cast<std::chrono::microseconds>(step).count();
-  }
-  idle_confirmed_until_ = std::max(confirmed_at, idle_confirmed_until_.value_or(confirmed_at));
-  return watermark_;
+  confirmed_at_ = at;
+}
+
+TimestampUs PartitionWatermark::plausible_time(TimestampUs time, TimestampUs record_time, TimestampUs now) {
+  const TimestampUs arrival = record_time == kNoTime ? now : std::min(record_time, now);
+  return time > shifted_time(arrival, kAheadToleranceUs) ? arrival : time;
+}
+
+void PartitionWatermark::restore(TimestampUs time) {
+  if (time == kNoTime) return;
+  time_ = newest_ = oldest_ = time;
+  is_dormant_ = false;
+}
+
+void PartitionWatermark::observe(TimestampUs time, TimestampUs record_time, TimestampUs now) {
+  const TimestampUs plausible = plausible_time(time, record_time, now);
+  if (plausible == time) return observe({1, time, time, record_time}, now);
+  is_dormant_ = is_dormant_ && plausible < now - kDormantAgeUs;
+  future_arrivals_.oldest = std::min(future_arrivals_.oldest, plausible);
+  future_arrivals_.newest = std::max(future_arrivals_.newest, plausible);
+}
+
+void PartitionWatermark::observe(const Times& times, TimestampUs now) {
+  if (times.count == 0) return;
+  is_dormant_ = is_dormant_ && std::max(times.record_time, times.newest) < now - kDormantAgeUs;
+  future_arrivals_ = {};
+  oldest_ = std::min(oldest_, times.oldest);
+  newest_ = std::max(newest_, std::min(times.newest, now));
+  time_ = std::max(time_, shifted_time(newest_, -kBacklogLagMaxUs));
+  block_.oldest = std::min({block_.oldest, times.oldest, now});
+  block_.count += times.count;
+  if (block_.count < kBacklogTimes) return;
+  time_ = std::max(time_, block_.oldest);
+  block_ = {};
+}
+
+void PartitionWatermark::on_records_read(MonoTime now) {
+  silence_ = {};
+  read_at_ = now;
+  has_new_records_ = true;
+  is_dormant_ = is_dormant_ && !has_reached_end_;
+}
+
+void PartitionWatermark::set_position(Offset next, Offset end, TimestampUs now) {
+  if (next == kNoOffset || end == kNoOffset) return;
+  if (next >= end) return end_backlog();
+  if (backlog_end_ && next < backlog_end_->offset) return;
+  // A busy partition may never be read to its end. The records that remain have arrived after the previous end was known.
+  if (backlog_end_) time_ = std::max(time_, std::min(newest_, backlog_end_->known_at));
+  backlog_end_ = {end, now};
+}
+
+void PartitionWatermark::end_backlog() {
+  time_ = newest_;
+  backlog_end_.reset();
+  has_reached_end_ = true;
+}
+
+TimestampUs PartitionWatermark::time(Duration patience, TimestampUs now) const {
+  const Times& future = future_arrivals_;
+  if (future.newest == kNoTime) return time_;
+  const int64_t patience_us = patience / 1us;
+  const bool has_only_future_times = newest_ == kNoTime
+                                         ? now >= shifted_time(future.oldest, std::min(patience_us, kAheadToleranceUs))
+                                         : future.newest > shifted_time(future.oldest, std::max(patience_us, kAheadToleranceUs));
+  return has_only_future_times ? std::max(time_, future.newest) : time_;
 }
 
 }  // namespace weir::streams

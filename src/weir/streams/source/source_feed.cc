@@ -56,7 +56,7 @@ std::optional<size_t> SourceFeed::topic_of(size_t source) const {
 SourceFeed::PartitionState& SourceFeed::state(Topic& topic, PartitionIndex partition) {
   const auto [at, is_new] = topic.partitions.try_emplace(partition);
   if (is_new) {
-    for (const size_t source : topic.sources) at->second.watermark_index = watermarks_[source].add(sources_[source].delay_us);
+    for (const size_t source : topic.sources) at->second.watermark_index = watermarks_[source].add(partition);
   }
   return at->second;
 }
@@ -71,7 +71,7 @@ void SourceFeed::restore(const std::vector<StoredPosition>& positions) {
     PartitionState& at = state(topic, stored.position.partition);
     topic.scan.id = stored.position.topic;
     at.taken = {stored.position.next, stored.position.epoch};
-    if (stored.newest != kNoTime) watermarks_[stored.position.source][at.watermark_index].observe(stored.newest);
+    watermarks_[stored.position.source][at.watermark_index].restore(stored.newest);
   }
 }
 
@@ -159,18 +159,20 @@ DecodedChunkPtr SourceFeed::take_chunk(Topic& topic) {
 }
 
 void SourceFeed::on_taken(Topic& topic, const DecodedChunk& chunk) {
+  const TimestampUs wall = readers_.environment().clock.wall_ms() * 1000;
+  const MonoTime now = readers_.environment().executor.now();
   for (const DecodedChunk::Range& range : chunk.ranges) {
     PartitionState& at = state(topic, range.partition);
     WEIR_ASSERT(at.taken.next <= range.first, topic.scan.topic, at.taken.next.value(), range.first.value());
     at.taken = range.after;
-    for (const size_t source : topic.sources) watermarks_[source][at.watermark_index].on_records_read();
+    for (const size_t source : topic.sources) watermarks_[source][at.watermark_index].on_records_read(now);
   }
   for (size_t i = 0; i < topic.sources.size(); ++i) {
     const TopicSubscription::Source& source = topic.subscription.sources[i];
     const DecodedChunk::Rows& rows = chunk.rows_of(source.decoding_text);
     SourceWatermark& watermarks = watermarks_[topic.sources[i]];
     for (const EventTime& time : rows.times)
-      time.advance(watermarks[topic.partitions.at(chunk.ranges[time.watermark_index].partition).watermark_index]);
+      time.advance(watermarks[topic.partitions.at(chunk.ranges[time.watermark_index].partition).watermark_index], wall);
     counts_.tombstones += rows.tombstones;
     for (const SourceBatch& batch : rows.batches) rows.decoding->rows.count_skipped(batch, source.columns, counts_);
   }
@@ -223,7 +225,7 @@ std::vector<StoredPosition> SourceFeed::positions() const {
       const bool is_last = positions.size() > before && partition == topic.partitions.rbegin()->first;
       if (state.taken.next == kNoOffset && !is_last) continue;
       positions.push_back({{source, topic.scan.id, partition, state.taken.next, state.taken.epoch},
-                           watermarks_[source][state.watermark_index].newest()});
+                           watermarks_[source][state.watermark_index].time()});
     }
     if (positions.size() == before && topic.has_start && !topic.start)
       positions.push_back({{source, Uuid(), PartitionIndex(0), kNoOffset, kNoLeaderEpoch}, kNoTime});
@@ -232,6 +234,7 @@ std::vector<StoredPosition> SourceFeed::positions() const {
 }
 
 void SourceFeed::update() {
+  const TimestampUs wall = readers_.environment().clock.wall_ms() * 1000;
   for (const std::unique_ptr<Topic>& topic : topics_) {
     const TopicProgress& read = topic->progress();
     topic->has_metadata = topic->has_metadata || read.has_metadata;
@@ -241,7 +244,11 @@ void SourceFeed::update() {
       at.taken = topic->position(partition, progress);
       const std::optional<MonoTime> confirmed_at =
           at.taken.next == progress.position.next ? progress.end_confirmed_at : std::nullopt;
-      for (const size_t source : topic->sources) watermarks_[source][at.watermark_index].set_log_end_confirmed(confirmed_at);
+      for (const size_t source : topic->sources) {
+        PartitionWatermark& watermark = watermarks_[source][at.watermark_index];
+        watermark.set_position(at.taken.next, progress.end, wall);
+        watermark.set_log_end_confirmed(confirmed_at);
+      }
     }
   }
 }

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "weir/streams/resume_request.h"
-#include "weir/streams/source/partition_watermark.h"
+#include "weir/streams/source/source_watermark.h"
 #include "weir/streams/source/topic_readers.h"
 #include "weir/streams/source/topic_subscription.h"
 #include "weir/streams/state/epoch_record.h"
@@ -90,6 +90,7 @@ class SourceFeed {
   void mark_published();
   // Whether the source's topic was found, or is known not to exist, as of update().
   bool has_partition_metadata(size_t source) const;
+  MonoTime records_delayed_until() const { return readers_.records_delayed_until(); }
 
   // The next three functions consider the topics of the given sources, or all topics.
   using Sources = std::optional<std::span<const size_t>>;

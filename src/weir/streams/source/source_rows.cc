@@ -31,6 +31,17 @@ std::vector<size_t> declared_among(const SourceDefinition& definition, const std
 
 }  // namespace
 
+void EventTime::advance(PartitionWatermark& watermark, TimestampUs now) const {
+  if (summary && PartitionWatermark::plausible_time(summary->newest, kNoTime, now) == summary->newest)
+    return watermark.observe(*summary, now);
+  for (uint32_t row = begin; row < end; ++row) {
+    if (times->is_null(row)) continue;
+    const auto time = times->get<TimestampUs>(row);
+    const TimestampUs stamp = record_times->is_null(row) ? kNoTime : record_times->get<TimestampUs>(row);
+    if (stamp == kNoTime || time <= stamp + kEventTimeAheadMaxUs) watermark.observe(time, stamp, now);
+  }
+}
+
 SourceRows::SourceRows(SourceDefinition definition, std::vector<size_t> used_columns, const WriterSchemas* schemas)
     : definition_(std::move(definition)),
       used_columns_(std::move(used_columns)),
@@ -59,13 +70,6 @@ size_t SourceRows::add(std::span<const record::Record> records) {
   WEIR_ASSERT(count > 0 || records.empty(), records.size());
   counts_.tombstones = builder_.tombstones();
   return count;
-}
-
-SourceBatch SourceRows::take(SourceWatermark& watermarks) {
-  std::vector<EventTime> times;
-  SourceBatch batch = take(times);
-  for (const EventTime& time : times) time.advance(watermarks[time.watermark_index]);
-  return batch;
 }
 
 SourceBatch SourceRows::take(std::vector<EventTime>& times) {
@@ -114,23 +118,17 @@ void SourceRows::collect_times(SourceBatch& batch, Run run, uint32_t end, std::v
   const size_t time_column = definition_.time_column.value_or(stamp_column);
   const columnar::Column& stamps = *batch.rows.columns[stamp_column];
   const columnar::Column& times = *batch.rows.columns[time_column];
-  enum class Kind : uint8_t { kNone, kUnstamped, kStamped, kFuture };
-  Kind last = Kind::kNone;
-  // The effect of a time in the future depends on the rows before it, so such rows are not summarized.
-  const auto add = [&](Kind kind, TimestampUs time, TimestampUs stamp) {
-    if (std::exchange(last, kind) != kind || kind == Kind::kFuture)
-      into.push_back({run.watermark_index, time, stamp});
-    else if (time > into.back().time)
-      into.back() = {run.watermark_index, time, stamp};
-  };
+  PartitionWatermark::Times summary;
+  bool has_future_time = false;
   for (uint32_t row = run.first_row; row < end; ++row) {
     if (times.is_null(row)) continue;
     const auto time = times.get<TimestampUs>(row);
-    const auto stamp = stamps.get<TimestampUs>(row);
-    if (stamps.is_null(row)) {
-      add(Kind::kUnstamped, time, kNoTime);
+    const TimestampUs stamp = stamps.is_null(row) ? kNoTime : stamps.get<TimestampUs>(row);
+    if (stamp == kNoTime || time <= stamp + PartitionWatermark::kAheadToleranceUs) {
+      summary = {summary.count + 1, std::min(summary.oldest, time), std::max(summary.newest, time),
+                 std::max(summary.record_time, stamp)};
     } else if (time <= stamp + kEventTimeAheadMaxUs) {
-      add(time > stamp + PartitionWatermark::kAheadToleranceUs ? Kind::kFuture : Kind::kStamped, time, stamp);
+      has_future_time = true;
     } else {
       batch.bad_fields.push_back(
           {row, time_column,
@@ -138,6 +136,8 @@ void SourceRows::collect_times(SourceBatch& batch, Run run, uint32_t end, std::v
                        definition_.schema->fields[time_column].name, columnar::iso_text(time), columnar::iso_text(stamp))});
     }
   }
+  into.push_back({run.watermark_index, batch.rows.columns[time_column], batch.rows.columns[stamp_column], run.first_row, end,
+                  has_future_time ? std::nullopt : std::optional(summary)});
 }
 
 DroppedRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const size_t> columns,

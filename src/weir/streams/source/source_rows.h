@@ -1,5 +1,4 @@
-// Turns the records of one source into batches of rows through a RowDecoder, and advances the source's watermark. Performs no
-// I/O.
+// Turns the records of one source into batches of rows through a RowDecoder, and collects their event times. Performs no I/O.
 //
 // - A tombstone produces no row. If the source has a key, it produces a row of weight -1 with the key's columns.
 // - A record whose event time is more than kEventTimeAheadMaxUs after its timestamp is skipped and does not advance the
@@ -37,18 +36,17 @@ struct SourceCounts {
   std::string last_bad_record;  // "shop.events 3:4181020: " and the reason
 };
 
-// An event time of a partition. Consecutive rows are summarized by the one that advances the watermark most.
+// The event times of consecutive rows of one partition.
 struct EventTime {
-  size_t watermark_index;
-  TimestampUs time;
-  TimestampUs record_time;  // kNoTime if the record has no timestamp
+  // Reads the rows again only if the summary shows that some are too far ahead.
+  void advance(PartitionWatermark& watermark, TimestampUs now) const;
 
-  void advance(PartitionWatermark& watermark) const {
-    if (record_time == kNoTime)
-      watermark.observe(time);
-    else
-      watermark.observe_with_timestamp(time, record_time);
-  }
+  size_t watermark_index = 0;
+  columnar::ColumnPtr times;
+  columnar::ColumnPtr record_times;
+  uint32_t begin = 0;
+  uint32_t end = 0;
+  std::optional<PartitionWatermark::Times> summary = {};  // nullopt if a time is too far ahead of its record's timestamp
 };
 
 class SourceRows {
@@ -63,8 +61,6 @@ class SourceRows {
   size_t add(std::span<const record::Record> records);
   bool is_full() const { return builder_.is_full(); }
   bool is_empty() const { return builder_.is_empty(); }
-  // Returns the batch so far, and advances `watermarks` by its event times.
-  SourceBatch take(SourceWatermark& watermarks);
   // Returns the batch so far, and appends its event times to `times`.
   SourceBatch take(std::vector<EventTime>& times);
   // Adds the records of `batch` that are skipped for a reader of `columns` to `counts`.

@@ -73,6 +73,7 @@ class View final : public Dataflow {
 
   const std::string& name() const override;
   std::string plan_text() const override;
+  IdleDefault idle_default() const override { return definition().idle_default; }
   const std::vector<std::string>& inputs() const override;
   WorkerCalls worker_calls() const override { return WorkerCalls::kChangeAndFinish; }
   Step change(size_t input, const Batch& delta) override;
