@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "weir/streams/state/row_weights.h"
 
@@ -25,6 +26,10 @@ void SinkKeys::on_restored() {
 void SinkKeys::start_tracking() {
   is_tracked_ = true;
   metadata_.put(kTrackedKey, "");
+}
+
+void SinkKeys::stop_tracking() {
+  if (std::exchange(is_tracked_, false)) metadata_.erase(kTrackedKey);
 }
 
 void SinkKeys::track(std::string_view key, bool is_tombstone) {

@@ -31,6 +31,8 @@ class SinkKeys {
 
   // Must be called before the sink's first record.
   void start_tracking();
+  // The keys that are already listed stay, so a replacement still deletes those.
+  void stop_tracking();
   bool is_tracked() const { return is_tracked_; }
   // Records that the sink writes a record with this key.
   void track(std::string_view key, bool is_tombstone);

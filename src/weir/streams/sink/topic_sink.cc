@@ -11,6 +11,7 @@
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/row_record.h"
 #include "weir/streams/sink/key_compatibility.h"
+#include "weir/streams/sink/key_tracking.h"
 #include "weir/streams/source/source_columns.h"
 
 namespace weir::streams {
@@ -20,13 +21,6 @@ constexpr size_t kSinkKeysPerStep = 4096;
 
 // The memory of a key or a value in changed_.
 size_t sink_change_bytes(const std::string& text) { return kMapEntryBytes + sizeof(std::string) + text.size(); }
-
-// The state of a window expires, but its keys stay in the topic, so a list of them would grow without bound.
-bool sweeps_windows(const PlanNode& plan) {
-  if (plan.kind == PlanNode::Kind::kGroup && window_of(plan)) return true;
-  if (plan.method != nullptr && (plan.kind == PlanNode::Kind::kWindow || plan.window_key)) return true;
-  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return sweeps_windows(*input); });
-}
 
 // Tracked keys lack their schema ID, so only a sink with the same ID can delete them. Empty if the keys have no ID.
 std::string registered_key_text(const SinkDefinition& sink) {
@@ -125,7 +119,10 @@ bool TopicSink::has_started_writing() const {
 }
 
 void TopicSink::initialize() {
-  if (!std::exchange(is_initialized_, true) && definition_.key && !has_started_writing() && !sweeps_windows(*definition_.plan))
+  if (std::exchange(is_initialized_, true)) return;
+  if (!should_track_keys(definition_))
+    keys_.stop_tracking();
+  else if (!has_started_writing())
     keys_.start_tracking();
 }
 
