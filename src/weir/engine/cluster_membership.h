@@ -6,6 +6,7 @@
 
 #include "weir/base/ids.h"
 #include "weir/base/uuid.h"
+#include "weir/sql/planner_rules.h"
 
 namespace weir::engine {
 
@@ -15,8 +16,9 @@ struct ClusterMembership {
   std::set<BrokerId> nodes;  // all registered nodes, including this one
   // The shared catalog exists, or the cluster has several nodes and all announce weir.sql.shared.
   bool shares_objects = false;
-  bool is_draining = false;  // weir.sql.drain
-  Uuid export_topic = {};    // the ID of TopicNames::exports(); zero if that topic does not exist
+  bool is_draining = false;                    // weir.sql.drain
+  Uuid export_topic = {};                      // the ID of TopicNames::exports(); zero if that topic does not exist
+  int planner_version = sql::kPlannerVersion;  // the latest that every node which can share objects supports
   friend bool operator==(const ClusterMembership&, const ClusterMembership&) = default;
 };
 

@@ -110,18 +110,17 @@ bool reads_newer_plain_view(const Objects& objects, const ObjectEntry& entry) {
   return false;
 }
 
-// A dataflow that starts without state moves to the current planner, unless that would change its columns. It must move if it
+// A dataflow that starts without state moves to version `planner`, unless that would change its columns. It must move if it
 // reads a newer plain view, whose steps an earlier version may be unable to execute. Returns false if `file` is unchanged.
-bool upgrade_planner_versions(const ChangePlan& plan, ObjectsFile& file) {
+bool upgrade_planner_versions(const ChangePlan& plan, int planner, ObjectsFile& file) {
   bool is_changed = false;
   for (ObjectEntry& entry : file.objects) {
-    if (entry.planner == sql::kPlannerVersion || !plan.new_dataflows.contains(entry.name)) continue;
+    if (entry.planner == planner || !plan.new_dataflows.contains(entry.name)) continue;
     const DataflowDefinition planned = plan.next.definitions.for_job(entry.name, std::nullopt);
     const PlanRecipe recipe{plan.next.current_statements_of(entry.name)};
-    if (!reads_newer_plain_view(plan.next, entry) &&
-        !has_columns_under(sql::kPlannerVersion, entry.name, recipe, *planned.plan()->schema))
+    if (!reads_newer_plain_view(plan.next, entry) && !has_columns_under(planner, entry.name, recipe, *planned.plan()->schema))
       continue;
-    entry.planner = sql::kPlannerVersion;
+    entry.planner = planner;
     is_changed = true;
   }
   return is_changed;
@@ -281,12 +280,19 @@ class ChangePlanner {
 
 }  // namespace
 
-Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us) {
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us, int planner) {
+  for (const ObjectEntry& entry : before.file.objects) planner = std::clamp(entry.planner, planner, sql::kPlannerVersion);
+  for (ObjectEntry& entry : file.objects) {
+    if (entry.planner == sql::kPlannerVersion) entry.planner = planner;
+  }
+  const bool is_limited = planner < sql::kPlannerVersion;
   keep_planner_versions(before, file);
   // An upgrade can change the layout of a view, which rebuilds its followers. Each round upgrades at least one more object.
   for (;;) {
-    WEIR_TRY(ChangePlan plan, ChangePlanner(before, file, defined, now_us).plan());
-    if (!upgrade_planner_versions(plan, file)) return plan;
+    Result<ChangePlan> plan = ChangePlanner(before, file, defined, now_us).plan();
+    if (!plan) return fail(is_limited ? plan.error().within("a node of the cluster has yet to be upgraded") : plan.error());
+    plan->is_planner_limited = is_limited;
+    if (!upgrade_planner_versions(*plan, planner, file)) return plan;
   }
 }
 

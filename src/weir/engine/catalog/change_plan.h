@@ -20,10 +20,13 @@ struct ChangePlan {
   Objects next;
   Names new_dataflows;                // dataflows that start without state
   std::vector<ObjectChange> changes;  // one for each object that the text names or affects
+  bool is_planner_limited = false;    // new dataflows do not get the current planner version
 };
 
 // `file` holds the statements after the change. `defined` names the objects that the text creates or replaces.
+// `planner` is the latest planner version that all nodes support. It is exceeded only if `before` already does.
 // Propagates the error from sql::prepare if the change makes an object invalid.
-Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us);
+Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us,
+                               int planner = sql::kPlannerVersion);
 
 }  // namespace weir::engine

@@ -26,6 +26,7 @@
 #include "weir/sql/session_time_zone.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/sink/key_compatibility.h"
+#include "weir/streams/sink/key_tracking.h"
 
 namespace weir::engine {
 namespace {
@@ -86,12 +87,17 @@ std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& pl
   const RunningJob* const job = deployment.serving(name);
   const streams::TopicSink* const running = job == nullptr || job->is_follower() ? nullptr : job->sink(name);
   if (running != nullptr ? streams::TopicSink(create->sink).can_inherit(*running)
-                         : streams::write_keys_to_one_topic(create->sink, *old))
+                         : streams::write_keys_to_one_topic(create->sink, *old) && streams::should_track_keys(*old))
     return "";
   return fmt::format(
       "sink \"{}\" does not delete the keys that only its old query wrote to topic \"{}\": use a new topic if they must not "
       "remain",
       name, create->sink.topic);
+}
+
+// A node of an earlier release could neither start the job of a later planner version nor change the catalog.
+int common_planner(const EngineOptions& options) {
+  return options.membership && options.membership->shares_objects ? options.membership->planner_version : sql::kPlannerVersion;
 }
 
 // Whether retention or DeleteRecords has removed records. True if that cannot be determined.
@@ -233,8 +239,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
     const sql::PlanningCancelScope cancel(options.request->is_cancelled);
-    Result<ChangePlan> planned =
-        plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000);
+    Result<ChangePlan> planned = plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000,
+                                             common_planner(context_.options));
     // Objects whose planning was canceled appear invalid, so the plan must be discarded.
     WEIR_CHECK(sql::PlanningCancelScope::check());
     return planned;

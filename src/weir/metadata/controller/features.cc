@@ -29,6 +29,7 @@ constexpr SupportedFeature kRegistered[] = {
     {"streams.version", 0, 1},
     {kTransactionFeature, 0, 2},
     {kQuickSessions, 0, 1},
+    {kSqlPlannerFeature, 0, kSqlPlannerLevel},
     {kSharedSqlFeature, 0, 1},
 };
 

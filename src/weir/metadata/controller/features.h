@@ -21,6 +21,9 @@ inline constexpr int16_t kTransactionVersion = 2;
 inline constexpr std::string_view kQuickSessions = "weir.quick.sessions";
 // Announces that a broker can keep its SQL objects in the shared catalog. Like kQuickSessions, it is never finalized.
 inline constexpr std::string_view kSharedSqlFeature = "weir.sql.shared";
+// Its highest level is the latest SQL planner version that a broker supports. It is never finalized either.
+inline constexpr std::string_view kSqlPlannerFeature = "weir.sql.planner";
+inline constexpr int16_t kSqlPlannerLevel = 6;
 
 struct SupportedFeature {
   std::string_view name;

@@ -1,10 +1,19 @@
 #include "weir/node/sql/registered_nodes.h"
 
+#include <algorithm>
+
 #include "weir/engine/topic_names.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/topic_config.h"
 
 namespace weir::node {
+namespace {
+
+static_assert(metadata::kSqlPlannerLevel == sql::kPlannerVersion);
+// Of release 0.3.0, which shares objects but does not announce its planner version.
+constexpr int kUnannouncedPlannerVersion = 5;
+
+}  // namespace
 
 void RegisteredNodes::start(engine::ClusterMembership self, const metadata::StaticConfig& config, Callback<> on_catalog) {
   membership_ = std::move(self);
@@ -17,7 +26,13 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   bool have_all_announced = true;
   for (const auto& [id, broker] : image->brokers) {
     next.nodes.insert(id);
-    have_all_announced = have_all_announced && broker->features.contains(std::string(metadata::kSharedSqlFeature));
+    const bool can_share = broker->features.contains(std::string(metadata::kSharedSqlFeature));
+    have_all_announced = have_all_announced && can_share;
+    // This node's own registration may still be that of the release that it ran before.
+    if (!can_share || id == next.node) continue;
+    const metadata::FeatureRange* const planner = broker->features.find(std::string(metadata::kSqlPlannerFeature));
+    const int version = planner == nullptr ? kUnannouncedPlannerVersion : planner->max;
+    next.planner_version = std::min(next.planner_version, version);
   }
   const bool has_catalog = image->topic(engine::TopicNames("").catalog()) != nullptr;
   next.shares_objects = has_catalog || (next.nodes.size() > 1 && have_all_announced);
