@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/decode/change_event.h"
 #include "weir/streams/source/partition_watermark.h"
 
 namespace weir::alert {
@@ -15,7 +16,19 @@ using streams::HiddenColumn;
 
 // The key suffix of a row that retracts an earlier row of a table.
 constexpr char kRetraction = '-';
+// Those of the other weights of change events. Release 0.3.0 takes any suffix for a retraction, so kPartialRow is only written
+// for sources that it cannot read.
+constexpr char kTruncation = 't';
+constexpr char kPartialRow = 'p';
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
+
+bool keeps_record_order(const streams::SourceDefinition& source) { return !source.key.empty() && source.time_column; }
+
+int64_t deferred_weight(std::string_view key) {
+  if (key.size() == kKeyBytes) return 1;
+  if (key[kKeyBytes] == kRetraction) return -1;
+  return key[kKeyBytes] == kTruncation ? streams::kTruncateWeight : streams::kPartialRowWeight;
+}
 
 template <typename T>
 void append_integer(std::string& key, T value) {
@@ -65,7 +78,9 @@ void TickRows::begin(TimestampUs done, TimestampUs until) {
       if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + streams::PartitionWatermark::kAheadToleranceUs)
         time = stamps.get<TimestampUs>(row);
       time = std::max(time, done);
-      if (time < until) {
+      if (keeps_record_order(sources_[chunk.input])) {
+        defer(chunk, row, ordered_time(chunk, row, time));
+      } else if (time < until) {
         due_.push_back({tick_of(time), batch, row});
       } else {
         defer(chunk, row, time);
@@ -76,6 +91,20 @@ void TickRows::begin(TimestampUs done, TimestampUs until) {
                     [](const RowPosition& position) { return std::tuple(position.tick, position.batch, position.row); });
 }
 
+TimestampUs TickRows::ordered_time(const Chunk& from, uint32_t row, TimestampUs time) {
+  if (latest_.empty()) {  // after a start
+    deferred_.scan({}, [&](std::string_view key, std::string_view) {
+      const auto partition = load_be<int32_t>(reinterpret_cast<const std::byte*>(key.data()) + kTimeBytes + 1);
+      latest_[{static_cast<uint8_t>(key[kTimeBytes]), partition}] = time_of(key);
+      return true;
+    });
+  }
+  const auto partition = from.rows.columns[hidden_column(sources_[from.input], HiddenColumn::kPartition)]->get<int32_t>(row);
+  TimestampUs& latest = latest_.try_emplace({from.input, partition}, time).first->second;
+  latest = std::max(latest, time);
+  return latest;
+}
+
 void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
   const streams::SourceDefinition& source = sources_[from.input];
   std::string key;
@@ -83,7 +112,9 @@ void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
   key += static_cast<char>(from.input);
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kPartition)]->get<int32_t>(row));
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kOffset)]->get<int64_t>(row));
-  if (from.rows.weight(row) < 0) key += kRetraction;
+  const int64_t weight = from.rows.weight(row);
+  if (weight < 0) key += weight == streams::kTruncateWeight && !source.key.empty() ? kTruncation : kRetraction;
+  if (weight == streams::kPartialRowWeight && keeps_record_order(source)) key += kPartialRow;
   std::string bytes;
   columnar::append_row(bytes, from.rows, row);
   deferred_.put(key, bytes);
@@ -118,7 +149,7 @@ std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
     if (time_of(key) >= tick || (builder && (builder->is_full() || from != input))) return false;
     input = from;
     if (!builder) builder.emplace(sources_[input].schema);
-    read_stored(row, *builder, key.size() > kKeyBytes ? -1 : 1);
+    read_stored(row, *builder, deferred_weight(key));
     keys.emplace_back(key);
     return true;
   });

@@ -6,10 +6,13 @@
 // - Rows that event time has already passed in their own epoch never enter the table, so catching up is as fast as for a view.
 // - A row that arrives after its tick joins the next one.
 // - A row whose event time is too far ahead to advance the watermark uses its record's timestamp.
+// - The records of a keyed source with an event time stay in the order of their partition, because the last one of a key wins.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "weir/alert/tick.h"
@@ -49,6 +52,8 @@ class TickRows {
     uint32_t batch;
     uint32_t row;
   };
+  // Returns `time`, or the time of an earlier record of the partition if that is later.
+  TimestampUs ordered_time(const Chunk& from, uint32_t row, TimestampUs time);
   void defer(const Chunk& from, uint32_t row, TimestampUs time);
   std::optional<Chunk> take_deferred(TimestampUs tick);
 
@@ -56,6 +61,7 @@ class TickRows {
   std::vector<Chunk> batches_;    // the batches added in this epoch
   std::vector<RowPosition> due_;  // the rows of batches_ that are due, sorted by tick
   size_t taken_ = 0;
+  std::map<std::pair<size_t, int32_t>, TimestampUs> latest_;  // for ordered_time(), by input and partition
   TimestampUs until_ = streams::kNoTime;
   streams::Table deferred_;  // time, input, partition, offset -> row
 };

@@ -56,6 +56,7 @@ struct SourceDefinition {
   std::shared_ptr<const RecordFormat> format = {};   // null for JSON
   std::shared_ptr<const ErrorPolicy> on_error = {};  // null: a record that cannot be read is skipped
   // These are not part of the identity of stored state.
+  bool is_table = false;                        // of CREATE TABLE
   std::string checkpoint_topic = {};            // for a captured table: the topic that has its cuts (cut.h)
   std::optional<int64_t> idle_timeout_us = {};  // may be kNeverIdleUs; nullopt: the default of each reader
   std::string late_topic = {};                  // gets the records that are late for a reader (late/late_records.h)

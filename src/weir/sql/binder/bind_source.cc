@@ -83,9 +83,20 @@ Result<void> set_options(const SourceText& text, const CreateSourceStatement& st
   return {};
 }
 
-// WATERMARK FOR column AS column - INTERVAL '...', or AS column.
-Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& statement, SourceDefinition& source) {
-  const Identifier& name = *statement.watermark;
+// The rows of a keyed source must be complete before anything is computed from them.
+Result<void> check_keyed_source(const SourceText& text, const CreateSourceStatement& statement) {
+  const auto computed =
+      std::ranges::find_if(statement.columns, [](const ColumnDeclaration& one) { return one.computed != nullptr; });
+  if (computed != statement.columns.end())
+    return text.error_at(computed->name.at, SqlState::kFeatureNotSupported,
+                         "computed columns are not supported in a source with a primary key", "compute the column in a view");
+  return {};
+}
+
+}  // namespace
+
+Result<void> bind_watermark(const SourceText& text, const WatermarkClause& watermark, SourceDefinition& source) {
+  const Identifier& name = watermark.column;
   Expr column;
   column.kind = Expr::Kind::kName;
   column.at = name.at;
@@ -102,7 +113,7 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   if (time < source.declared) source.time_column = time;
 
   const auto is_column = [&](const Expr& expr) { return path_text_of(expr) == name.text; };
-  const Expr& value = *statement.watermark_value;
+  const Expr& value = *watermark.value;
   if (is_column(value)) return {};
   const bool is_difference = value.kind == Expr::Kind::kInfix && value.operands.size() == 2 && value.words[0].text == "-" &&
                              is_column(*value.operands[0]);
@@ -120,22 +131,6 @@ Result<void> set_watermark(const SourceText& text, const CreateSourceStatement& 
   WEIR_TRY(source.delay_us, bind_duration(text, delay.at, *constant, true));
   return {};
 }
-
-// A keyed source has no event time, and its rows must be complete before anything is computed from them.
-Result<void> check_keyed_source(const SourceText& text, const CreateSourceStatement& statement) {
-  const auto computed =
-      std::ranges::find_if(statement.columns, [](const ColumnDeclaration& one) { return one.computed != nullptr; });
-  if (statement.watermark)
-    return text.error_at(statement.watermark->at, SqlState::kFeatureNotSupported,
-                         "WATERMARK is not allowed on a source with a primary key",
-                         "to read the topic as events, declare its columns without a primary key");
-  if (computed != statement.columns.end())
-    return text.error_at(computed->name.at, SqlState::kFeatureNotSupported,
-                         "computed columns are not supported in a source with a primary key", "compute the column in a view");
-  return {};
-}
-
-}  // namespace
 
 Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifier& name,
                                          const std::vector<ColumnDeclaration>& columns) {
@@ -184,7 +179,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   WEIR_CHECK(bind_source_columns(text, complete, source));
   WEIR_TRY(source.key, bind_primary_key(text, complete.columns, complete.key, *source.schema));
   if (!source.key.empty()) WEIR_CHECK(check_keyed_source(text, statement));
-  if (statement.watermark) WEIR_CHECK(set_watermark(text, statement, source));
+  if (statement.watermark) WEIR_CHECK(bind_watermark(text, *statement.watermark, source));
   // Without a primary key, plain JSON would not read the key.
   if (source.format == nullptr && source.key.empty() && find_option(statement.options, "key_format") != nullptr)
     source.format = std::make_shared<const streams::RecordFormat>(streams::RecordFormat{{}, streams::DataFormat()});
@@ -196,7 +191,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   object->topic = source.topic;
   object->hidden = source.declared - complete.columns.size();
   object->resolution = std::move(resolution);
-  set_source_plan(source, *object);
+  set_source_plan(source, statement.watermark.has_value(), *object);
   WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   return Prepared{"CREATE SOURCE", CreateSource{std::move(object), std::move(source)}};
 }

@@ -69,6 +69,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
                            fmt::format("invalid default for column \"{}\": {}", column.name.text, summary_of(value.error())));
   }
   WEIR_TRY(constraints->has_row_id, add_row_id(text, statement, source));
+  if (statement.watermark) WEIR_CHECK(bind_watermark(text, *statement.watermark, source));
+  source.is_table = true;
   auto object = std::make_shared<Object>();
   object->hidden = constraints->has_row_id ? 1 : 0;
   object->kind = ObjectKind::kTable;
@@ -76,7 +78,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   object->text = text.at(context.at);
   object->table = std::move(constraints);
   object->topic = source.topic;
-  set_source_plan(source, *object);
+  set_source_plan(source, statement.watermark.has_value(), *object);
   WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   table.object = std::move(object);
   return Prepared{"CREATE TABLE", std::move(table)};

@@ -116,14 +116,13 @@ Result<void> check_source_format(const SourceText& text, const std::vector<Optio
   return {};
 }
 
-void set_source_plan(const streams::SourceDefinition& source, Object& object) {
+void set_source_plan(const streams::SourceDefinition& source, bool has_watermark, Object& object) {
   object.has_key = !source.key.empty();
   object.is_append_only = source.key.empty();
   object.plan = leaf(streams::PlanNode::Kind::kSource, source.name, source.schema);
-  if (source.key.empty()) {
+  if (source.key.empty() || has_watermark)
     object.event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};
-    return;
-  }
+  if (source.key.empty()) return;
   auto latest = std::make_shared<streams::PlanNode>();
   latest->kind = streams::PlanNode::Kind::kUpsert;
   latest->schema = source.schema;

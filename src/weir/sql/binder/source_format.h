@@ -25,7 +25,8 @@ Result<std::vector<size_t>> bind_primary_key(const SourceText& text, const std::
 Result<void> check_source_format(const SourceText& text, const std::vector<Option>& options,
                                  const streams::SourceDefinition& source);
 
-// Sets the plan of a source or table, and the members of `object` that follow from its key.
-void set_source_plan(const streams::SourceDefinition& source, Object& object);
+// Sets the plan of a source or table, and the members of `object` that follow from its key. With a key, it has an event time
+// only if it has a WATERMARK clause.
+void set_source_plan(const streams::SourceDefinition& source, bool has_watermark, Object& object);
 
 }  // namespace weir::sql

@@ -55,6 +55,9 @@ ObjectPtr object_of(const Prepared& prepared);
 Result<columnar::SchemaPtr> bind_columns(const SourceText& text, const Identifier& name,
                                          const std::vector<ColumnDeclaration>& columns);
 
+// Sets the event time and the delay of `source`. The value is the column, or the column minus a constant interval.
+Result<void> bind_watermark(const SourceText& text, const WatermarkClause& watermark, streams::SourceDefinition& source);
+
 // Returns the object `name`, or null if it does not exist and `if_exists` is set. `kind` is as in DropStatement, or empty for any
 // kind. `verb` is the command, for the hint.
 Result<ObjectPtr> object_named(const StatementContext& context, const Identifier& name, const std::string& kind, bool if_exists,

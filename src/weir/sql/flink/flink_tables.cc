@@ -93,6 +93,21 @@ void add_start_options(const streams::ScanRange& range, ConnectorOptions& option
   if (range.since_ms) options.emplace_back("scan.startup.timestamp-millis", std::to_string(*range.since_ms));
 }
 
+// Makes the event time among `values` a time attribute.
+Result<void> declare_watermark(const streams::SourceDefinition& source, Columns& values, Columns& declarations,
+                               ScriptPart& part) {
+  const size_t column = source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp));
+  std::string time = fmt::format("CAST({} AS TIMESTAMP(3))", std::exchange(values[column], "`$time`"));
+  if (!source.key.empty() && source.time_column) {
+    // A tombstone has no value, and Flink fails on a time attribute that is NULL.
+    time = fmt::format("COALESCE({}, `$timestamp`)", time);
+    part.differences.emplace("In Flink, a keyed record without an event time, such as a tombstone, has its record's timestamp.");
+  }
+  WEIR_TRY(const std::string delay, interval_literal(source.delay_us));
+  declarations.insert(declarations.end(), {"`$time` AS " + time, "WATERMARK FOR `$time` AS `$time` - " + delay});
+  return {};
+}
+
 // The record key of a row, as row_record.h encodes it.
 std::string record_key_of(const columnar::Schema& schema, const std::vector<size_t>& key, ScriptPart& part) {
   Columns members;
@@ -139,16 +154,13 @@ Result<Columns> add_source(const streams::SourceDefinition& source, std::string_
   options.insert(
       options.end(),
       {{"value.format", "json"}, {"value.json.ignore-parse-errors", "true"}, {"properties.isolation.level", "read_committed"}});
-  if (has_key) {
-    declarations.insert(declarations.end(), {"`$key` STRING", "PRIMARY KEY (`$key`) NOT ENFORCED"});
-  } else {
-    std::string& time =
-        values[source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))];
-    WEIR_TRY(const std::string delay, interval_literal(source.delay_us));
-    declarations.push_back(fmt::format("`$time` AS CAST({} AS TIMESTAMP(3))", std::exchange(time, "`$time`")));
-    declarations.push_back("WATERMARK FOR `$time` AS `$time` - " + delay);
+  if (has_key) declarations.emplace_back("`$key` STRING");
+  if (!has_key || (table != nullptr ? table->watermark : std::get<CreateSourceStatement>(parsed->what).watermark))
+    WEIR_CHECK(declare_watermark(source, values, declarations, part));
+  if (has_key)
+    declarations.emplace_back("PRIMARY KEY (`$key`) NOT ENFORCED");
+  else
     add_start_options(source.range, options);
-  }
   part.differences.emplace(
       "Flink matches JSON field names case-sensitively, and reads an invalid field as NULL. Timestamps must be in UTC.");
   for (const columnar::Field& field : source.schema->fields) {

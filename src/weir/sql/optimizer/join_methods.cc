@@ -239,6 +239,15 @@ Result<std::vector<ExpressionPtr>> keep_primary_join_keys(PlanNode& join, const 
       fmt::format("add an equality with column \"{}\" to the ON clause", table.upsert->schema->fields[missing.front()].name));
 }
 
+// The time from which a record is the version of its key: its event time, or the record's `timestamp` if it has none, as in a
+// tombstone.
+Result<ExpressionPtr> version_time_of(const PlanNode& records, const ExpressionPtr& timestamp, const Catalog& catalog) {
+  const ObjectPtr table = catalog.find(records.name);
+  if (table == nullptr || table->event_times.empty()) return timestamp;
+  WEIR_TRY(ExpressionPtr time, columnar::make_cast(column_of(*records.schema, table->event_times.front()), timestamp->type()));
+  return columnar::make_call("coalesce", {std::move(time), timestamp});
+}
+
 // Replaces the table by the records of its topic, which are its versions.
 Result<PlanPtr> with_table_versions(const PlanNode& step, const TemporalMatch& match, const PhysicalContext& context) {
   VersionedTable table = versioned_table_of(*step.inputs[1]);
@@ -265,6 +274,8 @@ Result<PlanPtr> with_table_versions(const PlanNode& step, const TemporalMatch& m
     table.columns.push_back(column_of(*records->schema, first_hidden + static_cast<size_t>(hidden)));
     names.push_back(fmt::format("?{}?", table.columns.back()->text()));
   }
+  ExpressionPtr& time = table.columns[table.columns.size() - streams::kVersionColumns];
+  WEIR_TRY(time, version_time_of(*records, time, context.catalog));
   join.inputs[1] = mapped(records, std::move(table.columns), std::move(names));
   join.schema = joined(join.inputs[0], join.inputs[1], {}, false, false)->schema;
   if (join.condition != nullptr) conditions.push_back(std::exchange(join.condition, nullptr));

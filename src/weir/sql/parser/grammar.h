@@ -94,6 +94,8 @@ Result<Statement> parse_snapshot(TokenStream& in);
 // parse_table.cc
 // At PRIMARY. `column` is null for a table constraint, which lists its columns.
 Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const Identifier* column, std::vector<Identifier>& key);
+// The rest of the clause after the word WATERMARK.
+Result<void> parse_watermark(TokenStream& in, ParseState& state, std::optional<WatermarkClause>& watermark);
 Result<Statement> parse_insert(TokenStream& in, ParseState& state);
 Result<Statement> parse_update(TokenStream& in, ParseState& state);
 Result<Statement> parse_truncate(TokenStream& in, ParseState& state);

@@ -121,13 +121,7 @@ Result<void> parse_source_elements(TokenStream& in, ParseState& state, CreateSou
   WEIR_CHECK(in.expect_symbol("("));
   do {
     if (in.take_words("watermark")) {
-      WEIR_CHECK(in.expect_words("for"));
-      if (source.watermark)
-        return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "multiple WATERMARK clauses not allowed",
-                           "remove one of them");
-      WEIR_TRY(source.watermark, parse_watermark_column(in));
-      WEIR_CHECK(in.expect_words("as"));
-      WEIR_TRY(source.watermark_value, parse_expression(in, state));
+      WEIR_CHECK(parse_watermark(in, state, source.watermark));
       continue;
     }
     if (in.is_at("primary")) {
@@ -142,6 +136,18 @@ Result<void> parse_source_elements(TokenStream& in, ParseState& state, CreateSou
 }
 
 }  // namespace
+
+Result<void> parse_watermark(TokenStream& in, ParseState& state, std::optional<WatermarkClause>& watermark) {
+  WEIR_CHECK(in.expect_words("for"));
+  if (watermark)
+    return in.error_at(in.peek(), SqlState::kInvalidTableDefinition, "multiple WATERMARK clauses not allowed",
+                       "remove one of them");
+  WatermarkClause& clause = watermark.emplace();
+  WEIR_TRY(clause.column, parse_watermark_column(in));
+  WEIR_CHECK(in.expect_words("as"));
+  WEIR_TRY(clause.value, parse_expression(in, state));
+  return {};
+}
 
 Result<CreateSourceStatement> parse_create_source(TokenStream& in, ParseState& state, CreateMode creation) {
   CreateSourceStatement source;

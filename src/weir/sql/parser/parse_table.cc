@@ -142,10 +142,10 @@ Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateM
   if (is_at_table_query(in)) return parse_table_query(in, state, std::move(table.name), creation);
   WEIR_CHECK(in.expect_symbol("("));
   do {
-    if (in.is_at("watermark")) {
-      return in.error_at(in.peek(), SqlState::kSyntaxError,
-                         "WATERMARK is not allowed on a table, whose event time is the record timestamp",
-                         "remove it, or use CREATE SOURCE for records from other producers");
+    if (in.is_at("watermark") && in.peek(1).is_word("for")) {
+      in.take();
+      WEIR_CHECK(parse_watermark(in, state, table.watermark));
+      continue;
     }
     const bool is_key = in.is_at("primary") || (in.is_at("constraint") && in.peek(2).is_word("primary"));
     if (is_key) {

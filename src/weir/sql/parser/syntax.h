@@ -205,11 +205,16 @@ struct Option {
 // The behavior of CREATE if the name is in use.
 enum class CreateMode : uint8_t { kPlain, kIfNotExists, kOrReplace };
 
+// WATERMARK FOR column AS value
+struct WatermarkClause {
+  Identifier column;
+  ExprPtr value;
+};
+
 struct CreateSourceStatement {
   Identifier name;
   std::vector<ColumnDeclaration> columns;
-  std::optional<Identifier> watermark;  // the event time column
-  ExprPtr watermark_value;
+  std::optional<WatermarkClause> watermark;
   std::vector<Identifier> key;  // PRIMARY KEY
   std::vector<Option> options;
   Span options_at;
@@ -226,6 +231,7 @@ struct CreateConnectorStatement {
 struct CreateTableStatement {
   Identifier name;
   std::vector<ColumnDeclaration> columns;
+  std::optional<WatermarkClause> watermark;
   std::vector<Identifier> key;
   std::vector<Option> options;
   Span options_at;

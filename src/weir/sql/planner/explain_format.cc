@@ -139,14 +139,13 @@ std::string duration_text(int64_t us) { return columnar::interval_text({.microse
 
 std::string source_note(const CreateSource& create) {
   const streams::SourceDefinition& source = create.source;
+  std::string text = fmt::format("{} {} on topic {}", name_of(create.object->kind), source.name, source.topic);
   if (create.object->kind == ObjectKind::kTable || !source.key.empty()) {
-    const std::string key = column_names(*source.schema, source.key);
-    return fmt::format("{} {} on topic {}, {}", name_of(create.object->kind), source.name, source.topic,
-                       key.empty() ? "append-only" : "upsert by " + key);
+    text += source.key.empty() ? ", append-only" : ", upsert by " + column_names(*source.schema, source.key);
+    if (!source.time_column && source.delay_us == 0) return text;
   }
   const std::string time = source.time_column ? source.schema->fields[*source.time_column].name : "_timestamp";
-  return fmt::format("source {} on topic {}, event time {}, watermark delay {}", source.name, source.topic, time,
-                     duration_text(source.delay_us));
+  return fmt::format("{}, event time {}, watermark delay {}", text, time, duration_text(source.delay_us));
 }
 
 // "order: price DESC, name; limit 10", or an empty string.

@@ -36,6 +36,7 @@ bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog) 
       return column < before ? is_event_time(input, column, catalog) : plan.window_kind != PlanNode::WindowKind::kSession;
     case PlanNode::Kind::kTimeFilter:
     case PlanNode::Kind::kRank:
+    case PlanNode::Kind::kUpsert:
     case PlanNode::Kind::kUnnest: return column < before && is_event_time(input, column, catalog);
     case PlanNode::Kind::kUnion:
       return std::ranges::all_of(plan.inputs, [&](const PlanPtr& one) { return is_event_time(*one, column, catalog); });

@@ -103,5 +103,9 @@ class SourceBatchBuilder {
 
 // An event time that exceeds the record's timestamp by more than this is invalid.
 inline constexpr int64_t kEventTimeAheadMaxUs = int64_t{3600} * 1'000'000;
+// Whether that limit does not apply. Skipping a record would lose an INSERT, or leave the previous row of its key in place.
+inline bool keeps_future_rows(const SourceDefinition& source) {
+  return source.time_column && (source.is_table || !source.key.empty());
+}
 
 }  // namespace weir::streams

@@ -127,7 +127,7 @@ void SourceRows::collect_times(SourceBatch& batch, Run run, uint32_t end, std::v
     if (stamp == kNoTime || time <= stamp + PartitionWatermark::kAheadToleranceUs) {
       summary = {summary.count + 1, std::min(summary.oldest, time), std::max(summary.newest, time),
                  std::max(summary.record_time, stamp)};
-    } else if (time <= stamp + kEventTimeAheadMaxUs) {
+    } else if (time <= stamp + kEventTimeAheadMaxUs || keeps_future_rows(definition_)) {
       has_future_time = true;
     } else {
       batch.bad_fields.push_back(

@@ -2,7 +2,7 @@
 //
 // - A tombstone produces no row. If the source has a key, it produces a row of weight -1 with the key's columns.
 // - A record whose event time is more than kEventTimeAheadMaxUs after its timestamp is skipped and does not advance the
-//   watermark. Otherwise one event dated 2050 would close all windows.
+//   watermark. Otherwise one event dated 2050 would close all windows. keeps_future_rows() prevents only the skipping.
 // - A record with an invalid field is skipped only for the dataflows that read that column, and a dataflow sees NULL in the
 //   columns that it does not read. Every valid event time advances the watermark. The result of a dataflow is therefore
 //   independent of the other dataflows. If the source has an ErrorPolicy, the record is skipped for all dataflows.
