@@ -95,6 +95,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   else if (status.is_catching_up)
     add("is catching up");
   if (!subject.import_problem.empty()) add("is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
+  if (!subject.outdated_plan.empty()) add(subject.outdated_plan);
   for (const std::string& input : subject.stale_inputs) add(input);
   for (const RowIssue& issue : status.issues) add(issue_text(issue, subject, shows_details));
   for (const auto& [name, connector] : subject.connectors) {

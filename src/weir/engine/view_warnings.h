@@ -23,6 +23,7 @@ struct WarningSubject {
   std::vector<std::pair<std::string, connect::Status>> connectors = {};
   std::vector<std::string> stale_inputs = {};  // why its rows are outdated; each continues a sentence and names no object
   std::string import_problem = {};             // see ObjectStore::import_problem()
+  std::string outdated_plan = {};              // see sql::DataflowTimes::outdated
 };
 
 // Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without

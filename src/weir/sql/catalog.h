@@ -29,9 +29,10 @@ struct TableConstraints {
 // The hidden key of a table with append_only = false and no PRIMARY KEY.
 inline constexpr std::string_view kRowIdColumn = "_row_id";
 
-struct Dashboard;    // dashboard.h
-struct Resolution;   // resolution.h
-struct Resolutions;  // resolution.h
+struct Dashboard;      // dashboard.h
+struct DataflowTimes;  // optimizer/dataflow_times.h
+struct Resolution;     // resolution.h
+struct Resolutions;    // resolution.h
 
 struct Object {
   ObjectKind kind = ObjectKind::kSource;
@@ -55,6 +56,7 @@ struct Object {
   streams::PlanPtr logical_plan = {};   // the query, before physical_plan()
   streams::PlanPtr physical_plan = {};  // the plan that runs
   StateOptions state_options = {};
+  std::shared_ptr<const DataflowTimes> times = {};
   std::map<std::string, std::string> comments = {};   // COMMENT ON, by column; "" for the object itself
   std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null
   // The sources of the topics that its query names as topics.NAME (binder/direct_topics.h).

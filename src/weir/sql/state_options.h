@@ -13,6 +13,11 @@ struct StateOptions {
   // WITH (allowed_lateness = ...). The default is one day, or zero with EMIT ON WINDOW CLOSE.
   int64_t lateness_us = kDefaultLatenessUs;
   bool emits_on_window_close = false;
+  // allowed_lateness is written with its default value. An object has it only if that may affect its plan.
+  bool states_default_lateness = false;
+
+  // Whether the user has asked for state to close, even by a column that does not follow the watermark.
+  bool requests_closing() const { return emits_on_window_close || lateness_us != kDefaultLatenessUs || states_default_lateness; }
   friend bool operator==(const StateOptions&, const StateOptions&) = default;
 };
 

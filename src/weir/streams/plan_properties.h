@@ -1,7 +1,8 @@
 // What is known about the changes that a plan produces. Operators are chosen by it, and sinks derive their keys from it.
 //
-// A property may be missing although it holds, but is never claimed falsely. Stored plans depend on the properties, so a more
-// precise derivation needs a new planner version.
+// A property may be missing although it holds. None is claimed falsely, except for watermark columns in a plan that assumes them
+// (sql/optimizer/physical_plan.h). Stored plans depend on the properties, so a more precise derivation needs a new planner
+// version.
 #pragma once
 
 #include <memory>
@@ -31,6 +32,8 @@ struct PlanProperties {
   // means at most one row. Smaller sets come first.
   std::vector<std::vector<size_t>> unique_keys = {};
   std::vector<WatermarkColumn> watermark_columns = {};
+  // Of a leaf: windows above it may also close by columns that are not listed (sql/optimizer/column_lags.h).
+  bool has_column_lags = false;
 
   // Whether `columns`, in any order, include a unique key.
   bool is_unique(const std::vector<size_t>& columns) const;

@@ -38,6 +38,15 @@ bool is_inlined_view(const PlanNode& step, const std::vector<std::string>& excep
   return step.kind == PlanNode::Kind::kView && !step.name.empty() && std::ranges::find(except, step.name) == except.end();
 }
 
+// Whether a window closes by a lag that may be derived from `view`.
+bool closes_by_lags_of(const PlanNode& plan, std::string_view view) {
+  if (plan.kind == PlanNode::Kind::kWindow && leaves_of(plan, PlanNode::Kind::kView).contains(std::string(view)) &&
+      streams::properties_of(*plan.inputs[0]).watermark_column(plan.time_column) == nullptr &&
+      streams::properties_of(plan).watermark_column(plan.schema->fields.size() - 1) != nullptr)
+    return true;
+  return std::ranges::any_of(plan.inputs, [&](const streams::PlanPtr& input) { return closes_by_lags_of(*input, view); });
+}
+
 std::string field_text(const columnar::Field& field) { return fmt::format("{}::{}", field.name, columnar::name_of(field.type)); }
 
 std::string schema_text(const columnar::Schema& schema) {
@@ -222,7 +231,8 @@ const streams::PlanProperties* assumed_properties(const PlanNode& plan, std::str
 
 bool relies_on_history(const PlanNode& plan, std::string_view view) {
   const streams::PlanProperties* const assumed = assumed_properties(plan, view);
-  return assumed != nullptr && (assumed->is_append_only || !assumed->watermark_columns.empty());
+  return assumed != nullptr && (assumed->is_append_only || !assumed->watermark_columns.empty() ||
+                                (assumed->has_column_lags && closes_by_lags_of(plan, view)));
 }
 
 }  // namespace weir::engine

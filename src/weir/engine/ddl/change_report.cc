@@ -8,6 +8,7 @@
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/derived_columns.h"
 #include "weir/sql/binder/statements.h"
+#include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/planner/explain_growth.h"
 #include "weir/sql/system_views.h"
 
@@ -83,6 +84,18 @@ void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan,
   if (created == nullptr || statement.is_skipped || !plan.new_dataflows.contains(created->name)) return;
   const sql::ObjectPtr object = plan.next.catalog.find(created->name);
   append_warning(result.warning, warning_line(expiring_input_warning(*object, plan.next.catalog)));
+  if (object->times != nullptr) {
+    const auto add = [&](std::string& lines, const std::string& text) {
+      if (!text.empty())
+        append_warning(lines, warning_line(fmt::format("{} \"{}\" {}", name_of(object->kind), object->name, text)));
+    };
+    add(result.warning, object->times->warning);
+    add(result.notice, object->times->notice);
+    if (plan.is_planner_limited)
+      add(result.warning,
+          "is planned as in an earlier release, because a node of the cluster has yet to be upgraded; to get the current plan "
+          "and defaults, drop and recreate it after the upgrade");
+  }
   const sql::GrowthMessage message = sql::growth_message_of(*object, plan.next.catalog);
   append_warning(result.warning, warning_line(message.warning));
   append_warning(result.notice, warning_line(message.notice));

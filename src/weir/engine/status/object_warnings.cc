@@ -7,6 +7,7 @@
 
 #include "weir/base/amounts.h"
 #include "weir/engine/system/system_views.h"
+#include "weir/sql/optimizer/dataflow_times.h"
 
 namespace weir::engine {
 namespace {
@@ -68,6 +69,8 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   });
   subject.import_problem = store_.import_problem();
   subject.stale_inputs = remote != nullptr ? remote->stale_inputs : deployment_->jobs().system_views().stale_inputs_of(name);
+  const sql::ObjectPtr planned = store_.objects().catalog.find(name);
+  if (planned != nullptr && planned->times != nullptr) subject.outdated_plan = planned->times->outdated;
   subject.connectors = connector_inputs_of(*deployment_, name);
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/time/time_text.h"
+#include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/streams/plan_properties.h"
 
@@ -43,6 +44,8 @@ Result<StateOptions> bind_state_options(const SourceText& text, const std::vecto
     else
       result.lateness_us = us;
   }
+  result.states_default_lateness =
+      seen.contains("allowed_lateness") && result.lateness_us == kDefaultLatenessUs && !emits_on_window_close;
   return result;
 }
 
@@ -56,6 +59,9 @@ Result<void> set_dataflow_plan(const StatementContext& context, Span at, const P
                                  .options = options,
                                  .stores_result = object.kind == ObjectKind::kMaterializedView};
   WEIR_TRY(object.physical_plan, physical_plan(logical, physical));
+  object.times = std::make_shared<const DataflowTimes>(times_of_dataflow(logical, *object.physical_plan, physical));
+  // Other options would rebuild the object.
+  if (!object.times->depends_on_assumption) object.state_options.states_default_lateness = false;
   object.is_append_only = context.catalog.rules().has_step_methods ? streams::properties_of(*object.physical_plan).is_append_only
                                                                    : is_append_only(*logical, context.catalog);
   return {};

@@ -293,6 +293,13 @@ int64_t lateness_lag_us(const WatermarkColumn& column, const StateOptions& optio
   return closing.lag_us + closing.lateness_us - 1;
 }
 
+std::vector<WatermarkColumn> bounded_join_columns(const PlanNode& join, size_t input,
+                                                  const std::array<PlanProperties, 2>& inputs) {
+  std::vector<WatermarkColumn> columns;
+  JoinSidePlanner(join, input, inputs).add_watermark_columns(false, columns);
+  return columns;
+}
+
 streams::HashJoinSpec plan_hash_join(const PlanNode& join, std::vector<bool> output, const StateOptions* options) {
   const std::array<PlanProperties, 2> inputs{properties_of(*join.inputs[0]), properties_of(*join.inputs[1])};
   std::array<JoinSidePlanner, 2> planners{JoinSidePlanner(join, 0, inputs), JoinSidePlanner(join, 1, inputs)};

@@ -1,6 +1,7 @@
 // Finds the comparisons between the two inputs of a join, and derives from them how each input is ordered and when it expires.
 #pragma once
 
+#include <array>
 #include <vector>
 
 #include "weir/sql/state_options.h"
@@ -22,6 +23,10 @@ void order_join_conditions(std::vector<columnar::ExpressionPtr>& conditions);
 
 // How far the watermark must be past a value of `column` for that value to be late.
 int64_t lateness_lag_us(const streams::WatermarkColumn& column, const StateOptions& options);
+
+// The watermark columns of `input` that a comparison with the other input bounds, as columns of `join`. A column may repeat.
+std::vector<streams::WatermarkColumn> bounded_join_columns(const streams::PlanNode& join, size_t input,
+                                                           const std::array<streams::PlanProperties, 2>& inputs);
 
 // The parameters of a hash join whose condition has been ordered. Without `options`, no state expires.
 streams::HashJoinSpec plan_hash_join(const streams::PlanNode& join, std::vector<bool> output, const StateOptions* options);

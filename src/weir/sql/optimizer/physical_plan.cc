@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 
+#include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/optimizer/shared_steps.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/plan_properties.h"
@@ -15,10 +16,26 @@ using streams::PlanNode;
 using streams::PlanProperties;
 using streams::PlanPtr;
 
-PlanProperties properties_of_view(const Object& view, const StateOptions& reader) {
+// A reader with a ttl also closes by the columns that are only assumed, when the rows that they could change have expired.
+std::vector<streams::WatermarkColumn> reliable_view_columns(const Object& view, const StateOptions& reader) {
+  PlanProperties reliable{.watermark_columns = view.times->confirmed_columns};
+  if (!reader.ttl_us || view.state_options.ttl_us) return reliable.watermark_columns;
+  for (streams::WatermarkColumn column : view.times->assumed_columns) {
+    column.lag_us += *reader.ttl_us;
+    if (reliable.watermark_column(column.column) == nullptr) reliable.watermark_columns.push_back(column);
+  }
+  return reliable.watermark_columns;
+}
+
+PlanProperties properties_of_view(const Object& view, const StateOptions& reader, bool assumes_watermarks) {
   PlanProperties properties;
   if (view.physical_plan != nullptr) properties = streams::properties_of(*view.physical_plan);
   if (view.has_key && !view.has_ambiguous_null_key && !properties.is_unique(view.key)) properties.unique_keys.push_back(view.key);
+  if (view.times != nullptr) {
+    properties.watermark_columns = assumes_watermarks ? view.times->assumed_columns : reliable_view_columns(view, reader);
+    properties.has_column_lags =
+        !assumes_watermarks && std::ranges::any_of(view.times->lags.columns, [](const auto& lag) { return lag.has_value(); });
+  }
   // The view may change rows for longer than its reader would accept them.
   const int64_t later_us = std::max<int64_t>(view.state_options.lateness_us - reader.lateness_us, 0);
   for (streams::WatermarkColumn& column : properties.watermark_columns) column.lag_us += later_us;
@@ -26,10 +43,10 @@ PlanProperties properties_of_view(const Object& view, const StateOptions& reader
 }
 
 // Copies `plan` as a tree whose leaves know their properties. `known` caches them by name.
-PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context,
+PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context, bool assumes_watermarks,
                              std::map<std::string, std::shared_ptr<const PlanProperties>>& known) {
   auto node = std::make_shared<PlanNode>(*plan);
-  for (PlanPtr& input : node->inputs) input = with_leaf_properties(input, context, known);
+  for (PlanPtr& input : node->inputs) input = with_leaf_properties(input, context, assumes_watermarks, known);
   const ObjectPtr object = node->name.empty() ? nullptr : context.catalog.find(node->name);
   if (object == nullptr) return node;
   std::shared_ptr<const PlanProperties>& cached = known[node->name];
@@ -39,7 +56,7 @@ PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context
       properties.is_append_only = true;
       for (const size_t column : object->event_times) properties.watermark_columns.push_back({.column = column});
     } else if (object->kind == ObjectKind::kMaterializedView || is_system_view(context.catalog, node->name)) {
-      properties = properties_of_view(*object, context.options);
+      properties = properties_of_view(*object, context.options, assumes_watermarks);
     }
     // An ad hoc query reads a snapshot.
     properties.is_append_only = properties.is_append_only || context.is_ad_hoc;
@@ -67,7 +84,11 @@ Result<PlanPtr> with_methods(const PlanPtr& plan, const PhysicalContext& context
 Result<PlanPtr> physical_plan(const PlanPtr& logical, const PhysicalContext& context) {
   if (!context.catalog.rules().has_step_methods) return logical;
   std::map<std::string, std::shared_ptr<const PlanProperties>> leaves;
-  WEIR_TRY(PlanPtr plan, apply_ttl(with_leaf_properties(logical, context, leaves), context));
+  // A ttl counts from the end of a window, even if that window never closes.
+  const bool assumes_watermarks = context.assumes_watermarks() || context.options.ttl_us;
+  WEIR_TRY(PlanPtr plan, apply_ttl(with_leaf_properties(logical, context, assumes_watermarks, leaves), context));
+  leaves.clear();
+  if (assumes_watermarks != context.assumes_watermarks()) plan = with_leaf_properties(plan, context, false, leaves);
   WEIR_TRY(plan, with_methods(plan, context));
   WEIR_TRY(plan, finish_time_methods(plan, context));
   return with_shared_steps(plan);

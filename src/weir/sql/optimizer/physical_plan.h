@@ -21,6 +21,9 @@ struct PhysicalContext {
   // the watermark.
   bool is_ad_hoc = false;
   bool stores_result = true;  // false for a sink or an alert, whose result rows need not expire
+
+  // Whether every window closes as if its time column followed the watermark.
+  bool assumes_watermarks() const { return !catalog.rules().has_column_watermarks || options.requests_closing(); }
 };
 
 Result<streams::PlanPtr> physical_plan(const streams::PlanPtr& logical, const PhysicalContext& context);

@@ -8,6 +8,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/sql/optimizer/column_lags.h"
 #include "weir/sql/optimizer/physical_plan.h"
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/planner/columns.h"
@@ -52,14 +53,21 @@ int64_t longest_ttl_us(const PlanNode& plan, const Catalog& catalog) {
   return longest;
 }
 
-// When the end of a window closes.
+// When the end of a window closes; nullopt if it never does.
 std::optional<Closing> closing_of_window(const PlanNode& window, const PhysicalContext& context) {
   if (context.is_ad_hoc) return std::nullopt;
   const PlanProperties input = streams::properties_of(*window.inputs[0]);
   const streams::WatermarkColumn* const time = input.watermark_column(window.time_column);
   int64_t lag_us = time == nullptr ? 0 : streams::window_input_lag_us(window, *time);
+  const int64_t ttl_us = longest_ttl_us(window, context.catalog);
+  if (time == nullptr && !context.assumes_watermarks()) {
+    const std::optional<ColumnLag> lag = lags_of(*window.inputs[0], context.catalog, context.options).columns[window.time_column];
+    // If a ttl does not retract the rows, it ends the window itself.
+    if (!lag && (!context.options.ttl_us || ttl_us != 0)) return std::nullopt;
+    lag_us = lag ? std::max<int64_t>(lag->lag_us, 0) : context.options.ttl_us.value_or(0);
+  }
   // A window stays open until its rows have expired, so that it applies their retractions at any speed of reading.
-  if (const int64_t ttl_us = longest_ttl_us(window, context.catalog); ttl_us != 0) lag_us = std::max(lag_us, ttl_us);
+  if (ttl_us != 0) lag_us = std::max(lag_us, ttl_us);
   // A row at the very end of a session still extends it.
   return Closing{lag_us + (is_session_window(window) ? 1 : 0), context.options.lateness_us};
 }

@@ -1,6 +1,7 @@
 // The methods of the steps that depend on time: windows, the groups over them, and time filters.
 //
-// Where a Closing is optional, it is absent in an ad hoc query: nothing is late, and nothing expires.
+// Where a Closing is optional, it is absent in an ad hoc query, and if the time does not follow the watermark: nothing is late,
+// and nothing expires.
 #pragma once
 
 #include <memory>

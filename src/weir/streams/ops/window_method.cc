@@ -153,9 +153,10 @@ class TimeWindowMethod final : public StepMethod {
 
   StepState state(const PlanNode&) const override { return {}; }
 
-  // The windows may close later than the time column implies.
+  // The windows may close later than the time column implies, or never.
   void refine(const PlanNode& step, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
     const size_t start = step.inputs.front()->schema->fields.size();
+    if (!closing_) std::erase_if(properties.watermark_columns, [&](const WatermarkColumn& one) { return one.column >= start; });
     const WatermarkColumn* const end = properties.watermark_column(start + 1);
     if (!closing_ || end == nullptr) return;
     const int64_t later_us = closing_->lag_us - end->lag_us;

@@ -411,7 +411,8 @@ class SessionGroupMethod final : public StepMethod {
     return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
   }
   StepState state(const PlanNode&) const override {
-    return {StepState::Growth::kBounded, "one entry per session", group_.closing ? group_.closing->until_text() : ""};
+    return {group_.closing ? StepState::Growth::kBounded : StepState::Growth::kPerKey, "one entry per session",
+            group_.closing ? group_.closing->until_text() : ""};
   }
   void refine(const PlanNode&, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
     properties.is_append_only = group_.emits_on_close;

@@ -191,6 +191,10 @@ class SlicedGroup final : public Operator {
       header.touched = 0;
       store_header(row + states_.size(), header);
     }
+    // Nothing else removes the slices of windows that never close.
+    for (size_t i = 0; !closing_ && i < keys_.size(); ++i) {
+      if (WindowStates::rows_of(state_rows_[i]) == 0) slices_.erase(std::string(keys_[i]));
+    }
     numbers_.clear();
     keys_.clear();
     state_rows_.clear();
@@ -397,7 +401,8 @@ class SlicedGroupMethod final : public StepMethod {
     return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
   }
   StepState state(const PlanNode&) const override {
-    return {StepState::Growth::kBounded, "one entry per key and slice", group_.closing ? group_.closing->until_text() : ""};
+    return {group_.closing ? StepState::Growth::kBounded : StepState::Growth::kPerKey, "one entry per key and slice",
+            group_.closing ? group_.closing->until_text() : ""};
   }
   void refine(const PlanNode&, const std::vector<PlanProperties>&, PlanProperties& properties) const override {
     properties.is_append_only = group_.emits_on_close;

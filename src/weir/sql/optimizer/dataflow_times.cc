@@ -1,0 +1,86 @@
+#include "weir/sql/optimizer/dataflow_times.h"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/streams/shifted_watermark.h"
+
+namespace weir::sql {
+namespace {
+
+using streams::PlanNode;
+using streams::PlanPtr;
+
+template <typename Predicate>
+bool has_step_where(const PlanNode& plan, const Predicate& matches) {
+  return matches(plan) || std::ranges::any_of(plan.inputs, [&](const PlanPtr& input) { return has_step_where(*input, matches); });
+}
+
+bool may_assume_watermark(const PlanNode& step, const Catalog& catalog) {
+  if (step.kind == PlanNode::Kind::kWindow)
+    return streams::properties_of(*step.inputs[0]).watermark_column(step.time_column) == nullptr;
+  const ObjectPtr view = step.name.empty() ? nullptr : catalog.find(step.name);
+  if (view == nullptr || view->times == nullptr) return false;
+  const auto lag = [](const streams::WatermarkColumn& column) { return std::pair(column.column, column.lag_us); };
+  return !std::ranges::equal(view->times->confirmed_columns, view->times->assumed_columns, {}, lag, lag);
+}
+
+// With EMIT ON WINDOW CLOSE, PlannerRules::delays_temporal_joins applies to such a step.
+bool can_wait_for_versions(const PlanNode& step) {
+  if (!step.temporal || step.temporal->kind != streams::TemporalMatch::Kind::kVersion) return false;
+  const streams::PlanProperties left = streams::properties_of(*step.inputs[0]);
+  return left.is_append_only && streams::shifted_watermark(*step.temporal->left_time, left);
+}
+
+void add_time_messages(const PlanNode& plan, const PhysicalContext& context, DataflowTimes& times) {
+  constexpr std::string_view kCause =
+      "can be further behind the watermark, as after a join without a time bound, a Top-N or an update";
+  const StateOptions& options = context.options;
+  const PlannerRules rules = context.catalog.rules();
+  const bool closes_early = !times.lags.early_column.empty();
+  if (closes_early && options.requests_closing()) {
+    times.warning = fmt::format(
+        "may skip rows as late although their records are on time: {0} closes its state by column \"{1}\", which {2}; set "
+        "allowed_lateness to the longest such delay, or remove {0}",
+        options.emits_on_window_close ? "EMIT ON WINDOW CLOSE" : "allowed_lateness", times.lags.early_column, kCause);
+  }
+  if (!times.lags.open_column.empty()) {
+    times.notice = fmt::format(
+        "never closes its windows on column \"{}\", because rows of any age can appear or be retracted; to close them and skip "
+        "later rows, set allowed_lateness",
+        times.lags.open_column);
+  }
+  std::string_view fault;
+  if (closes_early && !options.requests_closing() && !rules.has_column_watermarks)
+    fault = "closes windows that can still change, so it may skip rows as late although their records are on time";
+  if (options.emits_on_window_close && !rules.delays_temporal_joins && has_step_where(plan, can_wait_for_versions))
+    fault = "does not wait for the watermark in FOR SYSTEM_TIME AS OF, so it may miss a version that is on time";
+  if (fault.empty()) return;
+  times.outdated = fmt::format(
+      "has the plan of an earlier release, which {}; to correct it, drop and recreate it, which reads its inputs again", fault);
+}
+
+}  // namespace
+
+DataflowTimes times_of_dataflow(const PlanPtr& logical, const PlanNode& physical, const PhysicalContext& context) {
+  DataflowTimes times{.lags = lags_of(physical, context.catalog, context.options),
+                      .assumed_columns = streams::properties_of(physical).watermark_columns};
+  for (const streams::WatermarkColumn& column : times.assumed_columns) {
+    if (is_confirmed(column, times.lags.columns, context.options)) times.confirmed_columns.push_back(column);
+  }
+  times.depends_on_assumption =
+      has_step_where(physical, [&](const PlanNode& step) { return may_assume_watermark(step, context.catalog); });
+  if (times.depends_on_assumption && context.stores_result && !context.assumes_watermarks()) {
+    PhysicalContext closing = context;
+    closing.options.states_default_lateness = true;
+    if (const Result<PlanPtr> closed = physical_plan(logical, closing))
+      times.assumed_columns = streams::properties_of(**closed).watermark_columns;
+  }
+  add_time_messages(physical, context, times);
+  return times;
+}
+
+}  // namespace weir::sql
