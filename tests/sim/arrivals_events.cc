@@ -99,6 +99,7 @@ void EventSource::play(const std::vector<std::string>& statements, const std::fu
       created_ms_ = system_.now_ms();
     }
     if (awaits_outage && events_[next].due_ms > common_pause_.begin_ms + kMinuteMs) {
+      system_.sleep_ms(pick(trial_.schedule, {0, kEventGapMaxMs, kEventGapMaxMs}));
       system_.restart_engine(kMinuteMs);
       awaits_outage = false;
     }
