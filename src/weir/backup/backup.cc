@@ -23,6 +23,7 @@
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
 #include "weir/command/when.h"
+#include "weir/streams/cut.h"
 
 namespace weir::backup {
 
@@ -109,7 +110,7 @@ class Backup {
     // The position of a source with a connector must not be ahead of its records.
     const bool has_sql = args_.topics.empty() && !args_.no_sql;
     for (const client::TopicPtr& topic : known) {
-      if (has_sql && topic->name.starts_with(kCheckpointTopicPrefix)) WEIR_CO_CHECK(co_await add_topic(topic));
+      if (has_sql && topic->name.starts_with(streams::kCheckpointTopicPrefix)) WEIR_CO_CHECK(co_await add_topic(topic));
     }
     for (const client::TopicPtr& topic : known) {
       if (args_.topics.empty() ? !topic->is_internal && !is_topic_of_sql_group(topic->name, args_.sql_group) : std::ranges::find(args_.topics, topic->name) != args_.topics.end()) WEIR_CO_CHECK(co_await add_topic(topic));

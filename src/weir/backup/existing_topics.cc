@@ -8,8 +8,10 @@
 #include <fmt/format.h>
 
 #include "weir/backup/batch_file.h"
+#include "weir/backup/restored_cuts.h"
 #include "weir/base/crc32c.h"
 #include "weir/client/consumer.h"
+#include "weir/streams/cut.h"
 
 namespace weir::backup {
 namespace {
@@ -21,8 +23,11 @@ constexpr Duration kComparePollTime = 20ms;
 using RecordDigest = std::tuple<TimestampMs, std::optional<uint32_t>, std::optional<uint32_t>>;
 using RecordDigests = std::map<int64_t, RecordDigest>;  // by the offset in the restored partition
 
-RecordDigest digest_of(const record::Record& record) {
-  const auto checksum = [](ByteView bytes) { return crc32c(bytes); };
+RecordDigest digest_of(std::string_view topic, const record::Record& record) {
+  const bool is_checkpoint = topic.starts_with(streams::kCheckpointTopicPrefix);
+  const auto checksum = [&](ByteView bytes) {
+    return is_checkpoint ? crc32c(as_bytes(without_cut(as_text(bytes)))) : crc32c(bytes);
+  };
   return {record.timestamp, record.key.transform(checksum), record.value.transform(checksum)};
 }
 
@@ -38,19 +43,20 @@ Task<Result<RecordDigests>> read_stored_digests(ClientContext* context, client::
     if (!batch) continue;
     deadline = context->patience().deadline;
     for (const record::Record& record : batch->records) {
-      if (record.offset < Offset(end)) digests[record.offset.value()] = digest_of(record);
+      if (record.offset < Offset(end)) digests[record.offset.value()] = digest_of(key.topic, record);
     }
   }
   co_return digests;
 }
 
 // Returns nullopt if no batch of the backup ends at `end`.
-Task<Result<std::optional<RecordDigests>>> read_saved_digests(runtime::Disk* disk, std::string path, Offset start, int64_t end) {
+Task<Result<std::optional<RecordDigests>>> read_saved_digests(runtime::Disk* disk, std::string topic, std::string path,
+                                                              Offset start, int64_t end) {
   WEIR_CO_TRY(BatchFile file, co_await BatchFile::open(*disk, std::move(path)));
   RecordDigests digests;
   int64_t next = 0;
   const auto add = [&](const record::Record& record) {
-    if (record.offset >= start) digests[next++] = digest_of(record);
+    if (record.offset >= start) digests[next++] = digest_of(topic, record);
   };
   codec::Codecs codecs;
   while (next < end) {
@@ -67,7 +73,7 @@ Task<Result<std::optional<RecordDigests>>> read_saved_digests(runtime::Disk* dis
 Task<Result<bool>> has_saved_records(ClientContext* context, std::string dir, std::string topic, const BackupPartition* partition,
                                      int64_t end) {
   WEIR_CO_TRY(const std::optional<RecordDigests> saved,
-              co_await read_saved_digests(&context->env.disk, dir + "/" + partition->file, Offset(partition->start), end));
+              co_await read_saved_digests(&context->env.disk, topic, dir + "/" + partition->file, Offset(partition->start), end));
   if (!saved) co_return false;
   client::Consumer consumer(context->cluster, {.wait_max = kComparePollTime, .passes_gaps = true});
   const Result<RecordDigests> stored =

@@ -9,11 +9,13 @@
 // (rewrite.h says what their sequences are). Of a producer that a leader does not know it takes any batch: the first goes alone.
 #include <algorithm>
 #include <cstdio>
+#include <tuple>
 
 #include <fmt/format.h>
 
 #include "weir/backup/batch_file.h"
 #include "weir/backup/existing_topics.h"
+#include "weir/backup/restored_cuts.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
 #include "weir/backup/schema_restore.h"
@@ -29,6 +31,7 @@
 #include "weir/command/json_text.h"
 #include "weir/command/progress.h"
 #include "weir/command/words.h"
+#include "weir/streams/cut.h"
 
 namespace weir::backup {
 
@@ -53,6 +56,8 @@ struct Job {
   OffsetMap map;
   int64_t records_in = 0;  // that the cluster is known to have
   bool is_begun = false;   // the leader has a batch of this run: only now it takes none but the next
+
+  bool has_checkpoints() const { return topic->name.starts_with(streams::kCheckpointTopicPrefix); }
 };
 
 class Restore {
@@ -225,9 +230,27 @@ class Restore {
     co_return Result<void>();
   }
 
+  // Checkpoints come last, because their cuts have offsets of the other topics.
   Task<Result<void>> write_records() {
+    std::ranges::sort(jobs_, {}, [](const Job& job) { return std::tuple(job.has_checkpoints(), job.topic, job.partition->index); });
+    const auto checkpoints = static_cast<size_t>(std::ranges::count_if(jobs_, &Job::has_checkpoints));
+    WEIR_CO_CHECK(co_await write_jobs_before(jobs_.size() - checkpoints));
+    if (checkpoints == 0) co_return Result<void>();
+    for (const Job& job : jobs_) {
+      RestoredTopic& restored = cuts_.topics[job.topic->name];
+      restored.partitions.push_back({job.partition->end, &job.map});
+      if (restored.partitions.size() > 1) continue;
+      context_.cluster.forget(job.topic->name);
+      WEIR_CO_TRY(const client::TopicPtr topic, co_await context_.cluster.topic(job.topic->name, context_.patience()));
+      restored.saved_id = job.topic->id;
+      restored.id = topic->id;
+    }
+    co_return co_await write_jobs_before(jobs_.size());
+  }
+
+  Task<Result<void>> write_jobs_before(size_t end) {
     runtime::TaskGroup workers(context_.env.executor);
-    for (size_t i = 0; i < std::min(kPartitionsAtOnce, jobs_.size()); ++i) workers.spawn(&work, this);
+    for (size_t i = 0; i < std::min(kPartitionsAtOnce, jobs_.size()); ++i) workers.spawn(&work, this, end);
     while (!workers.empty()) {
       const MonoTime now = context_.env.executor.now();
       progress_.show({.what = "restore", .done = records_, .total = manifest_.records(), .elapsed = now - began_}, now);
@@ -238,8 +261,8 @@ class Restore {
     co_return Result<void>();
   }
 
-  static Task<void> work(Restore* self) {
-    while (self->next_job_ < self->jobs_.size() && !self->error_ && !self->context_.stop.stop_requested()) {
+  static Task<void> work(Restore* self, size_t end) {
+    while (self->next_job_ < end && !self->error_ && !self->context_.stop.stop_requested()) {
       Job& job = self->jobs_[self->next_job_++];
       const Result<void> done = co_await self->restore_partition(&job);
       if (!done && !self->error_) self->error_ = done.error().within(fmt::format("{}-{}", job.topic->name, job.partition->index));
@@ -298,7 +321,7 @@ class Restore {
       const auto batch = co_await file.next();
       if (!batch) done = fail(batch.error());
       if (!batch || !*batch) break;
-      auto rewritten = rewrite_batch(**batch, job->partition->start, next, producer_, codecs_, job->map);
+      auto rewritten = rewrite_batch(**batch, job->partition->start, next, producer_, codecs_, job->map, job->has_checkpoints() ? &cuts_ : nullptr);
       if (!rewritten) {
         done = fail(rewritten.error());
         break;
@@ -432,6 +455,7 @@ class Restore {
   RestorePlan plan_;
   std::vector<Job> jobs_;
   size_t next_job_ = 0;
+  RestoredCuts cuts_;
   client::ProducerIdentity producer_;
   uint64_t records_ = 0;  // of all jobs: records_in
   std::optional<Error> error_;

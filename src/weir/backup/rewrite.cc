@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "weir/backup/restored_cuts.h"
 #include "weir/record/builder.h"
 #include "weir/record/record.h"
 #include "weir/record/sequence.h"
@@ -55,8 +56,8 @@ bool needs_rebuilding(const record::BatchView& batch, int64_t first) {
 }
 
 Result<Rewritten> rewrite_batch(const record::BatchView& batch, int64_t first, int64_t next_new, client::ProducerIdentity producer,
-                                codec::Codecs& codecs, OffsetMap& map) {
-  if (!needs_rebuilding(batch, first)) {
+                                codec::Codecs& codecs, OffsetMap& map, const RestoredCuts* cuts) {
+  if (cuts == nullptr && !needs_rebuilding(batch, first)) {
     map.add(batch.base_offset().value(), next_new, batch.record_count());
     return Rewritten{copy_for(batch, producer, sequence_at(next_new)), batch.record_count()};
   }
@@ -71,7 +72,10 @@ Result<Rewritten> rewrite_batch(const record::BatchView& batch, int64_t first, i
     if (one->offset.value() < first) continue;
     map.add(one->offset.value(), next_new + builder.record_count(), 1);
     const std::vector<record::Header> headers = one->headers.list();
-    builder.add(one->timestamp, one->key, one->value, headers);
+    if (cuts != nullptr && one->value)
+      builder.add(one->timestamp, one->key, as_bytes(cuts->translate(as_text(*one->value))), headers);
+    else
+      builder.add(one->timestamp, one->key, one->value, headers);
   }
   Rewritten rewritten{{}, builder.record_count()};
   if (builder.empty()) return rewritten;

@@ -38,6 +38,8 @@ class OffsetMap {
 // By topic and partition.
 using OffsetMaps = std::map<std::pair<std::string, int32_t>, OffsetMap>;
 
+struct RestoredCuts;  // restored_cuts.h
+
 struct Rewritten {
   SharedBytes bytes;  // empty when no record is left
   int32_t records = 0;
@@ -47,8 +49,8 @@ struct Rewritten {
 bool needs_rebuilding(const record::BatchView& batch, int64_t first);
 
 // `first`: records below it are left out. `next_new` is the offset that the first record gets; what becomes of which goes to
-// `map`. Errors: kCorruptMessage and those of building.
+// `map`. `cuts` is set for the checkpoints of a source. Errors: kCorruptMessage and those of building.
 Result<Rewritten> rewrite_batch(const record::BatchView& batch, int64_t first, int64_t next_new, client::ProducerIdentity producer,
-                                codec::Codecs& codecs, OffsetMap& map);
+                                codec::Codecs& codecs, OffsetMap& map, const RestoredCuts* cuts = nullptr);
 
 }  // namespace weir::backup

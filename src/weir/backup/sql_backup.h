@@ -14,8 +14,6 @@
 namespace weir::backup {
 
 inline constexpr std::string_view kSqlCatalogFile = "sql/catalog.json";
-// The topics in which sources with a connector store their positions (connect/source_topics.h).
-inline constexpr std::string_view kCheckpointTopicPrefix = "__weir_source.";
 
 // Whether the topic belongs to the processes of `weir sql run --group`. False if `group` is empty.
 bool is_topic_of_sql_group(const std::string& topic, const std::string& group);
