@@ -213,6 +213,7 @@ Task<Result<void>> SourceTask::copy(SourceConnector* connector) {
     for (const size_t table : requested) connector->request_snapshot(table);
     WEIR_CO_TRY(SourceBatch batch, co_await connector->next(kSourceBatchBytes, within(kSourceIdleTime)));
     const MonoTime began = executor.now();
+    const bool continues_transaction = has_tables() && checkpoint_.is_past_cut;
     const bool has_moved = !batch.position.empty() && batch.position != checkpoint_.position;
     if (has_moved) checkpoint_.position = std::move(batch.position);
     if (has_moved || !batch.records.empty() || (batch.cut && cuts_.is_new(*batch.cut, checkpoint_))) {
@@ -225,7 +226,8 @@ Task<Result<void>> SourceTask::copy(SourceConnector* connector) {
     connector->update_status(status_);
     for (const size_t table : requested) snapshots_.erase(table);
     if (!requested.empty()) committed_.notify_all();
-    const bool is_backlog = batch.bytes.size() >= kSourceBatchBytes / 4 || status_.state == State::kSnapshotting;
+    const bool is_backlog =
+        continues_transaction || batch.bytes.size() >= kSourceBatchBytes / 4 || status_.state == State::kSnapshotting;
     const Duration interval =
         std::max<Duration>(kSourceCommitInterval, kCommitIntervalPerCheckpointByte * std::ssize(committed_text_));
     if (!is_backlog || batch.records.empty()) (void)co_await runtime::sleep_until(executor, began + interval, stop_);

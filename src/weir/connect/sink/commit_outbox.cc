@@ -50,7 +50,13 @@ void CommitOutbox::on_restored() {
   offsets_ = metadata_.find("offsets").value_or("");
 }
 
+void CommitOutbox::begin_epoch(bool is_held) {
+  is_held_ = is_held;
+  if (!is_held && std::exchange(state_.has_held_rows, 0) != 0) has_new_metadata_ = true;
+}
+
 void CommitOutbox::set_offsets(std::string offsets) {
+  if (is_held_) state_.has_held_rows = 1;
   offsets_ = std::move(offsets);
   has_new_metadata_ = true;
 }
@@ -64,6 +70,7 @@ size_t CommitOutbox::add_chunk(const columnar::Batch& batch) {
 
 void CommitOutbox::add(const columnar::Batch& delta, columnar::TimestampUs now) {
   if (delta.rows == 0) return;
+  if (is_held_) state_.has_held_rows = 1;
   has_new_metadata_ = true;
   if (state_.waiting_rows == 0) state_.waiting_since = now;
   if (!rows_.is_append_only) {
@@ -91,7 +98,8 @@ void CommitOutbox::add(const columnar::Batch& delta, columnar::TimestampUs now) 
 }
 
 bool CommitOutbox::is_due(columnar::TimestampUs now) const {
-  if (nonce_.empty() || !sealed_id_.empty() || state_.is_closed != 0 || waits_for_catch_up()) return false;
+  if (nonce_.empty() || !sealed_id_.empty() || state_.is_closed != 0 || state_.has_held_rows != 0 || waits_for_catch_up())
+    return false;
   // The first commit takes over the target from an earlier writer, so it is made even without rows.
   if (is_new() && has_caught_up_) return true;
   if (state_.waiting_rows == 0) return false;
@@ -106,7 +114,7 @@ bool CommitOutbox::needs_epoch(columnar::TimestampUs now) const {
 }
 
 void CommitOutbox::close_commit() {
-  WEIR_ASSERT(sealed_id_.empty() && state_.is_closed == 0, state_.number);
+  WEIR_ASSERT(sealed_id_.empty() && state_.is_closed == 0 && state_.has_held_rows == 0, state_.number);
   state_.is_closed = 1;
   ++state_.closed_commits;
   state_.commit_rows = rows_.is_append_only ? state_.waiting_rows : 0;

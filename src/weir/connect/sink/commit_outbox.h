@@ -9,6 +9,7 @@
 //
 // Invariants:
 // - A commit ends at an epoch boundary, is released only when the epoch that sealed it is durable, and never changes.
+// - A commit has the rows of a held epoch (streams/frontier.h) only together with those of the epoch that releases them.
 // - At most one commit is sealed and unacknowledged, so the target has either that commit or the previous one.
 // - The commit that a sealed one must follow is durable too, so a process that was fenced cannot take the target back.
 // - A process seals nothing before it has compared the target's progress with its own.
@@ -37,10 +38,14 @@ class CommitOutbox {
   // `step_bytes` bounds the memory that one epoch uses to move rows, and `commit_bytes` lowers CommitPolicy::bytes.
   void set_limits(size_t step_bytes, uint64_t commit_bytes);
 
-  // In each epoch: add() any number of times, then finish_step() until it returns false.
+  // In each epoch: begin_epoch(), add() any number of times, then finish_step() until it returns false.
+  void begin_epoch(bool is_held);
   void add(const columnar::Batch& delta, columnar::TimestampUs now);
   bool finish_step(uint64_t epoch, columnar::TimestampUs now);
   void on_caught_up() { has_caught_up_ = true; }
+  // While the result may lack rows because their records are unreadable, it does not replace the rows of the target.
+  void set_lacks_rows(bool lacks_rows) { lacks_rows_ = lacks_rows; }
+  bool waits_for_readable_rows() const { return lacks_rows_ && waits_for_catch_up(); }
   bool needs_epoch(columnar::TimestampUs now) const;
   bool needs_sync() const { return unsynced_epoch_.has_value(); }
   void on_durable(uint64_t epoch);
@@ -111,12 +116,15 @@ class CommitOutbox {
     int64_t waiting_since = 0;
     uint64_t retracted_rows = 0;
     uint64_t rejected_rows = 0;
+    uint64_t has_held_rows = 0;  // among the waiting ones
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }
   NetChanges& closed_changes() { return state_.closed_commits % 2 == 0 ? odd_ : even_; }
   // The first commit of a sink that replaces the target's rows must be complete.
-  bool waits_for_catch_up() const { return is_new() && state_.replaces_rows != 0 && !has_caught_up_; }
+  bool waits_for_catch_up() const {
+    return is_new() && state_.replaces_rows != 0 && (!has_caught_up_ || lacks_rows_ || is_held_);
+  }
   bool is_due(columnar::TimestampUs now) const;
   size_t add_chunk(const columnar::Batch& batch);
   void close_commit();
@@ -147,6 +155,8 @@ class CommitOutbox {
   uint64_t written_rows_ = 0;
   uint64_t commit_rejected_rows_ = 0;
   bool has_caught_up_ = false;
+  bool lacks_rows_ = false;
+  bool is_held_ = false;  // the current or last epoch
   bool is_flush_due_ = false;
   uint64_t flush_number_ = 0;
   runtime::WaitQueue wakeups_;

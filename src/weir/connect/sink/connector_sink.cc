@@ -168,6 +168,7 @@ Step ConnectorSink::change(size_t input, const columnar::Batch& delta) {
 }
 
 void ConnectorSink::begin_epoch(const streams::Frontier& at) {
+  outbox_.begin_epoch(at.is_held);
   released_bytes_ = 0;
   has_new_connector_bytes_ = false;
   for (ResumedInput& input : resumed_inputs_) {

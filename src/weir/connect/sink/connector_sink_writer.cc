@@ -63,6 +63,11 @@ Status ConnectorSinkWriter::status() const {
   const Duration waited = batch_started_at_ ? context_.env().executor.now() - *batch_started_at_ : Duration();
   if (waited >= kSlowTargetWarningAfter)
     status.warnings.push_back(fmt::format("the target has not responded for {} seconds", waited / 1s));
+  if (outbox.waits_for_readable_rows()) {
+    status.warnings.emplace_back(
+        "it does not replace the rows of its target while the newest record of a key is unreadable; correct or delete those rows "
+        "in the source");
+  }
   if (outbox.rejected_rows() > 0) {
     const std::string& topic = sink_.definition().connector->dead_letter_topic;
     status.warnings.push_back(fmt::format("rows that the target has rejected: {}{}", outbox.rejected_rows(),
