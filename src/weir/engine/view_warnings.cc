@@ -38,6 +38,8 @@ std::string issue_text(const RowIssue& issue, const WarningSubject& subject, boo
   const bool is_gap = issue.kind == RowIssue::Kind::kInputGap || issue.kind == RowIssue::Kind::kOutputGap;
   text += is_source && !is_gap ? fmt::format("has {}", counted_noun(issue.count, "dead letter"))
                                : issue_summary(issue, subject.has_ttl);
+  if (issue.unreadable_keys > 0 && !is_source)
+    text += fmt::format(", which leaves {} outdated or missing", counted_noun(issue.unreadable_keys, "row"));
   if (!shows_details) return text;
   if (!issue.reason.empty()) text += "; last reason: " + issue.reason;
   if (!issue.location.empty()) text += fmt::format(" ({})", issue.location);

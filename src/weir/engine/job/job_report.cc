@@ -57,6 +57,7 @@ class ReportCoder {
   void code(streams::RowIssue& issue) {
     numbers(issue.kind, issue.count);
     for (std::string* const field : {&issue.reason, &issue.location, &issue.view}) text(*field);
+    numbers(issue.unreadable_keys);
   }
   void code(streams::StepStatistics& step) {
     numbers(step.input_rows, step.output_rows, step.cpu_ns, step.state_rows, step.memory_bytes, step.spilled_bytes);

@@ -157,14 +157,28 @@ void RunningJob::on_published() {
   context_.notifier.notify();
 }
 
+bool RunningJob::report_caught_up(const std::string& name) {
+  const bool lacks_rows = std::ranges::any_of(job_->dataflow_status(name).issues,
+                                              [](const streams::RowIssue& issue) { return issue.unreadable_keys > 0; });
+  if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) {
+    if (!lacks_rows) sink->on_caught_up();
+    return !lacks_rows;
+  }
+  connect::ConnectorSink* const sink = dataflow_named(connector_sinks_, name);
+  if (sink == nullptr) return true;
+  sink->outbox().set_lacks_rows(lacks_rows);
+  sink->on_caught_up();
+  return !lacks_rows || !sink->outbox().is_new();
+}
+
 void RunningJob::update_caught_up() {
+  std::erase_if(incomplete_sinks_, [this](const std::string& name) { return report_caught_up(name); });
   const size_t before = caught_up_.size();
   if (before == spec_.dataflows.size()) return;
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
     if (caught_up_.contains(dataflow.name) || job_->dataflow_status(dataflow.name).is_catching_up) continue;
     caught_up_.insert(dataflow.name);
-    if (streams::TopicSink* const sink = dataflow_named(sinks_, dataflow.name)) sink->on_caught_up();
-    if (connect::ConnectorSink* const sink = dataflow_named(connector_sinks_, dataflow.name)) sink->on_caught_up();
+    if (!report_caught_up(dataflow.name)) incomplete_sinks_.insert(dataflow.name);
   }
   if (caught_up_.size() > before) on_view_ready_();
 }

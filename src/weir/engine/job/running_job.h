@@ -124,6 +124,8 @@ class RunningJob {
   static Task<void> run_job(RunningJob* self);
   void on_published();
   void update_caught_up();
+  // Lets a sink delete the rows that its result does not have. Returns false if unreadable records may be the reason.
+  bool report_caught_up(const std::string& name);
   // Returns null while the view is backfilling or contains rows that will never be stored.
   streams::View* subscribable_view(std::string_view name) const;
 
@@ -146,6 +148,7 @@ class RunningJob {
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
   std::optional<Error> failure_;                               // the error that ended the job
   Names caught_up_;
+  Names incomplete_sinks_;  // those for which report_caught_up() must be repeated
   bool is_open_ = false;
   bool is_started_ = false;
   bool requires_relay_ = false;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "weir/base/endian.h"
+#include "weir/streams/job/unreadable_keys.h"
 
 namespace weir::streams {
 namespace {
@@ -89,6 +90,7 @@ std::vector<RowIssue> DataflowIssues::all() const {
   for (const RowIssue::Kind kind :
        {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed, RowIssue::Kind::kInputGap}) {
     RowIssue issue = stored(kind);
+    if (kind == RowIssue::Kind::kSkipped) issue.unreadable_keys = count_unreadable_keys(table_);
     if (issue.count > 0) issues.push_back(std::move(issue));
   }
   return issues;

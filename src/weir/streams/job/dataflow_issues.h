@@ -2,7 +2,8 @@
 //
 // Owner: DataflowProgress.
 //
-// Invariants: counts change only in publish(), so they belong to the same epoch as the dataflow's rows and the job's offsets.
+// Invariants: except for the unreadable keys, counts change only in publish(), so they belong to the same epoch as the dataflow's
+// rows and the job's offsets.
 #pragma once
 
 #include <string>

@@ -23,9 +23,10 @@ struct RowIssue {
   };
   Kind kind = Kind::kSkipped;
   int64_t count = 0;
-  std::string reason = {};    // why the last row was omitted; may quote the record
-  std::string location = {};  // the last row's origin: "topic \"sales\", partition 0, offset 73"; empty if unknown
-  std::string view = {};      // the upstream view that omitted the rows; empty for this dataflow
+  std::string reason = {};      // why the last row was omitted; may quote the record
+  std::string location = {};    // the last row's origin: "topic \"sales\", partition 0, offset 73"; empty if unknown
+  std::string view = {};        // the upstream view that omitted the rows; empty for this dataflow
+  int64_t unreadable_keys = 0;  // kSkipped: the keys whose newest record was skipped (unreadable_keys.h)
 };
 
 // The event time of one source, as a dataflow sees it.

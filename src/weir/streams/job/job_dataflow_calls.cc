@@ -12,6 +12,7 @@
 #include "weir/columnar/value_limit.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/job_dataflows.h"
+#include "weir/streams/job/unreadable_keys.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::streams {
@@ -56,6 +57,10 @@ Task<void> JobDataflows::change(size_t source, SourceRows* from, const SourceBat
     RowIssue skipped;
     Batch rows = from->rows_for(*batch, reader.columns, skipped);
     progress_->issues(reader.dataflow).add_skipped(skipped);
+    if (!reader.takes_dead_letters && !from->definition().key.empty()) {
+      track_unreadable_keys(from->definition(), batch->rows, from->skipped_rows(*batch, reader.columns),
+                            progress_->issues(reader.dataflow).table());
+    }
     if (reader.takes_dead_letters) rows = batch->dead_letters;
     if (rows.rows == 0) continue;
     const bool is_copy = rows.rows != batch->rows.rows;

@@ -23,6 +23,8 @@ namespace weir::streams {
 
 // Records decoded once for all dataflows of a job. SourceRows::rows_for derives the rows of one dataflow.
 struct SourceBatch {
+  // In place of a column: only the key of the record could be read.
+  static constexpr size_t kWholeValue = SIZE_MAX;
   struct BadField {
     uint32_t row = 0;
     size_t column = 0;
@@ -62,7 +64,7 @@ class SourceBatchBuilder {
       weight_ = record.value ? 1 : -1;
       const Result<void> decoded = decode(record, rows_, field_errors_);
       if (!decoded)
-        skip(record, decoded.error());
+        add_unreadable(record, decoded.error(), decode);
       else if (weight_ != 0)
         end_row(record);
     }
@@ -86,6 +88,21 @@ class SourceBatchBuilder {
   size_t hidden(HiddenColumn column) const { return declared_ + static_cast<size_t>(column); }
   void end_row(const record::Record& record);
   void skip(const record::Record& record, const Error& error);
+  // With a valid key, the record becomes a row that every dataflow skips, which shows that the key exists.
+  template <typename Decode>
+  [[gnu::cold]] void add_unreadable(const record::Record& record, const Error& error, Decode& decode) {
+    record::Record key_only = record;
+    key_only.value.reset();
+    weight_ = -1;
+    if (!tombstones_are_rows_ || !record.key || !record.value || !decode(key_only, rows_, field_errors_) || weight_ == 0) {
+      skip(record, error);
+      return;
+    }
+    field_errors_.clear();
+    next_.bad_fields.push_back({rows_.rows(), SourceBatch::kWholeValue, error.message()});
+    weight_ = 1;
+    end_row(record);
+  }
 
   size_t declared_;
   bool tombstones_are_rows_;

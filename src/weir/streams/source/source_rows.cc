@@ -145,7 +145,8 @@ DroppedRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const si
   const SourceBatch::BadField* last = nullptr;
   for (const SourceBatch::BadField& field : batch.bad_fields) {
     if (last != nullptr && last->row == field.row) continue;
-    const bool affects_all = definition_.on_error != nullptr || field.column == definition_.time_column;
+    const bool affects_all =
+        definition_.on_error != nullptr || field.column == SourceBatch::kWholeValue || field.column == definition_.time_column;
     if (!affects_all && !std::ranges::binary_search(columns, field.column)) continue;
     rows.push_back(field.row);
     last = &field;
@@ -157,6 +158,12 @@ DroppedRows SourceRows::skipped_for(const SourceBatch& batch, std::span<const si
   }
   skipped.count += static_cast<int64_t>(rows.size());
   return skipped;
+}
+
+std::vector<uint32_t> SourceRows::skipped_rows(const SourceBatch& batch, std::span<const size_t> columns) const {
+  std::vector<uint32_t> rows;
+  skipped_for(batch, columns, rows);
+  return rows;
 }
 
 columnar::ColumnPtr SourceRows::nulls(size_t column, uint32_t rows) {
@@ -179,11 +186,10 @@ Batch SourceRows::rows_for(const SourceBatch& batch, std::span<const size_t> col
   if (lost.record) skipped.location = location_of(definition_.topic, *lost.record);
   if (bad.empty()) return rows;
   if (may_read_change_events(definition_)) {
-    // The change has happened, so the key's previous row is outdated. Only an event with an invalid key is left out.
-    rows.weights.resize(rows.rows, 1);
-    for (const uint32_t row : bad) rows.weights[row] = rows.weights[row] > 0 ? -1 : rows.weights[row];
+    // A deletion needs only its key.
     std::erase_if(bad, [&](uint32_t row) {
-      return std::ranges::none_of(definition_.key, [&](size_t column) { return rows.columns[column]->is_null(row); });
+      return rows.weight(row) < 0 &&
+             std::ranges::none_of(definition_.key, [&](size_t column) { return rows.columns[column]->is_null(row); });
     });
   }
   std::vector<uint32_t> good;

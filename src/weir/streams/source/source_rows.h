@@ -6,6 +6,7 @@
 // - A record with an invalid field is skipped only for the dataflows that read that column, and a dataflow sees NULL in the
 //   columns that it does not read. Every valid event time advances the watermark. The result of a dataflow is therefore
 //   independent of the other dataflows. If the source has an ErrorPolicy, the record is skipped for all dataflows.
+// - A skipped record leaves the previous row of its key in place.
 // - A record with a timestamp before the start time of the source produces no row.
 // - Late rows are not dropped here. Windows accept them until their state expires.
 //
@@ -68,6 +69,8 @@ class SourceRows {
   // The rows for a dataflow that reads `columns`, which are in ascending order. Sets `skipped` to the records that are skipped
   // for it.
   Batch rows_for(const SourceBatch& batch, std::span<const size_t> columns, RowIssue& skipped);
+  // The indexes of the rows with a field that is invalid for such a dataflow, in ascending order.
+  std::vector<uint32_t> skipped_rows(const SourceBatch& batch, std::span<const size_t> columns) const;
 
   const SourceCounts& counts() const { return counts_; }
 
