@@ -36,6 +36,7 @@ sql::ObjectPtr object_without_plan(const ObjectEntry& entry) {
 }
 
 void take_stateless_options(const streams::SourceDefinition& current, streams::SourceDefinition& pinned) {
+  pinned.idle_timeout_us = current.idle_timeout_us;
   pinned.on_error = current.on_error;
   if (current.format == nullptr || pinned.format == nullptr || current.format->registry.url != pinned.format->registry.url)
     return;

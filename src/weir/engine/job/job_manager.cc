@@ -22,7 +22,8 @@ std::string registration_text_of(const DataflowDefinition& dataflow) {
 // The options of a source that are not part of its signature.
 std::string stateless_options_text(const streams::SourceDefinition& source) {
   const streams::RegistryLocation registry = source.format != nullptr ? source.format->registry : streams::RegistryLocation();
-  return fmt::format("{}\n{}\n{}{}", registry.user, registry.password, registry.ca_file, streams::error_policy_text(source));
+  return fmt::format("{}\n{}\n{}\n{}{}", source.idle_timeout_us.value_or(0), registry.user, registry.password, registry.ca_file,
+                     streams::error_policy_text(source));
 }
 
 // Two definitions of one name in one job have the same state, but an alert's notifications, a sink's subjects and options, and

@@ -7,6 +7,7 @@
 
 #include "weir/sql/binder/connector_sink.h"
 #include "weir/sql/binder/dataflow_plan.h"
+#include "weir/sql/binder/idle_timeout.h"
 #include "weir/sql/binder/sink_format.h"
 #include "weir/sql/binder/sink_key.h"
 #include "weir/sql/binder/statements.h"
@@ -119,6 +120,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   result.sink = {.name = statement.name.text, .plan = result.object->physical_plan, .key = std::nullopt, .topic = where.topic};
   if (query.is_keyed) result.sink.key = std::move(query.key);
   result.sink.connector = connector;
+  result.sink.idle_default = idle_default_of(context.catalog);
   result.sink.text = value;
   result.sink.is_transactional = where.is_transactional;
   if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));

@@ -5,6 +5,7 @@
 
 #include "weir/sql/binder/error_options.h"
 #include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/idle_timeout.h"
 #include "weir/sql/binder/row_fields.h"
 #include "weir/sql/binder/source_columns.h"
 #include "weir/sql/binder/source_format.h"
@@ -21,7 +22,7 @@ using columnar::EpochUnit;
 using columnar::TypeKind;
 using streams::SourceDefinition;
 
-constexpr std::string_view kOptions[] = {"topic", "time_unit", "missing_topic", "start"};
+constexpr std::string_view kOptions[] = {"topic", "time_unit", "missing_topic", "start", kIdleTimeoutOption};
 
 Result<void> set_option(const SourceText& text, const Option& option, SourceDefinition& source) {
   const std::string& value = option.value.text;
@@ -29,7 +30,7 @@ Result<void> set_option(const SourceText& text, const Option& option, SourceDefi
     return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
                          fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
   };
-  if (is_format_option(option) || is_error_option(option)) return {};
+  if (is_format_option(option) || is_error_option(option) || option.name.text == kIdleTimeoutOption) return {};
   if (option.name.text == "topic") {
     if (value.empty()) return invalid_value("expected a topic name");
     source.topic = value;
@@ -191,6 +192,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSou
   object->topic = source.topic;
   object->hidden = source.declared - complete.columns.size();
   object->resolution = std::move(resolution);
+  WEIR_CHECK(bind_idle_timeout(text, statement.options, source));
   set_source_plan(source, statement.watermark.has_value(), *object);
   WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   return Prepared{"CREATE SOURCE", CreateSource{std::move(object), std::move(source)}};

@@ -6,6 +6,7 @@
 #include "weir/sql/binder/assignment.h"
 #include "weir/sql/binder/error_options.h"
 #include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/idle_timeout.h"
 #include "weir/sql/binder/source_format.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/binder/topic_options.h"
@@ -78,6 +79,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   object->text = text.at(context.at);
   object->table = std::move(constraints);
   object->topic = source.topic;
+  WEIR_CHECK(bind_idle_timeout(text, statement.options, source));
   set_source_plan(source, statement.watermark.has_value(), *object);
   WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   table.object = std::move(object);

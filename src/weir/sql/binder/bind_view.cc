@@ -1,5 +1,6 @@
 // Binds CREATE VIEW and CREATE MATERIALIZED VIEW.
 #include "weir/sql/binder/dataflow_plan.h"
+#include "weir/sql/binder/idle_timeout.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/query_planner.h"
 
@@ -35,7 +36,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateVie
   object->plan = leaf(PlanNode::Kind::kView, object->name, query.plan->schema);
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   if (query.has_ambiguous_null_key) query.key.clear();  // if stored by key, one of the two rows would replace the other
-  streams::ViewDefinition view{object->name, object->physical_plan, std::move(query.key)};
+  streams::ViewDefinition view{object->name, object->physical_plan, std::move(query.key), idle_default_of(context.catalog)};
   // Object::key is not derived, because it is also the default key of the alerts that read the view.
   if (view.key.empty() && !query.is_keyed) view.key = derived_key_of(*object, context.catalog).value_or(view.key);
   return Prepared{tag, CreateMaterializedView{std::move(object), std::move(view)}};

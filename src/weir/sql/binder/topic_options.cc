@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <span>
 
 #include <fmt/format.h>
 
@@ -9,13 +10,14 @@
 #include "weir/sql/binder/binder.h"
 #include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/idle_timeout.h"
 
 namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kTopicOptions[] = {"topic", "format", "partitions", "transactional", "ttl", "allowed_lateness"};
-constexpr size_t kTableTopicOptions = 3;  // the others are for sinks only
+constexpr std::string_view kSinkTopicOptions[] = {"topic", "format", "partitions", "transactional", "ttl", "allowed_lateness"};
+constexpr std::string_view kTableTopicOptions[] = {"topic", "format", "partitions", kIdleTimeoutOption};
 constexpr int32_t kPartitionsMax = 100'000;
 
 Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
@@ -30,7 +32,7 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   } else if (option.name.text == "format") {
     into.is_text = value == "text" && is_sink;
     into.format_at = option.value.at;
-  } else if (is_sink && is_format_option(option)) {
+  } else if (is_sink ? is_format_option(option) : option.name.text == kIdleTimeoutOption) {
     return {};
   } else if (option.name.text == "partitions") {
     const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), into.partitions);
@@ -47,10 +49,10 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
                          fmt::format("unrecognized parameter \"{}\"", option.name.text),
                          "remove it; rows are always written to the cluster that Weir is connected to");
   } else if (!is_sink || !is_state_option(option)) {
-    return text.error_at(
-        option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", option.name.text),
-        suggest_names(option.name.text,
-                      {std::begin(kTopicOptions), is_sink ? std::end(kTopicOptions) : kTopicOptions + kTableTopicOptions}));
+    const auto names = is_sink ? std::span<const std::string_view>(kSinkTopicOptions) : kTableTopicOptions;
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
+                         suggest_names(option.name.text, {names.begin(), names.end()}));
   }
   return {};
 }
