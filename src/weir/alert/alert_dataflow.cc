@@ -60,6 +60,12 @@ std::set<std::string> time_columns_of(const std::vector<streams::SourceDefinitio
   return columns;
 }
 
+int64_t longest_delay_us(const std::vector<streams::SourceDefinition>& inputs) {
+  int64_t delay_us = 0;
+  for (const streams::SourceDefinition& input : inputs) delay_us = std::max(delay_us, input.delay_us);
+  return delay_us;
+}
+
 }  // namespace
 
 AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::SourceDefinition>& sources)
@@ -72,7 +78,7 @@ AlertDataflow::AlertDataflow(Definition definition, const std::vector<streams::S
       view_rows_(schemas_of(inputs_)),
       tracker_(definition_),
       metadata_("notes", streams::Table::Order::kHashed),
-      clock_(metadata_),
+      clock_(metadata_, longest_delay_us(inputs_)),
       inheritance_(definition_, metadata_),
       evidence_(definition_, inputs_, metadata_),
       firings_(definition_.name, definition_.plan->schema, metadata_),
@@ -137,7 +143,7 @@ std::vector<streams::Table*> AlertDataflow::tables() {
 void AlertDataflow::on_restored() {
   if (const auto tick = find_metadata(metadata_, kTickKey)) tick_ = until_ = *tick;
   graph_.on_restored();
-  clock_.on_restored();
+  clock_.on_restored(tick_);
   inheritance_.on_restored();
   notifier_.on_restored();
   outbox_.on_restored();
@@ -193,7 +199,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
   view_tick_.reset();
   if (has_event_time_) {
     advance_event_time(at);
-    rows_.begin(done, until_);
+    rows_.begin(done, until_, at.now);
     if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
     is_view_tick_live_ = done != streams::kNoTime;
     // In a replay, only the rows that still exist at its end fire.
@@ -211,12 +217,12 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
 
 void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
-  const TimestampUs time = clock_.advance(at.watermark, at.now);
+  const TimestampUs time = clock_.advance(at);
   if (time != streams::kNoTime) until_ = std::max(until_, floor_tick(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
   // All records have been read. The predecessor's time is later only because it advanced while the sources were idle.
   if (const std::optional<int64_t> offset_us = inheritance_.clock_offset_us()) {
-    clock_.resume_at(*offset_us);
+    clock_.resume_at(*offset_us, at.now);
     until_ = std::max(until_, floor_tick(at.now + *offset_us));
   }
   inheritance_.end_replay(until_);
@@ -265,7 +271,20 @@ void AlertDataflow::feed_rows() {
 }
 
 void AlertDataflow::finish_graph_epoch(const Frontier& at) {
-  const Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = has_event_time_ ? tick_ : at.watermark, .now = tick_};
+  Frontier tick{.epoch = at.epoch, .positions = {}, .watermark = at.watermark, .now = tick_};
+  if (has_event_time_) {
+    tick.watermark = std::min(tick_, clock_.watermark());
+    tick.idle_clock = std::min(tick_, clock_.idle_clock());
+    // The tick then has every row that was read, so a lookup need not wait for its table.
+    if (tick.idle_clock < tick_)
+      tick.inputs.assign(inputs_.size(),
+                         streams::Watermark({.time = tick.watermark, .is_at_end = true, .idle_clock = tick.idle_clock}));
+  } else if (!at.inputs.empty()) {
+    streams::Watermark views;
+    for (const streams::Watermark& input : at.inputs) views.merge(input);
+    tick.watermark = views.for_windows();
+    tick.idle_clock = views.idle_clock();
+  }
   streams::Output out;
   const Step step = graph_.finish_epoch(tick, out);
   for (const streams::Batch& delta : out.batches) tracker_.change(delta);

@@ -67,7 +67,7 @@ size_t TickRows::time_column(const streams::SourceDefinition& source) {
 
 void TickRows::add(size_t input, const Batch& rows) { batches_.push_back({input, rows}); }
 
-void TickRows::begin(TimestampUs done, TimestampUs until) {
+void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
   until_ = until;
   for (uint32_t batch = 0; batch < batches_.size(); ++batch) {
     const Chunk& chunk = batches_[batch];
@@ -75,8 +75,8 @@ void TickRows::begin(TimestampUs done, TimestampUs until) {
     const columnar::Column& stamps = *chunk.rows.columns[hidden_column(sources_[chunk.input], HiddenColumn::kTimestamp)];
     for (uint32_t row = 0; row < chunk.rows.rows; ++row) {
       TimestampUs time = times.is_null(row) ? done : times.get<TimestampUs>(row);
-      if (!stamps.is_null(row) && time > stamps.get<TimestampUs>(row) + streams::PartitionWatermark::kAheadToleranceUs)
-        time = stamps.get<TimestampUs>(row);
+      time = streams::PartitionWatermark::plausible_time(
+          time, stamps.is_null(row) ? streams::kNoTime : stamps.get<TimestampUs>(row), now);
       time = std::max(time, done);
       if (keeps_record_order(sources_[chunk.input])) {
         defer(chunk, row, ordered_time(chunk, row, time));

@@ -5,7 +5,8 @@
 // Invariants:
 // - Rows that event time has already passed in their own epoch never enter the table, so catching up is as fast as for a view.
 // - A row that arrives after its tick joins the next one.
-// - A row whose event time is too far ahead to advance the watermark uses its record's timestamp.
+// - A row whose event time is too far ahead to advance the watermark uses its record's timestamp, or the wall clock if that is
+// earlier.
 // - The records of a keyed source with an event time stay in the order of their partition, because the last one of a key wins.
 #pragma once
 
@@ -29,7 +30,7 @@ class TickRows {
 
   void add(size_t input, const columnar::Batch& rows);
   // Starts an epoch: event time is at tick `until`, and the ticks up to `done` have been processed.
-  void begin(TimestampUs done, TimestampUs until);
+  void begin(TimestampUs done, TimestampUs until, TimestampUs now);
   // The next tick that has rows, up to `until`.
   std::optional<TimestampUs> next() const;
   struct Chunk {

@@ -13,12 +13,16 @@
 #include "weir/columnar/batch.h"
 #include "weir/streams/frontier.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/source/partition_watermark.h"
 
 namespace weir::engine {
 
 class BacktestClock {
  public:
   using Time = columnar::TimestampUs;
+
+  // `now` is the wall clock time of the statement.
+  explicit BacktestClock(Time now) : now_(now) {}
 
   // Declares a partition that has records before the offset `end`. It holds back event time until they have been read.
   void add_partition(size_t source, PartitionIndex partition, Offset end);
@@ -30,16 +34,20 @@ class BacktestClock {
   bool has_records() const { return newest_ != streams::kNoTime; }
   Time oldest() const { return oldest_; }
   Time newest() const { return newest_; }
-  // The event time of a running alert at the wall clock time `now`: it has followed the wall clock since the last record.
-  Time current(Time now) const;
+  // The event time of a running alert: the idle clock, once the silence since the last record has reached the idle timeout.
+  Time current() const;
+  Time now() const { return now_; }
 
  private:
   struct Unfinished {
     Offset end;
-    Time watermark = streams::kNoTime;
+    int64_t delay_us = 0;
+    streams::PartitionWatermark times = streams::PartitionWatermark();
   };
 
   std::map<std::pair<size_t, int32_t>, Unfinished> unfinished_;  // by source and partition
+  Time now_;
+  int64_t idle_timeout_us_ = 0;  // the longest of the sources
   Time oldest_ = INT64_MAX;
   Time newest_ = streams::kNoTime;
   Time last_timestamp_ = 0;  // of a record

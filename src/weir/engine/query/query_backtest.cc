@@ -30,6 +30,7 @@ struct BacktestState {
   BacktestState(const DataflowDefinition& dataflow, const sql::Backtest& statement, bool hides_secrets, QueryControl& control)
       : alert(std::get<alert::Definition>(dataflow.definition), dataflow.sources),
         report(statement, std::get<alert::Definition>(dataflow.definition).key, hides_secrets),
+        clock(statement.now),
         until(statement.until.value_or(INT64_MAX)),
         control(control) {
     alert.observe(report);
@@ -41,7 +42,7 @@ struct BacktestState {
   streams::Step advance(uint64_t epoch, columnar::TimestampUs time) {
     constexpr uint64_t kStepsPerAccounting = 64;
     if (control.is_stopped()) return streams::Step::kDone;
-    const streams::Frontier at{.epoch = epoch, .positions = {}, .watermark = time, .now = std::max<int64_t>(time, 0)};
+    const streams::Frontier at{.epoch = epoch, .positions = {}, .watermark = time, .now = clock.now()};
     const streams::Step step = control.step([&] { return alert.finish_epoch(at); });
     if (++steps % kStepsPerAccounting != 0 && step != streams::Step::kDone) return step;
     uint64_t bytes = report.bytes() + alert.pending_bytes();
@@ -192,7 +193,7 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
 
   const BacktestClock& clock = state->clock;
   columnar::TimestampUs end = statement->now;
-  if (clock.has_records()) end = statement->until ? std::max(end, clock.current(end)) : clock.current(end);
+  if (clock.has_records()) end = statement->until ? std::max(end, clock.current()) : clock.current();
   end = std::min(end, state->until);
   while (clock.has_records() && state->advance(state->epoch + 1, end) == streams::Step::kMoreOutput)
     WEIR_CO_CHECK(co_await control->yield_and_check());
