@@ -72,6 +72,8 @@ class Assignor {
     WEIR_ASSERT(std::ranges::is_sorted(members_, {}, &Member::name));
     for (const Member& member : members_) {
       loads_.push_back({.free_bytes = member.report.free_memory_bytes});
+      uint64_t& level = decision_.placement.state_level;
+      level = &member == members_.data() ? member.report.state_level : std::min(level, member.report.state_level);
       decision_.placement.members.push_back(member.name);
     }
   }

@@ -303,8 +303,12 @@ TEST_F(Assign, encoding) {
   const std::string assignment_bytes(as_text(encode(assignment)));
   EXPECT_TRUE(decode_metadata(as_bytes(metadata_bytes + "later")).value() == metadata);
   EXPECT_TRUE(decode_assignment(as_bytes(assignment_bytes + "later")).value() == assignment);
-  for (size_t size = 0; size < metadata_bytes.size(); ++size) EXPECT_FALSE(decode_metadata(as_bytes(metadata_bytes).first(size)));
-  for (size_t size = 0; size < assignment_bytes.size(); ++size)
+  // Release 0.3.0 does not write the last byte.
+  EXPECT_TRUE(decode_metadata(as_bytes(metadata_bytes).first(metadata_bytes.size() - 1)).value() == metadata);
+  EXPECT_TRUE(decode_assignment(as_bytes(assignment_bytes).first(assignment_bytes.size() - 1)).value() == assignment);
+  for (size_t size = 0; size + 1 < metadata_bytes.size(); ++size)
+    EXPECT_FALSE(decode_metadata(as_bytes(metadata_bytes).first(size)));
+  for (size_t size = 0; size + 1 < assignment_bytes.size(); ++size)
     EXPECT_FALSE(decode_assignment(as_bytes(assignment_bytes).first(size)));
   EXPECT_EQ(decode_assignment(as_bytes("\1\1" + assignment_bytes.substr(2))).error().code(), ErrorCode::kUnsupportedVersion);
 }

@@ -45,6 +45,8 @@ class FieldReader {
     const uint64_t value = number();
     return value <= limit ? value : static_cast<uint64_t>(in_.fail());
   }
+  // A field that earlier releases do not write.
+  uint64_t number_or_zero() { return in_.remaining() == 0 ? 0 : number(); }
   bool flag() { return number() != 0; }
   // Every element takes at least one byte.
   size_t count() { return number_up_to(in_.remaining()); }
@@ -102,6 +104,7 @@ SharedBytes encode(const MemberMetadata& metadata) {
     out.number(claim.is_known);
     out.number(claim.state_bytes);
   }
+  out.number(report.state_level);
   return out.finish();
 }
 
@@ -132,6 +135,7 @@ Result<MemberMetadata> decode_metadata(ByteView bytes) {
     claim.is_known = in.flag();
     claim.state_bytes = in.number();
   }
+  report.state_level = in.number_or_zero();
   WEIR_CHECK(in.finish());
   return metadata;
 }
@@ -162,6 +166,7 @@ SharedBytes encode(const MemberAssignment& assignment) {
     out.number(unit.needs_mail);
     out.number(unit.has_state);
   }
+  out.number(assignment.placement.state_level);
   return out.finish();
 }
 
@@ -191,6 +196,7 @@ Result<MemberAssignment> decode_assignment(ByteView bytes) {
     unit.needs_mail = in.flag();
     unit.has_state = in.flag();
   }
+  assignment.placement.state_level = in.number_or_zero();
   WEIR_CHECK(in.finish());
   return assignment;
 }

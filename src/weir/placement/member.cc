@@ -37,7 +37,8 @@ Claims claims_of(const std::string& member, const Placement& placement, const st
 }
 
 Urgency urgency_of(const std::string& member, const Report& sent, const Report& current, const Placement& placement) {
-  if (sent.has_mail != current.has_mail || sent.is_leaving != current.is_leaving || sent.declined != current.declined)
+  if (sent.has_mail != current.has_mail || sent.is_leaving != current.is_leaving || sent.declined != current.declined ||
+      sent.state_level != current.state_level)
     return Urgency::kImmediate;
   bool has_changed = sent.standby != current.standby || (sent.free_memory_bytes == 0) != (current.free_memory_bytes == 0) ||
                      differ_significantly(sent.free_memory_bytes, current.free_memory_bytes);

@@ -29,6 +29,7 @@ struct Report {
   std::map<std::string, uint64_t> running = {};  // the workloads that it has taken over, with the size of their state
   std::map<std::string, bool> standby = {};      // true once the standby has caught up
   std::set<std::string> declined = {};           // it cannot plan these, or cannot read their state
+  uint64_t state_level = 0;                      // of the newest kind of state that it can read
   friend bool operator==(const Report&, const Report&) = default;
 };
 
@@ -46,6 +47,7 @@ struct Assignment {
 struct Placement {
   std::vector<std::string> members = {};
   std::map<std::string, Assignment, std::less<>> workloads = {};
+  uint64_t state_level = 0;  // the lowest of all members
   friend bool operator==(const Placement&, const Placement&) = default;
 };
 
