@@ -28,7 +28,7 @@ auto* outbox_table(Outbox& outbox, std::string_view table) {
 runtime::Task<Result<uint64_t>> JobState::read(runtime::File* file) {
   streams::FrameReader frames(*file);
   for (;;) {
-    WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames.next());
+    WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames.next_committed());
     if (!body) break;
     WEIR_CO_CHECK(streams::read_frame(*body, *this));
   }
@@ -43,6 +43,7 @@ runtime::Task<Result<uint64_t>> JobState::read(runtime::File* file) {
 Result<void> JobState::catalog(streams::LogCatalog catalog) {
   if (head_.epoch == 0) needs_images_ = catalog.epoch > 0;
   next_catalog_ = std::move(catalog);
+  has_catalog_ = true;
   return {};
 }
 
@@ -68,8 +69,12 @@ void JobState::apply_catalog() {
   }
 }
 
+void JobState::part() {
+  if (next_catalog_) apply_catalog();
+}
+
 Result<void> JobState::epoch(streams::EpochHeader head) {
-  if (head.epoch <= head_.epoch || (head_.epoch == 0 && !next_catalog_))
+  if (head.epoch <= head_.epoch || !has_catalog_)
     return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} is out of order", head.epoch));
   if (next_catalog_) apply_catalog();
   for (const streams::StoredPosition& stored : head.positions) {

@@ -31,6 +31,7 @@ class JobState final : public streams::FrameVisitor {
  private:
   Result<void> catalog(streams::LogCatalog catalog) override;
   Result<void> epoch(streams::EpochHeader head) override;
+  void part() override;
   void row(size_t table, std::string_view key, std::optional<std::string_view> row) override;
   void image(size_t /*range*/) override { ++images_; }
   void apply_catalog();
@@ -41,6 +42,7 @@ class JobState final : public streams::FrameVisitor {
   std::map<std::string, StoredRows> alerts_;
   std::vector<StoredRows*> tables_;  // by number, null for the others; valid only during read()
   bool needs_images_ = false;        // the log does not begin with empty tables
+  bool has_catalog_ = false;
   size_t images_ = 0;
 };
 

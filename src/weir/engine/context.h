@@ -26,6 +26,7 @@ struct EngineContext {
   ChangeNotifier notifier = {};
   RegistryClient schemas{*this};
   runtime::StopSource stop = {};
+  uint64_t state_level = 0;  // of the last placement; see streams::JobOptions::reader_level
 };
 
 }  // namespace weir::engine

@@ -20,6 +20,7 @@
 #include "weir/streams/ops/unnest.h"
 #include "weir/streams/ops/upsert.h"
 #include "weir/streams/ops/window.h"
+#include "weir/streams/result_buffer.h"
 #include "weir/streams/step_method.h"
 
 namespace weir::streams {
@@ -50,6 +51,22 @@ struct Node {
   StepStatistics totals = {};
   uint64_t epoch_rows = 0;   // the input of the current epoch
   uint64_t small_calls = 0;  // see timed()
+  std::vector<Table*> tables = op->tables();
+  std::optional<size_t> pinned_bytes = {};  // the size of `tables` when the operator began to pin rows
+
+  size_t table_bytes() const {
+    size_t bytes = 0;
+    for (const Table* const table : tables) bytes += table->bytes();
+    return bytes;
+  }
+
+  // The memory that the operator has gained since its last flush, and that spilling cannot free.
+  size_t measure_unflushed_bytes() {
+    if (!op->pins_rows()) return op->pending_bytes();
+    const size_t bytes = table_bytes();
+    pinned_bytes = std::min(pinned_bytes.value_or(bytes), bytes);
+    return op->pending_bytes() + bytes - *pinned_bytes;
+  }
 };
 
 // Where the statistics of one line of the plan's text come from. A union has neither.
@@ -81,6 +98,7 @@ struct Delivery {
   Edge edge;
   Batch batch;
   size_t bytes;
+  bool is_flush = false;  // it stands for a call of Operator::flush(), and has no rows
 };
 
 std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string& name) {
@@ -114,6 +132,10 @@ struct Graph::State {
   Output result;                                               // not yet taken
   std::map<std::pair<std::string, SqlState>, int64_t> faults;  // of this epoch
   DroppedRowCounts dropped;
+  std::unique_ptr<ResultBuffer> buffer;  // if not null, it takes the batches instead of `result`
+  size_t unflushed_bytes_max = SIZE_MAX;
+  Frontier held{.positions = {}, .now = kNoTime, .is_held = true};  // `now` is that of the last epoch that was not held
+  bool was_held = false;                                            // the last epoch
   size_t delivery_bytes = 0;
   size_t result_bytes = 0;
   size_t fault_bytes = 0;
@@ -185,13 +207,13 @@ struct Graph::State {
     deliveries.push_back({edge, std::move(batch), bytes});
   }
 
+  size_t batch_bytes() const { return delivery_bytes + result_bytes + (buffer != nullptr ? buffer->pending_bytes() : 0); }
+
   void begin_step() {
     step_rows = 0;
-    step_start_bytes = delivery_bytes + result_bytes;
+    step_start_bytes = batch_bytes();
   }
-  bool is_step_over() const {
-    return step_rows >= kDeliveredRowsPerStep || delivery_bytes + result_bytes >= step_start_bytes + kStepBytesMax;
-  }
+  bool is_step_over() const { return step_rows >= kDeliveredRowsPerStep || batch_bytes() >= step_start_bytes + kStepBytesMax; }
 
   // `input`: the batch that the operator processed; null for finish_epoch().
   void count_dropped_rows(const Output& output, const Batch* input) {
@@ -266,20 +288,57 @@ struct Graph::State {
     result.late_rows += output.late_rows;
   }
 
+  void add_result(Delivery rows) {
+    if (buffer != nullptr) return buffer->add(std::move(rows.batch));
+    result_bytes += rows.bytes;
+    result.batches.push_back(std::move(rows.batch));
+  }
+
+  // Ends the step, so that the job can spill the rows that the operator no longer pins.
+  void flush(Node& node) {
+    Output output;
+    if (timed(node, kTimedRowsMin, [&] { return node.op->flush(held, output); }) == Step::kDone) deliveries.pop_back();
+    node.pinned_bytes.reset();
+    count_dropped_rows(output, nullptr);
+    take(std::move(output), node);
+    step_rows = kDeliveredRowsPerStep;
+  }
+
+  // Operators store their own progress, so an unknown watermark keeps them where they are.
+  void hold_time(const Frontier& at) {
+    was_held = at.is_held;
+    if (!at.is_held || held.now == kNoTime) held.now = at.now;
+    if (!at.is_held) return;
+    held.epoch = at.epoch;
+    for (Node& node : nodes) {
+      const size_t count = node.at.inputs.size();
+      node.at = held;
+      node.at.inputs.assign(count, Watermark::unknown());
+    }
+  }
+
   Step deliver() {
     while (!deliveries.empty()) {
       // After a denied charge an operator's output is a placeholder, which no other operator may see.
       if (is_step_over() || is_memory_denied()) return Step::kMoreOutput;
+      if (buffer != nullptr && buffer->is_full()) {
+        buffer->store_some();
+        return Step::kMoreOutput;
+      }
+      if (deliveries.back().is_flush) {
+        flush(nodes[*deliveries.back().edge.node]);
+        continue;
+      }
       Delivery next = std::move(deliveries.back());
       deliveries.pop_back();
       delivery_bytes -= next.bytes;
       step_rows += next.batch.rows;
       if (!next.edge.node) {
-        result_bytes += next.bytes;
-        result.batches.push_back(std::move(next.batch));
+        add_result(std::move(next));
         continue;
       }
-      Node& node = nodes[*next.edge.node];
+      const Edge edge = next.edge;
+      Node& node = nodes[*edge.node];
       Output output;
       const Step step = timed(node, next.batch.rows, [&] { return node.op->change(next.edge.input, next.batch, output); });
       count_dropped_rows(output, &next.batch);
@@ -290,6 +349,8 @@ struct Graph::State {
       } else {
         node.epoch_rows += next.batch.rows;
       }
+      if (unflushed_bytes_max != SIZE_MAX && node.measure_unflushed_bytes() > unflushed_bytes_max)
+        deliveries.push_back({.edge = edge, .batch = {}, .bytes = 0, .is_flush = true});
       take(std::move(output), node);
       if (step == Step::kMoreOutput) return Step::kMoreOutput;
     }
@@ -309,7 +370,10 @@ struct Graph::State {
   }
 
   Step finish_epoch(const Frontier& at) {
-    if (!std::exchange(is_finishing, true)) set_frontiers(at);
+    if (!std::exchange(is_finishing, true)) {
+      set_frontiers(at);
+      hold_time(at);
+    }
     while (deliver() == Step::kDone && !is_memory_denied()) {
       if (finished_nodes == nodes.size() && close_released_inputs()) finished_nodes = 0;
       if (finished_nodes == nodes.size()) return Step::kDone;
@@ -321,6 +385,7 @@ struct Graph::State {
       if (step == Step::kMoreOutput) break;
       node.totals.input_rows += std::exchange(node.epoch_rows, 0);
       if (node.release.raise_to_timer(*node.op, node.at)) break;
+      node.pinned_bytes.reset();
       ++finished_nodes;
     }
     return Step::kMoreOutput;
@@ -333,6 +398,10 @@ Graph::Graph(const PlanNode& plan) : state_(std::make_unique<State>()) {
   state_->order_nodes();
   state_->input_rows.resize(state_->inputs.size());
 }
+Graph::Graph(const PlanNode& plan, ResultOptions result) : Graph(plan) {
+  state_->buffer = std::make_unique<ResultBuffer>(plan.schema, properties_of(plan).is_append_only, std::move(result));
+}
+
 Graph::~Graph() = default;
 
 const std::vector<std::string>& Graph::inputs() const { return state_->inputs; }
@@ -362,19 +431,38 @@ Step Graph::finish_epoch(const Frontier& at, Output& out) {
   Output result = std::exchange(state_->result, {});
   std::ranges::move(result.batches, std::back_inserter(out.batches));
   out.late_rows += result.late_rows;
-  if (step == Step::kMoreOutput) return step;
+  ResultBuffer* const buffer = state_->buffer.get();
+  if (step == Step::kMoreOutput || (buffer != nullptr && buffer->finish(at.is_held, out) == Step::kMoreOutput))
+    return Step::kMoreOutput;
   for (auto& [fault, weight] : std::exchange(state_->faults, {})) {
     if (weight != 0) out.failed_rows.push_back({fault.first, weight, fault.second});
   }
+  if (buffer != nullptr) out.failed_rows = buffer->finish_failures(at.is_held, std::move(out.failed_rows));
   state_->fault_bytes = 0;
   state_->finished_nodes = 0;
   state_->is_finishing = false;
   return Step::kDone;
 }
 
+bool Graph::is_releasing() const { return state_->buffer != nullptr && state_->buffer->is_releasing(); }
+
+void Graph::limit_epoch(size_t bytes) {
+  state_->unflushed_bytes_max = bytes == SIZE_MAX ? bytes : bytes / 2;
+  if (state_->buffer != nullptr) state_->buffer->set_limit(bytes);
+}
+
 std::vector<Table*> Graph::tables() {
   std::vector<Table*> all;
-  for (const Node& node : state_->nodes) std::ranges::copy(node.op->tables(), std::back_inserter(all));
+  for (const Node& node : state_->nodes) std::ranges::copy(node.tables, std::back_inserter(all));
+  if (state_->buffer != nullptr) all.push_back(&state_->buffer->table());
+  return all;
+}
+
+std::vector<Table*> Graph::spillable_tables() {
+  std::vector<Table*> all = tables();
+  for (const Node& node : state_->nodes) {
+    if (node.op->pins_rows()) std::erase_if(all, [&](Table* table) { return std::ranges::count(node.tables, table) > 0; });
+  }
   return all;
 }
 
@@ -383,6 +471,7 @@ void Graph::on_restored() {
 }
 
 bool Graph::needs_epoch(TimestampUs now) const {
+  if (state_->was_held) return false;
   return std::ranges::any_of(state_->nodes, [now](const Node& node) { return node.op->next_timer().value_or(INT64_MAX) <= now; });
 }
 
@@ -411,22 +500,24 @@ std::vector<StepStatistics> Graph::statistics() const {
       step.spilled_bytes += table->spilled_bytes();
     }
   }
+  if (state_->buffer != nullptr && state_->buffer->table().size() > 0) {
+    steps.front().memory_bytes += state_->buffer->table().bytes();
+    steps.front().spilled_bytes += state_->buffer->table().spilled_bytes();
+  }
   return steps;
 }
 
 const DroppedRowCounts& Graph::dropped_rows() const { return state_->dropped; }
 
 size_t Graph::pending_bytes() const {
-  size_t bytes = state_->delivery_bytes + state_->result_bytes + state_->fault_bytes;
+  size_t bytes = state_->batch_bytes() + state_->fault_bytes;
   for (const Node& node : state_->nodes) bytes += node.op->pending_bytes();
   return bytes;
 }
 
 size_t Graph::table_bytes() const {
-  size_t bytes = 0;
-  for (const Node& node : state_->nodes) {
-    for (const Table* const table : node.op->tables()) bytes += table->bytes();
-  }
+  size_t bytes = state_->buffer != nullptr ? state_->buffer->table().bytes() : 0;
+  for (const Node& node : state_->nodes) bytes += node.table_bytes();
   return bytes;
 }
 

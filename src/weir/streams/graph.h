@@ -12,6 +12,7 @@
 #include "weir/streams/dropped_rows.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/result_options.h"
 #include "weir/streams/step_statistics.h"
 
 namespace weir::streams {
@@ -21,6 +22,8 @@ class OriginTracer;  // late/origin_tracer.h
 class Graph {
  public:
   explicit Graph(const PlanNode& plan);
+  // For a view or a sink: the result is returned only at the end of an epoch that is not held (result_buffer.h).
+  Graph(const PlanNode& plan, ResultOptions result);
   ~Graph();
 
   // The names of the sources and views that the plan reads.
@@ -32,7 +35,14 @@ class Graph {
   // Finishes the epoch in every operator and adds the net changes of the result to `out`. Call again on kMoreOutput. Each
   // operator receives the watermark of its upstream inputs (Frontier::inputs).
   Step finish_epoch(const Frontier& at, Output& out);
+  // Whether the last finish_epoch() has returned all changes of some keys, and no others.
+  bool is_releasing() const;
+  // See Dataflow::limit_epoch().
+  void limit_epoch(size_t bytes);
+
   std::vector<Table*> tables();
+  // The tables that may be spilled before the next call.
+  std::vector<Table*> spillable_tables();
   // Call it when recovery has filled the tables.
   void on_restored();
   // Whether a result changes at `now` even without input.

@@ -4,7 +4,9 @@
 // that aggregates emits only in finish_epoch(), so a partially updated group is never visible.
 //
 // Either call may return kMoreOutput. The caller then forwards the output so far, yields, and calls again with the same
-// arguments. No other call to the operator is made in between.
+// arguments. No other call to the operator is made in between, except flush() within change().
+//
+// An operator never emits the retraction of a row before its insertion, so that its reader can flush() after any batch.
 //
 // Memory is checked between two calls. A call therefore either produces at most about kStepBytesMax, or calls charge_memory()
 // first (base/memory_charge.h).
@@ -63,6 +65,11 @@ class Operator {
   virtual ~Operator() = default;
   virtual Step change(size_t input, const Batch& delta, Output& out) = 0;
   virtual Step finish_epoch(const Frontier& at, Output& out) { return Step::kDone; }
+  // May follow a call of change() in an epoch that is too large for memory. Reduces pending_bytes(), usually by emitting what
+  // finish_epoch() would. `at` is held. Call again on kMoreOutput.
+  virtual Step flush(const Frontier& at, Output& out) { return Step::kDone; }
+  // Whether it has pointers to rows of its tables. Otherwise they may be spilled before the next call.
+  virtual bool pins_rows() const { return false; }
   virtual std::vector<Table*> tables() { return {}; }
   // Called when recovery has filled the tables.
   virtual void on_restored() {}

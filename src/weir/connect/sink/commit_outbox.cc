@@ -40,6 +40,7 @@ void CommitOutbox::store_metadata() {
   store("sealed id", sealed_id_);
   store("sealed offsets", sealed_offsets_);
   store("offsets", offsets_);
+  store("held offsets", held_offsets_);
 }
 
 void CommitOutbox::on_restored() {
@@ -47,17 +48,17 @@ void CommitOutbox::on_restored() {
   previous_id_ = metadata_.find("previous id").value_or("");
   sealed_id_ = metadata_.find("sealed id").value_or("");
   sealed_offsets_ = metadata_.find("sealed offsets").value_or("");
+  held_offsets_ = metadata_.find("held offsets").value_or("");
   offsets_ = metadata_.find("offsets").value_or("");
 }
 
 void CommitOutbox::begin_epoch(bool is_held) {
   is_held_ = is_held;
-  if (!is_held && std::exchange(state_.has_held_rows, 0) != 0) has_new_metadata_ = true;
+  if (!is_held && !held_offsets_.empty()) set_offsets(std::exchange(held_offsets_, {}));
 }
 
 void CommitOutbox::set_offsets(std::string offsets) {
-  if (is_held_) state_.has_held_rows = 1;
-  offsets_ = std::move(offsets);
+  (is_held_ ? held_offsets_ : offsets_) = std::move(offsets);
   has_new_metadata_ = true;
 }
 
@@ -70,7 +71,6 @@ size_t CommitOutbox::add_chunk(const columnar::Batch& batch) {
 
 void CommitOutbox::add(const columnar::Batch& delta, columnar::TimestampUs now) {
   if (delta.rows == 0) return;
-  if (is_held_) state_.has_held_rows = 1;
   has_new_metadata_ = true;
   if (state_.waiting_rows == 0) state_.waiting_since = now;
   if (!rows_.is_append_only) {
@@ -98,8 +98,7 @@ void CommitOutbox::add(const columnar::Batch& delta, columnar::TimestampUs now) 
 }
 
 bool CommitOutbox::is_due(columnar::TimestampUs now) const {
-  if (nonce_.empty() || !sealed_id_.empty() || state_.is_closed != 0 || state_.has_held_rows != 0 || waits_for_catch_up())
-    return false;
+  if (nonce_.empty() || !sealed_id_.empty() || state_.is_closed != 0 || waits_for_catch_up()) return false;
   // The first commit takes over the target from an earlier writer, so it is made even without rows.
   if (is_new() && has_caught_up_) return true;
   if (state_.waiting_rows == 0) return false;
@@ -114,7 +113,7 @@ bool CommitOutbox::needs_epoch(columnar::TimestampUs now) const {
 }
 
 void CommitOutbox::close_commit() {
-  WEIR_ASSERT(sealed_id_.empty() && state_.is_closed == 0 && state_.has_held_rows == 0, state_.number);
+  WEIR_ASSERT(sealed_id_.empty() && state_.is_closed == 0, state_.number);
   state_.is_closed = 1;
   ++state_.closed_commits;
   state_.commit_rows = rows_.is_append_only ? state_.waiting_rows : 0;

@@ -9,7 +9,7 @@
 //
 // Invariants:
 // - A commit ends at an epoch boundary, is released only when the epoch that sealed it is durable, and never changes.
-// - A commit has the rows of a held epoch (streams/frontier.h) only together with those of the epoch that releases them.
+// - The offsets of a held epoch (streams/frontier.h) are in no commit until the epoch that releases and adds its rows.
 // - At most one commit is sealed and unacknowledged, so the target has either that commit or the previous one.
 // - The commit that a sealed one must follow is durable too, so a process that was fenced cannot take the target back.
 // - A process seals nothing before it has compared the target's progress with its own.
@@ -54,8 +54,8 @@ class CommitOutbox {
   bool has_base() const { return state_.has_base != 0; }
   // Whether the sink's result began empty, instead of continuing from the target's offsets. Requires has_base().
   bool starts_over() const { return state_.starts_over != 0; }
-  // The source offsets that the added rows cover, as SinkProgress::offsets.
-  const std::string& offsets() const { return offsets_; }
+  // The source offsets that the added and the held rows cover, as SinkProgress::offsets.
+  const std::string& offsets() const { return held_offsets_.empty() ? offsets_ : held_offsets_; }
   void set_offsets(std::string offsets);
 
   // Whether a full commit is waiting for the target.
@@ -116,7 +116,6 @@ class CommitOutbox {
     int64_t waiting_since = 0;
     uint64_t retracted_rows = 0;
     uint64_t rejected_rows = 0;
-    uint64_t has_held_rows = 0;  // among the waiting ones
   };
 
   NetChanges& waiting_changes() { return state_.closed_commits % 2 == 0 ? even_ : odd_; }
@@ -144,6 +143,7 @@ class CommitOutbox {
   std::string sealed_id_;  // empty if no commit is sealed
   std::string sealed_offsets_;
   std::string offsets_;
+  std::string held_offsets_;
   bool has_new_metadata_ = false;
 
   std::string nonce_;  // empty until open()

@@ -22,6 +22,8 @@ namespace {
 constexpr uint64_t kCommitSpillShare = 4;
 // A connector's memory is counted in these units, because each change takes an epoch.
 constexpr size_t kConnectorBytesUnit = 1 << 20;
+// The memory of a row in the outbox, besides its values.
+constexpr size_t kNettedSinkRowBytes = 96;
 
 // In place of an input's index: the source was moved past a gap, after the batches before this entry.
 constexpr uint64_t kHeldPosition = UINT64_MAX;
@@ -48,7 +50,7 @@ ConnectorSink::ConnectorSink(streams::SinkDefinition definition, const std::vect
                              uint64_t spill_max)
     : definition_(std::move(definition)),
       spill_max_(spill_max),
-      graph_(*definition_.plan),
+      graph_(*definition_.plan, {.row_bytes = kNettedSinkRowBytes}),
       outbox_(rows_of(definition_), commit_policy_of(definition_).value_or(CommitPolicy())) {
   if (!outbox_.rows().can_resume) return;
   for (const std::string& input : graph_.inputs()) {
@@ -75,7 +77,7 @@ std::vector<streams::Table*> ConnectorSink::tables() {
 }
 
 std::vector<streams::Table*> ConnectorSink::spillable_tables() {
-  std::vector<streams::Table*> all = graph_.tables();
+  std::vector<streams::Table*> all = graph_.spillable_tables();
   for (streams::Table* const table : outbox_.spillable_tables()) all.push_back(table);
   all.push_back(&held_);
   return all;

@@ -58,6 +58,7 @@ class ConnectorSink final : public streams::Dataflow {
   void on_repositioned(const streams::Position& position) override;
   size_t pending_bytes() const override { return graph_.pending_bytes() + result_bytes_ + connector_bytes_; }
   void limit_buffers(size_t bytes) override;
+  void limit_epoch(size_t bytes) override { graph_.limit_epoch(bytes); }
   void release_state() override;
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   std::optional<uint64_t> backlog_progress() const override;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/engine/failover/broker_watch.h"
+#include "weir/streams/state/epoch_record.h"
 
 namespace weir::engine {
 namespace {
@@ -67,6 +68,7 @@ Task<void> JobScheduler::run(JobScheduler* self) {
   while (!self->stop_.stop_requested()) {
     self->woken_.reset();
     std::erase_if(self->replicas_, [](const auto& one) { return one.second->is_finished(); });
+    if (!self->placement().members.empty()) self->context_.state_level = self->placement().state_level;
     self->release_memory();
     if (self->services_.catalog.latest().objects_revision == self->services_.objects_revision) self->update_targets();
     self->report();
@@ -228,10 +230,10 @@ void JobScheduler::release_memory() {
 }
 
 void JobScheduler::report() {
-  placement::Report report{
-      .free_memory_bytes = context_.budget.available(),
-      .has_mail = !context_.options.sender.smtp_url.empty(),
-      .is_leaving = is_leaving_ || (context_.options.membership && context_.options.membership->is_draining)};
+  placement::Report report{.free_memory_bytes = context_.budget.available(),
+                           .has_mail = !context_.options.sender.smtp_url.empty(),
+                           .is_leaving = is_leaving_ || (context_.options.membership && context_.options.membership->is_draining),
+                           .state_level = streams::kEpochLogReaderLevel};
   for (const auto& [id, replica] : replicas_) {
     if (replica->is_declined()) report.declined.insert(job_workload(id));
     if (replica->has_taken_over())

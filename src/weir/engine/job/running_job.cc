@@ -81,7 +81,8 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
                               .on_published = [this] { on_published(); },
                               .spill_max = context.options.spill_max,
                               .state_topic = std::move(storage.topic),
-                              .keeps_only_results = storage.keeps_only_results};
+                              .keeps_only_results = storage.keeps_only_results,
+                              .reader_level = [&context] { return context.state_level; }};
   if (!inputs_.is_empty()) options.inputs = &inputs_;
   job_ = std::make_unique<streams::Job>(context.env, context.cluster, spec_.sources, std::move(made), std::move(options));
 }

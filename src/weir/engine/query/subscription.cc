@@ -146,6 +146,10 @@ Result<void> Subscription::follow_view() {
   constexpr SqlState kInterrupted = SqlState::kObjectNotInPrerequisiteState;
   constexpr std::string_view kAgain = "Subscribe again to get a new snapshot.";
   const std::string& name = statement().view;
+  if (has_missed_epoch_) {
+    return subscription_error(SqlState::kProgramLimitExceeded, name, "the changes of one epoch do not fit into memory",
+                              "Subscribe again, raise weir.sql.memory.max, or write the view to a topic with CREATE SINK.");
+  }
   if (is_too_slow_) {
     return subscription_error(
         SqlState::kProgramLimitExceeded, name,
@@ -182,6 +186,7 @@ Result<void> Subscription::follow_view() {
 }
 
 void Subscription::on_view_changed(const std::vector<columnar::Batch>& changes) {
+  if (has_missed_epoch_) return;
   changed_epoch_ = std::max(changed_epoch_ + 1, view_->changed_epoch());
   is_too_slow_ = is_too_slow_ || backlog_bytes_ > subscription_backlog_max(control_);
   if (is_too_slow_ || control_.is_stopped()) return discard_rows();

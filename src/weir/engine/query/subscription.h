@@ -51,6 +51,7 @@ class Subscription final : public RowStream, private streams::ViewObserver {
 
  private:
   void on_view_changed(const std::vector<columnar::Batch>& changes) override;
+  void on_view_replaced() override { has_missed_epoch_ = true; }
   void on_view_closed() override;
 
   Result<void> add_snapshot(const streams::View& view);
@@ -90,6 +91,7 @@ class Subscription final : public RowStream, private streams::ViewObserver {
   uint64_t ready_bytes_ = 0;
   uint64_t backlog_bytes_ = 0;
   bool is_too_slow_ = false;
+  bool has_missed_epoch_ = false;
   std::optional<Error> end_reason_;
   runtime::Event has_ended_;
 };

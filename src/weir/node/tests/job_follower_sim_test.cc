@@ -62,6 +62,7 @@ class ChangeSum final : public ViewObserver {
   }
   ~ChangeSum() { view_.remove_observer(*this); }
 
+  void on_view_replaced() override { ADD_FAILURE() << "the changes of an epoch were not listed"; }
   void on_view_changed(const std::vector<Batch>& changes) override {
     EXPECT_GT(view_.changed_epoch(), std::exchange(epoch_, view_.changed_epoch()));
     for (const Batch& batch : changes) {

@@ -51,20 +51,26 @@ class Dataflow {
   virtual Step finish_epoch(const Frontier& at) = 0;
   // The changes of the result in this epoch, for dataflows that read it. Valid from finish_epoch() to publish().
   virtual const std::vector<Batch>& changes() const = 0;
-  // Makes the epoch visible to readers.
+  // After finish_epoch() has returned kMoreOutput: changes that those dataflows receive at once, and that changes() omits.
+  virtual std::vector<Batch> take_early_changes() { return {}; }
+  // Makes the epoch visible to readers. After a held epoch, they must see what they saw before.
   virtual void publish(const Frontier& at) = 0;
 
   // All state that the epoch log stores. After a restart the tables are filled, then on_restored() is called.
   virtual std::vector<Table*> tables() = 0;
   virtual void on_restored() {}
-  // The tables that may be moved to disk between two epochs.
+  // The tables that may be moved to disk before the next call, which may belong to the same epoch.
   virtual std::vector<Table*> spillable_tables() { return {}; }
+  // Those of them that should be moved to disk even if memory is not short.
+  virtual std::vector<Table*> tables_to_spill_now() { return {}; }
 
   // A job that follows another owner's epoch log fills the tables without running the dataflow, which must not change them, and
   // calls on_restored() only if it takes over. These are the tables that readers see. They change atomically for each epoch.
   virtual std::vector<Table*> result_tables() { return {}; }
-  // Called before a follower puts or erases (nullopt) a row of one of result_tables(), at most once per key and epoch.
+  // Called before a follower puts or erases (nullopt) a row of one of result_tables().
   virtual void before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) {}
+  // Called before a follower changes spillable result_tables() in steps. Readers must not see that until publish_replicated().
+  virtual void begin_replicated_parts() {}
   // Called when result_tables() have reached `epoch`, also after they were loaded.
   virtual void publish_replicated(uint64_t epoch) {}
 
@@ -75,6 +81,9 @@ class Dataflow {
   virtual size_t pending_bytes() const { return 0; }
   // Sets the maximum size of each internal buffer. Called before the first epoch.
   virtual void limit_buffers(size_t bytes) {}
+  // Sets the size above which the intermediate rows of an epoch should go to spillable tables. It may change between any two
+  // calls, and is SIZE_MAX if nothing can be spilled within an epoch.
+  virtual void limit_epoch(size_t bytes) {}
   // Called after the last epoch. Frees the state that neither readers nor a sink writer need; tables() then returns fewer tables.
   virtual void release_state() {}
   // The size of the tables that release_state() frees.

@@ -23,11 +23,13 @@ std::string_view issue_key(RowIssue::Kind kind) {
   return {};
 }
 
+std::string issue_key(RowIssue::Kind kind, bool is_held) { return (is_held ? "held " : "") + std::string(issue_key(kind)); }
+
 }  // namespace
 
-RowIssue DataflowIssues::stored(RowIssue::Kind kind) const {
+RowIssue DataflowIssues::stored(RowIssue::Kind kind, bool is_held) const {
   RowIssue issue{.kind = kind};
-  const std::optional<std::string_view> row = table_.find(issue_key(kind));
+  const std::optional<std::string_view> row = table_.find(issue_key(kind, is_held));
   if (!row || row->size() < sizeof issue.count) return issue;
   issue.count = load_be<int64_t>(reinterpret_cast<const std::byte*>(row->data()));
   const std::string_view texts = row->substr(sizeof issue.count);
@@ -39,17 +41,18 @@ RowIssue DataflowIssues::stored(RowIssue::Kind kind) const {
 
 void DataflowIssues::add(const RowIssue& more) {
   if (more.count == 0) return;
-  const RowIssue before = stored(more.kind);
+  const bool is_held = is_held_ && more.kind != RowIssue::Kind::kInputGap;
+  const RowIssue before = stored(more.kind, is_held);
   const int64_t count = before.count + more.count;
-  if (count <= 0) {
-    table_.erase(issue_key(more.kind));
+  if (count == 0 || (count < 0 && !is_held)) {
+    table_.erase(issue_key(more.kind, is_held));
     return;
   }
   const RowIssue& last = more.count > 0 ? more : before;
   std::string row(sizeof count, '\0');
   store_be(reinterpret_cast<std::byte*>(row.data()), count);
   row.append(last.location).append(1, '\0').append(last.reason, 0, kStoredReasonBytesMax);
-  table_.put(issue_key(more.kind), row);
+  table_.put(issue_key(more.kind, is_held), row);
 }
 
 void DataflowIssues::on_restored(const DroppedRowCounts& dropped) {
@@ -58,6 +61,15 @@ void DataflowIssues::on_restored(const DroppedRowCounts& dropped) {
   last_failed_count_ = dropped.failed.count;
   if (stored(RowIssue::Kind::kFailed).count == 0)
     add({.kind = RowIssue::Kind::kFailed, .count = dropped.failed.count, .reason = dropped.failed.reason});
+}
+
+void DataflowIssues::set_held(bool is_held) {
+  is_held_ = is_held;
+  if (!std::exchange(may_have_held_counts_, is_held) || is_held) return;
+  for (const RowIssue::Kind kind : {RowIssue::Kind::kSkipped, RowIssue::Kind::kLate, RowIssue::Kind::kFailed}) {
+    add(stored(kind, true));
+    table_.erase(issue_key(kind, true));
+  }
 }
 
 void DataflowIssues::add_skipped(const RowIssue& skipped) {

@@ -29,6 +29,8 @@ class DataflowIssues {
     return dropped.late.count > last_late_count_ || dropped.untimed.count > last_untimed_count_ ||
            dropped.failed.count > last_failed_count_;
   }
+  // Call it before publish(). The counts of held epochs are stored apart, until an epoch is not held.
+  void set_held(bool is_held);
   // `dropped` holds the dataflow's running totals. Their increase since the last call is added.
   void publish(const DroppedRowCounts& dropped, std::string late_location, std::string untimed_location,
                std::string failed_location);
@@ -43,11 +45,13 @@ class DataflowIssues {
   std::vector<RowIssue> all() const;
 
  private:
-  RowIssue stored(RowIssue::Kind kind) const;
+  RowIssue stored(RowIssue::Kind kind, bool is_held = false) const;
   void add(const RowIssue& more);
 
   Table table_{"row issues", Table::Order::kHashed};
   RowIssue skipped_;  // skipped records that are not published yet
+  bool is_held_ = false;
+  bool may_have_held_counts_ = true;
   int64_t last_late_count_ = 0;
   int64_t last_untimed_count_ = 0;
   int64_t last_failed_count_ = 0;

@@ -26,6 +26,12 @@ constexpr uint64_t kBudgetSpillBytesMin = 1 << 20;
 // After a failure, spilling is tried again when the dataflow has grown by this share of the limit.
 constexpr uint64_t kSpillRetryShare = 16;
 
+// The intermediate rows of an epoch may use between these shares of the limit, depending on how much is free.
+constexpr uint64_t kLargestEpochShare = 4;
+constexpr uint64_t kSmallestEpochShare = 32;
+// Within an epoch, spilling begins later by this share of the limit, so that it can usually wait for the epoch's end.
+constexpr uint64_t kSpillDelayShare = 16;
+
 uint64_t spill_threshold(uint64_t limit) {
   return std::clamp(limit - std::min(limit, kSpillHeadroomBytesMin), limit / 4,
                     std::max(limit / 8 * kSpillFromEighths, limit / 4));
@@ -47,9 +53,29 @@ uint64_t DataflowMemory::measure() {
   return bytes + dataflow_.pending_bytes();
 }
 
+void DataflowMemory::update() {
+  account_.update(measure());
+  const size_t bytes = epoch_limit();
+  if (std::exchange(epoch_bytes_max_, bytes) != bytes) dataflow_.limit_epoch(bytes);
+}
+
+size_t DataflowMemory::epoch_limit() const {
+  if (spiller_ == nullptr || parts_ == nullptr || !parts_->has_current_readers()) return SIZE_MAX;
+  const uint64_t limit = account_.limits().effective();
+  uint64_t room = limit - std::min(limit, account_.bytes());
+  if (MemoryBudget* const budget = account_.limits().budget) room = std::min(room, budget->available() / 2);
+  return std::clamp(room, limit / kSmallestEpochShare, limit / kLargestEpochShare);
+}
+
+bool DataflowMemory::must_spill_within_epoch() const {
+  if (epoch_bytes_max_ == SIZE_MAX || !should_spill()) return false;
+  const uint64_t limit = account_.limits().effective();
+  return account_.bytes() > spill_threshold(limit) + limit / kSpillDelayShare || is_budget_short() ||
+         !dataflow_.tables_to_spill_now().empty();
+}
+
 void DataflowMemory::release_state() {
   spiller_.reset();
-  spillable_.clear();
   dataflow_.release_state();
   tables_ = dataflow_.tables();
 }
@@ -60,10 +86,10 @@ void DataflowMemory::check(const Result<void>& call) {
   on_overrun_();
 }
 
-void DataflowMemory::enable_spilling(SpillOptions options) {
+void DataflowMemory::enable_spilling(SpillOptions options, const PartStore* parts) {
   if (options.bytes_max == 0 || account_.limits().effective() == UINT64_MAX) return;
-  spillable_ = dataflow_.spillable_tables();
-  if (!spillable_.empty()) spiller_ = std::make_unique<Spiller>(options);
+  parts_ = parts;
+  if (!dataflow_.spillable_tables().empty()) spiller_ = std::make_unique<Spiller>(options);
 }
 
 bool DataflowMemory::is_budget_short() const {
@@ -73,15 +99,18 @@ bool DataflowMemory::is_budget_short() const {
 
 bool DataflowMemory::should_spill() const {
   if (spiller_ == nullptr || account_.bytes() < retry_from_bytes_) return false;
+  if (!dataflow_.tables_to_spill_now().empty()) return true;
   const bool is_large = account_.bytes() > spill_threshold(account_.limits().effective());
   if (!is_large && (account_.bytes() < kBudgetSpillBytesMin || !is_budget_short())) return false;
   uint64_t freed = 0;
-  for (const Table* const table : spillable_) freed += spillable_bytes(*table);
+  for (const Table* const table : dataflow_.spillable_tables()) freed += spillable_bytes(*table);
   return freed >= account_.bytes() / kSpillShare && (is_large || freed >= kBudgetSpillBytesMin);
 }
 
 void DataflowMemory::choose_tables_to_spill() {
-  std::vector<Table*> tables = spillable_;
+  for (Table* const table : dataflow_.tables_to_spill_now()) spiller_->add(*table);
+  if (spiller_->is_busy()) return;
+  std::vector<Table*> tables = dataflow_.spillable_tables();
   std::ranges::sort(tables, [](const Table* a, const Table* b) { return spillable_bytes(*a) > spillable_bytes(*b); });
   const uint64_t target = is_budget_short() ? 0 : spill_threshold(account_.limits().effective()) / 5 * 3;
   uint64_t left = account_.bytes();

@@ -13,6 +13,7 @@
 #include "weir/base/callback.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/job/part_store.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/state/spill.h"
 
@@ -48,14 +49,15 @@ class DataflowMemory {
   void check(const Result<void>& call);
   // Whether a call was cut short. The tables must then not be stored, even if the epoch was published.
   bool is_damaged() const { return read_failure_.has_value(); }
-  void update() { account_.update(measure()); }
+  void update();
   void set_idle() { account_.set_idle(measure()); }
   MemoryAccount& account() { return account_; }
   void release_state();
 
-  // Call it before recovery.
-  void enable_spilling(SpillOptions options);
-  // Does one step of spilling, if memory is short. Call it after an epoch was stored, until it returns false. If the rows cannot
+  // Call it before recovery. Without `parts`, which outlives this object, nothing is spilled within an epoch.
+  void enable_spilling(SpillOptions options, const PartStore* parts = nullptr);
+  bool must_spill_within_epoch() const;
+  // Does one step of spilling, if memory is short. Call it after changes were stored, until it returns false. If the rows cannot
   // be written, they stay in memory until the limit stops the dataflow.
   bool spill_step();
   // The same between two records of recovery. The rows were admitted before, so SpillOptions::bytes_max does not apply.
@@ -70,6 +72,7 @@ class DataflowMemory {
   bool is_epoch_full(size_t record_bytes) const;
   // Whether the epoch should be stored now, which frees erased rows and allows spilling.
   bool is_near_limit() const;
+  bool is_budget_short() const;
   bool is_half_full() const { return account_.bytes() > account_.limits().effective() / 2; }
   // Builds the error report for a dataflow that uses over half of its memory limit and has a stalled backlog.
   OverLimit stalled() const;
@@ -81,8 +84,8 @@ class DataflowMemory {
 
  private:
   uint64_t measure();
-  bool is_budget_short() const;
   bool should_spill() const;
+  size_t epoch_limit() const;
   void choose_tables_to_spill();
   // Returns false if there is nothing to do.
   bool advance_spilling();
@@ -93,8 +96,9 @@ class DataflowMemory {
   uint64_t retained_bytes_ = 0;  // as last measured: a worker may be changing the tables when the budget asks
   MemoryAccount account_;
   Callback<> on_overrun_;
-  std::vector<Table*> spillable_;  // empty if spilling is disabled
-  std::unique_ptr<Spiller> spiller_;
+  std::unique_ptr<Spiller> spiller_;  // null if spilling is disabled
+  const PartStore* parts_ = nullptr;
+  size_t epoch_bytes_max_ = SIZE_MAX;   // see Dataflow::limit_epoch()
   std::optional<Error> write_failure_;  // of the last attempt to spill
   uint64_t retry_from_bytes_ = 0;       // the size at which to try again
   std::optional<Error> read_failure_;

@@ -140,9 +140,10 @@ std::string DataflowProgress::location(const Member& member, const DroppedRows& 
   return text;
 }
 
-void DataflowProgress::publish(size_t dataflow) {
+void DataflowProgress::publish(size_t dataflow, bool is_held) {
   Member& member = members_[dataflow];
-  member.published = member.watermark;
+  if (!is_held) member.published = member.watermark;
+  member.issues.set_held(is_held);
   const DroppedRowCounts dropped = member.dataflow->dropped_rows();
   if (member.issues.has_new_issues(dropped))
     member.issues.publish(dropped, location(member, dropped.late), location(member, dropped.untimed),

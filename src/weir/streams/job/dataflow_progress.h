@@ -39,7 +39,7 @@ class DataflowProgress {
   void set_watermark(size_t source, IdleDefault reader, const Watermark& watermark, const SourceTime& time);
   // Sets the watermarks in `at` to those of the dataflow. Call it before the dataflow's finish_epoch().
   void prepare(size_t dataflow, Frontier& at);
-  void publish(size_t dataflow);
+  void publish(size_t dataflow, bool is_held = false);
   void end_epoch();
 
   // `source_status` holds the lag and error of upstream_sources(). Returns it with the watermark, the row issues, and the status

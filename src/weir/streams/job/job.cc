@@ -63,7 +63,9 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
     std::ranges::copy(dataflows.tables(dataflow), std::back_inserter(tables));
   if (topic_log == nullptr) return;
   WEIR_ASSERT(!options.dir.empty(), options.state_topic.name);
-  const JobFollower::Callbacks callbacks{.on_epoch = [this] { on_followed_epoch(); }, .on_change = options.on_published};
+  const JobFollower::Callbacks callbacks{.on_epoch = [this] { on_followed_epoch(); },
+                                         .on_change = options.on_published,
+                                         .create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }};
   follower = std::make_unique<JobFollower>(env, dataflows, *topic_log, log_catalog_of(sources, dataflows), callbacks);
   if (options.keeps_only_results) follower->keep_only_results();
 }
@@ -71,7 +73,8 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
 Task<Result<void>> Job::State::open() {
   if (options.dir.empty()) co_return Result<void>();
   dataflows.enable_spilling(
-      {.create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }, .bytes_max = options.spill_max});
+      {.create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }, .bytes_max = options.spill_max},
+      *this);
   if (follower != nullptr) co_return co_await follower->load();
   const RecoverySpill spill = [this] { return dataflows.spill_recovered_step(); };
   WEIR_CO_TRY(const Recovered recovered, co_await directory_log.open(log_catalog_of(sources, dataflows), tables, spill));

@@ -67,6 +67,8 @@ struct JobOptions {
   chain::LogTopic state_topic = {};
   bool keeps_only_results = false;  // the job only follows, and loads just the tables that readers see
 
+  // The lowest kEpochLogReaderLevel of the processes that may read `state_topic`. If empty, all have this program's level.
+  Callback<uint64_t> reader_level = {};
   // Deliberate bugs that the simulator must detect. No configuration can set them.
   bool planted_position_before_state = false;
   bool planted_send_before_sync = false;

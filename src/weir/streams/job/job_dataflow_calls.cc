@@ -94,22 +94,27 @@ Task<void> JobDataflows::run_calls() {
     if (inline_calls == 0) {
       co_await run_slice_on_worker();
       time_slice_.restart();
+      if (must_spill_within_epoch()) co_await spill_within_epoch();
       check_grace_period();
       continue;
     }
     Duration took = {};
     member.memory->step([&] { took = make_step(); });
     inline_calls = took >= kHandoffWorkMin ? 0 : inline_calls - 1;
+    // A step of one input of the job changes the others too, and any dataflow can relieve the budget.
+    const bool concerns_others = member.dataflow->upstream_status() != nullptr || member.memory->is_budget_short();
+    if (concerns_others ? must_spill_within_epoch() : member.memory->must_spill_within_epoch()) co_await spill_within_epoch();
     if (!time_slice_.is_expired()) continue;
     co_await time_slice_.yield_turn();
     check_grace_period();
   }
   calls_.clear();
   source_rows_.clear();
+  early_changes_.clear();
 }
 
 bool JobDataflows::can_run_on_worker(const Call& call) const {
-  const WorkerCalls allowed = members_[call.dataflow].worker_calls;
+  const WorkerCalls allowed = members_[call.dataflow].dataflow->worker_calls();
   return allowed == WorkerCalls::kChangeAndFinish || (allowed == WorkerCalls::kChange && call.rows != nullptr);
 }
 
@@ -141,16 +146,36 @@ Duration JobDataflows::make_step() {
   call_time_ += took;
   Duration& recent = call.rows != nullptr ? member.change_time : member.finish_time;
   recent = std::max(call_time_, step == Step::kDone ? recent - recent / 4 : recent);
-  if (step == Step::kMoreOutput) return call_time_;
+  if (step == Step::kMoreOutput) {
+    const Duration so_far = call_time_;
+    if (call.rows == nullptr) pass_early_changes(member);
+    return so_far;
+  }
   calls_.pop_front();
-  if (call.rows == nullptr && !member.readers.empty()) {
-    for (const Batch& rows : std::views::reverse(member.dataflow->changes())) {
-      for (const Reader& reader : std::views::reverse(member.readers)) {
-        if (!members_[reader.dataflow].stopped) calls_.push_front({reader.dataflow, reader.input, &rows});
-      }
+  if (call.rows == nullptr && !member.readers.empty()) pass_changes(member, member.dataflow->changes());
+  return std::exchange(call_time_, {});
+}
+
+void JobDataflows::pass_changes(const Member& member, const std::vector<Batch>& changes) {
+  for (const Batch& rows : std::views::reverse(changes)) {
+    for (const Reader& reader : std::views::reverse(member.readers)) {
+      if (!members_[reader.dataflow].stopped) calls_.push_front({reader.dataflow, reader.input, &rows});
     }
   }
-  return std::exchange(call_time_, {});
+}
+
+// The first input of a job reads the views of all inputs.
+void JobDataflows::pass_early_changes(const Member& member) {
+  early_changes_.clear();
+  const bool is_input = member.dataflow->upstream_status() != nullptr;
+  for (const Member& other : is_input ? std::span<const Member>(members_) : std::span(&member, 1)) {
+    if (is_input && other.dataflow->upstream_status() == nullptr) continue;
+    std::vector<Batch> changes = other.dataflow->take_early_changes();
+    if (changes.empty()) continue;
+    pass_changes(other, early_changes_.emplace_back(std::move(changes)));
+    if (&other != &member) other.memory->update();
+    call_time_ = {};
+  }
 }
 
 bool JobDataflows::has_memory_headroom() const {

@@ -62,8 +62,7 @@ JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_pt
     auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { on_overrun(number); });
     const bool is_view = dynamic_cast<const View*>(dataflow.get()) != nullptr || dataflow->upstream_status() != nullptr;
     has_only_views_ = has_only_views_ && is_view;
-    const WorkerCalls worker_calls = dataflow->worker_calls();
-    members_.push_back({std::move(dataflow), {}, {}, std::move(memory), worker_calls});
+    members_.push_back({std::move(dataflow), {}, {}, std::move(memory)});
   }
   progress_ = std::make_unique<DataflowProgress>(all, sources);
 }
@@ -123,7 +122,7 @@ void JobDataflows::publish(const Frontier& at) {
   for (const Member& member : members_) {
     if (member.stopped) continue;
     member.memory->uninterruptible_step([&] { member.dataflow->publish(at); });
-    progress_->publish(static_cast<size_t>(&member - members_.data()));
+    progress_->publish(static_cast<size_t>(&member - members_.data()), at.is_held);
   }
   progress_->end_epoch();
 }
@@ -134,8 +133,9 @@ void JobDataflows::on_durable(uint64_t epoch) {
   }
 }
 
-void JobDataflows::enable_spilling(const SpillOptions& options) {
-  for (const Member& member : members_) member.memory->enable_spilling(options);
+void JobDataflows::enable_spilling(const SpillOptions& options, PartStore& parts) {
+  parts_ = &parts;
+  for (const Member& member : members_) member.memory->enable_spilling(options, &parts);
 }
 
 Result<bool> JobDataflows::spill_recovered_step() {

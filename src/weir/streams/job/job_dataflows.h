@@ -50,7 +50,7 @@ class JobDataflows {
   std::vector<size_t> columns_read(size_t source) const;
 
   // Call it before recovery.
-  void enable_spilling(const SpillOptions& options);
+  void enable_spilling(const SpillOptions& options, PartStore& parts);
   // See RecoverySpill.
   Result<bool> spill_recovered_step();
   void cancel_spilling();
@@ -76,7 +76,7 @@ class JobDataflows {
   void on_unreadable(const Table& table, const Error& error);
 
   // If true, the current epoch must be neither published nor stored.
-  bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_; }
+  bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_ || has_failed_part_; }
   // If true, a call failed to read spilled rows, and the tables must not be stored even if the epoch was published.
   bool has_read_failure() const;
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
@@ -119,7 +119,6 @@ class JobDataflows {
     std::vector<Reader> readers;
     std::optional<std::string> stopped;
     std::unique_ptr<DataflowMemory> memory;
-    WorkerCalls worker_calls = WorkerCalls::kNone;
     Frontier watermarks = {};  // only the watermarks are set, for the epoch that is being finished
     // The durations of recent calls, as a maximum that decays.
     Duration change_time = {};
@@ -153,6 +152,11 @@ class JobDataflows {
   Duration make_step();
   runtime::Task<void> run_slice_on_worker();
   void run_slice(Slice& slice);
+  // Queues the calls that pass `changes` to the readers of `member`, before all other calls.
+  void pass_changes(const Member& member, const std::vector<Batch>& changes);
+  void pass_early_changes(const Member& member);
+  bool must_spill_within_epoch() const;
+  runtime::Task<void> spill_within_epoch();
   void check_grace_period();
   void on_overrun(size_t dataflow);
 
@@ -165,15 +169,18 @@ class JobDataflows {
   runtime::StopToken stop_;
   std::optional<MonoTime> stop_requested_at_;
   bool grace_period_expired_ = false;
+  PartStore* parts_ = nullptr;
+  bool has_failed_part_ = false;
   std::vector<Member> members_;
   std::vector<std::vector<Reader>> source_readers_;  // indexed by source
   std::unique_ptr<DataflowProgress> progress_;
   bool has_only_views_ = true;
 
   std::deque<Call> calls_;
-  std::deque<Batch> source_rows_;  // the rows of the queued calls
-  Frontier finishing_;             // the argument of finish_epoch()
-  Duration call_time_ = {};        // of the steps of the first call so far
+  std::deque<Batch> source_rows_;                  // the rows of the queued calls
+  std::vector<std::vector<Batch>> early_changes_;  // of the last step of finish_epoch()
+  Frontier finishing_;                             // the argument of finish_epoch()
+  Duration call_time_ = {};                        // of the steps of the first call so far
 
   bool is_on_worker_ = false;  // a worker is running a slice
   StatusSnapshot status_snapshot_;

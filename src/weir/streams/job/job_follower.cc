@@ -80,7 +80,9 @@ Task<Result<void>> JobFollower::take_over(std::string member, client::Patience p
   for (;;) {
     WEIR_CO_CHECK(co_await read_to_end(patience));
     WEIR_CO_TRY(const bool is_owner, co_await log_.take_over(member, patience));
-    if (is_owner) co_return Result<void>();
+    if (!is_owner) continue;
+    parts_.clear();
+    co_return Result<void>();
   }
 }
 
@@ -98,23 +100,60 @@ Task<Result<void>> JobFollower::read_to_end(client::Patience patience) {
 Task<Result<void>> JobFollower::apply(chain::Frame frame, runtime::StopToken stop) {
   if (frame.begins_cycle) replay_.begin_file();
   const uint64_t epoch_before = replay_.epoch();
-  if (frame.kind == chain::FrameKind::kData) {
-    spill_delay_bytes_ -= std::min(spill_delay_bytes_, static_cast<int64_t>(frame.body.size()));
-    const bool has_new_catalog = replay_.has_pending_catalog();
-    const size_t stored_tables = replay_.stored_tables();
-    FrameCursor cursor(frame.body);
-    WEIR_CO_TRY(bool has_more, replay_.apply_some(cursor, 0));
-    if (is_loaded_ && has_new_catalog && replay_.epoch() != epoch_before) WEIR_CO_CHECK(check_new_catalog(stored_tables));
-    while (has_more) {
-      WEIR_CO_TRY(has_more, replay_.apply_some(cursor, kFollowedRowsPerStep));
-      if (has_more) WEIR_CO_CHECK(co_await spill(stop));
-    }
-  }
+  if (frame.kind == chain::FrameKind::kData) WEIR_CO_CHECK(co_await apply_data(frame.body, stop));
   const bool has_epoch = replay_.epoch() != epoch_before;
   if (is_loaded_ && has_epoch) WEIR_CO_CHECK(publish());
   const bool has_new_owner = std::exchange(was_released_, log_.is_released()) != log_.is_released();
   if (is_loaded_ && (has_epoch || has_new_owner) && callbacks_.on_change) callbacks_.on_change();
   co_return co_await spill(stop);
+}
+
+Task<Result<void>> JobFollower::apply_data(ByteView body, runtime::StopToken stop) {
+  if (is_part_frame(body)) co_return parts_.add(body);
+  if (parse_catalog_epoch(body)) parts_.clear();
+  // The parts may be far larger than memory, so neither a stop nor a takeover keeps them from spilling.
+  while (!parts_.is_empty()) {
+    if (!is_loaded_ && stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    spill_delay_bytes_ = 0;
+    WEIR_CO_TRY(const Bytes part, parts_.take());
+    WEIR_CO_CHECK(co_await apply_rows(part, runtime::StopToken()));
+  }
+  co_return co_await apply_rows(body, stop);
+}
+
+Task<Result<void>> JobFollower::apply_rows(ByteView body, runtime::StopToken stop) {
+  spill_delay_bytes_ -= std::min(spill_delay_bytes_, static_cast<int64_t>(body.size()));
+  const bool has_new_catalog = replay_.has_pending_catalog();
+  const size_t stored_tables = replay_.stored_tables();
+  FrameCursor cursor(body);
+  WEIR_CO_TRY(bool has_more, replay_.apply_some(cursor, 0));
+  if (is_loaded_ && has_new_catalog && !replay_.has_pending_catalog()) WEIR_CO_CHECK(check_new_catalog(stored_tables));
+  while (has_more) {
+    WEIR_CO_TRY(has_more, replay_.apply_some(cursor, kFollowedRowsPerStep));
+    if (is_part_frame(body))
+      WEIR_CO_CHECK(co_await apply_hidden_results());
+    else if (has_more)
+      WEIR_CO_CHECK(co_await spill(stop));
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> JobFollower::apply_hidden_results() {
+  const std::vector<Replay::Rows> deferred = replay_.take_deferred();
+  for (const Replay::Rows& rows : deferred) result_owners_[rows.table]->begin_replicated_parts();
+  WEIR_CO_CHECK(co_await spill(runtime::StopToken()));
+  co_return catch_spill_failure([&] { restore_results(deferred); });
+}
+
+void JobFollower::restore_results(const std::vector<Replay::Rows>& deferred) {
+  for (const Replay::Rows& rows : deferred) {
+    Table& table = *tables_[rows.table];
+    table.prefetch(rows.keys);
+    for (size_t i = 0; i < rows.keys.size(); ++i) {
+      result_owners_[rows.table]->before_replicated_row(table, rows.keys[i], rows.rows[i]);
+      table.rows().restore(rows.keys[i], rows.rows[i]);
+    }
+  }
 }
 
 // The owner no longer maintains what is missing from its catalog, so those rows would stay as they are.
@@ -141,14 +180,7 @@ Task<Result<void>> JobFollower::spill(runtime::StopToken stop) {
 
 Result<void> JobFollower::publish() {
   return catch_spill_failure([this] {
-    for (const Replay::Rows& rows : replay_.take_deferred()) {
-      Table& table = *tables_[rows.table];
-      table.prefetch(rows.keys);
-      for (size_t i = 0; i < rows.keys.size(); ++i) {
-        result_owners_[rows.table]->before_replicated_row(table, rows.keys[i], rows.rows[i]);
-        table.rows().restore(rows.keys[i], rows.rows[i]);
-      }
-    }
+    restore_results(replay_.take_deferred());
     for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow) dataflows_[dataflow].publish_replicated(replay_.epoch());
     callbacks_.on_epoch();
   });

@@ -15,6 +15,7 @@
 
 #include "weir/base/callback.h"
 #include "weir/streams/job/job_dataflows.h"
+#include "weir/streams/state/pending_parts.h"
 #include "weir/streams/state/replay.h"
 #include "weir/streams/state/topic_epoch_store.h"
 
@@ -25,6 +26,7 @@ class JobFollower {
   struct Callbacks {
     Callback<> on_epoch;   // the tables that readers see have reached recovered()
     Callback<> on_change;  // after load(): an epoch is visible, or the log was released or taken over
+    PendingParts::CreateFile create_file;
   };
   // `catalog` describes `dataflows`. The references outlive this object.
   JobFollower(runtime::Environment& env, JobDataflows& dataflows, TopicEpochStore& log, LogCatalog catalog, Callbacks callbacks);
@@ -47,6 +49,12 @@ class JobFollower {
  private:
   runtime::Task<Result<void>> read_to_end(client::Patience patience);
   runtime::Task<Result<void>> apply(chain::Frame frame, runtime::StopToken stop);
+  // Applies a data frame, after its parts if it is the record of an epoch.
+  runtime::Task<Result<void>> apply_data(ByteView body, runtime::StopToken stop);
+  runtime::Task<Result<void>> apply_rows(ByteView body, runtime::StopToken stop);
+  // Applies the deferred rows of a part, which their dataflows hide from readers.
+  runtime::Task<Result<void>> apply_hidden_results();
+  void restore_results(const std::vector<Replay::Rows>& deferred);
   Result<void> check_new_catalog(size_t stored_tables_before) const;
   // Charges the tables to the budget, spills them if necessary, and yields. Gives up spilling at `stop`.
   runtime::Task<Result<void>> spill(runtime::StopToken stop);
@@ -61,6 +69,7 @@ class JobFollower {
   std::vector<Table*> tables_;
   std::vector<Dataflow*> result_owners_;
   Replay replay_;
+  PendingParts parts_{callbacks_.create_file};
   TimeSlice time_slice_;
   runtime::StopSource load_stop_;
   bool has_only_results_ = false;

@@ -83,6 +83,11 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
     inputs_.wake_();
   }
 
+  void on_view_replaced() override {
+    copy_.mark_all_dirty();
+    inputs_.wake_();
+  }
+
   JobInputs& inputs_;
   RowCopy copy_;
   UpstreamView upstream_;

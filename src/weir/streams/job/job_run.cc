@@ -267,7 +267,8 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
   const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
-  const bool stores = (is_awaited && topic_log == nullptr) || ((is_awaited || has_progress) && !can_defer_store(stop));
+  const bool stores = std::exchange(has_stored_part, false) || (is_awaited && topic_log == nullptr) ||
+                      ((is_awaited || has_progress) && !can_defer_store(stop));
   has_deferred_store = topic_log != nullptr && (is_awaited || has_progress) && !stores;
   if (stores) stored = co_await store(std::move(positions), stop);
   if (stored) co_await dataflows.spill();
@@ -346,21 +347,37 @@ Task<Result<void>> Job::State::store(std::vector<StoredPosition> positions, runt
   log.prepare(epoch_header());
   count_buffers();
   if (options.inputs != nullptr) WEIR_CO_CHECK(co_await options.inputs->wait_until_durable(&env, stop));
-  for (;;) {
-    const Result<void> written = co_await log.write();
-    if (written) break;
-    if (const Table* const table = log.unreadable_table()) dataflows.on_unreadable(*table, written.error());
-    if (!is_retriable(written.error())) co_return written;
-    if (!disk_error) env.log.warning("job in {} cannot store its state; retrying: {}", options.dir, written.error().describe());
-    disk_error = written.error().within("waiting for disk space to store the state");
-    const Result<void> slept = co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
-    if (!slept) co_return Result<void>();  // the records will be read again
-  }
-  disk_error.reset();
+  WEIR_CO_TRY(const bool is_written, co_await write_prepared(stop));
+  if (!is_written) co_return Result<void>();  // the records will be read again
   sync_is_urgent =
       sync_is_urgent || dataflows.has_unsynced_output() || durable_epoch_tracker->requested_epoch() > log.durable_epoch();
   sync_wakeups.notify_all();
   co_return Result<void>();
+}
+
+Task<Result<bool>> Job::State::write_prepared(runtime::StopToken stop) {
+  for (;;) {
+    const Result<void> written = co_await log.write();
+    if (written) break;
+    if (const Table* const table = log.unreadable_table()) dataflows.on_unreadable(*table, written.error());
+    if (!is_retriable(written.error())) co_return fail(written.error());
+    if (!disk_error) env.log.warning("job in {} cannot store its state; retrying: {}", options.dir, written.error().describe());
+    disk_error = written.error().within("waiting for disk space to store the state");
+    const Result<void> slept = co_await sleep_until(env.executor, now() + kDiskRetryDelay, stop);
+    if (!slept) co_return false;
+  }
+  disk_error.reset();
+  co_return true;
+}
+
+Task<bool> Job::State::store_part(std::vector<Table*> changed, runtime::StopToken stop) {
+  has_stored_part = true;
+  log.prepare_part(changed);
+  count_buffers();
+  const Result<bool> written = co_await write_prepared(stop);
+  count_buffers();
+  if (!written) sync_failure = written.error();
+  co_return written.value_or(false);
 }
 
 Task<void> Job::State::sync_loop(State* self) {

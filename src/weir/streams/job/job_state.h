@@ -19,7 +19,7 @@
 
 namespace weir::streams {
 
-struct Job::State {
+struct Job::State final : PartStore {
   State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
         std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options);
 
@@ -63,6 +63,12 @@ struct Job::State {
   Task<void> process_taken();
   Task<Result<void>> end_epoch(runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
+  bool has_current_readers() const override {
+    return topic_log == nullptr || !options.reader_level || options.reader_level() >= kEpochLogReaderLevel;
+  }
+  Task<bool> store_part(std::vector<Table*> changed, runtime::StopToken stop) override;
+  // Retries while the disk is full. Returns false if `stop` has ended that.
+  Task<Result<bool>> write_prepared(runtime::StopToken stop);
   EpochHeader epoch_header() const;
   // Determines the start offsets of the sources that start at the log end or at a time, and stores them durably.
   Task<Result<void>> store_start_offsets(client::Patience patience);
@@ -134,6 +140,7 @@ struct Job::State {
   bool is_woken = false;
   bool is_released = false;
   bool has_deferred_store = false;  // only with `topic_log`: a published epoch waits for topic_store_due()
+  bool has_stored_part = false;     // of the current epoch
   bool has_unstored_start = false;
   bool has_unwritten_record = false;  // store_before_first_epoch() has failed
   uint64_t bad_records_logged = 0;

@@ -34,6 +34,8 @@ class Group final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override;
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
+  bool pins_rows() const override { return !state_rows_.empty(); }
   size_t pending_bytes() const override { return number_bytes_ + touched_bytes_; }
 
  private:

@@ -25,6 +25,7 @@ class Join final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&sides_[0].rows, &sides_[1].rows}; }
+  Step flush(const Frontier& at, Output& out) override { return delta_keys_ ? Step::kDone : finish_epoch(at, out); }
   size_t pending_bytes() const override { return touched_bytes_; }
 
  private:

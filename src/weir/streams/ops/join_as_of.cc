@@ -97,6 +97,7 @@ class AsOfJoin final : public Operator {
     if (spec_.lag_us) all.push_back(&horizon_.table());
     return all;
   }
+  Step flush(const Frontier&, Output&) override { return waiting_.store_first(); }
   size_t pending_bytes() const override { return waiting_.pending_bytes(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
     if (spec_.wait != AsOfJoinSpec::Wait::kHorizon || !spec_.lag_us || waiting_.earliest() == kEndOfTime) return std::nullopt;
@@ -283,7 +284,8 @@ class AsOfJoin final : public Operator {
     };
     for (; next_affected_ < affected_.size(); ++next_affected_) {
       const auto& [group, range] = affected_[next_affected_];
-      const std::string_view from = std::max<std::string_view>(range.from, std::exchange(next_position_, {}));
+      const std::string resume_at = std::exchange(next_position_, {});
+      const std::string_view from = std::max<std::string_view>(range.from, resume_at);
       if (!left_.scan(left_.find(right_rows_.keys()[group]), from, range.before, add)) break;
     }
     const size_t known_failures = out.failed_rows.size();
@@ -366,7 +368,7 @@ class AsOfJoin final : public Operator {
   Phase phase_ = Phase::kIdle;
   std::vector<Affected> affected_;
   size_t next_affected_ = 0;
-  std::string_view next_position_;
+  std::string next_position_;
   // Buffers that are reused between batches.
   PackedRows packed_;
   KeyList orders_;  // indexed by row

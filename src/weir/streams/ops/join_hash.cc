@@ -4,7 +4,7 @@
 //
 // Invariants:
 // - A stored row of a preserved input counts its matches. It is in the result with NULLs while that count is zero. Such rows
-//   change only in finish_epoch(), because a match may appear and disappear within an epoch.
+//   change only in finish_epoch() and flush(), because a match may appear and disappear within an epoch.
 // - A row expires only when every change of the other input that could match it is late. Result rows are kept.
 // - A lookup join (TemporalMatch::Kind::kCurrent) stores no left rows. It joins them at the end of an epoch in which the right
 //   input has caught up.
@@ -99,19 +99,16 @@ class HashJoin final : public Operator {
   }
 
   Step finish_epoch(const Frontier& at, Output& out) override {
-    if (!current_) current_ = take_deferred(at);
-    if (current_) {
-      if (join(deferred_input_, *current_, out) == Step::kDone) current_.reset();
-      return Step::kMoreOutput;
-    }
-    for (size_t input = 0; input < sides_.size(); ++input) {
-      if (sides_[input].unmatched.is_empty()) continue;
-      sides_[input].unmatched.emit_some(input, pairs_, out);
-      return Step::kMoreOutput;
-    }
+    if (join_deferred(at, out) || emit_unmatched(out)) return Step::kMoreOutput;
     if (progress_ && expire_some(*progress_, at.watermark)) return Step::kMoreOutput;
     has_input_ = false;
     return Step::kDone;
+  }
+
+  Step flush(const Frontier& at, Output& out) override {
+    if (waiting_) return waiting_->store_first();
+    const bool is_within_change = is_probing_ && !current_;
+    return emit_unmatched(out) || (!is_within_change && join_deferred(at, out)) ? Step::kMoreOutput : Step::kDone;
   }
 
   std::optional<TimestampUs> next_watermark_timer() const override {
@@ -171,6 +168,20 @@ class HashJoin final : public Operator {
 
   bool is_outer() const { return sides_[0].is_preserved || sides_[1].is_preserved; }
 
+  // These two perform one step, and return false if there was nothing to do.
+  bool join_deferred(const Frontier& at, Output& out) {
+    if (!current_) current_ = take_deferred(at);
+    if (!current_) return false;
+    if (join(deferred_input_, *current_, out) == Step::kDone) current_.reset();
+    return true;
+  }
+  bool emit_unmatched(Output& out) {
+    const size_t input = sides_[0].unmatched.is_empty() ? 1 : 0;
+    if (sides_[input].unmatched.is_empty()) return false;
+    sides_[input].unmatched.emit_some(input, pairs_, out);
+    return true;
+  }
+
   // The next batch that had to wait for the end of the epoch.
   std::optional<Batch> take_deferred(const Frontier& at) {
     if (waiting_) return waiting_->take(at.inputs.empty() || at.inputs[1].has_caught_up() ? kEndOfTime : kNoTime);
@@ -187,7 +198,7 @@ class HashJoin final : public Operator {
   }
 
   Step join(size_t input, const Batch& delta, Output& out) {
-    if (!is_probing_) begin_probing(input, delta, out);
+    is_probing_ ? resume_probing(sides_[1 - input].store) : begin_probing(input, delta, out);
     is_probing_ = true;
     size_t tested_pairs = 0;
     size_t tested_bytes = 0;
@@ -236,6 +247,14 @@ class HashJoin final : public Operator {
     next_row_ = 0;
   }
 
+  void resume_probing(const JoinStore& store) {
+    if (!store.has_spilled_heads()) return;
+    for (KeyMatches& matches : key_matches_) {
+      matches.head = store.find(matches.head.key);
+      matches.only = store.only_record(matches.head);
+    }
+  }
+
   // Pairs retractions with insertions of the same key. Any pairing gives the same result.
   void pair_replacements(const KeyedRows& keyed, const Batch& delta) {
     replacements_.assign(delta.rows, std::nullopt);
@@ -278,7 +297,7 @@ class HashJoin final : public Operator {
       if (const std::optional<uint32_t> replacement = replacements_[next_row_])
         other.band.remove_common_range(next_row_, *replacement, ranges_);
     }
-    const std::string_view resume_at = std::exchange(next_position_, {});
+    const std::string resume_at = next_position_.empty() ? std::string() : std::exchange(next_position_, {});
     const auto add = [&](const JoinStore::Record& record, const JoinStore::Container& container) {
       if (pairs_.is_full()) {
         next_position_ = record.position;
@@ -412,7 +431,7 @@ class HashJoin final : public Operator {
   // The progress within the current batch.
   bool is_probing_ = false;
   uint32_t next_row_ = 0;
-  std::string_view next_position_;  // the stored row at which next_row_ continues
+  std::string next_position_;  // the stored row at which next_row_ continues
   std::vector<KeyMatches> key_matches_;
   std::vector<uint32_t> key_matches_of_group_;         // indexes into key_matches_
   std::vector<uint64_t> matches_;                      // indexed by row; only for a preserved input

@@ -44,7 +44,7 @@ class JoinStore {
     bool counts_matches = false;
     bool expires = false;
   };
-  // Heads and records refer to the tables, and are valid until their key is changed.
+  // Heads and records refer to the tables, and are valid until their key is changed or the tables are spilled.
   struct Head {
     std::string_view key;
     std::string_view bytes = {};  // empty if the key has no rows
@@ -80,6 +80,7 @@ class JoinStore {
   void list_tables(std::vector<Table*>& tables);
 
   void prefetch(std::span<const std::string_view> keys) const { heads_.prefetch(keys); }
+  bool has_spilled_heads() const { return heads_.spilled_bytes() > 0; }
   // `key` must outlive the result.
   Head find(std::string_view key) const;
   // The record of a key that has exactly one, in its head.

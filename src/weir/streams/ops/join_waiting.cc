@@ -11,7 +11,7 @@
 namespace weir::streams {
 namespace {
 
-// Further batches of an epoch go to the table, which can spill.
+// Beyond this size, the oldest batches of an epoch go to the table, which can spill.
 constexpr size_t kHeldBatchBytesMax = size_t{32} << 20;
 
 }  // namespace
@@ -20,11 +20,16 @@ WaitingRows::WaitingRows(SchemaPtr schema, ExpressionPtr time, std::string name)
     : schema_(std::move(schema)), time_(std::move(time)), queue_(std::move(name)) {}
 
 void WaitingRows::add(const Batch& batch) {
-  if (held_bytes_ >= kHeldBatchBytesMax) {
-    store_from(kNoTime, batch);
-    return;
-  }
   held_bytes_ += memory_bytes(held_.emplace_back(batch));
+  while (held_bytes_ > kHeldBatchBytesMax) store_first();
+}
+
+Step WaitingRows::store_first() {
+  if (held_.empty()) return Step::kDone;
+  store_from(kNoTime, held_.front());
+  held_bytes_ -= memory_bytes(held_.front());
+  held_.pop_front();
+  return Step::kMoreOutput;
 }
 
 std::vector<uint32_t> WaitingRows::store_from(TimestampUs from, const Batch& batch) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/streams/operator.h"
 #include "weir/streams/ops/expiry_queue.h"
 #include "weir/streams/ops/join_store.h"
 #include "weir/streams/plan.h"
@@ -23,6 +24,8 @@ class WaitingRows {
   size_t pending_bytes() const { return held_bytes_; }
 
   void add(const columnar::Batch& batch);
+  // Moves the oldest batch of the current epoch to the table. Returns kDone if there is none.
+  Step store_first();
   // Removes the next batch of rows whose times are less than `before`. kEndOfTime releases all rows, and kNoTime none.
   std::optional<columnar::Batch> take(TimestampUs before);
   // The least time in the table, or kEndOfTime.

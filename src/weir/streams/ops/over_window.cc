@@ -89,6 +89,7 @@ class OverWindow final : public Operator {
     input_.add_tables(all);
     return all;
   }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
   size_t pending_bytes() const override { return changes_.bytes() + changed_bytes_; }
 
  private:

@@ -193,6 +193,12 @@ Step Rank::finish_epoch(const Frontier& at, Output& out) {
   return pruning_.erase_until(input_.advance(at.watermark, std::nullopt)) ? Step::kDone : Step::kMoreOutput;
 }
 
+// A few large partitions would only be computed again for the next batch.
+Step Rank::flush(const Frontier& at, Output& out) {
+  constexpr size_t kUnflushedPartitionsMax = 16;
+  return touched_.size() <= kUnflushedPartitionsMax ? Step::kDone : finish_epoch(at, out);
+}
+
 std::vector<Table*> Rank::tables() {
   std::vector<Table*> all = {&rows_};
   input_.add_tables(all);

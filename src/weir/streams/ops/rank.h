@@ -26,6 +26,7 @@ class Rank final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override;
+  Step flush(const Frontier& at, Output& out) override;
   size_t pending_bytes() const override { return touched_bytes_; }
 
  private:

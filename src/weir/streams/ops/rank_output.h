@@ -30,15 +30,15 @@ class RankOutput {
     step_bytes_ = 0;
     return step;
   }
-
- private:
-  // The work for a row besides its bytes, so that a step has at most a few thousand rows.
-  static constexpr size_t kRowWorkBytes = 256;
-
+  // Call it before a collected row is retracted.
   void flush(Output& out) {
     if (retracted_.rows() > 0) out.batches.push_back(retracted_.finish());
     if (inserted_.rows() > 0) out.batches.push_back(inserted_.finish());
   }
+
+ private:
+  // The work for a row besides its bytes, so that a step has at most a few thousand rows.
+  static constexpr size_t kRowWorkBytes = 256;
 
   columnar::BatchBuilder retracted_;
   columnar::BatchBuilder inserted_;

@@ -41,6 +41,7 @@ class TimeFilter final : public Operator {
   }
 
   std::vector<Table*> tables() override { return {&schedule_.table(), &clock_.table()}; }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
   size_t pending_bytes() const override { return waiting_bytes_ + schedule_.pending_bytes(); }
   std::optional<TimestampUs> next_timer() const override { return has_ttl_ ? std::nullopt : schedule_.next_time(); }
   std::optional<TimestampUs> next_watermark_timer() const override { return has_ttl_ ? schedule_.next_time() : std::nullopt; }
@@ -73,7 +74,7 @@ class TimeFilter final : public Operator {
 
   Step finish_epoch(const Frontier& at, Output& out) override {
     const TimestampUs time = has_ttl_ ? at.watermark : at.now;
-    last_time_ = time;
+    if (!at.is_held) last_time_ = time;
     const bool is_due = schedule_.next_time().value_or(INT64_MAX) <= std::max(time, clock_.get());
     const TimestampUs clock = earliest_ ? std::max(time, *earliest_) : clock_.advance(time, is_due || !waiting_.empty());
     // The scheduled changes come first, so that a retraction follows its insertion.

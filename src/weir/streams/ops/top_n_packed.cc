@@ -91,6 +91,7 @@ class PackedTopN final : public Operator {
     numbers_.clear();
     finished_ = 0;
     pending_bytes_ = 0;
+    output.flush(out);
     return output.end_step(!expiry_ || expire(at.watermark, out) ? Step::kDone : Step::kMoreOutput, out);
   }
 
@@ -104,6 +105,8 @@ class PackedTopN final : public Operator {
   std::optional<TimestampUs> next_watermark_timer() const override {
     return input_.has_ttl() ? input_.expiry_of(expiry_->next_time()) : std::nullopt;
   }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
+  bool pins_rows() const override { return !partitions_.empty(); }
   size_t pending_bytes() const override { return pending_bytes_; }
 
  private:

@@ -71,6 +71,7 @@ class SortedTopN final : public Operator {
       if (!continue_walk(out) || output.is_step_over()) return output.end_step(Step::kMoreOutput, out);
     }
     changes_.clear();
+    output.flush(out);
     return output.end_step(!expiry_ || expire(at.watermark, out) ? Step::kDone : Step::kMoreOutput, out);
   }
 
@@ -84,6 +85,7 @@ class SortedTopN final : public Operator {
   std::optional<TimestampUs> next_watermark_timer() const override {
     return input_.has_ttl() ? input_.expiry_of(expiry_->next_time()) : std::nullopt;
   }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
   size_t pending_bytes() const override { return changes_.bytes(); }
 
  private:

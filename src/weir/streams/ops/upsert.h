@@ -27,6 +27,7 @@ class Upsert final : public Operator {
   Step change(size_t input, const Batch& delta, Output& out) override;
   Step finish_epoch(const Frontier& at, Output& out) override;
   std::vector<Table*> tables() override { return {&rows_, &tombstones_}; }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
   size_t pending_bytes() const override { return before_bytes_; }
 
  private:

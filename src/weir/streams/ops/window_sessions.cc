@@ -50,6 +50,8 @@ class SessionGroup final : public Operator {
   void on_restored() override {
     if (has_ttl_) expired_keys_.restore(shifted_time(closing_->closed_at(progress_.get()), -gap_us_));
   }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
+  bool pins_rows() const override { return !state_rows_.empty(); }
   size_t pending_bytes() const override { return pending_bytes_ + expiry_.pending_bytes(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
     return closing_ && (has_ttl_ || emits_on_close_) ? closing_->closes_at(expiry_.next_time()) : std::nullopt;

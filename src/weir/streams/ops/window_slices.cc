@@ -93,6 +93,8 @@ class SlicedGroup final : public Operator {
   }
 
   std::vector<Table*> tables() override { return {&slices_, &expiry_.table(), &closed_.table()}; }
+  Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
+  bool pins_rows() const override { return !state_rows_.empty(); }
   size_t pending_bytes() const override { return keys_.size() * kSliceBytes + previous_states_.size() + expiry_.pending_bytes(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
     const std::optional<int64_t> window = closing_ && emits_on_close_ ? expiry_.next_time() : std::nullopt;
@@ -122,7 +124,7 @@ class SlicedGroup final : public Operator {
     const int64_t closed = closing_ ? std::max(was_closed, grid_.last_window_until(closing_->closed_at(at.watermark))) : kNoTime;
     work_ = 0;
     const bool is_emitted = emits_on_close_ ? emit_closed(was_closed, closed, out) : emit_changed(was_closed, out);
-    flush(out);
+    emit_results(out);
     if (!is_emitted) return Step::kMoreOutput;
     if (!emits_on_close_) {
       forget_touched();
@@ -307,7 +309,7 @@ class SlicedGroup final : public Operator {
   // Adds the states of a window before and after this epoch to the pending results.
   void add_window(int64_t window, Output& out) {
     if (bounds_.size() + 2 > columnar::kBatchRowsMax || others_.size() * states_.size() + others_bytes_ >= kStepBytesMax)
-      flush(out);
+      emit_results(out);
     ++work_;
     const size_t size = states_.size();
     const size_t at = bounds_.size() * size;
@@ -337,7 +339,7 @@ class SlicedGroup final : public Operator {
   }
 
   // Emits the pending results.
-  void flush(Output& out) {
+  void emit_results(Output& out) {
     if (bounds_.empty()) return;
     const Batch others = states_.read_others(others_.views());
     const std::vector<std::string_view> no_keys(bounds_.size());

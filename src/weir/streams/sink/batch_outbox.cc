@@ -185,7 +185,7 @@ void BatchOutbox::drain_waiting() {
   if (!taken.empty()) cursor_ = taken.back().first;
 }
 
-bool BatchOutbox::prepare_step(TimestampMs now) {
+bool BatchOutbox::store_step(TimestampMs now) {
   for (size_t i = 0; i < kRecordsPerStep && !new_records_.empty(); ++i) {
     new_record_bytes_ -= new_record_bytes(new_records_.front().key, new_records_.front().value);
     // Waiting records are older, so a new record must not overtake them.
@@ -195,7 +195,11 @@ bool BatchOutbox::prepare_step(TimestampMs now) {
       add_to_waiting(new_records_.front(), now);
     new_records_.pop_front();
   }
-  if (!new_records_.empty()) return true;
+  return !new_records_.empty();
+}
+
+bool BatchOutbox::prepare_step(TimestampMs now) {
+  if (store_step(now)) return true;
   if (writer_ && waiting_.size() > 0 && has_room()) {
     drain_waiting();
     return true;

@@ -40,8 +40,10 @@ class BatchOutbox final : public Outbox {
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
+  bool store_step(TimestampMs now) override;
   bool prepare_step(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &batches_, &metadata_}; }
+  std::vector<Table*> spillable_tables() override { return {&waiting_}; }
   Table& notes() override { return metadata_; }
   void on_restored() override;
   bool needs_sync() const override { return !unsynced_.empty(); }
@@ -51,7 +53,7 @@ class BatchOutbox final : public Outbox {
   void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
   size_t pending_bytes() const override { return new_record_bytes_ + bytes_in_builders_; }
   void limit_in_flight(size_t bytes) override;
-  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
+  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes() + waiting_.spilled_bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
 
   // The rest of the public interface is for the sink writer.

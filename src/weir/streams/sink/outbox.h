@@ -36,11 +36,14 @@ class Outbox {
   // begin() applies the writer's results at the start of an epoch; add() then appends the records of that epoch.
   virtual void begin(uint64_t epoch) = 0;
   virtual void add(std::string key, std::optional<std::string> value) = 0;
+  // Moves some of the added records to the tables. Returns true if more are left. More records may be added afterwards.
+  virtual bool store_step(TimestampMs now) = 0;
   // Performs one step of preparing the records for sending, with `now` as their timestamp. Returns true if more steps are needed
   // before the epoch may end.
   virtual bool prepare_step(TimestampMs now) = 0;
 
   virtual std::vector<Table*> tables() = 0;
+  virtual std::vector<Table*> spillable_tables() = 0;
   // The table `notes`, which is one of tables().
   virtual Table& notes() = 0;
   virtual void on_restored() = 0;
@@ -57,7 +60,7 @@ class Outbox {
   virtual size_t pending_bytes() const = 0;
   // Limits the size of the records in flight.
   virtual void limit_in_flight(size_t bytes) {}
-  // The memory used by records that are queued behind those in flight.
+  // The size of the records that are queued behind those in flight.
   virtual size_t backlog_bytes() const = 0;
   // A counter that increases with each acknowledgement from a broker.
   virtual uint64_t acknowledgements() const = 0;

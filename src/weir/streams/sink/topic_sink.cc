@@ -36,6 +36,14 @@ OutboxRecords outbox_records_of(const SinkDefinition& sink) {
   return writes_change_events(sink) ? OutboxRecords::kAllOfKey : OutboxRecords::kNewestOfKey;
 }
 
+ResultOptions result_options_of(const SinkDefinition& sink) {
+  constexpr size_t kRecordOverheadBytes = 192;
+  constexpr size_t kFieldOverheadBytes = 12;
+  ResultOptions options{sink.key, kRecordOverheadBytes};
+  for (const columnar::Field& field : sink.plan->schema->fields) options.row_bytes += kFieldOverheadBytes + field.name.size();
+  return options;
+}
+
 }  // namespace
 
 // Change events spell a key as an object, {"id":1} instead of 1. Readers take both for the same key, so deleting the old
@@ -45,7 +53,8 @@ bool write_keys_to_one_topic(const SinkDefinition& a, const SinkDefinition& b) {
          writes_change_events(a) == writes_change_events(b);
 }
 
-TopicSink::TopicSink(SinkDefinition definition) : definition_(std::move(definition)), graph_(*definition_.plan) {
+TopicSink::TopicSink(SinkDefinition definition)
+    : definition_(std::move(definition)), graph_(*definition_.plan, result_options_of(definition_)) {
   const OutboxRecords records = outbox_records_of(definition_);
   if (definition_.is_transactional) {
     auto txn_outbox = std::make_unique<TxnOutbox>(records);
@@ -80,7 +89,8 @@ std::vector<Table*> TopicSink::tables() {
 }
 
 std::vector<Table*> TopicSink::spillable_tables() {
-  std::vector<Table*> all = graph_.tables();
+  std::vector<Table*> all = graph_.spillable_tables();
+  if (may_spill_outbox_) std::ranges::copy(outbox_->spillable_tables(), std::back_inserter(all));
   if (definition_.key) all.push_back(&keys_.key_table());
   return all;
 }
@@ -97,7 +107,10 @@ std::vector<StepStatistics> TopicSink::statistics() const {
                         .state_rows = keys.size(),
                         .memory_bytes = keys.bytes(),
                         .spilled_bytes = keys.spilled_bytes()};
-  for (const Table* const table : outbox_->tables()) output.memory_bytes += table->bytes();
+  for (const Table* const table : outbox_->tables()) {
+    output.memory_bytes += table->bytes();
+    output.spilled_bytes += table->spilled_bytes();
+  }
   steps.push_back(output);
   return steps;
 }
@@ -148,7 +161,7 @@ bool TopicSink::inherit(const TopicSink& replaced) {
       keys_.add_stale(key);
     });
     // After an abandoned epoch, such tombstones may be in neither the key list nor the outbox.
-    if (replaced.stage_ > Stage::kGraph) return false;
+    if (replaced.stage_ > Stage::kGraph || replaced.graph_.is_releasing()) return false;
   }
   return can_inherit(replaced);
 }
@@ -229,6 +242,10 @@ void TopicSink::add_changes(const Batch& delta) {
 }
 
 Step TopicSink::finish_graph_epoch(const Frontier& at) {
+  if (results_.empty() && graph_.is_releasing()) {
+    may_spill_outbox_ = true;
+    if (emit_keyed_changes() == Step::kMoreOutput || outbox_->store_step(now_ms_)) return Step::kMoreOutput;
+  }
   if (results_.empty() && !is_graph_finished_) {
     Output out;
     is_graph_finished_ = graph_.finish_epoch(at, out) == Step::kDone;
@@ -285,6 +302,8 @@ Step TopicSink::finish_epoch(const Frontier& at) {
   switch (stage_) {
     case Stage::kBegin:
       initialize();
+      is_held_ = at.is_held;
+      may_spill_outbox_ = may_spill_outbox_ && std::ranges::any_of(outbox_->spillable_tables(), &Table::size);
       outbox_->begin(at.epoch);
       now_ms_ = at.now / kUsPerMs;
       stage_ = Stage::kGraph;

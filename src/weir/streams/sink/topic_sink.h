@@ -75,6 +75,7 @@ class TopicSink final : public Dataflow {
   void on_restored() override;
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;
+  void limit_epoch(size_t bytes) override { graph_.limit_epoch(bytes); }
   void release_state() override;
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
   std::optional<uint64_t> backlog_progress() const override;
@@ -94,7 +95,7 @@ class TopicSink final : public Dataflow {
   void emit_change(std::string key, const std::string* before, std::string* after);
   // Performs one step of stage kKeys.
   Step emit_keyed_changes();
-  bool should_delete_stale_keys() const { return has_caught_up_ && keys_.stale() > 0 && !backlog_progress(); }
+  bool should_delete_stale_keys() const { return has_caught_up_ && !is_held_ && keys_.stale() > 0 && !backlog_progress(); }
   // Performs one step of stage kStaleKeys.
   Step delete_stale_keys();
   // Whether the sink has ever produced a record or opened its topic.
@@ -110,6 +111,9 @@ class TopicSink final : public Dataflow {
   int64_t resume_id_ = 0;
   bool is_initialized_ = false;
   bool has_caught_up_ = false;
+  bool is_held_ = false;  // the last epoch
+  // Backpressure bounds the unsent records of ordinary epochs, but not those of a release, which may also have been restored.
+  bool may_spill_outbox_ = true;
   const std::vector<Batch> no_changes_;
   Stage stage_ = Stage::kBegin;
   std::deque<Batch> results_;  // output of the graph that is not converted to records yet

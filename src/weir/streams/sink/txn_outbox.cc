@@ -32,7 +32,7 @@ std::optional<TxnOutbox::Writer> TxnOutbox::writer() const {
 void TxnOutbox::begin(uint64_t epoch) {
   epoch_ = epoch;
   has_writer_update_ = false;
-  if (std::exchange(is_committed_, false)) transaction_.clear();
+  is_erasing_ = std::exchange(is_committed_, false);
   for (const auto& [partition, end] : std::exchange(committed_ends_, {})) {
     const std::string key = safe_offset_note(partition);
     const std::string row = big_endian(end.value());
@@ -43,17 +43,27 @@ void TxnOutbox::begin(uint64_t epoch) {
     metadata_.put(kSinkWriterNote, uuid_bytes(writer.id) + uuid_bytes(writer.topic));
     wakeups_.notify_all();
   }
-  is_building_transaction_ = writer() && transaction_.size() == 0;
+  is_building_transaction_ = writer() && (is_erasing_ || transaction_.size() == 0);
 }
 
-bool TxnOutbox::prepare_step(TimestampMs now) {
+bool TxnOutbox::store_step(TimestampMs now) {
   for (size_t i = 0; i < kTxnRecordsPerStep && !new_records_.empty(); ++i) {
     auto& [key, value] = new_records_.front();
     waiting_.put(waiting_key(key), pending_row(now, value));
     new_record_bytes_ -= new_record_bytes(key, value);
     new_records_.pop_front();
   }
-  if (!new_records_.empty()) return true;
+  return !new_records_.empty();
+}
+
+bool TxnOutbox::prepare_step(TimestampMs now) {
+  for (size_t erased = 0; is_erasing_ && transaction_.size() > 0; ++erased) {
+    if (erased == kTxnRecordsPerStep) return true;
+    const bool is_erased = transaction_.erase(big_endian(uint64_t{transaction_.size() - 1}));
+    WEIR_ASSERT(is_erased, transaction_.size());
+  }
+  is_erasing_ = false;
+  if (store_step(now)) return true;
   if (!is_building_transaction_) return false;
   drain_waiting();
   if (waiting_.size() > 0) return true;
@@ -94,14 +104,16 @@ void TxnOutbox::on_restored() {
 std::vector<TxnOutbox::Record> TxnOutbox::records(uint64_t from) const {
   WEIR_ASSERT(is_ready_, number_);
   std::vector<Record> found;
-  transaction_.scan(big_endian(from), [&](std::string_view, std::string_view row) {
+  std::string buffer;
+  while (found.size() < kTxnRecordsPerStep) {
+    std::string_view row = transaction_.peek(big_endian(from++), buffer).value_or("");
+    if (row.empty()) break;
     const auto key_bytes = from_big_endian<uint32_t>(row);
     row.remove_prefix(sizeof key_bytes);
     PendingRow decoded = read_pending_row(row.substr(key_bytes));
     found.push_back({std::string(row.substr(0, key_bytes)), std::move(decoded.value), decoded.time});
     schema_ids_.apply(found.back().key, found.back().value);
-    return found.size() < kTxnRecordsPerStep;
-  });
+  }
   return found;
 }
 

@@ -32,8 +32,10 @@ class TxnOutbox final : public Outbox {
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
+  bool store_step(TimestampMs now) override;
   bool prepare_step(TimestampMs now) override;
   std::vector<Table*> tables() override { return {&waiting_, &transaction_, &metadata_}; }
+  std::vector<Table*> spillable_tables() override { return {&waiting_, &transaction_}; }
   Table& notes() override { return metadata_; }
   void on_restored() override;
   bool needs_sync() const override { return unsynced_epoch_.has_value(); }
@@ -41,10 +43,12 @@ class TxnOutbox final : public Outbox {
   bool needs_epoch() const override {
     return has_writer_update_ || (writer() && transaction_.size() == 0 && waiting_.size() > 0);
   }
-  size_t unsent() const override { return new_records_.size() + waiting_.size() + (is_committed_ ? 0 : transaction_.size()); }
+  size_t unsent() const override {
+    return new_records_.size() + waiting_.size() + (is_committed_ || is_erasing_ ? 0 : transaction_.size());
+  }
   void for_each_unsent_key(FunctionRef<void(std::string_view key)> visit) const override;
   size_t pending_bytes() const override { return new_record_bytes_; }
-  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes(); }
+  size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes() + waiting_.spilled_bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
 
   // The rest of the public interface is for the sink writer.
@@ -64,7 +68,8 @@ class TxnOutbox final : public Outbox {
     std::optional<std::string> value;
     TimestampMs time;
   };
-  // Returns the next records of that transaction, starting at index `from`. Empty after the last record.
+  // Returns the next records of that transaction, starting at index `from`. Empty after the last record. It may read
+  // spilled rows.
   std::vector<Record> records(uint64_t from) const;
   // Records that the transaction is committed. `ends` are those of the partitions after its records were written.
   using Ends = std::map<PartitionIndex, Offset>;
@@ -88,6 +93,7 @@ class TxnOutbox final : public Outbox {
   std::optional<uint64_t> unsynced_epoch_;  // the epoch that created the transaction, until it is durable
   bool is_ready_ = false;
   bool is_committed_ = false;  // the next epoch removes the committed transaction
+  bool is_erasing_ = false;    // this epoch does so
   Ends committed_ends_;
   std::optional<Writer> next_writer_;
   bool has_writer_update_ = false;

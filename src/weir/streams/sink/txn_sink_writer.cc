@@ -9,6 +9,7 @@
 #include "weir/client/admin.h"
 #include "weir/streams/job/durable_epoch.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::streams {
 
@@ -137,7 +138,8 @@ Task<Result<TxnOutbox::Ends>> TxnSinkWriter::write_transaction(client::Transacti
   const bool has_keys = sink_.definition().key.has_value();
   WEIR_CO_CHECK(co_await job_.confirm_ownership(patience.stop));
   for (uint64_t sent = 0;;) {
-    const std::vector<TxnOutbox::Record> records = outbox_.records(sent);
+    std::vector<TxnOutbox::Record> records;
+    WEIR_CO_CHECK(catch_spill_failure([&] { records = outbox_.records(sent); }));
     if (records.empty()) break;
     for (const TxnOutbox::Record& record : records) {
       client::OutRecord out{.topic = topic, .timestamp = record.time};

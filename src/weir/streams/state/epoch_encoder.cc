@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <numeric>
 #include "weir/base/assert.h"
 #include "weir/streams/state/spill.h"
 #include "weir/streams/state/table_rows.h"
@@ -26,21 +27,43 @@ void EpochEncoder::resume(LogCatalog catalog, std::vector<Table*> tables, uint64
   tables_ = std::move(tables);
   epoch_ = epoch;
   next_range_ = images;
-  logged_state_bytes_ = state_bytes();
+  logged_bytes_.clear();
+  for (const Table* table : tables_) logged_bytes_.push_back(table->rows().data_bytes());
 }
 
-EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
-  WEIR_ASSERT(head.epoch > epoch_, head.epoch, epoch_);
-  EncodedEpoch encoded{.epoch = head.epoch, .begins_cycle = next_range_ == kRanges};
+EncodedEpoch EpochEncoder::begin_frames() {
+  EncodedEpoch encoded{.epoch = epoch_, .begins_cycle = next_range_ == kRanges && !has_parts_};
   if (encoded.begins_cycle) {
     next_range_ = 0;
     credit_bytes_ = 0;
   }
-  std::vector<StoredPosition> all = head.positions;
   if (std::exchange(needs_catalog_, false) || encoded.begins_cycle) {
     catalog_.epoch = epoch_;
     encoded.catalog = encode(catalog_);
-  } else {
+    is_after_catalog_ = true;
+  }
+  return encoded;
+}
+
+EncodedEpoch EpochEncoder::encode_part(std::span<Table* const> changed) {
+  EncodedEpoch encoded = begin_frames();
+  has_parts_ = true;
+  EpochWriter record;
+  for (size_t table = 0; table < tables_.size(); ++table) {
+    if (std::ranges::count(changed, tables_[table]) > 0) add_changes(record, table);
+  }
+  credit_bytes_ += static_cast<int64_t>(record.size());
+  finish_frames(std::move(record), encoded);
+  return encoded;
+}
+
+EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
+  WEIR_ASSERT(head.epoch > epoch_, head.epoch, epoch_);
+  EncodedEpoch encoded = begin_frames();
+  encoded.epoch = head.epoch;
+  has_parts_ = false;
+  std::vector<StoredPosition> all = head.positions;
+  if (!std::exchange(is_after_catalog_, false)) {
     // Both lists are in the same order. A new partition shifts the positions after it, which are then written again.
     size_t at = 0;
     std::erase_if(head.positions, [&](const StoredPosition& one) { return at < positions_.size() && positions_[at++] == one; });
@@ -51,32 +74,34 @@ EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
   stopped_ = std::max(stopped_, head.stopped.size());
 
   EpochWriter record(head);
-  for (size_t number = 0; number < tables_.size(); ++number) {
-    if (tables_[number]->changes() == 0) continue;
-    record.begin_table(number);
-    tables_[number]->take_changes([&](std::string_view key, std::optional<std::string_view> row) { record.row(key, row); });
-    record.end_table();
-  }
-  // Whatever did not add to the state has made as many bytes of the log obsolete.
-  const uint64_t before = std::exchange(logged_state_bytes_, state_bytes());
-  credit_bytes_ += static_cast<int64_t>(record.size() + before) - static_cast<int64_t>(logged_state_bytes_);
+  for (size_t table = 0; table < tables_.size(); ++table) add_changes(record, table);
+  credit_bytes_ += static_cast<int64_t>(record.size());
   if (forces_images) credit_bytes_ = std::max(expected_image_bytes(), kForcedImageBytes);
-  const Table* scanned_table = nullptr;
-  encoded.outcome = catch_spill_failure([&] { add_images(record, scanned_table); });
-  if (!encoded.outcome) encoded.unreadable_table = scanned_table;
+  finish_frames(std::move(record), encoded);
   encoded.completes_cycle = next_range_ == kRanges;
-  encoded.record = std::move(record).finish();
   return encoded;
 }
 
-uint64_t EpochEncoder::state_bytes() const {
-  uint64_t bytes = 0;
-  for (const Table* table : tables_) bytes += table->rows().data_bytes();
-  return bytes;
+void EpochEncoder::add_changes(EpochWriter& record, size_t table) {
+  if (tables_[table]->changes() == 0) return;
+  record.begin_table(table);
+  tables_[table]->take_changes([&](std::string_view key, std::optional<std::string_view> row) { record.row(key, row); });
+  record.end_table();
+  // The bytes of a record that do not add to the state have made as many bytes of the log obsolete.
+  const uint64_t before = std::exchange(logged_bytes_[table], tables_[table]->rows().data_bytes());
+  credit_bytes_ += static_cast<int64_t>(before) - static_cast<int64_t>(logged_bytes_[table]);
+}
+
+void EpochEncoder::finish_frames(EpochWriter record, EncodedEpoch& encoded) {
+  const Table* scanned_table = nullptr;
+  encoded.outcome = catch_spill_failure([&] { add_images(record, scanned_table); });
+  if (!encoded.outcome) encoded.unreadable_table = scanned_table;
+  encoded.record = std::move(record).finish();
 }
 
 int64_t EpochEncoder::expected_image_bytes() const {
-  return static_cast<int64_t>(std::max<uint64_t>(logged_state_bytes_ / kRanges, image_bytes_min_));
+  const uint64_t state_bytes = std::reduce(logged_bytes_.begin(), logged_bytes_.end());
+  return static_cast<int64_t>(std::max<uint64_t>(state_bytes / kRanges, image_bytes_min_));
 }
 
 void EpochEncoder::add_images(EpochWriter& record, const Table*& scanned_table) {

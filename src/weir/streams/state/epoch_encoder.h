@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <vector>
 
+#include <span>
 #include "weir/streams/state/epoch_record.h"
 #include "weir/streams/state/slab_buffer.h"
 #include "weir/streams/state/table.h"
@@ -25,7 +26,7 @@ namespace weir::streams {
 inline constexpr size_t kImageBytesMin = size_t{16} << 10;
 
 struct EncodedEpoch {
-  uint64_t epoch = 0;
+  uint64_t epoch = 0;  // for a part, that of the previous record
   Bytes catalog = {};  // a frame that precedes the record; may be empty
   SlabBuffer record = {};
   bool begins_cycle = false;
@@ -49,9 +50,14 @@ class EpochEncoder {
   // Takes the changes of the tables. `head` has all positions and all stopped dataflows. With `forces_images`, the record has a
   // few megabytes of images even if nothing is obsolete.
   EncodedEpoch encode_epoch(EpochHeader head, bool forces_images = false);
+  // Takes the changes of some of the tables, as a part of the next record.
+  EncodedEpoch encode_part(std::span<Table* const> changed);
 
  private:
-  uint64_t state_bytes() const;
+  // Begins a cycle and adds the catalog, if they are due.
+  EncodedEpoch begin_frames();
+  void add_changes(EpochWriter& record, size_t table);
+  void finish_frames(EpochWriter record, EncodedEpoch& encoded);
   int64_t expected_image_bytes() const;
   void add_images(EpochWriter& record, const Table*& scanned_table);
 
@@ -59,12 +65,14 @@ class EpochEncoder {
   LogCatalog catalog_;
   std::vector<Table*> tables_;
   uint64_t epoch_ = 0;                     // of the last record
-  bool needs_catalog_ = true;              // the next record is preceded by the catalog and has every position
+  bool needs_catalog_ = true;              // the next record is preceded by the catalog
+  bool is_after_catalog_ = false;          // the next record has every position
+  bool has_parts_ = false;                 // of the next record
   std::vector<StoredPosition> positions_;  // the last stored positions
   size_t stopped_ = 0;                     // the number of stopped dataflows, as stored
   size_t next_range_ = kRanges;
-  int64_t credit_bytes_ = 0;         // the bytes that may be spent on images
-  uint64_t logged_state_bytes_ = 0;  // state_bytes() as of the last record
+  int64_t credit_bytes_ = 0;            // the bytes that may be spent on images
+  std::vector<uint64_t> logged_bytes_;  // the size of each table when its changes were last taken
 };
 
 }  // namespace weir::streams

@@ -14,7 +14,7 @@ namespace weir::streams {
 
 namespace {
 
-enum class FrameKind : uint8_t { kCatalog = 1, kEpochOfFormat1 = 2, kEpoch = 3 };
+enum class FrameKind : uint8_t { kCatalog = 1, kEpochOfFormat1 = 2, kEpoch = 3, kPart = 4 };
 
 bool is_epoch(FrameKind kind) { return kind == FrameKind::kEpoch || kind == FrameKind::kEpochOfFormat1; }
 
@@ -112,6 +112,17 @@ EpochHeader get_head(Reader& in, FrameKind kind) {
   return head;
 }
 
+Result<void> read_record_start(Reader& in, FrameKind kind, FrameVisitor& visitor) {
+  if (kind == FrameKind::kPart) {
+    visitor.part();
+    return {};
+  }
+  if (!is_epoch(kind)) return malformed("unknown frame kind");
+  EpochHeader head = get_head(in, kind);
+  if (in.failed()) return malformed("invalid epoch header");
+  return visitor.epoch(std::move(head));
+}
+
 }  // namespace
 
 Bytes encode(const LogCatalog& catalog) {
@@ -151,6 +162,12 @@ EpochWriter::EpochWriter(const EpochHeader& head) {
     out.unsigned_varint(static_cast<uint32_t>(stopped.dataflow));
     put_text(out, stopped.reason);
   }
+  out_.append(out.view());
+}
+
+EpochWriter::EpochWriter() {
+  Writer out;
+  begin_frame(out, FrameKind::kPart);
   out_.append(out.view());
 }
 
@@ -200,10 +217,7 @@ Result<bool> FrameCursor::read(FrameVisitor& visitor, size_t rows_max) {
       WEIR_CHECK(read_catalog(in, visitor));
       return false;
     }
-    if (!is_epoch(kind)) return malformed("unknown frame kind");
-    EpochHeader head = get_head(in, kind);
-    if (in.failed()) return malformed("invalid epoch header");
-    WEIR_CHECK(visitor.epoch(std::move(head)));
+    WEIR_CHECK(read_record_start(in, kind, visitor));
   }
   // A failed reader returns zeros, which end the table and the frame.
   while (rows_max > 0) {
@@ -240,6 +254,8 @@ std::optional<EpochNumbers> parse_epoch_numbers(ByteView body) {
   if (in.failed() || behind < 0 || behind > epoch) return std::nullopt;
   return EpochNumbers{static_cast<uint64_t>(epoch), static_cast<uint64_t>(epoch - behind)};
 }
+
+bool is_part_frame(ByteView body) { return !body.empty() && static_cast<FrameKind>(body.front()) == FrameKind::kPart; }
 
 std::optional<uint64_t> parse_catalog_epoch(ByteView body) {
   Reader in(body);

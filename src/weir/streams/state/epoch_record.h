@@ -22,7 +22,9 @@ namespace weir::streams {
 
 inline constexpr uint8_t kEpochLogFormat = 2;
 inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest format that can be read
-inline constexpr size_t kFrameHeaderBytes = 12;   // the length and the checksum of the body
+// What the members of a group announce. A reader of level 1 knows parts and held output, which do not change the format's number.
+inline constexpr uint64_t kEpochLogReaderLevel = 1;
+inline constexpr size_t kFrameHeaderBytes = 12;  // the length and the checksum of the body
 
 // Defines the numbers that the following frames use.
 struct LogCatalog {
@@ -68,6 +70,8 @@ Bytes encode(const LogCatalog& catalog);
 class EpochWriter {
  public:
   explicit EpochWriter(const EpochHeader& head);
+  // Encodes a part of the next record, which has no header.
+  EpochWriter();
 
   void begin_table(size_t number) { out_.append_varint(number + 1); }
   // `row` is nullopt for a deleted key.
@@ -88,6 +92,8 @@ class FrameVisitor {
  public:
   virtual Result<void> catalog(LogCatalog catalog) = 0;
   virtual Result<void> epoch(EpochHeader head) = 0;
+  // The rows that follow belong to the next epoch.
+  virtual void part() {}
   virtual void row(size_t table, std::string_view key, std::optional<std::string_view> row) = 0;
   // The rows that follow are the complete content of this range.
   virtual void image(size_t range) = 0;
@@ -121,6 +127,8 @@ struct EpochNumbers {
 // epoch record.
 inline constexpr size_t kEpochNumbersBytesMax = 21;
 std::optional<EpochNumbers> parse_epoch_numbers(ByteView body);
+// A part counts only if an epoch's record follows it before any catalog.
+bool is_part_frame(ByteView body);
 // Returns LogCatalog::epoch for a catalog frame, and nullopt for any other frame.
 std::optional<uint64_t> parse_catalog_epoch(ByteView body);
 

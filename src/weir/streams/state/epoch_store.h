@@ -29,7 +29,12 @@ class EpochStore {
     head.durable = durable_epoch_;
     prepared_ = encoder_.encode_epoch(std::move(head));
   }
-  // Writes the prepared record.
+  // Encodes the changes of some tables as a part of the next record.
+  void prepare_part(std::span<Table* const> changed) {
+    WEIR_ASSERT(!prepared_);
+    prepared_ = encoder_.encode_part(changed);
+  }
+  // Writes the prepared record or part.
   virtual runtime::Task<Result<void>> write() = 0;
   // The table of which prepare() could not read a spilled row, or null.
   const Table* unreadable_table() const { return prepared_ ? prepared_->unreadable_table : nullptr; }

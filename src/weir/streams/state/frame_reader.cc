@@ -65,6 +65,21 @@ Task<Result<std::optional<ByteView>>> FrameReader::next() {
   co_return body;
 }
 
+Task<Result<std::optional<ByteView>>> FrameReader::next_committed() {
+  const uint64_t begin = position_;
+  WEIR_CO_TRY(std::optional<ByteView> body, co_await next());
+  if (!body || !is_part_frame(*body) || begin < committed_until_) co_return body;
+  while (body && is_part_frame(*body)) {
+    WEIR_CO_TRY(body, co_await next());
+  }
+  if (body && parse_catalog_epoch(*body)) co_return body;
+  if (body) committed_until_ = position_;
+  position_ = buffered_at_ = begin;
+  buffered_ = 0;
+  if (!body) co_return body;
+  co_return co_await next();
+}
+
 Task<Result<bool>> FrameReader::has_later_durable_epoch(uint64_t epoch) {
   WEIR_CO_TRY(const uint64_t file_size, file_.size());
   while (position_ + kFrameHeaderBytes < file_size) {

@@ -18,6 +18,8 @@ class FrameReader {
 
   // The next body, valid until the next call. Returns nullopt at the end of the file and at an incomplete or invalid frame.
   runtime::Task<Result<std::optional<ByteView>>> next();
+  // Like next(), but skips the parts that do not count. If the valid frames end with parts, it stops before them.
+  runtime::Task<Result<std::optional<ByteView>>> next_committed();
   // The position of the next frame. All frames before it were valid.
   uint64_t position() const { return position_; }
 
@@ -30,6 +32,7 @@ class FrameReader {
 
   runtime::File& file_;
   uint64_t position_;
+  uint64_t committed_until_ = 0;         // the parts before this position are known to count
   std::unique_ptr<std::byte[]> buffer_;  // not a vector, which would be cleared before each read
   size_t capacity_ = 0;
   size_t buffered_ = 0;

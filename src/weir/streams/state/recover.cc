@@ -115,7 +115,7 @@ class Recovery {
     replay_.begin_file();
     std::optional<uint64_t> before;  // the last epoch before this file
     for (;;) {
-      WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames->next());
+      WEIR_CO_TRY(const std::optional<ByteView> body, co_await frames->next_committed());
       if (!body) break;
       if (!before) before = parse_catalog_epoch(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");

@@ -59,13 +59,17 @@ void Replay::apply_pending_catalog() {
   stopped_.clear();
 }
 
+void Replay::part() {
+  if (pending_catalog_) apply_pending_catalog();
+  section_ = Section::kChanges;
+  has_all_ranges_ = is_complete_.all();
+}
+
 Result<void> Replay::epoch(EpochHeader head) {
   if (head.epoch <= epoch_) {
     return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} is out of order after epoch {}", head.epoch, epoch_));
   }
-  if (pending_catalog_) apply_pending_catalog();
-  section_ = Section::kChanges;
-  has_all_ranges_ = is_complete_.all();
+  part();
   epoch_ = head.epoch;
   watermark_ = head.watermark;
   source_watermarks_ = std::move(head.source_watermarks);

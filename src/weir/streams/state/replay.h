@@ -62,6 +62,7 @@ class Replay final : public FrameVisitor {
   Result<void> catalog(LogCatalog catalog) override;
   void apply_pending_catalog();
   Result<void> epoch(EpochHeader head) override;
+  void part() override;
   void row(size_t table, std::string_view key, std::optional<std::string_view> row) override;
   void image(size_t range) override;
   void restore_queued();

@@ -5,7 +5,7 @@
 
 namespace weir::streams {
 
-RunCursor::RunCursor(std::span<const std::unique_ptr<Run>> runs, ScanDirection direction, const RunKey& at)
+RunCursor::RunCursor(std::span<const std::shared_ptr<Run>> runs, ScanDirection direction, const RunKey& at)
     : direction_(direction) {
   inputs_.reserve(runs.size());
   for (size_t i = runs.size(); i > 0; --i) {

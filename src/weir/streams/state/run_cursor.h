@@ -20,7 +20,7 @@ class RunCursor {
  public:
   // `runs` are ordered from the oldest to the newest, and outlive the cursor. An ascending cursor starts at the first row at or
   // above `at`, and a descending one at the last row below it.
-  RunCursor(std::span<const std::unique_ptr<Run>> runs, ScanDirection direction, const RunKey& at);
+  RunCursor(std::span<const std::shared_ptr<Run>> runs, ScanDirection direction, const RunKey& at);
 
   // Null at the end. Valid until advance().
   const RunRow* row() const { return inputs_.empty() ? nullptr : &inputs_[current_].row; }

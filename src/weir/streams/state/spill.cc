@@ -150,7 +150,7 @@ class Spiller::TableSpill {
       const auto inputs = std::span(runs).subspan(merge_from_);
       size_t rows = 0;
       size_t tombstones = 0;
-      for (const std::unique_ptr<Run>& run : inputs) {
+      for (const std::shared_ptr<Run>& run : inputs) {
         rows += run->rows();
         tombstones += keeps_tombstones() ? run->tombstones() : 0;
       }

@@ -112,7 +112,7 @@ void SpilledRows::replace(RunOrder order, size_t from, std::unique_ptr<Run> run)
   file_bytes_ = 0;
   memory_bytes_ = 0;
   for (const Runs* const all : {&by_hash_, &by_key_}) {
-    for (const std::unique_ptr<Run>& one : *all) {
+    for (const std::shared_ptr<Run>& one : *all) {
       file_bytes_ += one->file_bytes();
       memory_bytes_ += one->memory_bytes();
     }
@@ -138,7 +138,7 @@ bool SpilledRows::find(std::string_view key, uint64_t hash, std::string& row) co
 }
 
 void SpilledRows::prefetch(uint64_t hash) const {
-  for (const std::unique_ptr<Run>& run : by_hash_) run->filter().prefetch(hash);
+  for (const std::shared_ptr<Run>& run : by_hash_) run->filter().prefetch(hash);
 }
 
 bool SpilledRows::scan_range(size_t range, const HashIndex& memory, Table::Visit visit) const {

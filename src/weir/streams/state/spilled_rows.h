@@ -25,11 +25,18 @@ namespace weir::streams {
 
 class SpilledRows {
  public:
-  using Runs = std::vector<std::unique_ptr<Run>>;  // from the oldest to the newest
+  using Runs = std::vector<std::shared_ptr<Run>>;  // from the oldest to the newest
 
   const Runs& runs(RunOrder order) const { return order == RunOrder::kByHash ? by_hash_ : by_key_; }
   // Replaces the runs from index `from` on with `run`.
   void replace(RunOrder order, size_t from, std::unique_ptr<Run> run);
+  // Takes the runs of `other`, which keeps them too. Both must then be used on the same thread.
+  void share_runs(const SpilledRows& other) {
+    by_hash_ = other.by_hash_;
+    by_key_ = other.by_key_;
+    file_bytes_ = other.file_bytes_;
+    memory_bytes_ = other.memory_bytes_;
+  }
   // Must be called before the entries of `memory` become a run.
   void on_spilling(const KeyOrder& memory);
 

@@ -181,6 +181,22 @@ void TableRows::restore(std::string_view key, std::optional<std::string_view> ro
   }
 }
 
+void TableRows::copy_from(const TableRows& other) {
+  WEIR_ASSERT(index_.size() == 0 && !spilled_ && is_sorted_ == other.is_sorted_, name_);
+  order_.reset();
+  other.index_.for_all([&](const Entry* entry) {
+    Entry* const copy = allocator_.make(entry->key(), entry->row_size);
+    copy->is_spilled = entry->is_spilled;
+    copy->is_erased = entry->is_erased;
+    fill_entry(copy, entry->row());
+    index_.insert(copy, hash_of_key(copy->key()));
+  });
+  if (other.spilled_) spilled().share_runs(*other.spilled_);
+  size_ = other.size_;
+  data_bytes_ = other.data_bytes_;
+  was_changed_ = true;
+}
+
 void set_row_weight(Table& table, RowWeight weight) {
   WEIR_ASSERT(table.size() == 0, table.name());
   table.rows().weight_ = weight;

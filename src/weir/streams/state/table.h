@@ -1,5 +1,5 @@
 // A key-value table of byte strings (columnar/row.h) that tracks its changes for the epoch log. All state of a job that must
-// survive a restart is stored in tables. Between two epochs the job may move the rows to disk (spill.h).
+// survive a restart is stored in tables. Between two steps the job may move the rows to disk (spill.h).
 //
 // Owner: an operator or a dataflow.
 //

@@ -39,6 +39,8 @@ class TableRows {
 
   // Puts or erases a recovered row, which is not a change. The ordered index is dropped, because building it once is faster.
   void restore(std::string_view key, std::optional<std::string_view> row);
+  // Fills an empty table with the rows of `other`, which are not changes. The spilled rows are shared instead of copied.
+  void copy_from(const TableRows& other);
   // Builds the ordered index of a sorted table, and makes restore() maintain it from now on.
   void keep_order();
   // The entries that are not erased. Builds the index if restore() has dropped it.

@@ -13,6 +13,7 @@
 #include "weir/columnar/row.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/state/row_weights.h"
+#include "weir/streams/state/table_rows.h"
 #include "weir/streams/stored_count.h"
 #include "weir/streams/value_forms.h"
 
@@ -86,6 +87,20 @@ void PublishedRows::on_restored() {
 void PublishedRows::refresh() {
   indexes_.on_restored();
   size_ = is_counted_ ? total_weight(table_) : static_cast<int64_t>(table_.size());
+}
+
+std::unique_ptr<PublishedRows> PublishedRows::snapshot() {
+  auto copy = std::make_unique<PublishedRows>(format_.layout());
+  copy->table_.rows().copy_from(table_.rows());
+  copy->indexes_.table().rows().copy_from(indexes_.table().rows());
+  copy->indexes_.on_restored();
+  copy->size_ = size_;
+  copy->cached_orders_ = std::exchange(cached_orders_, {});
+  return copy;
+}
+
+std::vector<Batch> PublishedRows::take_replicated_batches() {
+  return replicated_ == nullptr ? std::vector<Batch>() : std::exchange(replicated_->batches, {});
 }
 
 void PublishedRows::age_cached_orders() {

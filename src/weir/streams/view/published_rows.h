@@ -36,9 +36,14 @@ class PublishedRows {
   // Called after recovery has filled the tables.
   void on_restored();
   void apply(const std::vector<Batch>& changes);
+  // A copy for readers, which shares the spilled rows and takes over the cached orders.
+  std::unique_ptr<PublishedRows> snapshot();
+  size_t bytes() const { return table_.bytes() + indexes_.table().bytes(); }
   // See Dataflow::before_replicated_row(). With `collects`, finish_replicated_epoch() returns the change.
   void before_replicated_row(std::string_view key, std::optional<std::string_view> row, bool collects);
   std::vector<Batch> finish_replicated_epoch();
+  // Removes the batches of that change which are complete.
+  std::vector<Batch> take_replicated_batches();
   std::vector<std::vector<columnar::Value>> read(const ReadRequest& request);
   // See View::scan.
   void scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume);

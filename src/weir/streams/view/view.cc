@@ -9,6 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/state/spill.h"
 #include "weir/streams/stored_count.h"
 #include "weir/streams/view/published_rows.h"
 
@@ -26,12 +27,35 @@ constexpr size_t kPublishedRowBytes = 48;
 
 std::string_view bytes_of(const int64_t& number) { return {reinterpret_cast<const char*>(&number), sizeof number}; }
 
+// A table with more rows than this in memory is spilled before its snapshot, which would copy them.
+constexpr size_t kCopiedSnapshotBytesMax = size_t{256} << 10;
+
+// An epoch whose changes are applied before it is published.
+struct LargeViewEpoch {
+  // Keeps `batches` for the observers, unless that takes more than `bytes_max` in all.
+  void list(const std::vector<Batch>& batches, size_t bytes_max) {
+    if (!listed) return;
+    for (const Batch& batch : batches) listed_bytes += memory_bytes(listed->emplace_back(batch));
+    if (listed_bytes <= bytes_max) return;
+    listed.reset();
+    listed_bytes = 0;
+  }
+
+  std::vector<Batch> applied;  // by the last step
+  std::optional<std::vector<Batch>> listed{std::in_place};
+  size_t listed_bytes = 0;
+};
+
+ResultOptions result_options_of(const ViewDefinition& view) {
+  return {view.key.empty() ? std::nullopt : std::optional(view.key), kPublishedRowBytes};
+}
+
 }  // namespace
 
 struct View::State {
   explicit State(ViewDefinition made_from)
       : definition(std::move(made_from)),
-        graph(*definition.plan),
+        graph(*definition.plan, result_options_of(definition)),
         layout(layout_of(definition)),
         published(layout),
         missing("missing", Table::Order::kHashed) {}
@@ -39,6 +63,9 @@ struct View::State {
   void note(const std::vector<FailedRow>& faults);
   void add_change(Batch batch);
   std::vector<Batch> take_changes();
+  PublishedRows& visible() { return snapshot != nullptr ? *snapshot : published; }
+  void apply_first_change();
+  void publish_large_epoch(uint64_t epoch);
 
   ViewDefinition definition;
   Graph graph;
@@ -49,6 +76,11 @@ struct View::State {
   size_t change_bytes = 0;
   int64_t growth_bytes = 0;  // an estimate of what `changes` will add to the published rows
   std::vector<FailedRow> failed_rows;
+  size_t released_bytes = 0;  // the memory that `changes` need, if the graph releases them in steps
+  size_t released_bytes_max = SIZE_MAX;
+  size_t listed_bytes_max = SIZE_MAX;
+  std::optional<LargeViewEpoch> large;
+  std::unique_ptr<PublishedRows> snapshot;  // what readers see, once a large epoch has changed `published`
   std::vector<ViewObserver*> observers;
   uint64_t changed_epoch = 0;
   uint64_t applied_rows = 0;         // since the start
@@ -70,6 +102,7 @@ void View::State::note(const std::vector<FailedRow>& faults) {
 
 void View::State::add_change(Batch batch) {
   change_bytes += memory_bytes(batch);
+  if (graph.is_releasing()) released_bytes += memory_bytes(batch) + value_bytes(batch) + batch.rows * kPublishedRowBytes;
   const size_t values = value_bytes(batch) * (layout.key.empty() && !layout.stores_rows_once ? 2 : 1);
   const auto row_bytes = static_cast<int64_t>(kPublishedRowBytes + values / std::max<uint32_t>(batch.rows, 1));
   const int64_t gone = std::ranges::count_if(batch.weights, [](int64_t weight) { return weight < 0; });
@@ -78,9 +111,29 @@ void View::State::add_change(Batch batch) {
 }
 
 std::vector<Batch> View::State::take_changes() {
-  change_bytes = 0;
+  change_bytes = released_bytes = 0;
   growth_bytes = 0;
   return std::exchange(changes, {});
+}
+
+void View::State::apply_first_change() {
+  if (snapshot == nullptr) snapshot = published.snapshot();
+  change_bytes -= memory_bytes(changes.front());
+  applied_rows += changes.front().rows;
+  large->applied = {std::move(changes.front())};
+  changes.erase(changes.begin());
+  published.apply(large->applied);
+  large->list(large->applied, std::min(listed_bytes_max, released_bytes_max));
+}
+
+void View::State::publish_large_epoch(uint64_t epoch) {
+  const std::optional<std::vector<Batch>> listed = std::move(large->listed);
+  large.reset();
+  snapshot.reset();
+  take_changes();
+  if (listed && listed->empty()) return;
+  changed_epoch = epoch;
+  for (ViewObserver* const observer : observers) listed ? observer->on_view_changed(*listed) : observer->on_view_replaced();
 }
 
 View::View(ViewDefinition definition) : state_(std::make_unique<State>(std::move(definition))) {}
@@ -90,10 +143,10 @@ View::~View() {
 
 const ViewDefinition& View::definition() const { return state_->definition; }
 const columnar::Schema& View::schema() const { return *state_->definition.plan->schema; }
-size_t View::rows() const { return state_->published.size(); }
-std::vector<std::vector<Value>> View::read(const ReadRequest& request) const { return state_->published.read(request); }
+size_t View::rows() const { return state_->visible().size(); }
+std::vector<std::vector<Value>> View::read(const ReadRequest& request) const { return state_->visible().read(request); }
 void View::scan(const ReadRequest& request, FunctionRef<bool(Batch rows)> consume) const {
-  state_->published.scan(request, consume);
+  state_->visible().scan(request, consume);
 }
 uint64_t View::changed_epoch() const { return state_->changed_epoch; }
 const std::string& View::name() const { return state_->definition.name; }
@@ -135,17 +188,32 @@ std::string View::plan_text() const {
 
 Step View::change(size_t input, const Batch& delta) { return state_->graph.change(input, delta); }
 
+// The snapshot and the changed rows share their files.
+WorkerCalls View::worker_calls() const { return state_->large ? WorkerCalls::kChange : WorkerCalls::kChangeAndFinish; }
+
+std::vector<Batch> View::take_early_changes() {
+  return state_->large ? std::exchange(state_->large->applied, {}) : std::vector<Batch>();
+}
+
 Step View::finish_epoch(const Frontier& at) {
+  if (state_->large && !state_->changes.empty()) {
+    state_->apply_first_change();
+    return Step::kMoreOutput;
+  }
   Output out;
   const Step step = state_->graph.finish_epoch(at, out);
   for (Batch& batch : out.batches) state_->add_change(std::move(batch));
   std::ranges::move(out.failed_rows, std::back_inserter(state_->failed_rows));
+  if (!state_->large && state_->graph.is_releasing() && state_->released_bytes > state_->released_bytes_max)
+    state_->large = LargeViewEpoch();
+  if (state_->large) state_->growth_bytes = 0;
   return step;
 }
 
 void View::publish(const Frontier& at) {
   state_->note(std::exchange(state_->failed_rows, {}));
   state_->published.work_on_indexes();
+  if (state_->large) return state_->publish_large_epoch(at.epoch);
   if (state_->changes.empty()) return;
   const std::vector<Batch> changes = state_->take_changes();
   state_->published.apply(changes);
@@ -154,7 +222,7 @@ void View::publish(const Frontier& at) {
   for (ViewObserver* const observer : state_->observers) observer->on_view_changed(changes);
 }
 
-const Table& View::row_table() const { return state_->published.table(); }
+const Table& View::row_table() const { return state_->visible().table(); }
 void View::set_indexes(std::vector<std::vector<size_t>> indexes) { state_->published.indexes().set_wanted(std::move(indexes)); }
 void View::add_observer(ViewObserver& observer) { state_->observers.push_back(&observer); }
 void View::remove_observer(ViewObserver& observer) { std::erase(state_->observers, &observer); }
@@ -165,31 +233,69 @@ std::vector<Table*> View::tables() {
   return all;
 }
 
+std::vector<Table*> View::spillable_tables() {
+  std::vector<Table*> all = state_->graph.spillable_tables();
+  all.insert(all.end(), {&state_->published.table(), &state_->published.indexes().table()});
+  return all;
+}
+
+std::vector<Table*> View::tables_to_spill_now() {
+  if (!state_->large || state_->snapshot != nullptr) return {};
+  std::vector<Table*> copied = result_tables();
+  std::erase_if(copied, [](const Table* table) { return spillable_bytes(*table) <= kCopiedSnapshotBytesMax; });
+  return copied;
+}
+
+void View::limit_buffers(size_t bytes) { state_->listed_bytes_max = 2 * bytes; }
+
+void View::limit_epoch(size_t bytes) {
+  state_->released_bytes_max = bytes;
+  state_->graph.limit_epoch(bytes);
+}
+
+void View::begin_replicated_parts() {
+  if (!state_->large) state_->large = LargeViewEpoch();
+}
+
 std::vector<Table*> View::result_tables() {
   return {&state_->published.table(), &state_->missing, &state_->published.indexes().table()};
 }
 
 void View::before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) {
+  std::optional<LargeViewEpoch>& large = state_->large;
+  if (large && state_->snapshot == nullptr) state_->snapshot = state_->published.snapshot();
   if (&table != &state_->published.table()) return;
+  if (large) {
+    state_->published.before_replicated_row(key, row, large->listed.has_value());
+    return large->list(state_->published.take_replicated_batches(), state_->listed_bytes_max);
+  }
   state_->has_replicated_rows = true;
   state_->published.before_replicated_row(key, row, !state_->observers.empty());
 }
 
 void View::publish_replicated(uint64_t epoch) {
   const std::vector<Batch> changes = state_->published.finish_replicated_epoch();
+  if (state_->large) {
+    state_->large->list(changes, state_->listed_bytes_max);
+    return state_->publish_large_epoch(epoch);
+  }
   if (std::exchange(state_->has_replicated_rows, false)) state_->changed_epoch = epoch;
   if (changes.empty()) return;
   for (ViewObserver* const observer : state_->observers) observer->on_view_changed(changes);
 }
 
 size_t View::pending_bytes() const {
-  return state_->graph.pending_bytes() + state_->change_bytes + static_cast<size_t>(std::max<int64_t>(state_->growth_bytes, 0));
+  const size_t large_bytes =
+      (state_->large ? state_->large->listed_bytes : 0) + (state_->snapshot != nullptr ? state_->snapshot->bytes() : 0);
+  return state_->graph.pending_bytes() + large_bytes + state_->change_bytes +
+         static_cast<size_t>(std::max<int64_t>(state_->growth_bytes, 0));
 }
 
 size_t View::releasable_bytes() const { return state_->graph.table_bytes(); }
 
 void View::release_state() {
   state_->graph.release_state();
+  if (state_->large) state_->large->list({}, 0);
   state_->take_changes();
 }
 
@@ -206,7 +312,7 @@ std::vector<StepStatistics> View::statistics() const {
   const Table& indexes = state_->published.indexes().table();
   steps.push_back({.input_rows = state_->applied_rows,
                    .output_rows = state_->applied_rows,
-                   .state_rows = state_->published.size(),
+                   .state_rows = state_->visible().size(),
                    .memory_bytes = rows.bytes() + indexes.bytes(),
                    .spilled_bytes = rows.spilled_bytes() + indexes.spilled_bytes()});
   return steps;

@@ -1,5 +1,7 @@
 // A materialized view: maintains the result of a plan as a table, and publishes it atomically after each epoch.
 //
+// Changes that are too large for memory are applied in steps, while readers see a snapshot of the rows.
+//
 // Owner: the job.
 //
 // Shard: runs on the job's shard. Readers on other shards must submit their calls to that shard.
@@ -36,6 +38,8 @@ struct MissingRows {
 class ViewObserver {
  public:
   virtual void on_view_changed(const std::vector<Batch>& changes) = 0;
+  // Called instead if the changes of the epoch do not fit into memory. Any row may have changed.
+  virtual void on_view_replaced() = 0;
   // Called when the view is destroyed. The observer must not use it afterwards, not even to remove itself.
   virtual void on_view_closed() {}
 
@@ -75,13 +79,18 @@ class View final : public Dataflow {
   std::string plan_text() const override;
   IdleDefault idle_default() const override { return definition().idle_default; }
   const std::vector<std::string>& inputs() const override;
-  WorkerCalls worker_calls() const override { return WorkerCalls::kChangeAndFinish; }
+  WorkerCalls worker_calls() const override;
   Step change(size_t input, const Batch& delta) override;
   Step finish_epoch(const Frontier& at) override;
   const std::vector<Batch>& changes() const override;
+  std::vector<Batch> take_early_changes() override;
   void publish(const Frontier& at) override;
   std::vector<Table*> tables() override;
-  std::vector<Table*> spillable_tables() override { return tables(); }
+  std::vector<Table*> spillable_tables() override;
+  std::vector<Table*> tables_to_spill_now() override;
+  void limit_buffers(size_t bytes) override;
+  void limit_epoch(size_t bytes) override;
+  void begin_replicated_parts() override;
   void on_restored() override;
   std::vector<Table*> result_tables() override;
   void before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) override;
