@@ -1,6 +1,7 @@
 """Rolling upgrades, the options of `weir sql run --group`, and the shutdown of all members at once.
 
 $WEIR_PREVIOUS is the program of a release without failover. tests/released/sql/run checks stored directories of such a release.
+$WEIR_PREVIOUS_PLANNER is the program of a release with failover and planner version 5.
 """
 
 import json
@@ -158,3 +159,32 @@ if IS_LONG and "WEIR_PREVIOUS" in os.environ:
             cluster[0].weir = previous
             cluster[0].launch()
             retry(lambda: "unsupported file version 3" in cluster[0].log)
+
+
+if "WEIR_PREVIOUS_PLANNER" in os.environ:
+
+    class PlannerUpgradeTest(ClusterTest):
+        def test_objects_change_during_the_upgrade(self):
+            """Fails if a node of the previous release cannot run, read or follow what an upgraded node has created."""
+            cluster = self.manage(Cluster(weir=os.path.abspath(os.environ["WEIR_PREVIOUS_PLANNER"]))).grow(3)
+            cluster[0].command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
+            cluster[0].produce_lines("events", numbers(1, 3))
+            cluster[0].sql(f"""{SOURCE}
+                CREATE VIEW pairs AS SELECT n, a._timestamp AS at FROM events a JOIN events b USING (n);
+                CREATE MATERIALIZED VIEW daily AS
+                  SELECT count(*) AS records, sum(n) AS total FROM TUMBLE(pairs, at, '1 day') GROUP BY window_end""")
+            views = ["daily"]
+            for count, node in enumerate(cluster.members, 4):
+                self.assertEqual(node.stop(signal.SIGTERM), 0)
+                node.weir = weir_program()
+                node.start()
+                node.command("cluster", "wait")
+                views += [f"first{count}", f"second{count}"]
+                warning = node.sql(total_view(views[-2])).get("warning") or ""
+                self.assertEqual("yet to be upgraded" in warning, node is not cluster[2], warning)
+                cluster[2].sql(total_view(views[-1]))
+                node.produce_lines("events", numbers(count, count))
+                queries = [f"SELECT sum(records), sum(total) FROM {view}" for view in views]
+                for reader in cluster.members:
+                    self.expect(lambda reader=reader, queries=queries: reader.query(*queries), totals(count) * len(views))
+            self.assertIn("plan of an earlier release", cluster[0].psql("SELECT * FROM daily").stderr)

@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include "random_lags.h"
 #include "random_records.h"
 #include "replay_views.h"
 #include "weir/columnar/time/time_text.h"
@@ -54,7 +55,7 @@ T value_or_throw(Result<T> result) {
 
 class Script {
  public:
-  Script(const Lines& lines, Views::Mode mode, uint64_t seed) : lines_(lines), views_(mode), random_(seed) {}
+  Script(const Lines& lines, Views::Mode mode, uint64_t seed) : lines_(lines), mode_(mode), views_(mode), random_(seed) {}
 
   size_t line() const { return command_line_ + 1; }
 
@@ -293,6 +294,8 @@ class Script {
       views_.restart();
     } else if (command == "\\planner") {
       catalog_.set_planner_version(std::stoi(name));
+    } else if (command == "\\lags") {
+      for (int chain = std::stoi(name); chain > 0; --chain) check_random_lags(mode_, random_);
     } else if (command == "\\uncompare") {
       comparisons_.erase(name);
     } else {
@@ -306,6 +309,7 @@ class Script {
   size_t next_ = 0;
   size_t command_line_ = 0;
   sql::Catalog catalog_;
+  Views::Mode mode_;
   Views views_;
   Prng random_;
   columnar::TimestampUs now_ = time_of("2030-01-01 00:00:00");
@@ -321,7 +325,9 @@ bool run_file(const std::string& path, uint64_t first_seed, uint64_t seeds) {
     std::cout << path << ": missing or empty\n";
     return false;
   }
-  const auto is_random = [](const std::string& line) { return line.starts_with("\\random") || line.starts_with("\\fuzz"); };
+  const auto is_random = [](const std::string& line) {
+    return line.starts_with("\\random") || line.starts_with("\\fuzz") || line.starts_with("\\lags");
+  };
   for (uint64_t seed = first_seed; seed < first_seed + (std::ranges::any_of(lines, is_random) ? seeds : 1); ++seed) {
     for (const auto& [mode, name] :
          {std::pair{Views::Mode::kPlain, "as written"}, std::pair{Views::Mode::kRestart, "with restarts"},

@@ -21,7 +21,7 @@ class ChangePlanTest : public testing::Test {
     EXPECT_TRUE(prepared) << prepared.error().message();
     const Owners owners{.author = {.name = user, .host = "", .user = {}}, .new_owners = {}};
     const Names defined = apply_statements(prepared.value(), {.unit = unit}, owners, rest);
-    ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1).value();
+    ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1, common_planner_).value();
     apply_pauses(*prepared, plan.next.file);
     normalize_jobs(plan.next);
     origins_ = split_origins(objects_, plan.next, plan.new_dataflows);
@@ -38,6 +38,7 @@ class ChangePlanTest : public testing::Test {
   int planner(std::string_view name) const { return objects_.entry(name)->planner; }
   uint64_t job(std::string_view name) const { return objects_.entry(name)->job; }
 
+  int common_planner_ = sql::kPlannerVersion;
   Objects objects_;
   std::map<uint64_t, uint64_t> origins_;
 };
@@ -147,6 +148,45 @@ TEST_F(ChangePlanTest, a_rebuilt_object_moves_to_the_current_planner) {
   EXPECT_EQ(planner("m"), sql::kPlannerVersion);
   EXPECT_EQ(planner("later"), sql::kPlannerVersion);
   EXPECT_EQ(planner("sums"), 4);
+}
+
+// Property: until all nodes are upgraded, new and rebuilt objects get the version that all support, and they keep it afterwards.
+TEST_F(ChangePlanTest, a_rolling_upgrade_limits_the_planner) {
+  common_planner_ = 5;
+  execute(sales_source() + kSums, "file");
+  EXPECT_THAT(execute("CREATE OR REPLACE SOURCE s (k text, v bigint) WITH (topic = 's')"), ElementsAre("sums"));
+  EXPECT_EQ(planner("s"), 5);
+  common_planner_ = sql::kPlannerVersion;
+  EXPECT_THAT(execute(kBestSales), ElementsAre("best"));
+  common_planner_ = 5;
+  EXPECT_THAT(execute("CREATE VIEW plain AS SELECT 1"), IsEmpty());
+  EXPECT_EQ(planner("sums"), 5);
+  EXPECT_EQ(planner("best"), sql::kPlannerVersion);
+}
+
+// Property: a view that the current planner would leave open is not rebuilt by its file, but is by stating the default lateness.
+TEST_F(ChangePlanTest, windows_without_a_watermark_keep_their_plan) {
+  const auto file = [](const std::string& options) {
+    return sales_source() +
+           "CREATE VIEW p AS SELECT a._timestamp AS at FROM s a JOIN s b USING (k); CREATE MATERIALIZED VIEW m " + options +
+           " AS SELECT window_end, count(*) FROM TUMBLE(p, at, '1 day') GROUP BY 1";
+  };
+  execute(file(""), "file");
+  set_planner_version(5);
+  EXPECT_THAT(execute(file(""), "file"), IsEmpty());
+  EXPECT_THAT(execute(file("/* reworded */"), "file"), IsEmpty());
+  EXPECT_EQ(planner("m"), 5);
+  EXPECT_THAT(execute(file("WITH (allowed_lateness = '1 day')"), "file"), ElementsAre("m"));
+  EXPECT_THAT(execute(file(""), "file"), ElementsAre("m"));
+}
+
+// Property: a follower whose windows close by a lag of its view is rebuilt with it. Fails if it would skip the difference.
+TEST_F(ChangePlanTest, a_follower_that_relies_on_a_lag_is_rebuilt) {
+  const std::string hourly = "MATERIALIZED VIEW h AS SELECT date_trunc('hour', _timestamp) AS at, sum(v) AS v FROM s ";
+  execute(sales_source() + "CREATE " + hourly + "GROUP BY 1");
+  execute("CREATE MATERIALIZED VIEW daily AS SELECT window_end, sum(v) FROM TUMBLE(h, at, '1 day') GROUP BY 1");
+  execute("CREATE MATERIALIZED VIEW top AS SELECT * FROM h ORDER BY v LIMIT 1");
+  EXPECT_THAT(execute("CREATE OR REPLACE " + hourly + "WHERE v > 0 GROUP BY 1"), ElementsAre("daily", "h"));
 }
 
 // Property: a join keeps its state when its source gains a column, although its physical plan would have another text.
