@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/expiring_windows.h"
 #include "weir/sql/resolution.h"
 #include "weir/streams/plan_properties.h"
 
@@ -250,11 +251,14 @@ class ChangePlanner {
     const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);
     if (running != nullptr && running->is_view())
       entry.previous = old->previous.value_or(PreviousVersion{old->job, {before_.statements_of(*old), old->recipe.not_inlined}});
-    if (entry.kind != sql::ObjectKind::kAlert) return;
+    const bool is_alert = entry.kind == sql::ObjectKind::kAlert;
+    const std::set<std::string> expiring = views_with_expiring_windows(*plan_.next.catalog.find(entry.name), plan_.next.catalog);
+    if (!is_alert && expiring.empty()) return;
     entry.recipe.not_inlined.emplace();
     for (const ObjectEntry& earlier : plan_.next.file.objects) {
       if (&earlier == &entry) break;
-      if (earlier.job != 0 && earlier.job != entry.job) entry.recipe.not_inlined->push_back(earlier.name);
+      const bool is_inlined = is_alert ? earlier.job == entry.job : expiring.contains(earlier.name);
+      if (earlier.job != 0 && !is_inlined) entry.recipe.not_inlined->push_back(earlier.name);
     }
     if (is_too_large(entry.name, *entry.recipe.not_inlined)) entry.recipe.not_inlined.reset();
   }

@@ -7,6 +7,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/connect/sink/sink_factory.h"
+#include "weir/engine/catalog/expiring_windows.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/decode/format_decoder.h"
@@ -210,6 +211,8 @@ DataflowDefinition Definitions::for_job(std::string_view name, const std::option
   WEIR_ASSERT(found != dataflows_.end(), name);
   DataflowDefinition made = found->second;
   if (not_inlined) std::visit([&](auto& what) { what.plan = inlined(what.plan, *not_inlined); }, made.definition);
+  if (auto* const sink = std::get_if<streams::SinkDefinition>(&made.definition); sink != nullptr && not_inlined)
+    write_expiring_windows(*sink);
   for (const std::string& source : leaves_of(*made.plan(), PlanNode::Kind::kSource)) made.sources.push_back(sources_.at(source));
   for (const std::string& followed : leaves_of(*made.plan(), PlanNode::Kind::kView)) {
     made.views.push_back(streams::layout_of(has_dataflow(followed)

@@ -60,9 +60,11 @@ std::string expiring_input_of(const streams::PlanNode& plan, const sql::Catalog&
 }
 
 // A view publishes only the net changes of an epoch, so its readers never see a row that appears and expires within one.
-std::string expiring_input_warning(const sql::Object& object, const sql::Catalog& catalog) {
+std::string expiring_input_warning(const sql::Object& object, const Objects& objects) {
   if (object.physical_plan == nullptr || object.kind == sql::ObjectKind::kMaterializedView) return "";
-  const std::string view = expiring_input_of(*object.physical_plan, catalog);
+  // A sink misses nothing of the views that it inlines.
+  const DataflowDefinition* const sink = object.kind == sql::ObjectKind::kSink ? objects.dataflow(object.name) : nullptr;
+  const std::string view = expiring_input_of(sink != nullptr ? *sink->plan() : *object.physical_plan, objects.catalog);
   if (view.empty()) return "";
   return fmt::format(
       "{} \"{}\" reads view \"{}\", whose rows expire by a ttl: it misses rows that expire before it reads them, as in a "
@@ -83,7 +85,7 @@ void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan,
   const sql::ObjectPtr created = sql::object_of(statement);
   if (created == nullptr || statement.is_skipped || !plan.new_dataflows.contains(created->name)) return;
   const sql::ObjectPtr object = plan.next.catalog.find(created->name);
-  append_warning(result.warning, warning_line(expiring_input_warning(*object, plan.next.catalog)));
+  append_warning(result.warning, warning_line(expiring_input_warning(*object, plan.next)));
   if (object->times != nullptr) {
     const auto add = [&](std::string& lines, const std::string& text) {
       if (!text.empty())

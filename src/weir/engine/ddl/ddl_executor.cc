@@ -10,6 +10,7 @@
 #include "weir/base/sql_state.h"
 #include "weir/base/weir_topics.h"
 #include "weir/client/admin.h"
+#include "weir/engine/catalog/expiring_windows.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/connector/connector_sinks.h"
 #include "weir/engine/connector/connector_sources.h"
@@ -108,6 +109,26 @@ Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client:
   const auto starts = co_await admin.list_offsets(topic, {}, client::kEarliest, patience);
   co_return !starts ||
       std::ranges::any_of(*starts, [](const client::PartitionOffset& start) { return start.offset.value() > 0; });
+}
+
+// An existing view may have windows that its topics can no longer provide. A new sink then reads it instead of inlining it.
+Task<void> follow_views_without_history(EngineContext* context, ChangePlan* plan) {
+  Objects& next = plan->next;
+  for (ObjectEntry& entry : next.file.objects) {
+    const auto is_new = [&](const std::string& name) { return plan->new_dataflows.contains(name); };
+    if (!is_new(entry.name) ||
+        std::ranges::all_of(views_with_expiring_windows(*next.catalog.find(entry.name), next.catalog), is_new))
+      continue;
+    bool has_history = true;
+    for (const streams::SourceDefinition& source : next.dataflow(entry.name)->sources) {
+      const bool has_lost = co_await has_lost_records(&context->cluster, source.topic, context->patience(kOffsetsTimeMax));
+      has_history = has_history && !has_lost && !source.range.starts_at_log_end;
+    }
+    if (has_history) continue;
+    entry.recipe.not_inlined.reset();
+    next.dataflows.erase(entry.name);
+    next.plan_dataflows();
+  }
 }
 
 // Redacts an error that occurs only against the full catalog, because it concerns objects that the caller may not see. A
@@ -251,6 +272,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   apply_pauses(text.prepared, plan->next.file);
   if (plan->next.file.objects.empty() && store_.objects().file.objects.empty()) co_return std::move(text.results);
 
+  co_await follow_views_without_history(&context_, &*plan);
   co_await mark_lost_records(&*plan);
   co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);

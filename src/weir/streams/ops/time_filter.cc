@@ -6,6 +6,7 @@
 // - The schedule has exactly the changes that are due after the clock. A retraction schedules the opposite of its insertion.
 // - A row with a NULL bound is never in the result. For a TTL it is counted and skipped.
 // - For a TTL, a row that had expired before its epoch is counted as late.
+// - With deferred expiry, an epoch that has input filters and emits by the clock of the previous epoch instead.
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -27,11 +28,13 @@ namespace {
 class TimeFilter final : public Operator {
  public:
   // `earliest` is set for an ad hoc query, which schedules nothing.
-  TimeFilter(const PlanNode& plan, const std::string& name, bool is_append_only, std::optional<TimestampUs> earliest)
+  TimeFilter(const PlanNode& plan, const std::string& name, bool is_append_only, std::optional<TimestampUs> earliest,
+             bool defers_expiry)
       : schema_(plan.schema),
         has_from_(plan.valid_from != nullptr),
         has_until_(plan.valid_until != nullptr),
         has_ttl_(plan.ttl_us != 0),
+        defers_expiry_(defers_expiry),
         earliest_(earliest),
         schedule_(plan.schema, name + ".schedule", !is_append_only),
         clock_(name + ".clock") {
@@ -75,8 +78,11 @@ class TimeFilter final : public Operator {
   Step finish_epoch(const Frontier& at, Output& out) override {
     const TimestampUs time = has_ttl_ ? at.watermark : at.now;
     if (!at.is_held) last_time_ = time;
-    const bool is_due = schedule_.next_time().value_or(INT64_MAX) <= std::max(time, clock_.get());
-    const TimestampUs clock = earliest_ ? std::max(time, *earliest_) : clock_.advance(time, is_due || !waiting_.empty());
+    if (defers_expiry_ && std::exchange(epoch_, at.epoch) != at.epoch)
+      clock_max_ = std::exchange(is_held_, at.is_held) || !waiting_.empty() ? clock_.get() : INT64_MAX;
+    const bool is_due = schedule_.next_time().value_or(INT64_MAX) <= std::min(std::max(time, clock_.get()), clock_max_);
+    const TimestampUs clock =
+        earliest_ ? std::max(time, *earliest_) : std::min(clock_.advance(time, is_due || !waiting_.empty()), clock_max_);
     // The scheduled changes come first, so that a retraction follows its insertion.
     if (is_due) {
       schedule_.emit(clock, out);
@@ -120,6 +126,7 @@ class TimeFilter final : public Operator {
   bool has_from_;
   bool has_until_;
   bool has_ttl_;
+  bool defers_expiry_;
   std::optional<TimestampUs> earliest_;
   std::vector<ExpressionPtr> bounds_;  // those that are set
   RowSchedule schedule_;
@@ -127,6 +134,10 @@ class TimeFilter final : public Operator {
   TimestampUs last_time_ = kNoTime;  // of the last epoch; clock_ may be behind it while there is no input
   std::deque<Waiting> waiting_;      // the input of this epoch
   size_t waiting_bytes_ = 0;
+  // Only with deferred expiry.
+  std::optional<uint64_t> epoch_;
+  bool is_held_ = true;  // the output of that epoch is netted with that of the next; unknown after a restart
+  TimestampUs clock_max_ = INT64_MAX;
   std::vector<uint32_t> rows_;
 };
 
@@ -163,11 +174,18 @@ class TimeFilterMethod final : public StepMethod {
   }
 
   std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    return std::make_unique<TimeFilter>(step, name, is_append_only_, earliest_);
+    return std::make_unique<TimeFilter>(step, name, is_append_only_, earliest_, defers_expiry_);
+  }
+
+  std::shared_ptr<const StepMethod> deferred() const {
+    auto method = std::make_shared<TimeFilterMethod>(is_append_only_, earliest_);
+    method->defers_expiry_ = true;
+    return method;
   }
 
  private:
   bool is_append_only_;
+  bool defers_expiry_ = false;
   std::optional<TimestampUs> earliest_;
 };
 
@@ -179,6 +197,10 @@ std::shared_ptr<const StepMethod> make_time_filter(bool is_append_only) {
 
 std::shared_ptr<const StepMethod> make_ad_hoc_time_filter(TimestampUs earliest) {
   return std::make_shared<TimeFilterMethod>(true, earliest);
+}
+
+std::shared_ptr<const StepMethod> with_deferred_expiry(const StepMethod& time_filter) {
+  return dynamic_cast<const TimeFilterMethod&>(time_filter).deferred();
 }
 
 }  // namespace weir::streams

@@ -55,6 +55,8 @@ std::shared_ptr<const StepMethod> make_expiring_group();
 
 // A kTimeFilter of a view, a sink or an alert.
 std::shared_ptr<const StepMethod> make_time_filter(bool is_append_only);
+// For such a filter with a TTL: one with the same state that never expires a row in the epoch in which it appears.
+std::shared_ptr<const StepMethod> with_deferred_expiry(const StepMethod& time_filter);
 // A kTimeFilter of an ad hoc query that runs at `earliest` or later.
 std::shared_ptr<const StepMethod> make_ad_hoc_time_filter(TimestampUs earliest);
 // A kTimeFilter that holds each row until `column` closes, and then emits the rows that were not retracted. Without `closing`, it

@@ -33,7 +33,7 @@ bool writes_change_events(const SinkDefinition& sink) { return sink.encoder != n
 OutboxRecords outbox_records_of(const SinkDefinition& sink) {
   if (sink.writes_dead_letters) return OutboxRecords::kDeadLetters;
   if (!sink.key) return OutboxRecords::kUnkeyed;
-  return writes_change_events(sink) ? OutboxRecords::kAllOfKey : OutboxRecords::kNewestOfKey;
+  return writes_change_events(sink) || sink.writes_expired_rows ? OutboxRecords::kAllOfKey : OutboxRecords::kNewestOfKey;
 }
 
 ResultOptions result_options_of(const SinkDefinition& sink) {
