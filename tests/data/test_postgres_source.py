@@ -115,8 +115,8 @@ class Capturing(PostgresSourceTest):
         self.wait_for_warning("column twice of table public.t is generated")
 
     def test_values_out_of_range(self):
-        # Property: a row with a value that Weir cannot hold is omitted and reported, and text_columns reads it. Fails if the
-        # row keeps its previous value, gets another one, or leaves a sink's table without a warning.
+        # Property: a change to a value that Weir cannot hold is skipped and reported, and text_columns reads it. Fails if the
+        # row is deleted, gets another value, or is outdated without a warning.
         changes = ["n = 'NaN'", "n = 1e40", f"n = 0.{'3' * 45}", "d = 'infinity'", "a = '{{1},{2}}'"]
         changes += ["ts = '-infinity'", "a = '[0:0]={1}'"]
         self.pg(
@@ -128,12 +128,13 @@ class Capturing(PostgresSourceTest):
         url = self.server.url(self.database, "postgres")
         self.node.query(f"CREATE SINK copied FROM db.t WITH (connector = 'postgres', url = '{url}')")
         self.assert_same("SELECT * FROM {}t")
-        self.pg(*(f"UPDATE t SET {change} WHERE id = {i + 1}" for i, change in enumerate(changes)))
+        readable = self.pg("SELECT * FROM t WHERE id > 0 ORDER BY id")
+        self.pg(*(f"UPDATE t SET {change} WHERE id = {i + 1}" for i, change in enumerate(changes)), "DELETE FROM t WHERE id = 0")
         for relation in ("db.t", "v"):
-            select = f"SELECT * FROM {relation}"
-            self.eventually(lambda select=select: self.node.query(select), self.pg("SELECT * FROM t WHERE id = 0"))
+            select = f"SELECT * FROM {relation} ORDER BY id"
+            self.eventually(lambda select=select: self.node.query(select), readable)
             self.assertRegex(self.node.psql(select).stderr, "skipped.*text_columns")
-        self.eventually(lambda: self.pg("SELECT id FROM copied"), ["0"])
+        self.eventually(lambda: self.pg("SELECT * FROM copied ORDER BY id"), readable, ignoring=(Failure,))
         warning = 'sink "copied" skipped 7 records.*cannot parse.*text_columns'
         self.assertRegex(self.node.psql("SHOW CONNECTORS").stderr, warning)
         self.assertRegex("".join(self.node.objects()["copied"]["connector"]["warnings"]), warning)

@@ -119,9 +119,12 @@ TEST(PostgresChanges, continue_inside_a_transaction) {
     Texts records = first.take();
 
     DecoderDriver second(parse_position(position_text(first.decoder.position())).value());
+    EXPECT_EQ(second.decoder.is_at_boundary(), written == 0);
     second.begin(5);
     for (int id = 0; id < 3; ++id) second.change('I', {{"N", std::to_string(id), "a"}});
+    EXPECT_FALSE(second.decoder.is_at_boundary());
     second.commit(5);
+    EXPECT_TRUE(second.decoder.is_at_boundary());
     for (const std::string& record : second.take()) records.push_back(record);
     EXPECT_EQ(records, all);
     EXPECT_EQ(second.decoder.position().lsn, 510u);
