@@ -78,6 +78,7 @@ class AlertDataflow final : public streams::Dataflow {
   void on_durable(uint64_t epoch) override { outbox_.on_durable(epoch); }
   bool needs_epoch(TimestampUs now) const override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
+  streams::Graph* graph() override { return &graph_; }
   std::vector<streams::StepStatistics> statistics() const override { return graph_.statistics(); }
 
  private:

@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/is_among.h"
 #include "weir/streams/state/frame_reader.h"
 #include "weir/streams/state/table.h"
 
@@ -16,9 +15,14 @@ constexpr std::string_view kBatchesTable = "batches";
 constexpr std::string_view kTransactionTable = "load";
 constexpr std::string_view kUnsentFiringsTable = "outbox";
 
+std::string outbox_prefix_of(const std::string& table) {
+  return table.starts_with("late ") ? table.substr(0, table.rfind(' ') + 1) : "";
+}
+
 // Null unless the table is a stored part of the outbox.
 template <typename Outbox>
-auto* outbox_table(Outbox& outbox, std::string_view table) {
+auto* outbox_table(Outbox& outbox, const std::string& name) {
+  const std::string table = name.substr(outbox_prefix_of(name).size());
   const bool is_pending = table == kBatchesTable || table == kTransactionTable;
   return is_pending ? &outbox.pending : table == kNotesTable ? &outbox.notes : nullptr;
 }
@@ -52,17 +56,17 @@ void JobState::apply_catalog() {
   positions.clear();
   head_.stopped.clear();
   tables_.clear();
-  std::map<std::string, StoredOutbox> earlier = std::exchange(sinks, {});
+  auto earlier = std::exchange(sinks, {});
   for (const streams::LogCatalog::DataflowState& dataflow : catalog_.dataflows) {
-    const bool is_transactional = is_among(dataflow.tables, kTransactionTable);
-    StoredOutbox* sink = nullptr;
-    if (is_transactional || is_among(dataflow.tables, kBatchesTable)) {
-      sink = &(sinks[dataflow.name] = std::move(earlier[dataflow.name]));
-      sink->is_transactional = is_transactional;
+    for (const std::string& table : dataflow.tables) {
+      const std::pair key(dataflow.name, outbox_prefix_of(table));
+      if (table != kTransactionTable && table.substr(key.second.size()) != kBatchesTable) continue;
+      sinks[key] = std::move(earlier[key]);
+      sinks[key].is_transactional = table == kTransactionTable;
     }
     for (const std::string& table : dataflow.tables) {
-      if (sink != nullptr)
-        tables_.push_back(outbox_table(*sink, table));
+      if (const auto sink = sinks.find({dataflow.name, outbox_prefix_of(table)}); sink != sinks.end())
+        tables_.push_back(outbox_table(sink->second, table));
       else
         tables_.push_back(table == kUnsentFiringsTable ? &alerts_[dataflow.name] : nullptr);
     }
@@ -112,13 +116,13 @@ std::vector<SharedBytes> JobState::frames_since(const JobState& stored) const {
   streams::EpochWriter writer(head);
   size_t number = 0;
   for (const streams::LogCatalog::DataflowState& dataflow : catalog_.dataflows) {
-    const auto sink = sinks.find(dataflow.name);
     for (const std::string& table : dataflow.tables) {
+      const auto sink = sinks.find({dataflow.name, outbox_prefix_of(table)});
       const StoredRows* const rows = sink == sinks.end() ? nullptr : outbox_table(sink->second, table);
       ++number;
       if (rows == nullptr) continue;
       writer.begin_table(number - 1);
-      for (const auto& [key, row] : *outbox_table(stored.sinks.at(dataflow.name), table)) {
+      for (const auto& [key, row] : *outbox_table(stored.sinks.at(sink->first), table)) {
         if (!rows->contains(key)) writer.row(key, std::nullopt);
       }
       for (const auto& [key, row] : *rows) writer.row(key, row);

@@ -26,7 +26,8 @@ class JobState final : public streams::FrameVisitor {
   std::vector<SharedBytes> frames_since(const JobState& stored) const;
 
   std::map<std::pair<size_t, PartitionIndex>, streams::StoredPosition> positions;
-  std::map<std::string, StoredOutbox> sinks;
+  // By the name of the dataflow and the prefix of the table names, which is empty except for late records.
+  std::map<std::pair<std::string, std::string>, StoredOutbox> sinks;
 
  private:
   Result<void> catalog(streams::LogCatalog catalog) override;

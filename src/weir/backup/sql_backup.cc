@@ -35,7 +35,8 @@ class PartitionEnds {
       const streams::Position& at = stored.position;
       WEIR_CO_CHECK(co_await raise(job, at.topic, at.partition.value(), at.next.value()));
     }
-    for (const auto& [name, outbox] : state->sinks) {
+    for (const auto& [key, outbox] : state->sinks) {
+      const std::string& name = key.first;
       // After a split the log still has the sinks that another job has continued.
       const auto entry = std::ranges::find(objects->objects, name, &engine::ObjectEntry::name);
       if (entry == objects->objects.end() || entry->job != job) continue;

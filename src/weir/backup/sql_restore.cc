@@ -12,6 +12,7 @@
 #include "weir/backup/statement_offsets.h"
 #include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
+#include "weir/base/text.h"
 #include "weir/engine/job/job_layout.h"
 #include "weir/engine/topic_names.h"
 #include "weir/placement/describe_group.h"
@@ -230,15 +231,15 @@ void SqlRestore::translate_positions(uint64_t id, JobState& state) {
 
 Task<Result<void>> SqlRestore::translate_sinks(uint64_t id, JobState* state) {
   codec::Codecs codecs;
-  for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
-    const auto sink = state->sinks.find(entry.name);
-    if (entry.job != id || sink == state->sinks.end() || sink->second.topic().is_zero()) continue;
-    StoredOutbox& outbox = sink->second;
+  const std::vector<engine::ObjectEntry>& entries = plan_.catalog.objects.objects;
+  for (auto& [key, outbox] : state->sinks) {
+    const auto entry = std::ranges::find(entries, key.first, &engine::ObjectEntry::name);
+    if (entry == entries.end() || entry->job != id || outbox.topic().is_zero()) continue;
     const BackupTopic* const topic = saved_topic(outbox.topic());
     if (topic == nullptr) {
       warn(fmt::format(
-          "sink \"{}\" cannot write, because the backup lacks its topic\ncreate the topic, then run ALTER SINK ... RESUME",
-          entry.name));
+          "{} \"{}\" cannot write, because the backup lacks its {}topic\ncreate the topic, then run ALTER {} ... RESUME",
+          name_of(entry->kind), entry->name, key.second.empty() ? "" : "late ", ascii_upper(name_of(entry->kind))));
       continue;
     }
     for (const BackupPartition& partition : topic->partitions) {

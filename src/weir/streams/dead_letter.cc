@@ -10,25 +10,7 @@ namespace {
 
 constexpr size_t kDeadLetterReasonBytesMax = 2000;
 
-std::optional<std::string> copy_of_record_part(const std::optional<ByteView>& bytes) {
-  return bytes ? std::optional(std::string(as_text(*bytes))) : std::nullopt;
-}
-
-void add_cause_headers(DeadLetter& letter, const DeadLetterCause& cause) {
-  const auto add = [&](std::string_view name, std::string_view value) {
-    letter.headers.emplace_back("__connect.errors." + std::string(name), std::string(value));
-  };
-  if (!cause.topic.empty()) add("topic", cause.topic);
-  if (cause.position) {
-    add("partition", std::to_string(cause.position->partition.value()));
-    add("offset", std::to_string(cause.position->offset.value()));
-  }
-  add("connector.name", cause.object);
-  add("stage", cause.stage == DeadLetterCause::Stage::kDecode ? "VALUE_CONVERTER" : "TASK_PUT");
-  add("exception.message", printable_reason(cause.reason, kDeadLetterReasonBytesMax));
-}
-
-void append_packed_part(std::string& packed, const std::optional<std::string>& part) {
+void append_packed_part(std::string& packed, std::optional<std::string_view> part) {
   packed += big_endian(part ? static_cast<int32_t>(part->size()) : int32_t{-1});
   if (part) packed += *part;
 }
@@ -63,10 +45,24 @@ std::string printable_reason(std::string_view reason, size_t bytes_max) {
 
 std::string default_dead_letter_topic(std::string_view object) { return std::string(object) + ".dead"; }
 
+void add_cause_headers(DeadLetter& letter, const DeadLetterCause& cause) {
+  const auto add = [&](std::string_view name, std::string_view value) {
+    letter.headers.emplace_back("__connect.errors." + std::string(name), std::string(value));
+  };
+  if (!cause.topic.empty()) add("topic", cause.topic);
+  if (cause.position) {
+    add("partition", std::to_string(cause.position->partition.value()));
+    add("offset", std::to_string(cause.position->offset.value()));
+  }
+  if (cause.timestamp != kNoTimestamp) add("timestamp", std::to_string(cause.timestamp));
+  add("connector.name", cause.object);
+  constexpr std::string_view kStages[] = {"VALUE_CONVERTER", "TASK_PUT", "LATE"};
+  add("stage", kStages[static_cast<size_t>(cause.stage)]);
+  add("exception.message", printable_reason(cause.reason, kDeadLetterReasonBytesMax));
+}
+
 DeadLetter make_dead_letter(const record::Record& original, const DeadLetterCause& cause) {
-  DeadLetter letter{copy_of_record_part(original.key), copy_of_record_part(original.value), {}};
-  for (const record::Header& header : original.headers.list())
-    letter.headers.emplace_back(std::string(header.key), copy_of_record_part(header.value));
+  DeadLetter letter = unpack_dead_letter(pack_record(original));
   add_cause_headers(letter, cause);
   return letter;
 }
@@ -84,6 +80,20 @@ std::string pack_dead_letter(const DeadLetter& letter) {
   for (const auto& [name, value] : letter.headers) {
     append_packed_part(packed, name);
     append_packed_part(packed, value);
+  }
+  return packed;
+}
+
+std::string pack_record(const record::Record& original) {
+  std::string packed;
+  const auto append = [&](std::optional<ByteView> part) {
+    append_packed_part(packed, part ? std::optional(as_text(*part)) : std::nullopt);
+  };
+  append(original.key);
+  append(original.value);
+  for (const record::Header& header : original.headers.list()) {
+    append_packed_part(packed, header.key);
+    append(header.value);
   }
   return packed;
 }

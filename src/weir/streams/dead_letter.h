@@ -1,4 +1,4 @@
-// The record that stands for unreadable input or a rejected row in a dead-letter topic. Performs no I/O.
+// The record that stands for unreadable input, a late record or a rejected row in a dead-letter topic. Performs no I/O.
 //
 // Format: the original key, value and headers, followed by the headers that Kafka Connect writes to its dead letter queue, with
 // the prefix "__connect.errors.": topic, partition, offset, connector.name, stage and exception.message. All are UTF-8 text.
@@ -23,12 +23,14 @@ struct DeadLetterCause {
   enum class Stage : uint8_t {
     kDecode,  // VALUE_CONVERTER: the record cannot be read
     kWrite,   // TASK_PUT: the target of a sink cannot store the row
+    kLate,    // LATE: the state that the record belongs to had closed
   };
-  std::string_view object;  // the source or sink
+  std::string_view object;  // the source or sink; the reader for which a record was late
   Stage stage = Stage::kDecode;
   std::string_view reason;
   std::string_view topic = {};                  // where the original record is; empty if unknown
   std::optional<RecordPosition> position = {};  // its position in that topic
+  TimestampMs timestamp = kNoTimestamp;         // of a late record, whose event time it may be
 };
 
 struct DeadLetter {
@@ -46,6 +48,7 @@ std::string printable_reason(std::string_view reason, size_t bytes_max);
 // "NAME.dead".
 std::string default_dead_letter_topic(std::string_view object);
 
+void add_cause_headers(DeadLetter& letter, const DeadLetterCause& cause);
 DeadLetter make_dead_letter(const record::Record& original, const DeadLetterCause& cause);
 // For a row without an original record. See record_key() and record_value() in row_record.h.
 DeadLetter make_dead_letter(std::optional<std::string> key, std::optional<std::string> value, const DeadLetterCause& cause);
@@ -53,6 +56,7 @@ DeadLetter make_dead_letter(std::optional<std::string> key, std::optional<std::s
 // The stored form, for state tables: the key, the value, then the name and value of each header. Each is a big-endian 32-bit
 // length, -1 for null, and the bytes.
 std::string pack_dead_letter(const DeadLetter& letter);
+std::string pack_record(const record::Record& original);
 DeadLetter unpack_dead_letter(std::string_view packed);
 
 }  // namespace weir::streams

@@ -12,6 +12,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/idle_release.h"
+#include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/ops/group.h"
 #include "weir/streams/ops/join.h"
 #include "weir/streams/ops/map.h"
@@ -49,8 +50,9 @@ struct Node {
   IdleRelease release = {};
   bool has_ttl = false;
   StepStatistics totals = {};
-  uint64_t epoch_rows = 0;   // the input of the current epoch
-  uint64_t small_calls = 0;  // see timed()
+  uint64_t epoch_rows = 0;         // the input of the current epoch
+  uint64_t small_calls = 0;        // see timed()
+  const PlanNode* step = nullptr;  // only for set_tracer()
   std::vector<Table*> tables = op->tables();
   std::optional<size_t> pinned_bytes = {};  // the size of `tables` when the operator began to pin rows
 
@@ -99,6 +101,7 @@ struct Delivery {
   Batch batch;
   size_t bytes;
   bool is_flush = false;  // it stands for a call of Operator::flush(), and has no rows
+  bool is_traced = false;
 };
 
 std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string& name) {
@@ -125,6 +128,7 @@ struct Graph::State {
   std::vector<Node> nodes;           // in the order of the plan's text, which their table names depend on
   std::vector<size_t> finish_order;  // each node follows its inputs
   std::vector<PlanLine> lines;
+  OriginTracer* tracer = nullptr;
 
   std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
   size_t finished_nodes = 0;         // the number of finished nodes
@@ -174,6 +178,7 @@ struct Graph::State {
                      .waits_for_table = plan.temporal && plan.temporal->kind == TemporalMatch::Kind::kVersion});
     nodes.back().has_ttl = plan.ttl_us != 0;
     nodes.back().at.inputs.resize(plan.inputs.size());
+    nodes.back().step = &plan;
     for (size_t input = 0; input < plan.inputs.size(); ++input)
       add(*plan.inputs[input], {.node = number, .input = input}, shared);
     if (plan.is_shared) shared[&plan].assign(lines.begin() + first_line, lines.end());
@@ -234,6 +239,12 @@ struct Graph::State {
       if (fault.weight > 0) last = &fault;
     }
     if (last != nullptr) dropped.failed = {dropped.failed.count, last->reason, record_of(last->row)};
+  }
+
+  size_t number_of(const Node& node) const { return static_cast<size_t>(&node - nodes.data()); }
+  void inspect(const Node& node, Output& output, const Batch* input) {
+    count_dropped_rows(output, input);
+    if (tracer != nullptr) tracer->on_output(number_of(node), input, output);
   }
 
   void set_frontiers(const Frontier& at) {
@@ -299,7 +310,7 @@ struct Graph::State {
     Output output;
     if (timed(node, kTimedRowsMin, [&] { return node.op->flush(held, output); }) == Step::kDone) deliveries.pop_back();
     node.pinned_bytes.reset();
-    count_dropped_rows(output, nullptr);
+    inspect(node, output, nullptr);
     take(std::move(output), node);
     step_rows = kDeliveredRowsPerStep;
   }
@@ -334,14 +345,17 @@ struct Graph::State {
       delivery_bytes -= next.bytes;
       step_rows += next.batch.rows;
       if (!next.edge.node) {
+        if (tracer != nullptr) tracer->on_result(next.batch);
         add_result(std::move(next));
         continue;
       }
       const Edge edge = next.edge;
       Node& node = nodes[*edge.node];
       Output output;
+      if (tracer != nullptr && !std::exchange(next.is_traced, true))
+        tracer->on_input(number_of(node), next.edge.input, next.batch);
       const Step step = timed(node, next.batch.rows, [&] { return node.op->change(next.edge.input, next.batch, output); });
-      count_dropped_rows(output, &next.batch);
+      inspect(node, output, &next.batch);
       // The output so far is delivered before the operator continues.
       if (step == Step::kMoreOutput) {
         delivery_bytes += next.bytes;
@@ -380,7 +394,7 @@ struct Graph::State {
       Node& node = nodes[finish_order[finished_nodes]];
       Output output;
       const Step step = timed(node, node.epoch_rows, [&] { return node.op->finish_epoch(node.at, output); });
-      count_dropped_rows(output, nullptr);
+      inspect(node, output, nullptr);
       take(std::move(output), node);
       if (step == Step::kMoreOutput) break;
       node.totals.input_rows += std::exchange(node.epoch_rows, 0);
@@ -412,7 +426,7 @@ Step Graph::change(size_t input, const Batch& delta) {
   if (state_->deliveries.empty()) {
     state_->input_rows[input] += delta.rows;
     for (const Leaf& leaf : state_->leaves) {
-      if (leaf.input == input) state_->push(leaf.edge, delta);
+      if (leaf.input == input) state_->push(leaf.edge, tracer() != nullptr ? tracer()->with_origins(input, delta) : delta);
     }
   }
   state_->begin_step();
@@ -440,6 +454,7 @@ Step Graph::finish_epoch(const Frontier& at, Output& out) {
   if (buffer != nullptr) out.failed_rows = buffer->finish_failures(at.is_held, std::move(out.failed_rows));
   state_->fault_bytes = 0;
   state_->finished_nodes = 0;
+  if (tracer() != nullptr) tracer()->end_epoch(at);
   state_->is_finishing = false;
   return Step::kDone;
 }
@@ -507,11 +522,25 @@ std::vector<StepStatistics> Graph::statistics() const {
   return steps;
 }
 
+void Graph::set_tracer(OriginTracer& tracer) {
+  const std::vector<Node>& nodes = state_->nodes;
+  std::vector<bool> feeds_state(nodes.size());
+  for (const size_t number : std::views::reverse(state_->finish_order)) {
+    feeds_state[number] = std::ranges::any_of(nodes[number].edges, [&](const Edge& edge) {
+      return edge.node && (feeds_state[*edge.node] || !nodes[*edge.node].tables.empty());
+    });
+  }
+  for (size_t number = 0; number < nodes.size(); ++number) tracer.add_step(*nodes[number].step, feeds_state[number]);
+  state_->tracer = &tracer;
+}
+
+OriginTracer* Graph::tracer() const { return state_->tracer; }
 const DroppedRowCounts& Graph::dropped_rows() const { return state_->dropped; }
 
 size_t Graph::pending_bytes() const {
   size_t bytes = state_->batch_bytes() + state_->fault_bytes;
   for (const Node& node : state_->nodes) bytes += node.op->pending_bytes();
+  if (tracer() != nullptr) bytes += tracer()->pending_bytes();
   return bytes;
 }
 
@@ -525,6 +554,7 @@ void Graph::release_state() {
   auto released = std::make_unique<State>();
   released->inputs = std::move(state_->inputs);
   released->lines.resize(state_->lines.size());
+  released->tracer = tracer();
   released->dropped = std::move(state_->dropped);
   state_ = std::move(released);
 }

@@ -12,6 +12,7 @@
 namespace weir::streams {
 
 class Operator;
+struct WindowedGroup;  // ops/time_steps.h
 
 // What a step stores, in words for EXPLAIN.
 struct StepState {
@@ -37,6 +38,8 @@ class StepMethod {
   virtual StepState state(const PlanNode& step) const = 0;
   // Corrects `properties`, which were derived from the step's kind and from `inputs`.
   virtual void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const {}
+  // Null unless the step is a group that computes the bounds of its windows itself.
+  virtual const WindowedGroup* windowed_group() const { return nullptr; }
   // `name` is unique in the plan, and is the prefix of the operator's table names.
   virtual std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const = 0;
 };

@@ -54,6 +54,7 @@ class ConnectorSink final : public streams::Dataflow {
   std::vector<streams::Table*> tables() override;
   std::vector<streams::Table*> spillable_tables() override;
   streams::DroppedRowCounts dropped_rows() const override { return graph_.dropped_rows(); }
+  streams::Graph* graph() override { return &graph_; }
   void on_restored() override;
   void on_repositioned(const streams::Position& position) override;
   size_t pending_bytes() const override { return graph_.pending_bytes() + result_bytes_ + connector_bytes_; }

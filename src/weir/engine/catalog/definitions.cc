@@ -164,7 +164,8 @@ void Definitions::add(const sql::Prepared& prepared) {
   if (const auto* const source = std::get_if<sql::CreateSource>(&prepared.what)) {
     sources_[source->object->name] = source->source;
     if (streams::has_error_action(source->source, streams::ErrorPolicy::Action::kDeadLetter))
-      dataflows_[source->object->name] = {source->object->name, streams::dead_letter_sink(source->source)};
+      dataflows_[source->object->name] = {source->object->name,
+                                          streams::dead_letter_sink(source->source, source->object->dead_letter_topic)};
   } else if (const auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) {
     dataflows_[view->object->name] = {view->object->name, view->view};
   } else if (const auto* const made = std::get_if<sql::CreateAlert>(&prepared.what)) {

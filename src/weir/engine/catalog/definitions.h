@@ -10,6 +10,7 @@
 
 #include "weir/alert/definition.h"
 #include "weir/sql/prepare.h"
+#include "weir/streams/late/late_spec.h"
 #include "weir/streams/plan.h"
 #include "weir/streams/sink/sink_definition.h"
 #include "weir/streams/view/view_layout.h"
@@ -22,6 +23,8 @@ struct DataflowDefinition {
   std::variant<streams::ViewDefinition, alert::Definition, streams::SinkDefinition> definition;
   std::vector<streams::SourceDefinition> sources = {};  // the sources that the plan reads, sorted by name
   std::vector<streams::ViewLayout> views = {};          // the views that the plan subscribes to, sorted by name
+  streams::LateSpec late = {};
+  std::vector<std::string> traced_readers = {};  // of a view with late routes: the dataflows that read it
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(definition); }

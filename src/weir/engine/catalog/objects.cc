@@ -7,6 +7,7 @@
 
 #include "weir/base/activity.h"
 #include "weir/base/sql_state.h"
+#include "weir/engine/catalog/late_routes.h"
 #include "weir/sql/resolution.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/sink/connector_sink_definition.h"
@@ -141,6 +142,7 @@ void Objects::plan_dataflows() {
     else
       entry.previous.reset();
   }
+  plan_late_routes(*this);
 }
 
 const ObjectEntry* Objects::entry(std::string_view name) const {

@@ -31,8 +31,9 @@ void add_requirements(const Objects& objects, const ObjectEntry& entry, const st
                       RequirementsByOwner& requirements) {
   if (!done.insert(entry.name).second) return;
   const sql::ObjectPtr object = objects.catalog.find(entry.name);
-  // Only jobs and connectors run with their owners' permissions. The readers of a paused connector continue.
-  if (!entry.owner.empty() && (entry.job != 0 || (object->source_connector != nullptr && id == entry.name))) {
+  // Only jobs, connectors and late topics use their owners' permissions. The readers of a paused connector continue.
+  if (!entry.owner.empty() &&
+      (entry.job != 0 || !object->late_topic.empty() || (object->source_connector != nullptr && id == entry.name))) {
     OwnerRequirements& owned = requirements[{entry.owner, entry.host, entry.user}];
     if (owned.first == nullptr) owned.first = &entry;
     std::vector<RequiredPrivilege> required = job_privileges(*object, objects.catalog);
@@ -156,7 +157,7 @@ Task<Result<void>> Privileges::check_topics(const std::vector<sql::Prepared>* pr
     if (object == nullptr || one.is_skipped) continue;
     const bool has_topic = object->kind == sql::ObjectKind::kTable || object->kind == sql::ObjectKind::kSink ||
                            object->source_connector != nullptr || !object->parent.empty();
-    const std::vector<std::string> topics{has_topic ? object->topic : "", object->dead_letter_topic};
+    const std::vector<std::string> topics{has_topic ? object->topic : "", object->dead_letter_topic, object->late_topic};
     for (const std::string& topic : topics) {
       if (topic.empty()) continue;
       const client::Patience patience = context_.patience(kTopicLookupTimeout);

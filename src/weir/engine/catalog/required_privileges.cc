@@ -114,9 +114,11 @@ class PrivilegeList {
 
   // Dead letters are copies of the records, so the owner of a table must also be allowed to read them.
   void add_dead_letters(const sql::Object& object) {
-    if (object.dead_letter_topic.empty()) return;
-    if (object.kind == ObjectKind::kTable) add(Permission::kRead, object.topic);
-    add(Permission::kWrite, object.dead_letter_topic);
+    for (const std::string& topic : {object.dead_letter_topic, object.late_topic}) {
+      if (topic.empty()) continue;
+      if (object.kind == ObjectKind::kTable) add(Permission::kRead, object.topic);
+      add(Permission::kWrite, topic);
+    }
   }
 
   // An external registry checks its own permissions.

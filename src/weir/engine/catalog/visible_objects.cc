@@ -41,6 +41,7 @@ bool are_dependencies_visible(const VisibleObjects& visible, const sql::Object& 
 bool VisibleObjects::can_see_definition(const sql::Object& object) const {
   if (own.contains(object.name)) return true;
   if (!object.dead_letter_topic.empty() && !describable.contains(object.dead_letter_topic)) return false;
+  if (!object.late_topic.empty() && !describable.contains(object.late_topic)) return false;
   return names_only(object, describable) && (object.kind != sql::ObjectKind::kAlert || alterable_alerts.contains(object.name));
 }
 
@@ -71,6 +72,7 @@ sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
       // A write needs the table's topic, also if only its dead-letter topic is hidden.
       if (object->kind != sql::ObjectKind::kTable || !describable.contains(object->topic)) redacted->topic.clear();
       redacted->dead_letter_topic.clear();
+      redacted->late_topic.clear();
     }
     filtered.add(std::move(redacted));
   }
@@ -84,6 +86,7 @@ std::vector<std::string> names_in(const sql::Catalog& catalog) {
     for (const auto& topic : object->topics) names.insert(topic->topic);
     if (!object->topic.empty()) names.insert(object->topic);
     if (!object->dead_letter_topic.empty()) names.insert(object->dead_letter_topic);
+    if (!object->late_topic.empty()) names.insert(object->late_topic);
   }
   return {names.begin(), names.end()};
 }

@@ -57,8 +57,9 @@ std::vector<RowTopic> topics_of(const sql::Prepared& prepared) {
   const sql::ObjectPtr object = sql::object_of(prepared);
   if (prepared.is_skipped || object == nullptr) return topics;
   if (std::optional<RowTopic> topic = topic_of(prepared)) topics.push_back(std::move(*topic));
-  if (!object->dead_letter_topic.empty())
-    topics.push_back({.name = object->dead_letter_topic, .message_bytes_max = streams::kDeadLetterTopicMessageBytes});
+  for (const std::string& name : {object->dead_letter_topic, object->late_topic}) {
+    if (!name.empty()) topics.push_back({.name = name, .message_bytes_max = streams::kDeadLetterTopicMessageBytes});
+  }
   return topics;
 }
 

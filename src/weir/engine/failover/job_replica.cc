@@ -213,7 +213,7 @@ void JobReplica::start() {
   if (job_->is_open()) {
     job_->set_pause_reasons(target_.spec->paused);
     job_->set_resume_requests(target_.spec->resumes);
-    job_->set_silences(*target_.spec);
+    job_->update_options(*target_.spec);
   }
   if (target_.record.uses_relay) job_->require_mail_relay();
   job_->start();
@@ -239,7 +239,7 @@ Task<Result<void>> JobReplica::maintain() {
     if (needs_reopen_) co_return Result<void>();
   }
   if (target_.spec->paused.empty()) {
-    job_->set_silences(*target_.spec);
+    job_->update_options(*target_.spec);
   } else {
     PauseReasons reasons = target_.spec->paused;
     co_await flush_ending_sinks();

@@ -30,6 +30,7 @@ std::string stateless_options_text(const streams::SourceDefinition& source) {
 // the error policies and registry logins of the sources may differ.
 bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   if (a.name != b.name || a.is_alert() != b.is_alert() || registration_text_of(a) != registration_text_of(b)) return false;
+  if (a.late != b.late) return false;
   if (!std::ranges::equal(a.sources, b.sources, {}, stateless_options_text, stateless_options_text)) return false;
   if (a.connector() != nullptr && b.connector() != nullptr) return a.connector()->has_same_options(*b.connector());
   return !a.is_alert() || std::get<alert::Definition>(a.definition).text == std::get<alert::Definition>(b.definition).text;

@@ -72,6 +72,7 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
       alerts_.push_back(alert.get());
       made.push_back(std::move(alert));
     }
+    late_writers_.add(dataflow, made);
   }
   streams::JobOptions options{.dir = std::move(storage.dir),
                               .memory_max = context.options.memory_max,
@@ -127,6 +128,8 @@ void RunningJob::start() {
           std::make_unique<streams::RegisteringSinkWriter>(context_.env, &context_.schemas, *sink, std::move(writers_.back()));
     tasks_.spawn(&run_sink_writer, writers_.back().get(), stop_.token());
   }
+  for (streams::SinkWriter* const writer : late_writers_.make_writers(context_, *job_, spec_))
+    tasks_.spawn(&run_sink_writer, writer, stop_.token());
   for (connect::ConnectorSink* const sink : connector_sinks_) {
     connector_writers_.push_back(
         std::make_unique<connect::ConnectorSinkWriter>(context_.connectors, context_.cluster, *sink, *job_));
@@ -228,7 +231,8 @@ void RunningJob::inherit(std::string_view name, const RunningJob& predecessor) {
   if (sink != nullptr && predecessor.sink(name) != nullptr) sink->inherit(*predecessor.sink(name));
 }
 
-void RunningJob::set_silences(const JobSpec& wanted) {
+void RunningJob::update_options(const JobSpec& wanted) {
+  late_writers_.set_view_readers(wanted);
   for (const DataflowDefinition& dataflow : wanted.dataflows) {
     if (alert::AlertDataflow* const alert = dataflow_named(alerts_, dataflow.name))
       alert->set_silences(std::get<alert::Definition>(dataflow.definition).silences);
@@ -330,6 +334,7 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
     status.failure = writer->transient_error();
   if (const alert::AlertDataflow* const sender = alert(dataflow); sender != nullptr && !status.failure)
     status.failure = dispatcher_.transient_error(*sender);
+  late_writers_.add_failure(dataflow, status);
   return status;
 }
 

@@ -17,6 +17,7 @@
 #include "weir/connect/status.h"
 #include "weir/engine/context.h"
 #include "weir/engine/job/job_layout.h"
+#include "weir/engine/job/late_writers.h"
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_inputs.h"
@@ -103,8 +104,8 @@ class RunningJob {
   streams::JobStatus status() const;
   streams::JobStatus status(std::string_view dataflow) const;
   std::vector<streams::StepStatistics> statistics(std::string_view dataflow) const { return job_->statistics(dataflow); }
-  // Applies the silences of the alerts in `wanted`, which has the same dataflows as spec().
-  void set_silences(const JobSpec& wanted);
+  // Applies the silences of the alerts and the readers of the views in `wanted`, which has the same dataflows as spec().
+  void update_options(const JobSpec& wanted);
   // Forces an epoch even if there is no new input.
   void wake() const { job_->wake(); }
 
@@ -146,7 +147,8 @@ class RunningJob {
   std::unique_ptr<streams::Job> job_;
   std::vector<std::unique_ptr<connect::ConnectorSinkWriter>> connector_writers_;
   std::vector<std::unique_ptr<streams::SinkWriter>> writers_;  // indexed by sink
-  std::optional<Error> failure_;                               // the error that ended the job
+  LateWriters late_writers_;
+  std::optional<Error> failure_;  // the error that ended the job
   Names caught_up_;
   Names incomplete_sinks_;  // those for which report_caught_up() must be repeated
   bool is_open_ = false;

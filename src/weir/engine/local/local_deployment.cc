@@ -225,7 +225,7 @@ Task<void> LocalDeployment::reconcile() {
     } else if (!spec->second.paused.empty()) {
       co_await job->pause(spec->second.paused);
     } else {
-      job->set_silences(spec->second);
+      job->update_options(spec->second);
     }
   }
   for (const uint64_t id : obsolete) {

@@ -28,6 +28,16 @@ std::optional<streams::RecordPosition> parse_record_position(std::string_view te
   return streams::RecordPosition{PartitionIndex(partition), Offset(offset)};
 }
 
+Result<void> check_letter_topic(const SourceText& text, Span at, std::string_view option, const std::string& name,
+                                const streams::SourceDefinition& source) {
+  if (is_topic_name(name) && name != source.topic) return {};
+  return text.error_at(
+      at, SqlState::kInvalidName, fmt::format("invalid {} topic \"{}\"", option == "late_topic" ? "late" : "dead-letter", name),
+      fmt::format(
+          "set {} to another topic than the one that is read; a name has at most 249 ASCII letters, digits, '.', '_' and '-'",
+          option));
+}
+
 }  // namespace
 
 bool is_error_option(const Option& option) { return std::ranges::count(kErrorOptions, option.name.text) > 0; }
@@ -42,6 +52,10 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
     return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
                          fmt::format("parameter \"{}\" requires on_error = '{}'", option.name.text, required));
   };
+  if (const Option* const late = find_option(options, "late_topic")) {
+    WEIR_CHECK(check_letter_topic(text, late->value.at, "late_topic", late->value.text, source));
+    object.late_topic = source.late_topic = late->value.text;
+  }
   const Option* const on_error = find_option(options, "on_error");
   const Option* const topic = find_option(options, "dead_letter_topic");
   const Option* const skipped = find_option(options, "skip_offsets");
@@ -63,12 +77,7 @@ Result<void> bind_error_options(const SourceText& text, const std::vector<Option
     policy->action = streams::ErrorPolicy::Action::kDeadLetter;
     policy->dead_letter_topic = topic != nullptr ? topic->value.text : streams::default_dead_letter_topic(source.name);
     const std::string& name = policy->dead_letter_topic;
-    if (!is_topic_name(name) || name == source.topic) {
-      return text.error_at((topic != nullptr ? topic : on_error)->value.at, SqlState::kInvalidName,
-                           fmt::format("invalid dead-letter topic \"{}\"", name),
-                           "set dead_letter_topic to another topic than the one that is read; a name has at most 249 ASCII "
-                           "letters, digits, '.', '_' and '-'");
-    }
+    WEIR_CHECK(check_letter_topic(text, (topic != nullptr ? topic : on_error)->value.at, "dead_letter_topic", name, source));
     object.dead_letter_topic = name;
   }
   source.on_error = std::move(policy);

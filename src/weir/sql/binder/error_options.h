@@ -1,4 +1,4 @@
-// The WITH options of sources and tables that say what happens to a record that cannot be read.
+// The WITH options of sources and tables that say what happens to a record that cannot be read, or is late.
 //
 // Errors: kInvalidArgument, positioned at the invalid option.
 #pragma once
@@ -12,11 +12,12 @@
 
 namespace weir::sql {
 
-inline constexpr std::string_view kErrorOptions[] = {"on_error", "dead_letter_topic", "skip_offsets"};
+inline constexpr std::string_view kErrorOptions[] = {"on_error", "dead_letter_topic", "skip_offsets", "late_topic"};
 
 bool is_error_option(const Option& option);
 
-// Sets `source.on_error` and `object.dead_letter_topic`, and ignores other options. The name and topic of `source` must be set.
+// Sets `source.on_error` and the topics for dead letters and late records, and ignores other options. The name and topic of
+// `source` must be set.
 Result<void> bind_error_options(const SourceText& text, const std::vector<Option>& options, streams::SourceDefinition& source,
                                 Object& object);
 

@@ -69,6 +69,8 @@ JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_pt
 
 std::vector<Table*> JobDataflows::tables(size_t dataflow) const {
   std::vector<Table*> all = members_[dataflow].dataflow->tables();
+  // LateRecords has the name of its reader, whose table names it must not repeat.
+  if (dataflow > 0 && (*this)[dataflow].name() == (*this)[dataflow - 1].name()) return all;
   all.push_back(&progress_->issues(dataflow).table());
   return all;
 }
@@ -215,7 +217,7 @@ bool JobDataflows::check_backpressure() {
     // later. Then it waits if it is alone; otherwise the job ends, so that the sink can continue in a job of its own.
     if (backlog != DataflowMemory::Backlog::kStalled || !member.memory->is_half_full()) continue;
     const auto is_other = [&](const Member& other) {
-      return &other != &member && !other.stopped && other.dataflow->upstream_status() == nullptr;
+      return other.dataflow->name() != member.dataflow->name() && !other.stopped && other.dataflow->upstream_status() == nullptr;
     };
     if (std::ranges::none_of(members_, is_other)) {
       waits = true;

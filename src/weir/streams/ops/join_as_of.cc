@@ -82,6 +82,7 @@ class AsOfJoin final : public Operator {
     if (const std::optional<Batch> ready = waiting_.take(release_time(at, horizon))) {
       has_changed_ = true;
       join_left(*ready, true, out);
+      if (!out.late.empty()) out.late_input = ready;
       if (spec_.stores_left) store_left(*ready, out);
       return Step::kMoreOutput;
     }

@@ -18,6 +18,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/late/origin_index.h"
 #include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/join_band.h"
 #include "weir/streams/ops/join_keys.h"
@@ -37,16 +38,18 @@ constexpr size_t kExpiredJoinBytesPerStep = kStepBytesMax / 2;
 // The net changes to the unmatched rows of one input in the current epoch.
 class UnmatchedChanges {
  public:
-  size_t bytes() const { return bytes_; }
+  size_t bytes() const { return bytes_ + origins_.bytes(); }
   bool is_empty() const { return weights_.empty(); }
 
-  void add(std::string_view row, int64_t weight) {
+  void add(std::string_view row, int64_t weight, columnar::RowOrigin origin = nullptr) {
     const auto [found, is_new] = weights_.try_emplace(std::string(row));
     if (is_new) bytes_ += bytes_of(row);
+    if (origin != nullptr) origins_.add(found->first, std::move(origin));
     found->second = static_cast<int64_t>(static_cast<uint64_t>(found->second) + static_cast<uint64_t>(weight));
     if (found->second != 0) return;
     bytes_ -= bytes_of(row);
     weights_.erase(found);
+    if (weights_.empty()) origins_.clear();
   }
 
   // Emits one batch.
@@ -61,9 +64,12 @@ class UnmatchedChanges {
       bytes += bytes_of(end->first);
     }
     pairs.emit_unmatched(input, cursors, std::move(weights), out);
+    for (auto row = weights_.begin(); origins_.bytes() > 0 && row != end; ++row)
+      out.batches.back().origins.push_back(origins_.find(row->first));
     bytes_ -= bytes;
     weights_.erase(weights_.begin(), end);
     if (weights_.empty()) weights_ = Weights();  // frees the buckets
+    if (weights_.empty()) origins_.clear();
   }
 
  private:
@@ -71,6 +77,7 @@ class UnmatchedChanges {
   static size_t bytes_of(std::string_view row) { return kMapEntryBytes + sizeof(Weights::value_type) + row.size(); }
 
   Weights weights_;
+  OriginIndex origins_;
   size_t bytes_ = 0;
 };
 
@@ -188,13 +195,17 @@ class HashJoin final : public Operator {
     if (deferred_.empty()) return std::nullopt;
     // A retraction and its insertion are netted only if they are in one batch.
     columnar::BatchBuilder rows(deferred_.front().schema);
+    std::vector<columnar::RowOrigin> origins;
     while (!deferred_.empty() && !rows.is_full() && rows.rows() + deferred_.front().rows <= columnar::kBatchRowsMax) {
       const Batch& batch = deferred_.front();
       for (uint32_t row = 0; row < batch.rows; ++row) rows.add_row(batch, row, batch.weight(row));
+      origins.insert(origins.end(), batch.origins.begin(), batch.origins.end());
       deferred_bytes_ -= memory_bytes(batch);
       deferred_.pop_front();
     }
-    return rows.finish();
+    Batch netted = rows.finish();
+    netted.origins = std::move(origins);
+    return netted;
   }
 
   Step join(size_t input, const Batch& delta, Output& out) {
@@ -331,7 +342,7 @@ class HashJoin final : public Operator {
       other.store.add_matches(record, container, delta.weight(row));
       const bool has_match = JoinStore::matches_of(record) != 0;
       if (had_match != has_match && !delays_unmatched_)
-        other.unmatched.add(record.row, has_match ? -record.weight : record.weight);
+        other.unmatched.add(record.row, has_match ? -record.weight : record.weight, delta.origin(row));
     }
     candidates_.clear();
   }
@@ -364,7 +375,8 @@ class HashJoin final : public Operator {
         const auto matches = static_cast<int64_t>(own.is_preserved ? matches_[row] : 0);
         changes_.push_back({own.band.is_ordered() ? orders_[row] : std::string_view(), packed_[row], delta.weight(row), matches});
         if (times != nullptr && !times->is_null(row)) due = std::min(due, times->get<TimestampUs>(row));
-        if (own.is_preserved && matches == 0 && !delays_unmatched_) own.unmatched.add(packed_[row], delta.weight(row));
+        if (own.is_preserved && matches == 0 && !delays_unmatched_)
+          own.unmatched.add(packed_[row], delta.weight(row), delta.origin(row));
       }
       if (!own.store.apply(keys[group], changes_, due)) out.failed_rows.push_back(join_weight_overflow());
     }

@@ -132,6 +132,7 @@ std::span<const uint32_t> JoinPairs::flush(const Batch& probe, Output& out) {
     const Side& other = sides_[1 - input_];
     copy_probe_columns(probe, probe_rows_, own.condition_columns, own.packed.size(), pairs);
     unpack(1 - input_, other.condition_columns, other.packed.size(), cursors_, pairs);
+    pairs.origins = pick_origins(probe, probe_rows_);
     emit(std::move(pairs), weights_, out);
   }
   probe_rows_.clear();
@@ -148,6 +149,7 @@ void JoinPairs::emit_unmatched(const Batch& probe, std::span<const uint32_t> row
   std::vector<int64_t> weights;
   weights.reserve(rows.size());
   for (const uint32_t row : rows) weights.push_back(probe.weight(row));
+  pairs.origins = pick_origins(probe, rows);
   emit(std::move(pairs), std::move(weights), out);
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/late/origin.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/join_rows.h"
 
@@ -51,6 +52,7 @@ std::vector<uint32_t> WaitingRows::store_from(TimestampUs from, const Batch& bat
     put_packed_number(end, zigzag(batch.weight(row)));
     item.assign(weight.data(), end);
     item += (*packed)[row];
+    if (const RowOrigin origin = batch.origin(row)) append_sized(item, *origin);
     queue_.add(time, item);
   }
   queue_.flush();
@@ -72,7 +74,15 @@ std::optional<Batch> WaitingRows::take_stored(TimestampUs before) {
   std::vector<const char*> cursors;
   std::vector<int64_t> weights;
   for (const size_t begin : begins) weights.push_back(unzigzag(take_packed_number(cursors.emplace_back(bytes.data() + begin))));
-  return unpack_batch(schema_, cursors, std::move(weights));
+  Batch rows = unpack_batch(schema_, cursors, std::move(weights));
+  begins.push_back(bytes.size());
+  for (uint32_t row = 0; row < rows.rows; ++row) {
+    std::string_view rest(cursors[row], bytes.c_str() + begins[row + 1]);
+    if (rest.empty()) continue;
+    rows.origins.resize(rows.rows);
+    rows.origins[row] = take_sized_origin(rest);
+  }
+  return rows;
 }
 
 std::optional<Batch> WaitingRows::take(TimestampUs before) {

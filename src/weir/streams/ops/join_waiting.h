@@ -38,7 +38,7 @@ class WaitingRows {
 
   SchemaPtr schema_;
   ExpressionPtr time_;
-  ExpiryQueue queue_;  // an item is the weight, then the packed row
+  ExpiryQueue queue_;  // an item is the weight, the packed row, and its origin if it has one
   std::deque<columnar::Batch> held_;
   size_t held_bytes_ = 0;
 };

@@ -399,6 +399,7 @@ class SlicedGroupMethod final : public StepMethod {
   explicit SlicedGroupMethod(WindowedGroup group) : group_(std::move(group)) {}
 
   std::string stored_text(const PlanNode&) const override { return "slices 1 " + group_.stored_text(); }
+  const WindowedGroup* windowed_group() const override { return &group_; }
   std::string describe(const PlanNode& step) const override {
     return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
   }

@@ -31,7 +31,16 @@ record::Records records_in(ByteView bytes) {
 
 }  // namespace
 
-BatchOutbox::BatchOutbox(OutboxRecords records) : Outbox(records) {}
+BatchOutbox::BatchOutbox(OutboxRecords records, const std::string& table_prefix)
+    : Outbox(records),
+      waiting_(table_prefix + "waiting", Table::Order::kSorted),
+      batches_(table_prefix + "batches", Table::Order::kSorted),
+      metadata_(table_prefix + "notes", Table::Order::kHashed) {}
+
+void BatchOutbox::forget_topic() {
+  metadata_.clear();
+  ready_.clear();
+}
 
 void BatchOutbox::limit_in_flight(size_t bytes) { in_flight_bytes_max_ = std::clamp<size_t>(bytes, 1, kInFlightBytesMax); }
 

@@ -36,7 +36,7 @@ class BatchOutbox final : public Outbox {
  public:
   static constexpr size_t kInFlightBytesMax = 8 << 20;
 
-  explicit BatchOutbox(OutboxRecords records);
+  explicit BatchOutbox(OutboxRecords records, const std::string& table_prefix = {});
 
   void begin(uint64_t epoch) override;
   void add(std::string key, std::optional<std::string> value) override;
@@ -55,6 +55,8 @@ class BatchOutbox final : public Outbox {
   void limit_in_flight(size_t bytes) override;
   size_t backlog_bytes() const override { return waiting_.size() == 0 ? 0 : waiting_.bytes() + waiting_.spilled_bytes(); }
   uint64_t acknowledgements() const override { return acknowledgements_; }
+  // Makes the unsent records go to whichever topic the writer opens. Call it after on_restored(), before the writer starts.
+  void forget_topic();
 
   // The rest of the public interface is for the sink writer.
   //
@@ -113,9 +115,9 @@ class BatchOutbox final : public Outbox {
   void append_records_of(ByteView batch);
   void update_safe_offset(PartitionIndex partition, Offset offset);
 
-  Table waiting_{"waiting", Table::Order::kSorted};
-  Table batches_{"batches", Table::Order::kSorted};
-  Table metadata_{"notes", Table::Order::kHashed};
+  Table waiting_;
+  Table batches_;
+  Table metadata_;
 
   std::deque<PendingRecord> new_records_;  // the records added in this epoch
   size_t new_record_bytes_ = 0;

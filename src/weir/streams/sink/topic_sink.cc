@@ -61,7 +61,7 @@ TopicSink::TopicSink(SinkDefinition definition)
     txn_outbox_ = txn_outbox.get();
     outbox_ = std::move(txn_outbox);
   } else {
-    auto batch_outbox = std::make_unique<BatchOutbox>(records);
+    auto batch_outbox = std::make_unique<BatchOutbox>(records, definition_.table_prefix);
     batch_outbox_ = batch_outbox.get();
     outbox_ = std::move(batch_outbox);
   }

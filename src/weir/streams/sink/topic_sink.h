@@ -72,6 +72,7 @@ class TopicSink final : public Dataflow {
   std::vector<Table*> tables() override;
   std::vector<Table*> spillable_tables() override;
   DroppedRowCounts dropped_rows() const override;
+  Graph* graph() override { return &graph_; }
   void on_restored() override;
   size_t pending_bytes() const override;
   void limit_buffers(size_t bytes) override;

@@ -118,6 +118,8 @@ DecodedChunkPtr ChunkDecoder::decode(const std::vector<RecordSlice>& slices) {
     if (!decoder.is_empty()) rows.batches.push_back(decoder.take(rows.times));
     rows.tombstones = decoder.counts().tombstones - tombstones_before;
     apply_error_policy(slices, rows);
+    for (size_t i = 0; !decoder.definition().late_topic.empty() && i < rows.batches.size(); ++i)
+      chunk->memory_bytes += set_record_origins(decoder.definition(), rows.batches[i].rows, slices);
     for (const SourceBatch& batch : rows.batches)
       chunk->memory_bytes += memory_bytes(batch.rows) + memory_bytes(batch.dead_letters);
     chunk->rows.push_back(std::move(rows));

@@ -9,6 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/sql_state.h"
 #include "weir/streams/dead_letter.h"
+#include "weir/streams/late/origin.h"
 #include "weir/streams/source/topic_consumer.h"
 
 namespace weir::streams {
@@ -41,13 +42,14 @@ bool has_error_action(const SourceDefinition& source, ErrorPolicy::Action action
 }
 
 std::string error_policy_text(const SourceDefinition& source) {
-  if (source.on_error == nullptr) return {};
+  std::string late = source.late_topic.empty() ? "" : "\nlate records of " + source.name;
+  if (source.on_error == nullptr) return late;
   if (source.on_error->action == ErrorPolicy::Action::kStop)
-    return "\nstops except " + skip_offsets_text(source.on_error->skipped);
-  return "\ndead letters of " + source.name;
+    return late + "\nstops except " + skip_offsets_text(source.on_error->skipped);
+  return late + "\ndead letters of " + source.name;
 }
 
-SinkDefinition dead_letter_sink(const SourceDefinition& source) {
+SinkDefinition dead_letter_sink(const SourceDefinition& source, std::string topic) {
   auto leaf = std::make_shared<PlanNode>();
   leaf->kind = PlanNode::Kind::kSource;
   leaf->name = source.name;
@@ -58,7 +60,7 @@ SinkDefinition dead_letter_sink(const SourceDefinition& source) {
   return {.name = source.name,
           .plan = std::move(no_columns),
           .key = std::nullopt,
-          .topic = source.on_error->dead_letter_topic,
+          .topic = std::move(topic),
           .writes_dead_letters = true};
 }
 
@@ -72,6 +74,23 @@ columnar::Batch dead_letters_of(const SourceDefinition& source, const SourceBatc
     letters.end_row();
   }
   return letters.finish();
+}
+
+size_t set_record_origins(const SourceDefinition& source, columnar::Batch& rows, std::span<const RecordSlice> slices) {
+  const columnar::Column& partitions = *rows.columns[source.declared + static_cast<size_t>(HiddenColumn::kPartition)];
+  const columnar::Column& offsets = *rows.columns[source.declared + static_cast<size_t>(HiddenColumn::kOffset)];
+  size_t bytes = 0;
+  rows.origins.reserve(rows.rows);
+  for (uint32_t row = 0; row < rows.rows; ++row) {
+    const RecordPosition at{PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row))};
+    // The rows are in the order of the slices.
+    while (slices.size() > 1 &&
+           (slices.front().batch->partition != at.partition || slices.front().records.back().offset < at.offset))
+      slices = slices.subspan(1);
+    rows.origins.push_back(make_origin(source.name, source.topic, at.partition, original_record(at, slices)));
+    bytes += sizeof(RowOrigin) + sizeof(std::string) + rows.origins.back()->size();
+  }
+  return bytes;
 }
 
 std::vector<SourceBatch::BadRecord> stopping_records(const SourceDefinition& source, std::span<const SourceBatch> batches) {

@@ -26,14 +26,16 @@ struct ErrorPolicy {
 };
 
 bool has_error_action(const SourceDefinition& source, ErrorPolicy::Action action);
-// Equal for two sources that treat bad records alike; empty if `source` skips them. It is never stored.
+// Equal for two sources that treat bad and late records alike; empty if `source` skips them. It is never stored.
 std::string error_policy_text(const SourceDefinition& source);
 
 // The sink that writes the dead letters of `source`. It has the name of the source, and is the only writer of them, so each is
 // written once however many dataflows read the source.
-SinkDefinition dead_letter_sink(const SourceDefinition& source);
+SinkDefinition dead_letter_sink(const SourceDefinition& source, std::string topic);
 // One row for each bad record of `batch`, with pack_dead_letter() as its only column. `slices` has the original records.
 columnar::Batch dead_letters_of(const SourceDefinition& source, const SourceBatch& batch, std::span<const RecordSlice> slices);
+// Sets the origins of `rows` (late/origin.h), and returns their memory size.
+size_t set_record_origins(const SourceDefinition& source, columnar::Batch& rows, std::span<const RecordSlice> slices);
 
 // The first bad record of each partition at which `source` stops.
 std::vector<SourceBatch::BadRecord> stopping_records(const SourceDefinition& source, std::span<const SourceBatch> batches);

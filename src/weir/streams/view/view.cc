@@ -9,6 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/state/spill.h"
 #include "weir/streams/stored_count.h"
 #include "weir/streams/view/published_rows.h"
@@ -178,6 +179,9 @@ DroppedRowCounts View::dropped_rows() const {
   if (row && dropped.failed.reason.empty()) dropped.failed.reason = row->substr(sizeof(int64_t));
   return dropped;
 }
+
+Graph* View::graph() { return &state_->graph; }
+OriginLog* View::origin_log() { return graph()->tracer() != nullptr ? &graph()->tracer()->log() : nullptr; }
 
 std::string View::plan_text() const {
   std::string text = fmt::format("format {} key", kStateFormat);

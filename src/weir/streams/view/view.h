@@ -102,6 +102,8 @@ class View final : public Dataflow {
   void release_state() override;
   size_t releasable_bytes() const override;
   DroppedRowCounts dropped_rows() const override;
+  Graph* graph() override;
+  OriginLog* origin_log() override;
 
  private:
   struct State;

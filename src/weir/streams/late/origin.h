@@ -1,0 +1,37 @@
+// The origin of a row (columnar::Batch::origins): copies of the source records that caused it. Performs no I/O.
+//
+// A null origin is unknown. An empty one belongs to a row of a source without a late topic.
+//
+// Format: docs/formats/epoch-log.md. The concatenation of two origins is an origin.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "weir/columnar/batch.h"
+#include "weir/record/record.h"
+#include "weir/streams/dropped_rows.h"
+
+namespace weir::streams {
+
+using columnar::RowOrigin;
+
+struct OriginRecord {
+  std::string_view identity;  // equal for two copies of one record
+  std::string_view source;
+  std::string_view topic;
+  RecordPosition position;
+  TimestampMs timestamp = 0;
+  std::string_view content;  // see pack_record()
+};
+
+RowOrigin make_origin(std::string_view source, std::string_view topic, PartitionIndex partition, const record::Record& record);
+// Removes the first record from `origin`, which must not be empty.
+OriginRecord take_origin_record(std::string_view& origin);
+
+// Appends `part` with its length, and removes such a part from the start of `bytes`.
+void append_sized(std::string& bytes, std::string_view part);
+std::string_view take_sized(std::string_view& bytes);
+inline RowOrigin take_sized_origin(std::string_view& bytes) { return std::make_shared<const std::string>(take_sized(bytes)); }
+
+}  // namespace weir::streams
