@@ -10,6 +10,9 @@
 
 namespace weir::engine {
 
+// Of release 0.3.0, which shares objects but does not announce its planner version.
+inline constexpr int kUnannouncedPlannerVersion = 5;
+
 struct ClusterMembership {
   BrokerId node;
   std::string address;       // the node's SQL listener; empty if it has none

@@ -26,7 +26,8 @@ struct EngineContext {
   ChangeNotifier notifier = {};
   RegistryClient schemas{*this};
   runtime::StopSource stop = {};
-  uint64_t state_level = 0;  // of the last placement; see streams::JobOptions::reader_level
+  uint64_t state_level = 0;         // of the last placement; see streams::JobOptions::reader_level
+  bool has_earlier_member = false;  // the last placement includes a process of release 0.3.0
 };
 
 }  // namespace weir::engine

@@ -98,8 +98,10 @@ std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& pl
 }
 
 // A node of an earlier release could neither start the job of a later planner version nor change the catalog.
-int common_planner(const EngineOptions& options) {
-  return options.membership && options.membership->shares_objects ? options.membership->planner_version : sql::kPlannerVersion;
+int common_planner(const EngineContext& context) {
+  const std::optional<ClusterMembership>& cluster = context.options.membership;
+  if (!cluster) return context.has_earlier_member ? kUnannouncedPlannerVersion : sql::kPlannerVersion;
+  return cluster->shares_objects ? cluster->planner_version : sql::kPlannerVersion;
 }
 
 // Whether retention or DeleteRecords has removed records. True if that cannot be determined.
@@ -262,7 +264,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
     const sql::PlanningCancelScope cancel(options.request->is_cancelled);
     Result<ChangePlan> planned = plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000,
-                                             common_planner(context_.options));
+                                             common_planner(context_));
     // Objects whose planning was canceled appear invalid, so the plan must be discarded.
     WEIR_CHECK(sql::PlanningCancelScope::check());
     return planned;

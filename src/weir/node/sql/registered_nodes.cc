@@ -7,13 +7,8 @@
 #include "weir/metadata/topic_config.h"
 
 namespace weir::node {
-namespace {
 
 static_assert(metadata::kSqlPlannerLevel == sql::kPlannerVersion);
-// Of release 0.3.0, which shares objects but does not announce its planner version.
-constexpr int kUnannouncedPlannerVersion = 5;
-
-}  // namespace
 
 void RegisteredNodes::start(engine::ClusterMembership self, const metadata::StaticConfig& config, Callback<> on_catalog) {
   membership_ = std::move(self);
@@ -31,7 +26,7 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
     // This node's own registration may still be that of the release that it ran before.
     if (!can_share || id == next.node) continue;
     const metadata::FeatureRange* const planner = broker->features.find(std::string(metadata::kSqlPlannerFeature));
-    const int version = planner == nullptr ? kUnannouncedPlannerVersion : planner->max;
+    const int version = planner == nullptr ? engine::kUnannouncedPlannerVersion : planner->max;
     next.planner_version = std::min(next.planner_version, version);
   }
   const bool has_catalog = image->topic(engine::TopicNames("").catalog()) != nullptr;
