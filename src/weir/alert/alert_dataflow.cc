@@ -136,7 +136,7 @@ std::vector<streams::Table*> AlertDataflow::tables() {
   add({&metadata_, &rows_.table(), &evidence_.table().table(0), &evidence_.table().table(1)});
   add(tracker_.tables());
   add(firings_.tables());
-  add({&view_rows_.table(), &inheritance_.table()});
+  add({&view_rows_.table(), &inheritance_.table(), &cut_rows_.table()});
   return all;
 }
 
@@ -150,7 +150,7 @@ void AlertDataflow::on_restored() {
 }
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
-  const bool waits_for_time = rows_.has_deferred() || !view_rows_.is_empty() || tracker_.next_timer() ||
+  const bool waits_for_time = rows_.has_deferred() || !cut_rows_.is_empty() || !view_rows_.is_empty() || tracker_.next_timer() ||
                               graph_.next_event_timer() || notifier_.next_timer();
   return outbox_.has_changed() || notifier_.needs_review(now) || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
@@ -163,7 +163,11 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   if (delta.rows > 0 && !is_view(input)) clock_.on_records_read();
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
-  if (is_view(input)) {
+  const bool is_captured = !inputs_[input].checkpoint_topic.empty();
+  // The rows of an epoch's sources precede the changes of its views, which may be computed from the same cut.
+  if (cut_rows_.is_empty() ? is_captured && has_cuts_ : is_captured || is_view(input)) {
+    cut_rows_.add(input, rows);
+  } else if (is_view(input)) {
     view_rows_.add(input, rows);
   } else {
     rows_.add(input, rows);
@@ -171,7 +175,25 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   return Step::kDone;
 }
 
+void AlertDataflow::limit_epoch(size_t bytes) {
+  graph_.limit_epoch(bytes);
+  view_rows_.set_limit(bytes / 2);
+}
+
+void AlertDataflow::hold_epoch(const Frontier& at) {
+  rows_.begin(until_, until_, at.now);
+  rows_.end();
+  view_rows_.end();
+  if (notifier_.needs_review(at.now)) notifier_.review_silences(until_, at.now);
+  outbox_.mark_stored();
+  last_epoch_at_ = at.now;
+}
+
 Step AlertDataflow::finish_epoch(const Frontier& at) {
+  if (at.is_held) {
+    hold_epoch(at);
+    return Step::kDone;
+  }
   if (!is_finishing_epoch_) begin_epoch(at);
   // Each call performs one step of one tick, so that other dataflows are not starved.
   switch (stage_) {
@@ -201,6 +223,9 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     advance_event_time(at);
     rows_.begin(done, until_, at.now);
     if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
+    cut_rows_.release(done, at.now);
+    // The changes in view_rows_ are older than those in cut_rows_.
+    if (view_tick_) view_tick_ = std::min(*view_tick_, cut_rows_.next_tick().value_or(kNever));
     is_view_tick_live_ = done != streams::kNoTime;
     // In a replay, only the rows that still exist at its end fire.
     timers_from_ = tracker_.stores_rows() ? inheritance_.replay_end() : streams::kNoTime;
@@ -242,7 +267,8 @@ TimestampUs AlertDataflow::notifier_tick() const {
 
 // Returns false if there is nothing to do until event time advances.
 bool AlertDataflow::begin_tick() {
-  const TimestampUs with_rows = std::min({rows_.next().value_or(kNever), view_tick_.value_or(kNever), graph_timer_tick()});
+  const TimestampUs with_rows = std::min(
+      {rows_.next().value_or(kNever), cut_rows_.next_tick().value_or(kNever), view_tick_.value_or(kNever), graph_timer_tick()});
   const TimestampUs with_timers = std::max({tracker_.next_timer().value_or(kNever), timers_from_, tick_});
   const TimestampUs next = std::min({with_rows, with_timers, notifier_tick()});
   if (next > until_) return false;
@@ -261,7 +287,8 @@ void AlertDataflow::feed_rows() {
   }
   if (!chunk_) {
     chunk_ = rows_.take(tick_);
-    if (chunk_) evidence_.add(*chunk_, tick_);
+    if (!chunk_) chunk_ = cut_rows_.take(tick_);
+    if (chunk_ && !is_view(chunk_->input)) evidence_.add(*chunk_, tick_);
   }
   if (!chunk_) {
     stage_ = Stage::kGraph;

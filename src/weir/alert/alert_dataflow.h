@@ -13,6 +13,7 @@
 //   send nothing.
 // - If all inputs are views, time is the wall clock and each epoch is one tick. If there is also a source, the changes of a view
 //   join the next tick of event time.
+// - A held epoch has no tick, and the rows of captured tables join ticks by whole releases (cut_rows.h).
 // - now() is the time of the tick, so a replay finds the same rows.
 #pragma once
 
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "weir/alert/alert_clock.h"
+#include "weir/alert/cut_rows.h"
 #include "weir/alert/definition.h"
 #include "weir/alert/evidence_store.h"
 #include "weir/alert/firing_store.h"
@@ -69,6 +71,9 @@ class AlertDataflow final : public streams::Dataflow {
   const std::vector<streams::Batch>& changes() const override { return no_changes_; }
   void publish(const streams::Frontier& at) override {}
   std::vector<streams::Table*> tables() override;
+  std::vector<streams::Table*> spillable_tables() override { return {&rows_.table(), &view_rows_.table(), &cut_rows_.table()}; }
+  void limit_epoch(size_t bytes) override;
+  void enable_cuts() override { has_cuts_ = true; }
   void on_restored() override;
   std::vector<streams::Table*> result_tables() override { return firings_.tables(); }
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
@@ -87,6 +92,7 @@ class AlertDataflow final : public streams::Dataflow {
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
+  void hold_epoch(const streams::Frontier& at);
   void begin_epoch(const streams::Frontier& at);
   void advance_event_time(const streams::Frontier& at);
   // The tick in which the result of the plan next changes without input.
@@ -111,6 +117,7 @@ class AlertDataflow final : public streams::Dataflow {
   const RowFilter filter_;
   TickRows rows_;
   ViewRows view_rows_;
+  CutRows cut_rows_{*definition_.plan, inputs_};
   KeyTracker tracker_;
   streams::Table metadata_;  // scalar state, by name (metadata_table.h)
   AlertClock clock_;
@@ -131,6 +138,7 @@ class AlertDataflow final : public streams::Dataflow {
   TimestampUs timers_from_ = streams::kNoTime;  // in this epoch, no timer expires in an earlier tick
   TimestampUs last_epoch_at_ = 0;               // the wall clock time of the last epoch
   bool is_finishing_epoch_ = false;
+  bool has_cuts_ = false;
 };
 
 }  // namespace weir::alert

@@ -5,11 +5,18 @@
 #include "weir/alert/metadata_table.h"
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::alert {
 
 ViewRows::ViewRows(std::vector<columnar::SchemaPtr> schemas)
     : schemas_(std::move(schemas)), buffered_("view changes", streams::Table::Order::kSorted) {}
+
+void ViewRows::add(size_t input, const columnar::Batch& delta) {
+  batches_.push_back({input, delta});
+  added_bytes_ += streams::value_bytes(delta) + size_t{2} * streams::kMapEntryBytes * delta.rows;
+  if (added_bytes_ > bytes_max_) end();
+}
 
 std::optional<TickRows::Chunk> ViewRows::take() {
   if (buffered_.size() > 0) return take_buffered();
@@ -39,6 +46,7 @@ std::optional<TickRows::Chunk> ViewRows::take_buffered() {
 }
 
 void ViewRows::end() {
+  added_bytes_ = 0;
   std::string key;
   for (const TickRows::Chunk& chunk : std::exchange(batches_, {})) {
     for (uint32_t row = 0; row < chunk.rows.rows; ++row) {

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // - All buffered changes belong to one tick, so the alert sees only states that the views actually had.
-// - Changes that are processed in the epoch in which they arrive never enter the table.
+// - Changes that are processed in the epoch in which they arrive enter the table only beyond the limit.
 #pragma once
 
 #include <deque>
@@ -20,7 +20,8 @@ class ViewRows {
   // `schemas` is indexed by input.
   explicit ViewRows(std::vector<columnar::SchemaPtr> schemas);
 
-  void add(size_t input, const columnar::Batch& delta) { batches_.push_back({input, delta}); }
+  void add(size_t input, const columnar::Batch& delta);
+  void set_limit(size_t bytes) { bytes_max_ = bytes; }
   bool is_empty() const { return batches_.empty() && buffered_.size() == 0; }
   // Returns a chunk of the changes, oldest first. Returns nullopt when none are left.
   std::optional<TickRows::Chunk> take();
@@ -34,7 +35,9 @@ class ViewRows {
 
   std::vector<columnar::SchemaPtr> schemas_;
   std::deque<TickRows::Chunk> batches_;  // the changes added in this epoch
-  streams::Table buffered_;              // input, row -> net weight
+  size_t added_bytes_ = 0;               // what they would need in the table
+  size_t bytes_max_ = SIZE_MAX;
+  streams::Table buffered_;  // input, row -> net weight
 };
 
 }  // namespace weir::alert

@@ -84,6 +84,8 @@ class Dataflow {
   // Sets the size above which the intermediate rows of an epoch should go to spillable tables. It may change between any two
   // calls, and is SIZE_MAX if nothing can be spilled within an epoch.
   virtual void limit_epoch(size_t bytes) {}
+  // Called before the first epoch that may be held. From then on, every reader of the log knows the tables that this needs.
+  virtual void enable_cuts() {}
   // Called after the last epoch. Frees the state that neither readers nor a sink writer need; tables() then returns fewer tables.
   virtual void release_state() {}
   // The size of the tables that release_state() frees.

@@ -54,6 +54,8 @@ class JobDataflows {
   // See RecoverySpill.
   Result<bool> spill_recovered_step();
   void cancel_spilling();
+  // See Dataflow::enable_cuts(). Only the first call has an effect.
+  void enable_cuts();
   // Called after recovery has filled the tables.
   void on_restored();
   // Starts charging the dataflows to the memory budget. An epoch still running kStopGrace after `stop` is abandoned.
@@ -171,6 +173,7 @@ class JobDataflows {
   bool grace_period_expired_ = false;
   PartStore* parts_ = nullptr;
   bool has_failed_part_ = false;
+  bool has_cuts_enabled_ = false;
   std::vector<Member> members_;
   std::vector<std::vector<Reader>> source_readers_;  // indexed by source
   std::unique_ptr<DataflowProgress> progress_;

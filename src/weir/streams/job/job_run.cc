@@ -145,6 +145,7 @@ void Job::State::release_state() {
 void Job::State::count_buffers() { buffers.set_buffer_bytes(log.buffered_bytes()); }
 
 Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
+  if (has_current_readers()) dataflows.enable_cuts();
   Result<void> gathered = co_await read_records(stop);
   // The records that were read before the error are still processed.
   is_last_epoch = !gathered;
