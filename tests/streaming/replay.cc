@@ -1,7 +1,7 @@
 // Runs the scripts that README.md describes:  weir_replay [--seeds N] [--seed FIRST] FILE...
 //
-// Property: a view has the expected rows and a bounded state, wherever epochs end, and across restarts and spilling. Fails if an
-// operator loses a change, keeps state outside its tables, or never discards state.
+// Property: a view has the expected rows and a bounded state, wherever epochs end, and across restarts, held epochs and spilling.
+// Fails if an operator loses a change, keeps state outside its tables, or never discards state.
 #include <algorithm>
 #include <fstream>
 #include <iostream>
@@ -55,7 +55,7 @@ T value_or_throw(Result<T> result) {
 
 class Script {
  public:
-  Script(const Lines& lines, Views::Mode mode, uint64_t seed) : lines_(lines), mode_(mode), views_(mode), random_(seed) {}
+  Script(const Lines& lines, Views::Mode mode, uint64_t seed) : lines_(lines), mode_(mode), views_(mode, seed), random_(seed) {}
 
   size_t line() const { return command_line_ + 1; }
 
@@ -331,7 +331,7 @@ bool run_file(const std::string& path, uint64_t first_seed, uint64_t seeds) {
   for (uint64_t seed = first_seed; seed < first_seed + (std::ranges::any_of(lines, is_random) ? seeds : 1); ++seed) {
     for (const auto& [mode, name] :
          {std::pair{Views::Mode::kPlain, "as written"}, std::pair{Views::Mode::kRestart, "with restarts"},
-          std::pair{Views::Mode::kSpill, "with spilling"}}) {
+          std::pair{Views::Mode::kSpill, "with spilling"}, std::pair{Views::Mode::kHold, "with held epochs"}}) {
       Script script(lines, mode, seed);
       try {
         script.run();

@@ -23,15 +23,6 @@ std::string cell_text(const Batch& batch, size_t column, uint32_t row) {
 
 std::vector<Batch> all_rows(const streams::View& view) { return view.snapshot({.equals = {}, .order = {}, .limit = SIZE_MAX}); }
 
-void feed(streams::View& view, const std::string& input, const std::vector<Batch>& batches) {
-  const auto found = std::ranges::find(view.inputs(), input);
-  if (found == view.inputs().end()) return;
-  for (const Batch& batch : batches) {
-    while (view.change(static_cast<size_t>(found - view.inputs().begin()), batch) == Step::kMoreOutput) {
-    }
-  }
-}
-
 }  // namespace
 
 void add_rows(const std::vector<Batch>& batches, size_t columns, RowWeights& rows) {
@@ -118,19 +109,76 @@ std::vector<Batch> Views::content(const streams::PlanNode& plan, const std::stri
 void Views::backfill_new_views() {
   for (Member& one : members_) {
     if (!std::exchange(one.is_new, false)) continue;
-    for (const std::string& input : one.view->inputs()) feed(*one.view, input, content(*one.view->definition().plan, input));
+    for (const std::string& input : one.view->inputs()) feed(one, input, content(*one.view->definition().plan, input));
   }
 }
 
+// The limit grows with each step, so that every epoch counts as large, but none has thousands of steps.
+void Views::spill_between_steps(Member& member) const {
+  if (mode_ != Mode::kSpill) return;
+  std::vector<streams::Table*> tables = member.view->spillable_tables();
+  store(member, tables);
+  std::erase_if(tables, [](const streams::Table* table) { return streams::spillable_bytes(*table) == 0; });
+  streams::spill_to_memory(tables);
+  ++member.steps;
+  member.view->limit_epoch(member.steps * member.steps * member.steps);
+}
+
+void Views::feed(Member& member, const std::string& input, const std::vector<Batch>& batches) {
+  const std::vector<std::string>& inputs = member.view->inputs();
+  const auto index = static_cast<size_t>(std::ranges::find(inputs, input) - inputs.begin());
+  if (index == inputs.size()) return;
+  for (const Batch& batch : batches) {
+    spill_between_steps(member);
+    while (member.view->change(index, batch) == Step::kMoreOutput) spill_between_steps(member);
+  }
+}
+
+std::vector<Batch> Views::finish_view(Member& member, const streams::Frontier& at) {
+  std::vector<Batch> changes;
+  spill_between_steps(member);
+  while (member.view->finish_epoch(at) == Step::kMoreOutput) {
+    for (Batch& early : member.view->take_early_changes()) changes.push_back(std::move(early));
+    spill_between_steps(member);
+  }
+  member.steps = 0;
+  changes.insert(changes.end(), member.view->changes().begin(), member.view->changes().end());
+  for (Member& reader : members_) feed(reader, member.view->name(), changes);
+  return changes;
+}
+
+// The watermark would close everything if an operator saw it.
+void Views::hold_epoch() {
+  const streams::Frontier at{.epoch = ++epoch_, .positions = {}, .watermark = INT64_MAX / 2, .now = last_now_, .is_held = true};
+  for (Member& one : members_) {
+    const auto before = std::pair(one.view->changed_epoch(), one.view->missing().count);
+    const bool has_changes = !finish_view(one, at).empty();
+    one.view->publish(at);
+    if (has_changes || before != std::pair(one.view->changed_epoch(), one.view->missing().count))
+      throw Failure{fmt::format("view {} has changed in a held epoch", one.view->name())};
+    store(one, one.view->tables());
+  }
+  if (random_.chance(10)) restart();
+}
+
 void Views::deliver(const std::string& name, size_t count) {
+  const size_t held = mode_ == Mode::kHold && random_.chance(60) ? random_.below(count + 1) : 0;
+  if (held > 0) {
+    deliver_at_once(name, held);
+    hold_epoch();
+  }
+  deliver_at_once(name, count - held);
+}
+
+void Views::deliver_at_once(const std::string& name, size_t count) {
   backfill_new_views();
   idle_clock_ = streams::kNoTime;
   Source& source = sources_.at(name);
   const size_t begin = std::exchange(source.delivered, source.delivered + count);
   decode(source, begin, source.delivered, {}, &source.watermark);
-  for (const Member& one : members_) {
+  for (Member& one : members_) {
     if (std::ranges::find(one.view->inputs(), name) == one.view->inputs().end()) continue;
-    feed(*one.view, name, decode(source, begin, source.delivered, streams::columns_read(*one.view->definition().plan, name)));
+    feed(one, name, decode(source, begin, source.delivered, streams::columns_read(*one.view->definition().plan, name)));
   }
 }
 
@@ -152,23 +200,21 @@ streams::Watermark Views::watermark_of(const std::string& input) {
 void Views::finish_epoch(columnar::TimestampUs now) {
   backfill_new_views();
   streams::Frontier at{.epoch = ++epoch_, .positions = {}, .now = now};
+  last_now_ = now;
   std::vector<std::vector<Batch>> changes;
   for (Member& one : members_) {
     at.inputs.clear();
     one.watermark = {};
     for (const std::string& input : one.view->inputs()) one.watermark.merge(at.inputs.emplace_back(watermark_of(input)));
     at.watermark = one.watermark.for_windows();
-    while (one.view->finish_epoch(at) == Step::kMoreOutput) {
-    }
-    changes.push_back(one.view->changes());
-    for (const Member& reader : members_) feed(*reader.view, one.view->name(), changes.back());
+    changes.push_back(finish_view(one, at));
   }
   for (size_t i = 0; i < members_.size(); ++i) {
     Member& one = members_[i];
     one.view->publish(at);
     add_rows(changes[i], one.view->schema().fields.size(), one.changes);
     check_properties(*one.view, changes[i]);
-    store(one);
+    store(one, one.view->tables());
   }
   if (mode_ == Mode::kRestart) restart();
   if (mode_ == Mode::kSpill) {
@@ -197,8 +243,8 @@ void Views::check_properties(const streams::View& view, const std::vector<Batch>
   }
 }
 
-void Views::store(Member& member) const {
-  for (streams::Table* const table : member.view->tables()) {
+void Views::store(Member& member, const std::vector<streams::Table*>& tables) {
+  for (streams::Table* const table : tables) {
     std::map<std::string, std::string>& stored = member.stored[table->name()];
     table->take_changes([&](std::string_view key, std::optional<std::string_view> row) {
       if (row)

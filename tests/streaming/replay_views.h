@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/base/prng.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/source/source_rows.h"
 
@@ -30,9 +31,9 @@ struct Failure {
 
 class Views {
  public:
-  enum class Mode : uint8_t { kPlain, kRestart, kSpill };
+  enum class Mode : uint8_t { kPlain, kRestart, kSpill, kHold };
 
-  explicit Views(Mode mode) : mode_(mode) {}
+  Views(Mode mode, uint64_t seed) : mode_(mode), random_(seed) {}
 
   void add_source(streams::SourceDefinition definition);
   void add_view(streams::ViewDefinition definition);
@@ -73,6 +74,7 @@ class Views {
     int64_t late_before_restart = 0;
     streams::Watermark watermark = streams::Watermark::unknown();
     bool is_new = true;
+    size_t steps = 0;  // in this epoch
   };
 
   const Member& member(const std::string& name) const;
@@ -84,9 +86,17 @@ class Views {
   void backfill_new_views();
   streams::Watermark watermark_of(const std::string& input);
   static void check_properties(const streams::View& view, const std::vector<columnar::Batch>& changes);
-  void store(Member& member) const;
+  static void store(Member& member, const std::vector<streams::Table*>& tables);
+  void feed(Member& member, const std::string& input, const std::vector<columnar::Batch>& batches);
+  void deliver_at_once(const std::string& source, size_t count);
+  // Returns the changes of the view, which its readers have received.
+  std::vector<columnar::Batch> finish_view(Member& member, const streams::Frontier& at);
+  void hold_epoch();
+  void spill_between_steps(Member& member) const;
 
   Mode mode_;
+  Prng random_;
+  columnar::TimestampUs last_now_ = 0;
   std::map<std::string, Source> sources_;
   std::vector<Member> members_;  // in the order of creation
   columnar::TimestampUs least_watermark_ = streams::kNoTime;

@@ -19,6 +19,9 @@ class Changes {
 
   const std::vector<PresentRow>& present() const { return present_; }
 
+  // Whether a retraction may precede its insertion, which an operator must accept unless it is flushed.
+  void set_shuffled(bool is_shuffled) { is_shuffled_ = is_shuffled; }
+
   // Generates the next epoch. Event time advances, and rows may be days late.
   std::vector<Batch> next(Frontier& at) {
     const TimestampUs closed = at.watermark == kNoTime ? kNoTime : at.watermark - kWindowRetentionUs;
@@ -34,7 +37,7 @@ class Changes {
       for (uint64_t count = random_.below(random_.chance(10) ? present_.size() + 1 : 12); count > 0; --count) take_one(rows);
     }
     ++at.epoch;
-    if (random_.chance(80)) at.watermark = std::max(at.watermark, time_ - 2 * kHour);
+    if (!at.is_held && random_.chance(80)) at.watermark = std::max(at.watermark, time_ - 2 * kHour);
     return cut(std::move(rows));
   }
   std::vector<Batch> take_all(Frontier& at) {
@@ -51,12 +54,12 @@ class Changes {
     rows.emplace_back(std::move(present_.back().values), -1);
     present_.pop_back();
   }
-  // Shuffles the changes, so a retraction may precede its insertion.
   std::vector<Batch> cut(std::vector<std::pair<Values, int64_t>> rows) {
     std::vector<Batch> batches;
     columnar::BatchBuilder builder(schema_);
+    std::ranges::reverse(rows);
     for (size_t left = rows.size(); left > 0; --left) {
-      std::swap(rows[random_.below(left)], rows[left - 1]);
+      if (is_shuffled_) std::swap(rows[random_.below(left)], rows[left - 1]);
       const auto& [values, weight] = rows[left - 1];
       for (size_t i = 0; i < values.size(); ++i) builder.column(i).add_value(values[i]);
       builder.end_row(weight);
@@ -68,6 +71,7 @@ class Changes {
 
   Prng random_;
   bool is_append_only_;
+  bool is_shuffled_ = true;
   SchemaPtr schema_ = event_schema();
   TimestampUs time_ = 20'000 * 24 * kHour;
   std::vector<PresentRow> present_;
@@ -152,10 +156,11 @@ class Readers {
   std::vector<ReadRequest> requests_;
 };
 
-// Property: after every epoch, a view and a second view over it equal a full recomputation of their plans. This also holds after
-// a restart from the stored changes, whether they are stored every epoch or occasionally. Rows are inserted, retracted, late,
-// NULL or impossible to compute, and groups disappear. Fails if an aggregate mishandles a retraction, if an operator changes a
-// table row without marking it, or if a partially finished epoch is visible. --gtest_random_seed=N tries other plans.
+// Property: after every epoch that is not held, a view and a second view over it equal a full recomputation of their plans. This
+// also holds after a restart from the stored changes, whether they are stored every epoch or occasionally. Rows are inserted,
+// retracted, late, NULL or impossible to compute, and groups disappear. Fails if an aggregate mishandles a retraction, if an
+// operator changes a table row without marking it, or if a held or partially finished epoch is visible. --gtest_random_seed=N
+// tries other plans.
 TEST(RandomPlans, views_equal_a_recomputation) {
   const uint64_t others = static_cast<uint64_t>(GTEST_FLAG_GET(random_seed)) * 1000;
   for (uint64_t seed = others + 1; seed <= others + 60; ++seed) {
@@ -170,20 +175,30 @@ TEST(RandomPlans, views_equal_a_recomputation) {
     Readers readers(seed);
     RunningView first(plan);
     RunningView second(above);
+    Recomputed wanted;
+    Recomputed wanted_above;
     const auto run = [&](const std::vector<Batch>& deltas, const Frontier& at) {
       for (const Batch& delta : deltas) first.change(delta);
       for (const Batch& delta : first.finish_epoch(at)) second.change(delta);
       second.finish_epoch(at);
+      expect_equal(first.view(), wanted);
       first.publish(at, random.chance(60));
       second.publish(at, random.chance(60));
-      const Recomputed wanted = recompute(*plan, changes.present());
+      if (!at.is_held) {
+        wanted = recompute(*plan, changes.present());
+        wanted_above = recompute(*above, wanted.rows);
+      }
       expect_equal(first.view(), wanted);
       readers.expect_results(first.view(), values_of(wanted.rows));
-      const Recomputed wanted_above = recompute(*above, wanted.rows);
       expect_equal(second.view(), wanted_above);
     };
     Frontier at;
     for (size_t epoch = 0; epoch < 15; ++epoch) {
+      const bool is_large = random.chance(25);
+      changes.set_shuffled(!is_large);
+      first.set_large(is_large);
+      second.set_large(is_large);
+      at.is_held = epoch < 14 && random.chance(30);
       run(changes.next(at), at);
       if (HasFailure()) return;
       if (!random.chance(15)) continue;

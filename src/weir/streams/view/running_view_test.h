@@ -11,6 +11,7 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/streams/state/spill.h"
 #include "weir/streams/view/view.h"
 
 namespace weir::streams::fixture {
@@ -23,23 +24,34 @@ class RunningView {
 
   View& view() { return *view_; }
 
+  // In a large epoch, each step is stored and spilled.
+  void set_large(bool is_large) {
+    is_large_ = is_large;
+    view_->limit_epoch(is_large ? kLargeEpochBytes : SIZE_MAX);
+  }
+
   void change(const Batch& delta) {
-    while (view_->change(0, delta) == Step::kMoreOutput) {
-    }
+    while (view_->change(0, delta) == Step::kMoreOutput) after_step();
+    after_step();
   }
   // Returns the changes that downstream views receive.
   std::vector<Batch> finish_epoch(const Frontier& at) {
+    std::vector<Batch> changes;
     while (view_->finish_epoch(at) == Step::kMoreOutput) {
+      for (Batch& early : view_->take_early_changes()) changes.push_back(std::move(early));
+      after_step();
     }
-    return view_->changes();
+    changes.insert(changes.end(), view_->changes().begin(), view_->changes().end());
+    return changes;
   }
   // `is_stored` is false to imitate a job that is catching up, which stores the changes of many epochs at once.
   void publish(const Frontier& at, bool is_stored = true) {
     view_->publish(at);
     if (is_stored) store();
   }
-  void store() {
-    for (Table* table : view_->tables()) {
+  void store() { store(view_->tables()); }
+  void store(const std::vector<Table*>& tables) {
+    for (Table* table : tables) {
       Rows& rows = stored_[table->name()];
       table->take_changes([&](std::string_view key, std::optional<std::string_view> row) {
         if (row) {
@@ -81,6 +93,14 @@ class RunningView {
  private:
   using Rows = std::map<std::string, std::string>;
 
+  static constexpr size_t kLargeEpochBytes = 200;
+
+  void after_step() {
+    if (!is_large_) return;
+    store(view_->spillable_tables());
+    spill_to_memory(view_->spillable_tables());
+  }
+
   static std::vector<size_t> key_of(const PlanNode& plan) {
     std::vector<size_t> key(plan.kind == PlanNode::Kind::kGroup ? plan.columns.size() : 0);
     std::iota(key.begin(), key.end(), 0);
@@ -88,6 +108,7 @@ class RunningView {
   }
 
   std::unique_ptr<View> view_;
+  bool is_large_ = false;
   std::map<std::string, Rows> stored_;
 };
 
