@@ -56,6 +56,11 @@ LeaderEpoch Consumer::position_epoch(const std::string& topic, PartitionIndex pa
   return found == places_.end() ? kNoLeaderEpoch : found->second->deliver_epoch;
 }
 
+Offset Consumer::compacted_until(const std::string& topic, PartitionIndex partition) const {
+  const auto found = places_.find(PartitionKey{topic, partition});
+  return found == places_.end() ? kNoOffset : found->second->compacted_until;
+}
+
 Offset Consumer::readable_end(const std::string& topic, PartitionIndex partition) const {
   const auto found = places_.find(PartitionKey{topic, partition});
   return found == places_.end() ? kNoOffset : found->second->readable_end;
@@ -143,6 +148,8 @@ Result<std::optional<ConsumedBatch>> Consumer::next_batch(Place& place) {
     }
     // Only now: a batch that cannot be read must not be committed as done.
     chunk.at += found->size_bytes();
+    const int64_t present = has_records ? std::ssize(out.records) : v2->record_count();
+    if (present < found->next_offset() - from) place.compacted_until = found->next_offset();
     place.deliver_from = std::max(from, found->next_offset());
     place.deliver_epoch = v2->leader_epoch();
     if (!out.records.empty()) return std::optional<ConsumedBatch>(std::move(out));

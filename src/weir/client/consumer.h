@@ -102,6 +102,9 @@ class Consumer {
   // When a broker last said that nothing lies behind position(). None: something does, or nobody has said yet.
   std::optional<MonoTime> end_heard(const std::string& topic, PartitionIndex partition) const;
 
+  // The end of the last batch before position() that compaction has removed records from, or from before; else kNoOffset.
+  Offset compacted_until(const std::string& topic, PartitionIndex partition) const;
+
   // The size of the fetched batches that poll has not finished with.
   size_t buffered_bytes() const { return stock_bytes_; }
   // Changes ConsumerOptions::prefetch_bytes, which must be positive. Batches that were fetched already are kept.
@@ -133,6 +136,7 @@ class Consumer {
     LeaderEpoch deliver_epoch = kNoLeaderEpoch;  // of what was handed out last
     Offset high_watermark = kNoOffset;
     Offset readable_end = kNoOffset;
+    Offset compacted_until = kNoOffset;
     std::optional<MonoTime> end_heard;  // with fetch_from as high watermark
     BrokerId leader = kNoBroker;
     LeaderEpoch leader_epoch = kNoLeaderEpoch;

@@ -96,6 +96,8 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
     add(fmt::format("is catching up: {} behind", counted_noun(status.records_lag, "record")));
   else if (status.is_catching_up)
     add("is catching up");
+  for (const streams::InputWarning& warning : status.input_warnings)
+    add(shows_details && !warning.detail.empty() ? warning.summary + ": " + warning.detail : warning.summary);
   if (!subject.import_problem.empty()) add("is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
   if (!subject.outdated_plan.empty()) add(subject.outdated_plan);
   for (const std::string& input : subject.stale_inputs) add(input);

@@ -128,6 +128,7 @@ struct Graph::State {
   std::vector<Node> nodes;           // in the order of the plan's text, which their table names depend on
   std::vector<size_t> finish_order;  // each node follows its inputs
   std::vector<PlanLine> lines;
+  std::vector<Lookup> lookups;
   OriginTracer* tracer = nullptr;
 
   std::vector<Delivery> deliveries;  // a stack; a delivery stays on it while its operator returns kMoreOutput
@@ -179,8 +180,16 @@ struct Graph::State {
     nodes.back().has_ttl = plan.ttl_us != 0;
     nodes.back().at.inputs.resize(plan.inputs.size());
     nodes.back().step = &plan;
-    for (size_t input = 0; input < plan.inputs.size(); ++input)
+    const bool is_lookup = plan.temporal && plan.temporal->kind != TemporalMatch::Kind::kAsOf;
+    Lookup lookup{.has_versions = nodes.back().waits_for_table};
+    for (size_t input = 0; input < plan.inputs.size(); ++input) {
+      size_t line = lines.size();
       add(*plan.inputs[input], {.node = number, .input = input}, shared);
+      for (; is_lookup && line < lines.size(); ++line) {
+        if (const std::optional<size_t> leaf = lines[line].input) (input == 0 ? lookup.rows : lookup.tables).insert(*leaf);
+      }
+    }
+    if (is_lookup) lookups.push_back(std::move(lookup));
     if (plan.is_shared) shared[&plan].assign(lines.begin() + first_line, lines.end());
   }
 
@@ -419,6 +428,16 @@ Graph::Graph(const PlanNode& plan, ResultOptions result) : Graph(plan) {
 Graph::~Graph() = default;
 
 const std::vector<std::string>& Graph::inputs() const { return state_->inputs; }
+
+const std::vector<Graph::Lookup>& Graph::lookups() const { return state_->lookups; }
+
+const Table* Graph::rows_by_key(size_t input) const {
+  for (const Leaf& leaf : state_->leaves) {
+    if (leaf.input != input || !leaf.edge.node) continue;
+    if (auto* const upsert = dynamic_cast<Upsert*>(state_->nodes[*leaf.edge.node].op.get())) return upsert->tables().front();
+  }
+  return nullptr;
+}
 
 Step Graph::change(size_t input, const Batch& delta) {
   WEIR_ASSERT(input < state_->inputs.size() && state_->finished_nodes == 0, input, state_->finished_nodes);

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
@@ -28,6 +29,15 @@ class Graph {
 
   // The names of the sources and views that the plan reads.
   const std::vector<std::string>& inputs() const;
+  // A join with FOR SYSTEM_TIME AS OF, and the inputs below each of its sides.
+  struct Lookup {
+    std::set<size_t> rows = {};
+    std::set<size_t> tables = {};
+    bool has_versions = false;
+  };
+  const std::vector<Lookup>& lookups() const;
+  // The table in which an Upsert keeps the rows of this input, or null.
+  const Table* rows_by_key(size_t input) const;
   // Processes a batch of one input. On kMoreOutput, call again with the same batch.
   Step change(size_t input, const Batch& delta);
   // Returns and clears the rows produced so far in this epoch. They may still be retracted, unless the plan is append-only.

@@ -46,7 +46,7 @@ bool JobReports::answer_requests() {
       state.epoch = job->spec().inputs.empty() ? 0 : epoch + 2;
     }
     const bool is_running = job->is_open() && !job->is_paused() && !job->has_failed();
-    if (is_running && epoch < state.epoch) {
+    if (is_running && job->status().input_epoch < state.epoch) {
       job->wake();
       is_waiting = true;
       continue;

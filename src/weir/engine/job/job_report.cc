@@ -59,6 +59,10 @@ class ReportCoder {
     for (std::string* const field : {&issue.reason, &issue.location, &issue.view}) text(*field);
     numbers(issue.unreadable_keys);
   }
+  void code(streams::InputWarning& warning) {
+    text(warning.summary);
+    text(warning.detail);
+  }
   void code(streams::StepStatistics& step) {
     numbers(step.input_rows, step.output_rows, step.cpu_ns, step.state_rows, step.memory_bytes, step.spilled_bytes);
   }
@@ -92,6 +96,7 @@ class ReportCoder {
     if (!connectors.empty()) object.connector = std::move(connectors.front());
     list(object.statistics);
     list(object.stale_inputs);
+    list(object.status.input_warnings);
   }
   void code(JobReport& report) {
     numbers(report.is_running, report.applied_revision, report.standby_lag, report.answered_request, report.is_topic_lost);

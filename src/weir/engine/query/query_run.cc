@@ -234,6 +234,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   }
   std::vector<std::unique_ptr<streams::Dataflow>> dataflows;
   if (consumer == nullptr) consumer = std::make_unique<TopicInput>(*this, sources);
+  const std::string name = consumer->name();
   dataflows.push_back(std::move(consumer));
   streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows), {.dir = "", .schemas = schemas});
   WEIR_CO_CHECK(co_await job.open());
@@ -270,6 +271,8 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   WEIR_CO_CHECK(control_.check());
   if (failure) co_return fail(*failure);
   if (!ended) co_return ended;
+  for (const streams::InputWarning& warning : job.dataflow_status(name).input_warnings)
+    warn(warning_line(fmt::format("the result {}{}{}", warning.summary, warning.detail.empty() ? "" : ": ", warning.detail)));
   if (status.bad_records > 0) {
     warn(warning_line(fmt::format("skipped {} {} the source's schema; last record: {}{}", status.bad_records,
                                   status.bad_records == 1 ? "record that does not match" : "records that do not match",

@@ -88,7 +88,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
       const streams::JobStatus status = job.status(name);
       first_epoch = first_epoch.value_or(status.frontier.epoch);
       // The epoch that was running at the start may have missed the last changes of the views that it reads.
-      const bool has_inputs = job.spec().inputs.empty() || status.frontier.epoch >= *first_epoch + 2;
+      const bool has_inputs = job.spec().inputs.empty() || status.input_epoch >= *first_epoch + 2;
       if (status.failure || (has_inputs && has_records(job.spec(), status) && job.has_caught_up(name) && !entry->previous))
         co_return true;
       if (!has_inputs) job.wake();

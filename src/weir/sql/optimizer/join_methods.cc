@@ -160,6 +160,7 @@ AsOfJoinSpec plan_as_of_join(const PlanNode& join, const TemporalMatch& match, c
   if (has_versions) {
     spec.wait = AsOfJoinSpec::Wait::kTable;
     spec.stores_left = !left.is_append_only;
+    spec.counts_late_versions = !spec.stores_left && context.catalog.rules().delays_temporal_joins;
     if (!spec.stores_left) spec.watermark_columns = left.watermark_columns;
   }
   const std::optional<streams::WatermarkColumn> left_time = streams::shifted_watermark(*match.left_time, left);
@@ -170,6 +171,9 @@ AsOfJoinSpec plan_as_of_join(const PlanNode& join, const TemporalMatch& match, c
   if (!right_time) return spec;
   const int64_t lag_us = std::max(left_time->lag_us, right_time->lag_us);
   spec.lag_us = lag_us + context.options.lateness_us;
+  // A row that waited for the bound of its window would miss that window.
+  if (spec.counts_late_versions && context.options.emits_on_window_close && !left_time->is_window_bound)
+    spec.wait = AsOfJoinSpec::Wait::kHorizon;
   if (match.is_forward || !spec.stores_left) return spec;
   const int64_t shift_us = streams::as_shifted_column(*match.left_time).value_or(streams::ShiftedColumn()).shift_us;
   spec.watermark_columns = {{left_time->column, lag_us + shift_us}};

@@ -25,6 +25,7 @@ void inherit_lag(const DataflowStatus& upstream_status, const std::string& from,
   const bool is_known = into.records_lag >= 0 && upstream_status.records_lag >= 0;
   into.records_lag = is_known ? into.records_lag + upstream_status.records_lag : -1;
   into.is_catching_up = into.is_catching_up || upstream_status.is_catching_up;
+  for (const InputWarning& warning : upstream_status.input_warnings) add_input_warning(into.input_warnings, {warning.summary});
   // Omits the reason: the owner of this dataflow may not be allowed to see the inputs of that view.
   if (upstream_status.failure && !into.failure)
     into.failure = Error(ErrorCode::kUnavailable, fmt::format("it reads \"{}\", which has stopped", from));

@@ -1,9 +1,11 @@
 // The completeness of one dataflow's result: its progress, and the rows that it omits.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "weir/base/error.h"
@@ -40,6 +42,16 @@ struct SourceTime {
   bool is_stalled = false;           // that has been an hour or more for some seconds, although the source has caught up
 };
 
+// Why a dataflow waits for its input, or cannot rely on it.
+struct InputWarning {
+  std::string summary;      // continues a sentence, and names no object
+  std::string detail = {};  // for the owner
+  friend bool operator==(const InputWarning&, const InputWarning&) = default;
+};
+inline void add_input_warning(std::vector<InputWarning>& warnings, InputWarning warning) {
+  if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));
+}
+
 struct DataflowStatus {
   Watermark watermark = Watermark::unknown();
   std::vector<RowIssue> issues = {};     // the nonzero counts since the dataflow was created
@@ -47,6 +59,7 @@ struct DataflowStatus {
   bool is_catching_up = true;            // the result has not reached the end offsets of a few seconds ago
   std::optional<Error> failure = {};     // the error that blocks the dataflow
   std::vector<SourceTime> sources = {};  // sorted by name; includes the sources of upstream views
+  std::vector<InputWarning> input_warnings = {};
 };
 
 }  // namespace weir::streams

@@ -52,6 +52,7 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
       own_readers(own_readers_for(environment, cluster, options)),
       feed(own_readers != nullptr ? *own_readers : *options.readers, sources, source_reads_of(dataflows), watermarks.of_sources(),
            !options.dir.empty()),
+      input_control(own_readers != nullptr ? *own_readers : *options.readers, feed, dataflows, options.inputs),
       directory_log(environment, options.dir),
       state_cluster(cluster),
       topic_log(options.state_topic.name.empty()
@@ -187,6 +188,8 @@ JobStatus Job::State::status() const {
   status.bad_records = feed.counts().bad_records;
   status.last_bad_record = feed.counts().last_bad_record;
   status.records_lag = feed.lag();
+  if (status.records_lag == 0 && input_control.is_query_incomplete()) status.records_lag = -1;
+  status.input_epoch = input_control.input_epoch();
   status.state_bytes = dataflows.bytes();
   status.spilled_bytes = dataflows.spilled_bytes();
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
@@ -220,6 +223,7 @@ DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
   else
     status.failure = blocking_error();
   if (!status.failure) status.failure = feed.transient_error(below);
+  input_control.amend(dataflow, status);
   return dataflows.progress().status(dataflow, std::move(status));
 }
 
@@ -276,6 +280,7 @@ JobStatus Job::status(std::string_view dataflow) const {
   status.is_catching_up = own.is_catching_up;
   status.failure = std::move(own.failure);
   status.issues = std::move(own.issues);
+  status.input_warnings = std::move(own.input_warnings);
   status.late_rows = status.bad_records = 0;
   status.last_bad_record.clear();
   for (const RowIssue& issue : status.issues) {
@@ -323,6 +328,17 @@ Task<Result<void>> Job::wait_published(uint64_t epoch, Deadline deadline, runtim
   }
   co_return Result<void>();
 }
+
+InputProgress Job::input_progress(std::string_view dataflow) const {
+  const std::optional<size_t> number = state_->find_dataflow(dataflow);
+  return number ? state_->input_control.progress(*number) : InputProgress();
+}
+
+void Job::request_barrier(std::string_view dataflow, MonoTime after) const {
+  if (const std::optional<size_t> number = state_->find_dataflow(dataflow)) state_->input_control.request_barrier(*number, after);
+}
+
+std::vector<JobListener*>& Job::listeners() const { return state_->input_control.listeners(); }
 
 void Job::wake() {
   state_->is_woken = true;

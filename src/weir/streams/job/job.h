@@ -23,6 +23,7 @@
 #include "weir/client/cluster.h"
 #include "weir/runtime/event.h"
 #include "weir/streams/job/dataflow.h"
+#include "weir/streams/job/input_progress.h"
 #include "weir/streams/job/job_status.h"
 #include "weir/streams/job/replica_status.h"
 #include "weir/streams/memory_budget.h"
@@ -145,6 +146,10 @@ class Job {
   Task<Result<void>> wait_published(uint64_t epoch, Deadline deadline, runtime::StopToken stop = {});
   // Returns the tracker through which downstream jobs wait for durable epochs.
   const std::shared_ptr<DurableEpochTracker>& durable_epoch_tracker() const;
+  // For downstream jobs; see InputControl. None of these changes a result.
+  InputProgress input_progress(std::string_view dataflow) const;
+  void request_barrier(std::string_view dataflow, MonoTime after) const;
+  std::vector<JobListener*>& listeners() const;
   // Forces an epoch even if there is no new input, so that a dataflow can persist pending state.
   void wake();
 

@@ -64,6 +64,9 @@ class JobDataflows {
   // The phases of one epoch. The coroutines yield to the shard at the end of each time slice. change() may only queue its
   // calls, so that those of several batches are made together by run_calls().
   runtime::Task<void> change(size_t source, SourceRows* from, const SourceBatch* batch);
+  void queue_change(size_t dataflow, size_t input, Batch rows) {
+    calls_.push_back({dataflow, input, &source_rows_.emplace_back(std::move(rows))});
+  }
   runtime::Task<void> run_calls();
   // Called when the job has been suspended, so that a small epoch runs in one piece.
   void begin_time_slice() { time_slice_.restart(); }

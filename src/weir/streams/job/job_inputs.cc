@@ -1,6 +1,7 @@
 #include "weir/streams/job/job_inputs.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"
@@ -12,7 +13,7 @@ namespace weir::streams {
 
 using runtime::Task;
 
-class JobInputs::Input final : public Dataflow, private ViewObserver {
+class JobInputs::Input final : public Dataflow, private ViewObserver, private JobListener {
  public:
   Input(JobInputs& inputs, ViewLayout layout) : inputs_(inputs), copy_(std::move(layout)) {}
   ~Input() override { subscribe({}); }
@@ -25,15 +26,43 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
   void subscribe(UpstreamView upstream) {
     if (upstream.view != view()) {
       if (view() != nullptr) view()->remove_observer(*this);
+      if (job() != nullptr) std::erase(job()->listeners(), static_cast<JobListener*>(this));
       if (upstream.view != nullptr) upstream.view->add_observer(*this);
-      copy_.mark_all_dirty();
+      if (upstream.job != nullptr) upstream.job->listeners().push_back(this);
+      is_new_ = true;
+      require_comparison();
     }
     upstream_ = std::move(upstream);
   }
 
+  ViewVersions& versions() { return versions_; }
+  uint64_t changed_epoch() const { return versions_.current().changed_epoch; }
+  bool is_new() const { return is_new_; }
+  // The epoch after which the copy lost track of the view, until it is compared.
+  std::optional<uint64_t> outdated_after() const { return view() != nullptr ? outdated_after_ : std::nullopt; }
+  void require_comparison() {
+    copy_.mark_all_dirty();
+    versions_.clear();
+    outdated_after_ = outdated_after_.value_or(inputs_.epoch_);
+  }
+  InputProgress latest_progress() const {
+    if (view() == nullptr) return versions_.current().progress;
+    return job() != nullptr ? job()->input_progress(name()) : InputProgress{.is_known = true, .complete_before = kFarFuture};
+  }
+  // Whether this epoch makes the copy equal to the view.
+  bool takes_latest() const { return view() != nullptr && (inputs_.takes_latest_ || job() == nullptr); }
+
   // Ends the comparison of this epoch. Returns true if the copy changed.
   bool read_changes() {
-    if (view() != nullptr) copy_.compare_dirty(view()->row_table());
+    if (takes_latest() && !keeps_versions()) {
+      copy_.compare_dirty(view()->row_table());
+      versions_.reset({.progress = latest_progress(), .changed_epoch = view()->changed_epoch()});
+      outdated_after_.reset();
+      is_new_ = false;
+    } else if (takes_latest()) {
+      versions_.advance(versions_.waiting().size());
+    }
+    for (const ViewVersions::Row& row : versions_.take_current_rows()) copy_.update(row.key, row.value);
     changes_ = copy_.take_changes();
     for (const Batch& batch : changes_) change_bytes_ += memory_bytes(batch);
     take_status();
@@ -51,16 +80,21 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
     changes_.clear();
     change_bytes_ = 0;
     inputs_.stage_ = Stage::kIdle;
+    inputs_.takes_latest_ = false;
+    inputs_.epoch_ = at.epoch;
   }
   std::vector<Table*> tables() override { return {&copy_.table()}; }
   std::vector<Table*> spillable_tables() override { return tables(); }
-  size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_; }
-  bool needs_epoch(TimestampUs now) const override { return view() != nullptr && !copy_.is_current(); }
+  size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_ + versions_.bytes(); }
+  void limit_buffers(size_t bytes) override { version_bytes_max_ = std::min(bytes, RowCopy::kDirtyBytesMax); }
+  bool needs_epoch(TimestampUs now) const override { return takes_latest() && !copy_.is_current(); }
   const DataflowStatus* upstream_status() const override { return &status_; }
 
  private:
+  bool keeps_versions() const { return inputs_.keeps_versions_ && job() != nullptr && !outdated_after_; }
+
   void take_status() {
-    if (view() == nullptr) {
+    if (view() == nullptr || is_new_) {
       status_.records_lag = -1;
       status_.is_catching_up = true;
       status_.failure.reset();
@@ -70,7 +104,8 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
       status_ = {.watermark = {}, .records_lag = 0, .is_catching_up = false};
       return;
     }
-    status_ = job()->dataflow_status(name());
+    const Watermark previous = std::exchange(status_, job()->dataflow_status(name())).watermark;
+    if (!takes_latest()) status_.watermark = versions_.current().watermark.value_or(previous);
     if (!upstream_.stopped) return;
     // The upstream job has stopped, so the copy has no lag.
     status_.records_lag = 0;
@@ -79,18 +114,42 @@ class JobInputs::Input final : public Dataflow, private ViewObserver {
   }
 
   void on_view_changed(const std::vector<Batch>& changes) override {
-    copy_.mark_dirty(changes);
-    inputs_.wake_();
+    if (!keeps_versions()) {
+      copy_.mark_dirty(changes);
+      return inputs_.wake_();
+    }
+    std::string buffer;
+    for (const Batch& batch : changes) {
+      if (versions_.bytes() + memory_bytes(batch) > version_bytes_max_) return require_comparison();
+      for (uint32_t row = 0; row < batch.rows; ++row) {
+        ViewVersions::Row changed;
+        copy_.format().append_table_key(changed.key, batch, row);
+        changed.value = view()->row_table().peek(changed.key, buffer);
+        versions_.add_row(std::move(changed));
+      }
+    }
+  }
+
+  void on_job_published() override {
+    if (keeps_versions()) {
+      versions_.add({latest_progress(), job()->dataflow_status(name()).watermark, view()->changed_epoch(),
+                     inputs_.executor_->now(), inputs_.epoch_});
+    }
+    if (inputs_.wakeups_ != nullptr) inputs_.wakeups_->notify_all();
   }
 
   void on_view_replaced() override {
-    copy_.mark_all_dirty();
+    require_comparison();
     inputs_.wake_();
   }
 
   JobInputs& inputs_;
   RowCopy copy_;
   UpstreamView upstream_;
+  ViewVersions versions_;
+  size_t version_bytes_max_ = RowCopy::kDirtyBytesMax;
+  std::optional<uint64_t> outdated_after_;
+  bool is_new_ = true;     // the copy has not been compared with this view yet
   DataflowStatus status_;  // of the view, when it was last taken
   std::vector<Batch> changes_;
   size_t change_bytes_ = 0;
@@ -109,7 +168,11 @@ void JobInputs::attach(size_t input, UpstreamView upstream) {
   const View* const view = upstream.view;
   if (view == nullptr || view->layout() != layout) upstream = {.is_required = upstream.is_required};
   const bool is_new = upstream.view != one.view();
-  if (is_new) finish_comparison();
+  if (is_new) {
+    finish_comparison();
+    if (one.versions().has_current_rows()) require_durable(one);
+    takes_latest_ = false;  // InputControl has not considered this view
+  }
   one.subscribe(std::move(upstream));
   if (is_new) wake_();
 }
@@ -138,18 +201,66 @@ Step JobInputs::read_changes() {
   if (stage_ == Stage::kConsumed) return Step::kDone;
   stage_ = Stage::kComparing;
   for (Input* const input : inputs_) {
-    if (input->view() == nullptr || !input->copy().needs_comparison()) continue;
+    if (!input->takes_latest() || !input->copy().needs_comparison()) continue;
     input->copy().compare_range(input->view()->row_table());
     return Step::kMoreOutput;
   }
   for (Input* const input : inputs_) {
-    if (!input->read_changes() || input->job() == nullptr) continue;
-    const std::shared_ptr<DurableEpochTracker>& upstream = input->job()->durable_epoch_tracker();
-    uint64_t& epoch = required_epochs_[upstream];
-    epoch = std::max(epoch, input->view()->changed_epoch());
+    if (input->read_changes()) require_durable(*input);
   }
   stage_ = Stage::kConsumed;
   return Step::kDone;
+}
+
+void JobInputs::require_durable(const Input& input) {
+  if (input.job() == nullptr || input.is_new()) return;
+  uint64_t& epoch = required_epochs_[input.job()->durable_epoch_tracker()];
+  epoch = std::max(epoch, input.changed_epoch());
+}
+
+void JobInputs::set_executor(runtime::Executor& executor, runtime::WaitQueue& wakeups) {
+  executor_ = &executor;
+  wakeups_ = &wakeups;
+}
+
+const std::string& JobInputs::name(size_t input) const { return inputs_[input]->name(); }
+bool JobInputs::is_attached(size_t input) const { return inputs_[input]->view() != nullptr; }
+const Job* JobInputs::followed_job(size_t input) const { return inputs_[input]->is_new() ? nullptr : inputs_[input]->job(); }
+ViewVersions& JobInputs::versions(size_t input) const { return inputs_[input]->versions(); }
+InputProgress JobInputs::latest_progress(size_t input) const { return inputs_[input]->latest_progress(); }
+
+void JobInputs::request_barrier(size_t input, MonoTime after) const {
+  if (const Job* const job = inputs_[input]->job()) job->request_barrier(name(input), after);
+}
+
+bool JobInputs::has_new_barrier() const {
+  return std::ranges::any_of(inputs_, [](Input* input) {
+    return input->latest_progress().complete_before > input->versions().current().progress.complete_before;
+  });
+}
+
+void JobInputs::keep_versions() {
+  if (std::exchange(keeps_versions_, true)) return;
+  takes_latest_ = false;
+  for (Input* const input : inputs_) input->require_comparison();
+}
+
+bool JobInputs::needs_comparison() const {
+  return std::ranges::any_of(inputs_, [](const Input* input) { return input->outdated_after().has_value(); });
+}
+
+std::optional<MonoTime> JobInputs::waiting_since(size_t input) const {
+  const ViewVersions::Version* const next = versions(input).next_change();
+  return next != nullptr ? std::optional(next->arrived_at) : std::nullopt;
+}
+
+uint64_t JobInputs::oldest_waiting_epoch() const {
+  uint64_t oldest = UINT64_MAX;
+  for (Input* const input : inputs_) {
+    oldest = std::min(oldest, input->outdated_after().value_or(oldest));
+    if (const ViewVersions::Version* const next = input->versions().next_change()) oldest = std::min(oldest, next->arrived_after);
+  }
+  return oldest;
 }
 
 void JobInputs::finish_comparison() {

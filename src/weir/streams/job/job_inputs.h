@@ -4,7 +4,8 @@
 // Owner: the object that owns the job. The job owns the input dataflows. All jobs involved are on one shard.
 //
 // Invariants:
-// - An epoch reads all attached views at one instant, so the views of one upstream job are consistent with each other.
+// - An epoch reads all attached views at one instant, so the views of one upstream job are consistent with each other. After
+//   keep_versions(), InputControl may instead choose an earlier version of each view.
 // - A downstream job never slows a view down. If it lags, it skips intermediate states.
 // - The job stores an epoch only after wait_until_durable(), so recovery never moves it backwards.
 // - A view is detached before it is destroyed.
@@ -19,6 +20,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
+#include "weir/streams/job/view_versions.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {
@@ -64,6 +66,30 @@ class JobInputs {
   runtime::Task<Result<void>> wait_until_durable(runtime::Environment* env, runtime::StopToken stop);
   bool needs_reopen() const { return needs_reopen_; }
 
+  // The remaining functions are for InputControl.
+  // `wakeups` is notified when an upstream job has made progress.
+  void set_executor(runtime::Executor& executor, runtime::WaitQueue& wakeups);
+  size_t size() const { return inputs_.size(); }
+  const std::string& name(size_t input) const;
+  bool is_attached(size_t input) const;
+  // Null unless the input's versions are those of an attached job.
+  const Job* followed_job(size_t input) const;
+  // The next epoch applies the rows up to the current version.
+  ViewVersions& versions(size_t input) const;
+  InputProgress latest_progress(size_t input) const;
+  void request_barrier(size_t input, MonoTime after) const;
+  // Whether an upstream job has passed a barrier that the copies do not reflect.
+  bool has_new_barrier() const;
+  void keep_versions();
+  bool keeps_versions() const { return keeps_versions_; }
+  // Whether a view is new or has changed too much, so that only take_latest() advances its copy.
+  bool needs_comparison() const;
+  // Makes the next epoch read the views as they are then.
+  void take_latest() { takes_latest_ = true; }
+  // When the oldest change arrived that the next epoch does not apply, and for all inputs the epoch that preceded it.
+  std::optional<MonoTime> waiting_since(size_t input) const;
+  uint64_t oldest_waiting_epoch() const;
+
  private:
   class Input;
   enum class Stage : uint8_t { kIdle, kComparing, kConsumed };
@@ -73,7 +99,14 @@ class JobInputs {
   // Called before an input switches views, because a partially applied diff is inconsistent.
   void finish_comparison();
 
+  void require_durable(const Input& input);
+
   Callback<> wake_;
+  runtime::Executor* executor_ = nullptr;
+  runtime::WaitQueue* wakeups_ = nullptr;
+  bool keeps_versions_ = false;
+  bool takes_latest_ = false;
+  uint64_t epoch_ = 0;  // the last one of this job
   std::vector<Input*> inputs_;
   Stage stage_ = Stage::kIdle;
   std::map<std::shared_ptr<DurableEpochTracker>, uint64_t>

@@ -43,7 +43,10 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   dataflows.start(options.dir.empty() ? runtime::StopToken() : stop);
   Result<void> running = co_await wait_for_start_offsets(stop);
   if (running && !has_unstored_start) co_await apply_resume_requests(stop);
-  if (running && !has_unstored_start) feed.start();
+  if (running && !has_unstored_start) {
+    feed.start();
+    input_control.start(stored_positions.empty());
+  }
   if (running && !options.dir.empty() && topic_log == nullptr) tasks.spawn(&sync_loop, this);
   while (running && !stop.stop_requested() && !dataflows.is_abandoned()) {
     notify_durable();
@@ -121,6 +124,7 @@ void Job::State::report_gap(const SourceFeed::PassedGap& gap) {
 Task<void> Job::State::end() {
   idle_timer.disarm();
   taken.clear();
+  co_await input_control.close();
   feed.close();
   if (own_readers != nullptr) co_await own_readers->close();
   count_buffers();
@@ -161,8 +165,9 @@ Job::State::IdleWait Job::State::idle_wait() const {
   if (has_deferred_store) epoch_at = std::min(epoch_at, topic_store_due());
   if (now() >= epoch_at) return {epoch_at, epoch_at};
   const TimestampUs wall = wall_us();
-  if (!is_woken && !dataflows.needs_epoch(wall + (epoch_at - now()) / 1us)) return {epoch_at, epoch_at};
-  if (!is_woken && !dataflows.needs_epoch(wall)) return {epoch_at, std::min(epoch_at, now() + kTimerPollInterval)};
+  const bool is_due = is_woken || input_control.needs_epoch();
+  if (!is_due && !dataflows.needs_epoch(wall + (epoch_at - now()) / 1us)) return {epoch_at, epoch_at};
+  if (!is_due && !dataflows.needs_epoch(wall)) return {epoch_at, std::min(epoch_at, now() + kTimerPollInterval)};
   const MonoTime soon = std::min(epoch_at, epoch_finished_at + kEpochIdleTimeout);
   return {soon, soon};
 }
@@ -171,10 +176,11 @@ bool Job::State::should_wait(const runtime::StopToken& stop) {
   if (dataflows.is_abandoned() || stop.stop_requested() || sync_failure) return false;
   // Empty epochs continue during backpressure, because they store the sink's next batches.
   is_paused = dataflows.check_backpressure();
+  input_control.plan();
   if (!is_paused && feed.can_take()) return false;
   const IdleWait idle = idle_wait();
   if (now() >= idle.epoch_at || dataflows.is_abandoned()) return false;
-  idle_timer.set(idle.poll_at);
+  idle_timer.set(std::min(idle.poll_at, input_control.next_poll()));
   return true;
 }
 
@@ -206,20 +212,20 @@ void Job::State::prefetch() const {
 Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
-  MonoTime first;
+  const MonoTime until = now() + kEpochTimeMax;
   if (is_paused || sync_failure) co_return Result<void>();
   while (!dataflows.is_abandoned() && !stop.stop_requested()) {
-    const MonoTime until = first + kEpochTimeMax;
     if (count > 0 && (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= until || dataflows.is_epoch_full(bytes)))
       break;
     WEIR_CO_TRY(SourceFeed::Input input, feed.take());
     if (input.chunk == nullptr) {
-      if (count == 0 || !feed.expects_more()) break;
-      (void)co_await feed.wakeups().wait(env.executor, Deadline::at(until), stop);
+      input_control.update();
+      if (feed.has_input()) continue;
+      if (now() >= until || !((count > 0 && feed.expects_more()) || input_control.awaits_records())) break;
+      (void)co_await feed.wakeups().wait(env.executor, Deadline::at(std::min(until, input_control.next_poll())), stop);
       dataflows.begin_time_slice();
       continue;
     }
-    if (count == 0) first = now();
     count += input.chunk->records;
     epoch_records = count;
     bytes += input.chunk->record_bytes;
@@ -251,14 +257,17 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   feed.update();
   std::vector<StoredPosition> positions = feed.positions();
   Frontier next{frontier.epoch + 1, known_positions(positions), frontier.watermark, wall_us()};
+  next.is_held = input_control.end_input();
   watermarks.advance(feed, now(), dataflows.progress(), next);
   is_woken = false;
   co_await dataflows.finish_epoch(&next);
   if (dataflows.is_abandoned()) co_return Result<void>();
   dataflows.publish(next);
   feed.mark_published();
-  records += std::exchange(epoch_records, 0);
+  if (next.is_held) next.positions = std::move(frontier.positions);
   frontier = std::move(next);
+  records += epoch_records;
+  input_control.on_published(frontier.epoch, std::exchange(epoch_records, 0) > 0);
   epoch_finished_at = now();
   publications.notify_all();
   if (options.on_published) options.on_published();

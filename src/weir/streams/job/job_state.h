@@ -8,6 +8,7 @@
 
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
+#include "weir/streams/job/input_control.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/job/job_follower.h"
@@ -107,6 +108,7 @@ struct Job::State final : PartStore {
   JobDataflows dataflows;
   const std::unique_ptr<TopicReaders> own_readers;  // null if JobOptions::readers is set
   SourceFeed feed;
+  InputControl input_control;
   std::vector<SourceFeed::Input> taken;  // not yet passed to the dataflows
   std::vector<Table*> tables;            // the tables of all dataflows, in order
 

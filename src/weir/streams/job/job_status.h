@@ -43,6 +43,8 @@ struct JobStatus {
   bool is_catching_up = false;        // as in DataflowStatus
   std::vector<RowIssue> issues = {};  // set only by status(dataflow)
   uint64_t spilled_bytes = 0;
+  std::vector<InputWarning> input_warnings = {};  // set only by status(dataflow)
+  uint64_t input_epoch = 0;                       // see InputControl
 };
 
 }  // namespace weir::streams

@@ -25,6 +25,7 @@
 #include "weir/streams/ops/join_rows.h"
 #include "weir/streams/ops/join_store.h"
 #include "weir/streams/ops/join_waiting.h"
+#include "weir/streams/ops/joined_times.h"
 
 namespace weir::streams {
 namespace {
@@ -50,6 +51,7 @@ class AsOfJoin final : public Operator {
         right_(name + " right", {.expires = spec.lag_us.has_value()}),
         waiting_(left_schema_, spec.wait == AsOfJoinSpec::Wait::kNothing ? nullptr : match.left_time, name + " waiting"),
         horizon_(name + " horizon"),
+        joined_(name + " joined"),
         left_rows_(step, 0),
         right_rows_(step, 1),
         pairs_(step, as_of_output(step, has_versions_)) {
@@ -64,6 +66,7 @@ class AsOfJoin final : public Operator {
     }
     if (phase_ == Phase::kIdle) {
       prepare_right(delta, out);
+      if (spec_.counts_late_versions) count_late_versions(out);
       phase_ = Phase::kRetracting;
     }
     if (phase_ == Phase::kRetracting) {
@@ -84,6 +87,7 @@ class AsOfJoin final : public Operator {
       join_left(*ready, true, out);
       if (!out.late.empty()) out.late_input = ready;
       if (spec_.stores_left) store_left(*ready, out);
+      if (spec_.counts_late_versions) store_joined_times();
       return Step::kMoreOutput;
     }
     if (spec_.lag_us && expire_some(std::max(horizon_.get(), std::min(horizon, waiting_.earliest())))) return Step::kMoreOutput;
@@ -96,6 +100,7 @@ class AsOfJoin final : public Operator {
     if (spec_.stores_left) left_.list_tables(all);
     right_.list_tables(all);
     if (spec_.lag_us) all.push_back(&horizon_.table());
+    if (spec_.counts_late_versions) all.push_back(&joined_.table());
     return all;
   }
   Step flush(const Frontier&, Output&) override { return waiting_.store_first(); }
@@ -128,6 +133,7 @@ class AsOfJoin final : public Operator {
   // Left rows with a smaller time are joined in this epoch.
   TimestampUs release_time(const Frontier& at, TimestampUs horizon) const {
     using Wait = AsOfJoinSpec::Wait;
+    if (at.is_held) return kNoTime;
     if (spec_.wait == Wait::kHorizon) return std::max(horizon, horizon_.get());
     if (spec_.wait == Wait::kNothing || at.inputs.empty()) return kEndOfTime;
     const Watermark& right = at.inputs[1];
@@ -189,6 +195,27 @@ class AsOfJoin final : public Operator {
     pairs_.emit_unmatched(batch, unmatched, out);
   }
 
+  // Follows join_left().
+  void store_joined_times() {
+    for (uint32_t group = 0; group < left_rows_.keys().size(); ++group) {
+      TimestampUs latest = kNoTime;
+      for (const uint32_t row : left_rows_.rows_of(group)) latest = std::max(latest, left_times_->get<TimestampUs>(row));
+      joined_.add(left_rows_.keys()[group], latest);
+    }
+    if (spec_.lag_us) joined_.discard_some(horizon_.get());
+  }
+
+  // Follows prepare_right().
+  void count_late_versions(Output& out) const {
+    for (uint32_t group = 0; group < right_rows_.keys().size(); ++group) {
+      const TimestampUs latest = joined_.latest(right_rows_.keys()[group]);
+      for (const uint32_t row : right_rows_.rows_of(group)) {
+        if (latest != kNoTime && time_of_order(orders_[row]) <= latest)
+          out.add_late(row, "this version of a table's row arrived after a row that should have matched it");
+      }
+    }
+  }
+
   // Follows join_left() for the same batch.
   void store_left(const Batch& batch, Output& out) {
     packed_.assign(batch, all_column_indexes(*left_schema_));
@@ -222,7 +249,7 @@ class AsOfJoin final : public Operator {
   // Sets right_rows_, orders_ and affected_.
   void prepare_right(const Batch& delta, Output& out) {
     columnar::ColumnPtr times;
-    if (has_versions_) {  // a version is never late, because later rows must see it
+    if (has_versions_) {  // a late version is stored too, because later rows must see it
       right_rows_.evaluate(delta, out);
       right_rows_.group();
     } else {
@@ -359,6 +386,7 @@ class AsOfJoin final : public Operator {
   JoinStore right_;
   WaitingRows waiting_;
   StoredTime horizon_;
+  JoinedTimes joined_;
   bool has_changed_ = false;  // in this epoch
   // The current batch of each input.
   KeyedRows left_rows_;

@@ -191,7 +191,8 @@ class HashJoin final : public Operator {
 
   // The next batch that had to wait for the end of the epoch.
   std::optional<Batch> take_deferred(const Frontier& at) {
-    if (waiting_) return waiting_->take(at.inputs.empty() || at.inputs[1].has_caught_up() ? kEndOfTime : kNoTime);
+    if (waiting_)
+      return waiting_->take(!at.is_held && (at.inputs.empty() || at.inputs[1].has_caught_up()) ? kEndOfTime : kNoTime);
     if (deferred_.empty()) return std::nullopt;
     // A retraction and its insertion are netted only if they are in one batch.
     columnar::BatchBuilder rows(deferred_.front().schema);

@@ -130,8 +130,9 @@ class AsOfJoinMethod final : public StepMethod {
   explicit AsOfJoinMethod(AsOfJoinSpec spec) : spec_(std::move(spec)) {}
 
   std::string stored_text(const PlanNode& step) const override {
-    return fmt::format("as of join 1 wait {} left {:d} {:d} lag {} types{}", static_cast<int>(spec_.wait), spec_.stores_left,
-                       spec_.is_left_append_only, spec_.lag_us ? std::to_string(*spec_.lag_us) : "-", stored_join_types(step));
+    return fmt::format("as of join 1 wait {} left {:d} {:d} lag {} types{}{}", static_cast<int>(spec_.wait), spec_.stores_left,
+                       spec_.is_left_append_only, spec_.lag_us ? std::to_string(*spec_.lag_us) : "-", stored_join_types(step),
+                       spec_.counts_late_versions ? " late versions" : "");
   }
 
   std::string describe(const PlanNode& step) const override {

@@ -75,6 +75,7 @@ struct AsOfJoinSpec {
   bool is_left_append_only = false;
   std::optional<int64_t> lag_us = {};                   // times less than the watermark minus this are final
   std::vector<WatermarkColumn> watermark_columns = {};  // of the result
+  bool counts_late_versions = false;                    // those that a left row has missed
 };
 std::shared_ptr<const StepMethod> as_of_join_method(AsOfJoinSpec spec);
 

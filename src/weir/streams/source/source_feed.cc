@@ -5,6 +5,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/prefetch.h"
+#include "weir/streams/source/chunk_split.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/topic_bounds.h"
 #include "weir/streams/source/topic_reader.h"
@@ -20,8 +21,8 @@ SourceFeed::SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition
     const SourceDefinition& source = sources[read.source];
     const auto same = std::ranges::find_if(topics_, [&](const std::unique_ptr<Topic>& topic) {
       const SourceDefinition& other = sources[topic->sources.front()];
-      return other.topic == source.topic && other.range.since_ms == source.range.since_ms &&
-             other.range.starts_at_log_end == source.range.starts_at_log_end;
+      return other.topic == source.topic && other.checkpoint_topic == source.checkpoint_topic &&
+             other.range.since_ms == source.range.since_ms && other.range.starts_at_log_end == source.range.starts_at_log_end;
     });
     Topic& topic = same != topics_.end() ? **same : *topics_.emplace_back(std::make_unique<Topic>());
     if (topic.sources.empty()) {
@@ -33,6 +34,8 @@ SourceFeed::SourceFeed(TopicReaders& readers, const std::vector<SourceDefinition
       else
         topic.scan.range = source.range;
     }
+    if (!source.checkpoint_topic.empty() && !source.range.partition && !source.range.end)
+      topic.scan.checkpoint_topic = source.checkpoint_topic;
     topic.sources.push_back(read.source);
     topic.subscription.sources.push_back({&source, decoding_text(source), read.columns});
     topic.scan.waits_if_missing = topic.scan.waits_if_missing && !source.fails_on_missing_topic;
@@ -109,7 +112,10 @@ Task<Result<void>> SourceFeed::find_start_offsets(Topic* topic, client::Patience
 void SourceFeed::start() {
   WEIR_ASSERT(!needs_start_offsets());
   for (const std::unique_ptr<Topic>& topic : topics_) {
-    for (const auto& [partition, state] : topic->partitions) topic->subscription.delivered[partition] = state.taken;
+    for (auto& [partition, state] : topic->partitions) {
+      topic->subscription.delivered[partition] = state.taken;
+      state.checked_for_gaps = std::max(state.checked_for_gaps, state.taken.next);
+    }
     readers_.subscribe(topic->subscription, topic->scan);
   }
 }
@@ -131,7 +137,8 @@ Result<SourceFeed::Input> SourceFeed::take() {
   for (size_t i = 0; i < topics_.size(); ++i) {
     Topic& topic = *topics_[(next_topic_ + i) % topics_.size()];
     TopicSubscription& subscription = topic.subscription;
-    if (!subscription.queue.empty() && !topic.stop) {
+    if (topic.has_input() && !topic.stop) {
+      topic.bring_forward();
       next_topic_ = (next_topic_ + i + 1) % topics_.size();
       Input input{take_chunk(topic), topic.sources, subscription.sources};
       on_taken(topic, *input.chunk);
@@ -179,13 +186,12 @@ void SourceFeed::on_taken(Topic& topic, const DecodedChunk& chunk) {
 }
 
 bool SourceFeed::has_input() const {
-  return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) { return !topic->subscription.queue.empty(); });
+  return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) { return topic->has_input(); });
 }
 
 bool SourceFeed::can_take() const {
-  return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) {
-    return !topic->subscription.queue.empty() || topic->subscription.failure.has_value();
-  });
+  return std::ranges::any_of(
+      topics_, [](const std::unique_ptr<Topic>& topic) { return topic->has_input() || topic->subscription.failure.has_value(); });
 }
 
 void SourceFeed::prefetch() const {
@@ -201,7 +207,8 @@ void SourceFeed::prefetch() const {
 
 bool SourceFeed::expects_more() const {
   return std::ranges::any_of(topics_, [](const std::unique_ptr<Topic>& topic) {
-    return topic->subscription.reader != nullptr && topic->subscription.reader->expects_more();
+    const TopicSubscription& own = topic->subscription;
+    return own.queue.empty() && own.reader != nullptr && own.reader->expects_more();
   });
 }
 
@@ -253,6 +260,90 @@ void SourceFeed::update() {
   }
 }
 
+std::deque<DecodedChunkPtr>::const_iterator SourceFeed::Topic::next_chunk() const {
+  const auto is_allowed = [this](const DecodedChunk::Range& range) {
+    return !limit || range.first < end_offset_of(*limit, range.partition);
+  };
+  return std::ranges::find_if(subscription.queue,
+                              [&](const DecodedChunkPtr& chunk) { return std::ranges::any_of(chunk->ranges, is_allowed); });
+}
+
+void SourceFeed::Topic::bring_forward() {
+  if (!limit) return;
+  const EndOffsets& ends = *limit;
+  std::deque<DecodedChunkPtr>& queue = subscription.queue;
+  const auto next = queue.begin() + (next_chunk() - queue.cbegin());
+  const auto is_within = [&](const DecodedChunk::Range& range) {
+    return range.after.next <= end_offset_of(ends, range.partition);
+  };
+  if (std::ranges::all_of((*next)->ranges, is_within)) {
+    std::rotate(queue.begin(), next, next + 1);
+    return;
+  }
+  auto [first, rest] = split_chunk(**next, ends);
+  subscription.queued_records += first->records + rest->records - (*next)->records;
+  *next = std::move(rest);
+  queue.push_front(std::move(first));
+}
+
+void SourceFeed::set_limit(size_t topic, std::optional<EndOffsets> ends) {
+  if (!topics_[topic]->is_finished) topics_[topic]->limit = std::move(ends);
+}
+
+void SourceFeed::finish(size_t topic) {
+  set_limit(topic, EndOffsets());
+  topics_[topic]->is_finished = true;
+}
+
+bool SourceFeed::has_taken(size_t topic, const EndOffsets& ends) const {
+  const Topic& own = *topics_[topic];
+  const TopicProgress& read = own.progress();
+  for (int32_t index = 0; index < std::ssize(ends); ++index) {
+    const PartitionIndex partition(index);
+    const auto known = read.partitions.find(partition);
+    Offset next = known == read.partitions.end() ? kNoOffset : own.position(partition, known->second).next;
+    for (const DecodedChunkPtr& chunk : own.subscription.queue) {
+      const auto range = std::ranges::find(chunk->ranges, partition, &DecodedChunk::Range::partition);
+      if (range == chunk->ranges.end()) continue;
+      next = range->first;
+      break;
+    }
+    if (std::max(next, Offset(0)) < end_offset_of(ends, partition)) return false;
+  }
+  return true;
+}
+
+EndOffsets SourceFeed::taken_offsets(size_t topic) const {
+  EndOffsets ends;
+  for (const auto& [partition, state] : topics_[topic]->partitions) {
+    ends.resize(static_cast<size_t>(partition.value()), Offset(0));
+    ends.push_back(state.taken.next);
+  }
+  return ends;
+}
+
+EndOffsets SourceFeed::arrived_offsets(size_t topic) const {
+  EndOffsets ends;
+  for (const auto& [partition, end] : topics_[topic]->subscription.queued_until) {
+    ends.resize(static_cast<size_t>(partition.value()), Offset(0));
+    ends.push_back(end);
+  }
+  return ends;
+}
+
+bool SourceFeed::take_gap(size_t topic) {
+  Topic& own = *topics_[topic];
+  bool has_gap = false;
+  const auto check = [&](PartitionIndex partition, Offset compacted_until) {
+    if (compacted_until <= Offset(0) || compacted_until <= state(own, partition).checked_for_gaps) return;
+    state(own, partition).checked_for_gaps = compacted_until;
+    has_gap = true;
+  };
+  for (const auto& [partition, offset] : own.subscription.compacted_until) check(partition, offset);
+  for (const auto& [partition, progress] : own.progress().partitions) check(partition, progress.compacted_until);
+  return has_gap;
+}
+
 bool SourceFeed::has_partition_metadata(size_t source) const {
   const std::optional<size_t> index = topic_of(source);
   return index && topics_[*index]->has_metadata;
@@ -287,6 +378,7 @@ Offset SourceFeed::Topic::next_offset(PartitionIndex partition, const PartitionP
 }
 
 int64_t SourceFeed::Topic::lag() const {
+  if (is_finished) return 0;
   const TopicProgress& read = progress();
   if (!read.has_metadata) return -1;
   int64_t records = 0;

@@ -101,6 +101,23 @@ class SourceFeed {
   // The topic that made take() fail, or empty.
   const std::string& failed_topic() const { return failed_topic_; }
 
+  // These let InputControl decide how far each topic is taken. A topic is an index below topic_count().
+  size_t topic_count() const { return topics_.size(); }
+  const TopicScan& scan(size_t topic) const { return topics_[topic]->scan; }
+  Uuid topic_id(size_t topic) const { return topics_[topic]->progress().id; }
+  std::span<const TopicSubscription::Source> decodings(size_t topic) const { return topics_[topic]->subscription.sources; }
+  // take() returns only the records below `ends`.
+  void set_limit(size_t topic, std::optional<EndOffsets> ends);
+  // No further record is taken, or counts as lag.
+  void finish(size_t topic);
+  // Whether no record below `ends` is left.
+  bool has_taken(size_t topic, const EndOffsets& ends) const;
+  EndOffsets taken_offsets(size_t topic) const;
+  // The offsets after the records that have been queued.
+  EndOffsets arrived_offsets(size_t topic) const;
+  // Whether the reader has met offsets that compaction has removed, since the last call. It does so before they are passed.
+  bool take_gap(size_t topic);
+
   void close();
 
  private:
@@ -108,6 +125,7 @@ class SourceFeed {
     size_t watermark_index = 0;  // the same for all sources of the topic
     LogPosition taken;
     Offset target = kNoOffset;  // the end offset at Topic::target_set_at
+    Offset checked_for_gaps = Offset(0);
   };
   // The sources that read the same records.
   struct Topic {
@@ -126,6 +144,14 @@ class SourceFeed {
     std::optional<MonoTime> target_set_at;
     std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
 
+    std::optional<EndOffsets> limit;
+    bool is_finished = false;
+
+    // The first queued chunk that has records below `limit`.
+    std::deque<DecodedChunkPtr>::const_iterator next_chunk() const;
+    bool has_input() const { return next_chunk() != subscription.queue.end(); }
+    // Makes those records the first chunk of the queue.
+    void bring_forward();
     bool has_any_source(const Sources& sources) const;
     const TopicProgress& progress() const;
     // The position after the taken records, and after the transaction markers that follow them.

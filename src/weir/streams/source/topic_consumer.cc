@@ -158,7 +158,7 @@ size_t TopicConsumer::buffered_bytes() const {
 // Drops the records that are past the end of the scan range.
 void TopicConsumer::trim_to_range(client::ConsumedBatch& batch) {
   PartitionState& state = partitions_.at(batch.partition);
-  if (scan_.range.stops_at_log_end) state.end = end_offset(batch.partition, state);
+  if (scan_.range.stops_at_log_end && scan_.checkpoint_topic.empty()) state.end = end_offset(batch.partition, state);
   if (!state.end || batch.records.empty() || batch.records.back().offset.next() < *state.end) return;
   const auto is_past_end = [&](const record::Record& record) { return record.offset >= *state.end; };
   batch.records.erase(std::ranges::find_if(batch.records, is_past_end), batch.records.end());
@@ -218,9 +218,10 @@ void TopicConsumer::update_ends(TopicProgress& progress) const {
   progress.id = scan_.id;
   progress.has_metadata = progress.has_metadata || has_metadata_;
   for (const auto& [partition, state] : partitions_) {
-    Offset& known = progress.partitions[partition].end;
+    PartitionProgress& known = progress.partitions[partition];
     const Offset end = end_offset(partition, state);
-    if (end != kNoOffset || is_validated_) known = end;
+    if (end != kNoOffset || is_validated_) known.end = end;
+    known.compacted_until = std::max(known.compacted_until, consumer_.compacted_until(scan_.topic, partition));
   }
 }
 

@@ -32,6 +32,7 @@ struct TopicScan {
   Uuid id = {};  // zero if not known yet
   ScanRange range = {};
   bool waits_if_missing = true;
+  std::string checkpoint_topic = {};  // if set, a cut (cut.h) decides where the scan ends
 
   bool reads_all_records() const {
     return !range.partition && !range.offset && !range.end && !range.since_ms && !range.stops_at_log_end &&

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "weir/base/ids.h"
 #include "weir/base/time.h"
@@ -17,10 +18,17 @@ struct LogPosition {
 };
 using LogPositions = std::map<PartitionIndex, LogPosition>;
 
+// An exclusive offset for each partition, by index. It is 0 for any further partition.
+using EndOffsets = std::vector<Offset>;
+inline Offset end_offset_of(const EndOffsets& ends, PartitionIndex partition) {
+  return partition.value() < std::ssize(ends) ? ends[static_cast<size_t>(partition.value())] : Offset(0);
+}
+
 struct PartitionProgress {
   LogPosition position;                      // may be past the last record, because of transaction markers and compaction
   Offset end = kNoOffset;                    // the last stable offset, or the end of the scan range; kNoOffset if not known
   std::optional<MonoTime> end_confirmed_at;  // when a broker last confirmed that no record follows `position`
+  Offset compacted_until = kNoOffset;        // see client::Consumer
 };
 
 struct TopicProgress {

@@ -113,6 +113,8 @@ void TopicReader::remove(TopicSubscription& subscription) {
   for (const auto& [partition, progress] : progress_.partitions) {
     LogPosition& delivered = subscription.delivered[partition];
     if (delivered.next < progress.position.next) delivered = progress.position;
+    Offset& compacted = subscription.compacted_until[partition];
+    compacted = std::max(compacted, progress.compacted_until);
   }
   std::erase(subscriptions_, &subscription);
   owner_.on_removed();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/streams/source/cut_reader.h"
 #include "weir/streams/source/topic_reader.h"
 
 namespace weir::streams {
@@ -95,6 +96,15 @@ void TopicReaders::start(std::unique_ptr<TopicReader> reader) {
 Task<void> TopicReaders::run(TopicReaders* self, Readers::iterator reader) {
   co_await reader->second->run();
   self->readers_.erase(reader);
+}
+
+std::shared_ptr<CutReader> TopicReaders::cut_reader(const std::string& topic) {
+  std::erase_if(cut_readers_, [](const auto& one) { return one.second.expired(); });
+  std::shared_ptr<CutReader> reader = cut_readers_[topic].lock();
+  if (reader != nullptr && !reader->has_ended()) return reader;
+  cut_readers_[topic] = reader = std::make_shared<CutReader>(cluster_, topic);
+  tasks_.spawn([](std::shared_ptr<CutReader> own) -> Task<void> { co_await own->run(); }, reader);
+  return reader;
 }
 
 Task<void> TopicReaders::close() { (void)co_await tasks_.join(); }

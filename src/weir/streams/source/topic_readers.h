@@ -29,6 +29,7 @@ class WorkerPool;
 
 namespace weir::streams {
 
+class CutReader;
 class SchemaRegistries;
 class TopicReader;
 struct TopicScan;
@@ -47,6 +48,8 @@ class TopicReaders {
   // Starts to deliver the records from `subscription.delivered` on. TopicReader::remove() ends the subscription. Only scans
   // without a range may share this object with other scans of their topic.
   void subscribe(TopicSubscription& subscription, const TopicScan& scan);
+  // Returns the running reader of a checkpoint topic, which the caller must subscribe to.
+  std::shared_ptr<CutReader> cut_reader(const std::string& topic);
   // Waits for the readers to end. All subscriptions must have been removed.
   runtime::Task<void> close();
 
@@ -84,6 +87,7 @@ class TopicReaders {
   size_t subscriptions_ = 0;
   MonoTime delayed_until_;
   Readers readers_;
+  std::map<std::string, std::weak_ptr<CutReader>> cut_readers_;  // by topic
   runtime::TaskGroup tasks_;
 };
 

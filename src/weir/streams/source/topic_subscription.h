@@ -30,8 +30,9 @@ struct TopicSubscription {
   runtime::WaitQueue* wakeups = nullptr;  // notified when there are chunks, when no more are expected, and after a failure
 
   TopicReader* reader = nullptr;
-  LogPositions delivered;                         // where the reader's own position is further, that one applies
-  std::map<PartitionIndex, Offset> queued_until;  // the offset after the last record that was ever queued
+  LogPositions delivered;                            // where the reader's own position is further, that one applies
+  std::map<PartitionIndex, Offset> queued_until;     // the offset after the last record that was ever queued
+  std::map<PartitionIndex, Offset> compacted_until;  // of its earlier readers
   std::deque<DecodedChunkPtr> queue;
   size_t queued_records = 0;
   size_t queued_bytes = 0;

@@ -38,11 +38,13 @@ class RowCopy {
   void compare_range(const Table& view);
   // Updates the rows of the dirty keys. Without a comparison pending, the copy then equals the view.
   void compare_dirty(const Table& view);
+  // Sets one entry of the table, or erases it.
+  void update(std::string_view key, std::optional<std::string_view> row);
+  const StoredRows& format() const { return format_; }
   std::vector<Batch> take_changes();
   size_t pending_bytes() const { return dirty_bytes_ + change_bytes_; }
 
  private:
-  void update(std::string_view key, std::optional<std::string_view> row);
   void emit(std::string_view row, int64_t weight);
   void finish_batch();
 

@@ -1,0 +1,61 @@
+// Follows the checkpoint topic of one source, and provides its newest cuts (cut.h) to any number of jobs.
+//
+// Owner: shared by its subscribers and by the task of TopicReaders that runs it. Errors are retried.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/client/consumer.h"
+#include "weir/streams/cut.h"
+#include "weir/streams/job/input_progress.h"
+
+namespace weir::streams {
+
+class CutReader {
+ public:
+  CutReader(client::Cluster& cluster, std::string topic);
+
+  // Returns when the last subscriber has left.
+  runtime::Task<void> run();
+  bool has_ended() const { return stop_.stop_requested(); }
+
+  // `wakeups` is notified of every change. Returns the argument for is_current().
+  uint64_t subscribe(runtime::WaitQueue& wakeups);
+  // Wakes nothing, like TopicReader::remove(). Call end_if_unused() afterwards.
+  void unsubscribe(runtime::WaitQueue& wakeups) { std::erase(subscribers_, &wakeups); }
+  void end_if_unused();
+  // Whether all checkpoints that any reader could have seen before the subscription have been read.
+  bool is_current(uint64_t subscription) const { return subscription <= current_for_; }
+
+  bool has_checkpoint() const { return has_checkpoint_; }
+  // Null if the last checkpoint has no cut.
+  const CutPtr& last() const { return last_; }
+  // May be null.
+  const CutPtr& last_marked() const { return last_marked_; }
+  const std::optional<Error>& error() const { return error_; }
+
+ private:
+  runtime::Task<Result<void>> follow();
+  runtime::Task<Result<Offset>> stable_end();
+  runtime::Task<Result<void>> read_until(Offset end);
+  runtime::Task<Result<void>> read_batch(Deadline deadline);
+  void set_current(uint64_t subscription);
+  void notify();
+
+  client::Cluster& cluster_;
+  std::string topic_;
+  client::Consumer consumer_;
+  std::vector<runtime::WaitQueue*> subscribers_;
+  uint64_t subscriptions_ = 0;
+  uint64_t current_for_ = 0;
+  bool has_checkpoint_ = false;
+  CutPtr last_;
+  CutPtr last_marked_;
+  std::optional<Error> error_;
+  runtime::StopSource stop_;
+};
+
+}  // namespace weir::streams
