@@ -16,6 +16,7 @@ export interface Change {
 export interface Epoch {
   epoch: number;
   watermark: number | null;
+  alert_time: number | null;
   published: number | null;
   lag: number | null;
   stopped: string | null;

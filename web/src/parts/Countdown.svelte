@@ -1,4 +1,4 @@
-<!-- A countdown of an alert's delay. It runs in event time, as given by the watermark. -->
+<!-- A countdown of an alert's delay. It runs in the event time of alerts. -->
 <script lang="ts">
   import type { Firing } from '../lib/firing.js';
   import { live } from '../live/live.svelte.js';
@@ -7,7 +7,7 @@
 
   const left = $derived.by(() => {
     const epoch = live.epoch;
-    const at = epoch?.watermark ? epoch.watermark + (live.lost == null && epoch.published ? Math.max(0, live.now - epoch.published) : 0) : live.now;
+    const at = epoch?.alert_time ? epoch.alert_time + (live.lost == null && epoch.published ? Math.max(0, live.now - epoch.published) : 0) : live.now;
     return Math.max(0, firing.due - at);
   });
   const share = $derived(Math.min(1, left / Math.max(1, firing.due - firing.triggered_at)));

@@ -171,6 +171,12 @@ std::string Live::status_json(const ClientPanels& shown) const {
   codec::JsonWriter json;
   json.begin_object().field("epoch", frontier.epoch).field("watermark", milliseconds_or_null(frontier.watermark));
   json.field("published", milliseconds_or_null(frontier.now));
+  // A view may still wait for a silent partition that alerts ignore.
+  columnar::TimestampUs alert_time = frontier.watermark;
+  for (const Health& one : health_) {
+    if (one.is_alert) alert_time = std::max(alert_time, one.frontier.watermark);
+  }
+  json.field("alert_time", milliseconds_or_null(alert_time));
   const int64_t lag = has_health ? health->lag : 0;
   json.field("lag", lag).field("behind", lag);  // "behind" is the former name
   return json.field("stopped", has_health ? null_if_empty(health->stopped) : std::nullopt).end_object().take();

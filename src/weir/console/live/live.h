@@ -65,6 +65,7 @@ class Live {
     int64_t lag = 0;
     std::string stopped;
     streams::Frontier frontier;
+    bool is_alert = false;
   };
 
   Task<http::Response> open(http::Request request);

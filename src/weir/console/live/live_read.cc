@@ -56,7 +56,8 @@ Task<void> Live::read_health() {
   for (const engine::ObjectStatus& object : *objects) {
     if (!object.has_job()) continue;
     const int64_t behind = object.job.records_lag;
-    health_.push_back({object.name, behind < kLagMin ? 0 : behind, reason_of(object), object.job.frontier});
+    health_.push_back({object.name, behind < kLagMin ? 0 : behind, reason_of(object), object.job.frontier,
+                       object.kind == sql::ObjectKind::kAlert});
   }
   updated_.notify_all();
 }

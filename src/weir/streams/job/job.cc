@@ -273,7 +273,7 @@ JobStatus Job::status(std::string_view dataflow) const {
   if (!number) return status;
   DataflowStatus own = state_->dataflow_status(*number);
   const bool is_alert = state_->dataflows[*number].idle_default() == IdleDefault::kAlert;
-  status.frontier.watermark = is_alert ? own.watermark.for_alerts() : own.watermark.for_windows();
+  status.frontier.watermark = is_alert ? own.watermark.for_alerts() : own.watermark.idle_clock();
   const std::span<const size_t> sources = state_->dataflows.progress().upstream_sources(*number);
   std::erase_if(status.frontier.positions, [&](const Position& one) { return std::ranges::count(sources, one.source) == 0; });
   status.records_lag = own.records_lag;
