@@ -5,7 +5,8 @@ import time
 from support.cluster import ClusterTest, retry
 
 SETUP = """
-CREATE SOURCE rides (at timestamptz, WATERMARK FOR at AS at - INTERVAL '1 second') WITH (topic = 'rides', format = 'json');
+CREATE SOURCE rides (at timestamptz, WATERMARK FOR at AS at - INTERVAL '1 second')
+  WITH (topic = 'rides', format = 'json', idle_timeout = '1 second');
 CREATE MATERIALIZED VIEW counts AS
   SELECT window_start, count(*) AS n FROM TUMBLE(rides, at, INTERVAL '1 minute') GROUP BY window_start EMIT ON WINDOW CLOSE
 """

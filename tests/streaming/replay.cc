@@ -285,6 +285,10 @@ class Script {
     } else if (command == "\\watermark") {
       views_.raise_watermark(time_of(rest.empty() ? name : name + " " + rest));
       process_pending();
+    } else if (command == "\\idle") {
+      process_pending();
+      views_.set_idle_clock(time_of(name + " " + rest));
+      process_pending();
     } else if (command == "\\epoch") {
       process_pending();
     } else if (command == "\\fuzz") {

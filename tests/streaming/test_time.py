@@ -1,12 +1,13 @@
 """Steps that depend on time, in a real node."""
 
 import json
-import re
 
 from support.node import NodeTest
 
 SOURCE = """CREATE SOURCE {0} (k int, at timestamptz, WATERMARK FOR at AS at - INTERVAL '1 second')
             WITH (topic = '{0}', format = 'json')"""
+DAYS = """CREATE MATERIALIZED VIEW days WITH (ttl = '5 days') AS
+          SELECT window_start, count(*) FROM TUMBLE(a, at, INTERVAL '1 day') GROUP BY window_start EMIT ON WINDOW CLOSE"""
 
 
 def records(*rows):
@@ -62,20 +63,78 @@ class TimeTest(NodeTest):
             node.psql(read).stderr, "received 1 late row for expired state; last reason: the row's key had already expired"
         )
 
-    def test_readers_of_expiring_rows_are_warned(self):
-        # Property: CREATE warns of a sink that can miss expired windows, and the query that it advises writes all of them. Fails
-        # if a view in between hides the ttl, or if a sink over the source is warned.
+    def test_a_sink_writes_every_expiring_window(self):
+        # Property: a sink writes the windows that expire in a backfill, during a pause or before it exists, and then deletes
+        # them. Fails if it sees only the states of the view, or if a tombstone replaces a waiting window.
         node = self.start_node()
         node.create_topic("a")
-        node.produce_lines("a", records((1, 1), (1, 2), (1, 19), (1, 20), (1, 22)))
-        days = "SELECT window_start, count(*) FROM TUMBLE(a, at, INTERVAL '1 day') GROUP BY window_start EMIT ON WINDOW CLOSE"
+        node.produce_lines("a", records((1, 1), (1, 2), (1, 10), (1, 12)))
         node.query(SOURCE.format("a"))
-        created = node.psql(
-            f"""CREATE MATERIALIZED VIEW days WITH (ttl = '5 days') AS {days};
-                CREATE MATERIALIZED VIEW above AS SELECT * FROM days;
-                CREATE SINK direct FROM days; CREATE SINK indirect FROM above; CREATE SINK own AS {days}"""
+        created = node.psql(f"{DAYS}; CREATE MATERIALIZED VIEW above AS SELECT * FROM days; CREATE SINK direct FROM days")
+        self.eventually(lambda: node.query("SELECT count(*) FROM above"), ["1"])
+        self.assertNotIn("misses", created.stderr + node.psql("CREATE SINK later FROM above").stderr)
+        node.query("ALTER SINK later PAUSE")
+        node.produce_lines("a", records((1, 13), (1, 25), (1, 27)))
+        node.restart()
+        node.query("ALTER SINK later RESUME")
+
+        def days(values):
+            return sorted(int(json.loads(value)["window_start"][8:10]) for value in values if value)
+
+        for sink in ("direct", "later"):
+            self.eventually(lambda sink=sink: days(value for _, value in node.sink_records(sink)), [1, 2, 10, 12, 13, 25])
+            self.eventually(lambda sink=sink: days({str(key): value for key, value in node.sink_records(sink)}.values()), [25])
+
+    def test_a_sink_gets_windows_whose_records_are_deleted(self):
+        # Property: the sink then reads the view, and CREATE warns. Fails if it recomputes the windows from the remaining records.
+        node = self.start_node()
+        node.create_topic("a")
+        node.produce_lines("a", records((1, 1), (1, 3)))
+        node.query(SOURCE.format("a"), DAYS)
+        self.eventually(lambda: node.query("SELECT count(*) FROM days"), ["1"])
+        node.request("/api/topics/a/records?before_offset=1", method="DELETE")
+        self.assertIn('reads view "days", whose rows expire by a ttl', node.psql("CREATE SINK copied FROM days").stderr)
+        self.eventually(lambda: len(node.sink_records("copied")), 1)
+
+    def test_idle_timeout_changes_without_a_rebuild(self):
+        # Property: a view names the partition that it waits for, and a new timeout applies to its stored windows. Fails if the
+        # view is rebuilt, which loses the deleted record, or if its job keeps the old option.
+        node = self.start_node()
+        node.create_topic("a", 2)
+        node.produce("a", [{"partition": 0, "value": {"at": f"2020-01-0{day} 23:59:59"}} for day in (1, 2)])
+        source = SOURCE.format("a").replace("CREATE", "CREATE OR REPLACE").replace("format = 'json'", "idle_timeout = '{}'")
+        node.query(source.format("never"), DAYS)
+        self.eventually(lambda: 'waits for partition 1 of source "a"' in node.psql("SELECT * FROM days").stderr)
+        self.assertEqual(node.query("SELECT * FROM days"), [])
+        node.request("/api/topics/a/records?before_offset=1&partition=0", method="DELETE")
+        node.query(source.format("1 second"), "CREATE TABLE t (k int) WITH (idle_timeout = '5 minutes')")
+        self.eventually(lambda: node.query("SELECT count(*) FROM days"), ["2"])
+        for value in ("soon", "0 seconds", "-1 minute", "1 month"):
+            self.assertIn('invalid value for parameter "idle_timeout"', node.psql(source.format(value)).stderr)
+
+    def test_a_backtest_equals_the_alert_after_a_pause(self):
+        # Property: neither takes a pause within idle_timeout for silence. Fails if one of them fires for key 1.
+        node = self.start_node()
+        node.create_topic("a")
+        silent = "SELECT k FROM {} GROUP BY k HAVING max(at) < now() - INTERVAL '2 seconds' KEY (k)"
+        node.query(
+            SOURCE.format("a"),
+            SOURCE.format("a").replace("SOURCE a", "SOURCE b").replace("format = 'json'", "idle_timeout = '1 hour'"),
+            f"CREATE ALERT hasty AS {silent.format('a')}; CREATE ALERT patient AS {silent.format('b')}",
         )
-        warned = re.findall(r'WARNING: +(.*) reads view "(.*)", whose rows expire by a ttl', created.stderr)
-        self.assertEqual(warned, [('sink "direct"', "days"), ('sink "indirect"', "above")], created.stderr)
-        self.eventually(lambda: node.psql("SELECT count(*) FROM topics.own").stdout, "4\n")
-        self.eventually(lambda: node.psql("SELECT count(*) FROM topics.direct").stdout, "2\n")
+
+        def send(k, seconds):
+            node.produce_lines("a", [json.dumps({"k": k, "at": f"2020-01-01 00:00:0{second}"}) for second in seconds])
+
+        def firings(alert):
+            return len(node.request(f"/api/firings?alert={alert}")["firings"])
+
+        def backtest():
+            return sum("|firing|" in row for row in node.query("BACKTEST ALERT patient"))
+
+        send(1, [0])
+        self.eventually(lambda: firings("hasty"), 1)
+        self.assertEqual((firings("patient"), backtest()), (0, 0))
+        send(2, [0])
+        send(1, range(1, 10))
+        self.eventually(lambda: (firings("patient"), backtest()), (1, 1))

@@ -40,8 +40,8 @@ struct ShopWorld {
     at.crash();
   }
 
-  void add(int64_t user, const std::string& kind, size_t partition) {
-    const std::string time = columnar::iso_text(at.broker.clock().wall_ms() * 1000);
+  void add(int64_t user, const std::string& kind, size_t partition, Duration age = {}) {
+    const std::string time = columnar::iso_text(at.broker.clock().wall_ms() * 1000 - age / 1us);
     at.server.append("shop.events", partition, {fmt::format(R"({{"user_id":{},"kind":"{}","at":"{}"}})", user, kind, time)});
   }
 
@@ -65,6 +65,34 @@ TEST(AlertJob, fires_on_an_idle_source) {
   EXPECT_EQ(firing.state, State::kSent);
   EXPECT_LT(firing.updated_at - firing.due, 5 * kSecondUs);
   EXPECT_EQ(shop.alert->firing(firing.id)->evidence.size(), 3u);
+}
+
+// Property: a delay expires on time for records that were buffered during a long pause. Fails if event time waits until the
+// watermark has caught up with it.
+TEST(AlertJob, fires_on_buffered_records) {
+  ShopWorld shop(1, 1);
+  shop.start();
+  shop.add(7, "look", 0);
+  shop.at.world.run_for(180s);
+  for (int i = 0; i < 2; ++i) shop.add(7, "look", 0, 170s);
+  shop.at.world.run_for(18s);
+  EXPECT_EQ(shop.alert->firings(1).at(0).state, State::kWaiting);
+  shop.at.world.run_for(8s);
+  EXPECT_EQ(shop.alert->firings(1).at(0).state, State::kSent);
+}
+
+// Property: a device that is a day behind, alone in its partition and never idle, delays no firing. Fails if event time stops
+// while older records arrive.
+TEST(AlertJob, fires_beside_a_slow_clock) {
+  ShopWorld shop(1, 2);
+  shop.start();
+  for (int i = 0; i < 3; ++i) shop.add(7, "look", 0);
+  shop.at.world.run_for(5s);
+  for (int i = 0; i < 70; ++i) {
+    shop.add(8, "buy", 1, 86'400s);
+    shop.at.world.run_for(300ms);
+  }
+  EXPECT_EQ(shop.alert->firings(1).at(0).state, State::kSent);
 }
 
 // Property: on a node without a relay, the e-mails of a job that has had one stay pending, with an error. Fails if they count as

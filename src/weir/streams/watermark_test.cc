@@ -41,6 +41,17 @@ TEST(Watermark, merged_streams_use_the_minimum) {
   EXPECT_EQ(merged_times({}), Times(kNoTime, kNoTime));
 }
 
+// Property: the idle clock of one stream lets the records of another advance the watermark, but silence alone does not. Fails if
+// the state of a join grows for as long as one input is idle, or if a pause of both closes it.
+TEST(Watermark, an_idle_stream_counts_with_its_idle_clock) {
+  Watermark idle({.time = 10, .is_idle = true, .idle_clock = 50});
+  EXPECT_EQ(merged_times({idle}), Times(10, 50));
+  EXPECT_EQ(merged_times({idle, stream_at(20)}), Times(20, 20));
+  EXPECT_EQ(merged_times({idle, stream_at(90)}), Times(50, 90));
+  idle.merge(Watermark({.time = 20, .is_idle = true, .idle_clock = 60}));
+  EXPECT_EQ(Times(idle.for_windows(), idle.idle_clock()), Times(20, 50));
+}
+
 // Property: a table that is joined with a stream neither advances nor delays it, except while the table is being loaded. Fails if
 // the time of the table's last change is used as the stream's watermark.
 TEST(Watermark, a_table_follows_the_stream) {
