@@ -92,7 +92,7 @@ class TimeTest(NodeTest):
         node.produce_lines("a", records((1, 1), (1, 3)))
         node.query(SOURCE.format("a"), DAYS)
         self.eventually(lambda: node.query("SELECT count(*) FROM days"), ["1"])
-        node.request("/api/topics/a/records?before_offset=1", method="DELETE")
+        node.command("topic", "delete-records", "a", "--partition", "0", "--before", "1")
         self.assertIn('reads view "days", whose rows expire by a ttl', node.psql("CREATE SINK copied FROM days").stderr)
         self.eventually(lambda: len(node.sink_records("copied")), 1)
 
@@ -106,7 +106,7 @@ class TimeTest(NodeTest):
         node.query(source.format("never"), DAYS)
         self.eventually(lambda: 'waits for partition 1 of source "a"' in node.psql("SELECT * FROM days").stderr)
         self.assertEqual(node.query("SELECT * FROM days"), [])
-        node.request("/api/topics/a/records?before_offset=1&partition=0", method="DELETE")
+        node.command("topic", "delete-records", "a", "--partition", "0", "--before", "1")
         node.query(source.format("1 second"), "CREATE TABLE t (k int) WITH (idle_timeout = '5 minutes')")
         self.eventually(lambda: node.query("SELECT count(*) FROM days"), ["2"])
         for value in ("soon", "0 seconds", "-1 minute", "1 month"):
