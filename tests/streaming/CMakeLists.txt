@@ -13,5 +13,7 @@ foreach(name dashboards jobs manual rename resume source_options subscribe table
   weir_add_test(streaming_${name}_shared ci streaming ENVIRONMENT WEIR_SHARED_SQL=1
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_${name}.py ${only_${name}})
 endforeach()
+weir_add_test(long_streaming_large_epochs full streaming ENVIRONMENT WEIR_LONG=1
+  PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_large_epochs.py)
 set_tests_properties(streaming_sensors_demo PROPERTIES RESOURCE_LOCK demo_ports)
 weir_add_test(tpch ci streaming SLOTS 3 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tpch)

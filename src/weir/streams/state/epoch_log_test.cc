@@ -45,8 +45,8 @@ struct LoggedTables {
   void spill_sometimes() {
     if (++spill_chances % 7 == 0) spill_to_memory(std::vector{&groups, &sorted});
   }
-  // Changes up to `changes_max` of `keys` keys and prepares the record.
-  void change(Prng& prng, uint64_t epoch, uint64_t keys, uint64_t changes_max) {
+  // Changes up to `changes_max` of `keys` keys.
+  void change_rows(Prng& prng, uint64_t keys, uint64_t changes_max) {
     for (uint64_t left = 1 + prng.below(changes_max); left > 0; --left) {
       Table& table = prng.chance(50) ? groups : sorted;
       const std::string key = "key" + std::to_string(prng.below(keys));
@@ -55,6 +55,10 @@ struct LoggedTables {
       else
         table.put(key, std::string(prng.below(40), static_cast<char>('a' + prng.below(26))));
     }
+  }
+  // Also prepares the record.
+  void change(Prng& prng, uint64_t epoch, uint64_t keys, uint64_t changes_max) {
+    change_rows(prng, keys, changes_max);
     EpochHeader head{.epoch = epoch, .now = static_cast<TimestampUs>(epoch) * 10, .watermark = 5, .positions = {}, .stopped = {}};
     head.positions.push_back({{0, Uuid{1, 2}, PartitionIndex(0), Offset(static_cast<int64_t>(epoch)), LeaderEpoch(3)}, 77});
     log.prepare(std::move(head));
@@ -74,13 +78,18 @@ struct History {
   void note(const LoggedTables& logged) { epochs.emplace_back(rows_of(logged.groups), rows_of(logged.sorted)); }
 };
 
-// Writes epochs up to `last`, and syncs occasionally.
+// Writes epochs up to `last`, and syncs occasionally. Every fifth one has parts.
 Task<Result<void>> write_epochs(Environment env, History* history, uint64_t seed, uint64_t last, uint64_t* durable) {
   LoggedTables logged(env);
   WEIR_CO_TRY(const Recovered recovered, co_await logged.open());
   Prng prng(seed);
   history->epochs.resize(recovered.epoch + 1);
   for (uint64_t epoch = recovered.epoch + 1; epoch <= last; ++epoch) {
+    for (int part = 0; epoch % 5 == 0 && part < 3; ++part) {
+      logged.change_rows(prng, 100, 10);
+      logged.log.prepare_part(std::vector{part == 1 ? &logged.sorted : &logged.groups});
+      WEIR_CO_CHECK(co_await logged.log.write());
+    }
     logged.change(prng, epoch, 100, 50);
     history->note(logged);
     WEIR_CO_CHECK(co_await logged.log.write());
@@ -125,8 +134,8 @@ Task<Result<void>> put_byte(Environment env, std::string path, uint64_t position
   co_return co_await file->write_at(position, parts);
 }
 
-// Property: a log that ends anywhere inside its last record recovers to the previous epoch. Fails if a partial record is
-// accepted, or makes recovery fail.
+// Property: a log that ends anywhere inside its last record or its parts recovers to the previous epoch. Fails if a partial
+// record is accepted, or makes recovery fail.
 TEST(EpochLog, a_torn_tail_is_truncated_at_any_byte) {
   SimWorld world(1, quiet());
   SimNode& node = world.add_node("job");
