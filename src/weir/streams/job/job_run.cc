@@ -257,7 +257,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   feed.update();
   std::vector<StoredPosition> positions = feed.positions();
   Frontier next{frontier.epoch + 1, known_positions(positions), frontier.watermark, wall_us()};
-  next.is_held = input_control.end_input();
+  next.is_held = input_control.end_input() && has_current_readers();
   watermarks.advance(feed, now(), dataflows.progress(), next);
   is_woken = false;
   co_await dataflows.finish_epoch(&next);

@@ -1,0 +1,127 @@
+"""A job orders its inputs: lookups wait for their tables, views of one database for each other, and missed deletes are repaired."""
+
+import json
+
+from kafka_support import Producer, connection, produce
+from support.node import NodeTest
+from test_postgres_cuts import CutTest
+
+TABLES = """
+CREATE TABLE customers (id int PRIMARY KEY, name text) WITH (partitions = 3);
+CREATE TABLE orders (customer int) WITH (partitions = 3);
+"""
+LOOKUP = "SELECT o.customer, c.name FROM {} AS o LEFT JOIN {} FOR SYSTEM_TIME AS OF now() AS c ON c.id = o.customer"
+FAST_COMPACTION = (
+    "log.cleaner.backoff.ms=100",
+    "log.roll.ms=200",
+    "log.cleaner.delete.retention.ms=200",
+    "log.cleaner.min.cleanable.ratio=0.01",
+)
+
+
+def expect_warning(test, node, view, text):
+    test.eventually(lambda: text in (said := node.psql(f"TABLE {view}").stderr) or said, True)
+
+
+class Lookups(NodeTest):
+    def test_a_lookup_sees_what_was_acknowledged(self):
+        # Property: each order finds the customer that was written before it, also if either side is a view of another job.
+        # Fails if the order of the fetches decides.
+        node = self.start_node()
+        node.query(TABLES)
+        node.query("CREATE MATERIALIZED VIEW names AS TABLE customers; CREATE MATERIALIZED VIEW placed AS TABLE orders")
+        node.query("CREATE MATERIALIZED VIEW copied AS TABLE names")
+        views = {"a": ("orders", "customers"), "b": ("orders", "copied"), "c": ("placed", "customers"), "d": ("placed", "names")}
+        for name, sides in views.items():
+            node.query(f"CREATE MATERIALIZED VIEW {name} AS {LOOKUP.format(*sides)}", f"REFRESH MATERIALIZED VIEW {name}")
+        node.query(
+            *[
+                f"INSERT INTO {table} VALUES ({i}{rest})"
+                for i in range(200)
+                for table, rest in (("customers", ", 'x'"), ("orders", ""))
+            ]
+        )
+        for name in views:
+            self.assertEqual(
+                node.query(f"REFRESH MATERIALIZED VIEW {name}", f"SELECT count(*), count(name) FROM {name}"), ["200|200"], name
+            )
+
+    def test_an_open_transaction(self):
+        # Property: a row behind an open transaction is awaited, with a warning and across a restart of the job. Fails if the
+        # barrier is the last stable offset, or an abort marker does not end the wait.
+        node = self.start_node()
+        node.query(TABLES, f"CREATE MATERIALIZED VIEW named AS {LOOKUP.format('orders', 'customers')}")
+        producer = Producer(connection(node) | {"transactional.id": "open", "transaction.timeout.ms": 600_000})
+        producer.init_transactions()
+        producer.begin_transaction()
+        for partition in range(3):
+            producer.produce("customers", key="9", value='{"id":9}', partition=partition)
+        producer.flush()
+        node.query("INSERT INTO customers VALUES (1, 'Ann')", "INSERT INTO orders VALUES (1)")
+        expect_warning(self, node, "named", "waits for the table of a lookup")
+        node.query("ALTER MATERIALIZED VIEW named PAUSE", "ALTER MATERIALIZED VIEW named RESUME")
+        producer.abort_transaction()
+        self.eventually(lambda: node.query("TABLE named"), ["1|Ann"])
+
+
+class MissedDeletes(NodeTest):
+    def miss_deletes(self, policy):
+        node = self.start_node(*FAST_COMPACTION)
+        node.query(
+            "CREATE TABLE t (id int PRIMARY KEY, n int) WITH (partitions = 1)",
+            "INSERT INTO t SELECT i, 0 FROM generate_series(1, 600) i",
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM t",
+            "CREATE SINK mirror FROM t WITH (topic = 'mirror')",
+        )
+        node.command("topic", "alter", "t", "--config", f"cleanup.policy={policy}")
+        self.eventually(lambda: (node.query("TABLE total"), len(node.sink_rows("mirror"))), (["600"], 600))
+        node.query("ALTER MATERIALIZED VIEW total PAUSE", "ALTER SINK mirror PAUSE", "DELETE FROM t WHERE id > 5")
+
+        def keys():
+            produce(node, "t", [{"key": "1", "value": json.dumps({"id": 1, "n": 1})}])
+            return len({key for key, _ in node.sink_records("t")})
+
+        self.eventually(keys, 5)
+        node.query("ALTER MATERIALIZED VIEW total RESUME", "ALTER SINK mirror RESUME")
+        return node
+
+    def test_repair(self):
+        # Property: a view and a sink lose the rows whose tombstones expired during a pause. Fails if they keep them.
+        node = self.miss_deletes("compact")
+        done = node.psql("REFRESH MATERIALIZED VIEW total", "TABLE total")
+        self.assertEqual((done.stdout, done.stderr), ("5\n", ""))
+        self.eventually(lambda: len(node.sink_rows("mirror")), 5)
+
+    def test_retention_is_not_taken_for_a_delete(self):
+        # Property: where retention may also remove keys, the rows stay and the view warns. Fails if it guesses.
+        node = self.miss_deletes("compact,delete")
+        expect_warning(self, node, "total", "deleted rows may remain")
+        self.assertEqual(node.query("TABLE total"), ["600"])
+
+
+class ViewsOfOneDatabase(CutTest):
+    def test_a_paused_view(self):
+        # Property: readers of two views, or of a view and a table, stay at a common transaction while one view is paused, also
+        # after a restart. Fails if they follow the other input.
+        self.create_books()
+        self.node.query(
+            "CREATE MATERIALIZED VIEW debits AS SELECT sum(n) AS n FROM db.debit",
+            "CREATE MATERIALIZED VIEW credits AS SELECT sum(n) AS n FROM db.credit",
+            "CREATE MATERIALIZED VIEW of_views AS SELECT d.n AS d, c.n AS c FROM debits d, credits c",
+            "CREATE MATERIALIZED VIEW mixed AS SELECT (SELECT sum(n) FROM db.debit) AS d, n AS c FROM credits",
+        )
+        both = "TABLE of_views UNION ALL TABLE mixed"
+        self.expect(both, ["780|-780"] * 2)
+        self.node.query(
+            *[f"ALTER MATERIALIZED VIEW {name} {step}" for name in ("of_views", "mixed") for step in ("PAUSE", "RESUME")]
+        )
+        self.node.query("ALTER MATERIALIZED VIEW credits PAUSE")
+        self.pg("UPDATE debit SET n = n + 1; UPDATE credit SET n = n - 1")
+        for restarts in (False, True):
+            if restarts:
+                self.node.restart()
+            self.expect("TABLE debits", ["820"])
+            expect_warning(self, self.node, "of_views", "the same transaction")
+            self.assertEqual(self.node.query(both), ["780|-780"] * 2)
+        self.node.query("ALTER MATERIALIZED VIEW credits RESUME")
+        self.expect(both, ["820|-820"] * 2)
