@@ -35,6 +35,7 @@
 #include "weir/alert/view_rows.h"
 #include "weir/streams/graph.h"
 #include "weir/streams/job/dataflow.h"
+#include "weir/streams/job/job_status.h"
 
 namespace weir::alert {
 
@@ -55,6 +56,8 @@ class AlertDataflow final : public streams::Dataflow {
   std::vector<Firing> firings(size_t limit, const FiringFilter& filter = {}) const { return firings_.newest(limit, filter); }
   std::optional<Firing> firing(uint64_t id) const;
   size_t unsent() const { return firings_.pending_count(); }
+  // As of the last published epoch.
+  const streams::AlertProgress& progress() const { return progress_; }
   Outbox& outbox() { return outbox_; }
   // For a backtest: no firing is missed, and `observer` gets the outcomes instead of the history and the outbox.
   void observe(FiringObserver& observer) { notifier_.observe(observer); }
@@ -69,7 +72,7 @@ class AlertDataflow final : public streams::Dataflow {
   streams::Step change(size_t input, const streams::Batch& delta) override;
   streams::Step finish_epoch(const streams::Frontier& at) override;
   const std::vector<streams::Batch>& changes() const override { return no_changes_; }
-  void publish(const streams::Frontier& at) override {}
+  void publish(const streams::Frontier& at) override { update_progress(at.is_held); }
   std::vector<streams::Table*> tables() override;
   std::vector<streams::Table*> spillable_tables() override { return {&rows_.table(), &view_rows_.table(), &cut_rows_.table()}; }
   void limit_epoch(size_t bytes) override;
@@ -94,6 +97,7 @@ class AlertDataflow final : public streams::Dataflow {
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
   void hold_epoch(const streams::Frontier& at);
   void begin_epoch(const streams::Frontier& at);
+  void update_progress(bool is_held);
   void advance_event_time(const streams::Frontier& at);
   // The tick in which the result of the plan next changes without input.
   TimestampUs graph_timer_tick() const;
@@ -138,6 +142,7 @@ class AlertDataflow final : public streams::Dataflow {
   TimestampUs timers_from_ = streams::kNoTime;  // in this epoch, no timer expires in an earlier tick
   TimestampUs last_epoch_at_ = 0;               // the wall clock time of the last epoch
   bool is_finishing_epoch_ = false;
+  streams::AlertProgress progress_{.has_event_time = has_event_time_};
   bool has_cuts_ = false;
 };
 

@@ -36,6 +36,13 @@ struct Message {
 
 using Row = std::vector<std::pair<std::string, columnar::Value>>;
 
+// Why a firing is waiting. It is derived when the firing is listed.
+struct FiringWait {
+  std::string reason = {};
+  std::string source = {};  // whose watermark it waits for; may be empty
+  int32_t partition = -1;   // that holds this watermark back
+};
+
 struct Firing {
   enum class State : uint8_t {
     kWaiting,     // the row exists and the delay is running
@@ -50,8 +57,8 @@ struct Firing {
     kSuppressed,  // not sent because of the hourly limit; counted in the summary `reported_in`
     kUnknown,     // the receiver may or may not have a message, which is not sent again
   };
-  // Messages that do not announce a row are listed like firings.
-  enum class Kind : uint8_t { kFiring, kResolution, kSummary, kTest };
+  // Messages that do not announce a row are listed like firings. So is, on request, the input that waits for the alert's clock.
+  enum class Kind : uint8_t { kFiring, kResolution, kSummary, kTest, kInput };
   uint64_t id = 0;
   std::string alert;
   Row row;  // the row when it appeared; replaced when it fires
@@ -68,6 +75,7 @@ struct Firing {
   uint64_t count = 1;           // the number of firings that its messages report
   uint64_t reported_in = 0;     // the ID of the entry whose messages report this firing, if that is another entry
   TimestampUs resolved_at = 0;  // the event time at which the row disappeared; 0 if it has not, or without SEND RESOLVED
+  FiringWait wait = {};
 };
 
 inline std::string_view name_of(Firing::State state) {
@@ -77,7 +85,7 @@ inline std::string_view name_of(Firing::State state) {
 }
 
 inline std::string_view name_of(Firing::Kind kind) {
-  constexpr std::string_view kNames[] = {"firing", "resolution", "summary", "test"};
+  constexpr std::string_view kNames[] = {"firing", "resolution", "summary", "test", "input"};
   return kNames[static_cast<size_t>(kind)];
 }
 

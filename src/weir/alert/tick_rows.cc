@@ -6,6 +6,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/decode/change_event.h"
+#include "weir/streams/late/origin.h"
 #include "weir/streams/source/partition_watermark.h"
 
 namespace weir::alert {
@@ -20,12 +21,14 @@ constexpr char kRetraction = '-';
 // for sources that it cannot read.
 constexpr char kTruncation = 't';
 constexpr char kPartialRow = 'p';
+// Ends the key of a row that its origin precedes.
+constexpr char kWithOrigin = 'o';
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
 
 bool keeps_record_order(const streams::SourceDefinition& source) { return !source.key.empty() && source.time_column; }
 
 int64_t deferred_weight(std::string_view key) {
-  if (key.size() == kKeyBytes) return 1;
+  if (key.size() == kKeyBytes || key[kKeyBytes] == kWithOrigin) return 1;
   if (key[kKeyBytes] == kRetraction) return -1;
   return key[kKeyBytes] == kTruncation ? streams::kTruncateWeight : streams::kPartialRowWeight;
 }
@@ -116,8 +119,21 @@ void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
   if (weight < 0) key += weight == streams::kTruncateWeight && !source.key.empty() ? kTruncation : kRetraction;
   if (weight == streams::kPartialRowWeight && keeps_record_order(source)) key += kPartialRow;
   std::string bytes;
+  if (const columnar::RowOrigin origin = from.rows.origin(row)) {
+    key += kWithOrigin;
+    streams::append_sized(bytes, *origin);
+  }
   columnar::append_row(bytes, from.rows, row);
   deferred_.put(key, bytes);
+}
+
+std::optional<TimestampUs> TickRows::first_deferred_tick() const {
+  std::optional<TimestampUs> tick;
+  deferred_.scan({}, [&](std::string_view key, std::string_view) {
+    if (const TimestampUs time = time_of(key); time != streams::kNoTime && time < INT64_MAX - kTickUs) tick = tick_of(time);
+    return false;
+  });
+  return tick;
 }
 
 std::optional<TimestampUs> TickRows::next() const {
@@ -142,6 +158,7 @@ std::optional<TickRows::Chunk> TickRows::take(TimestampUs tick) {
 
 std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
   std::vector<std::string> keys;
+  std::vector<columnar::RowOrigin> origins;
   std::optional<columnar::BatchBuilder> builder;
   size_t input = 0;
   deferred_.scan({}, [&](std::string_view key, std::string_view row) {
@@ -149,13 +166,20 @@ std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
     if (time_of(key) >= tick || (builder && (builder->is_full() || from != input))) return false;
     input = from;
     if (!builder) builder.emplace(sources_[input].schema);
+    if (key.size() > kKeyBytes && key.back() == kWithOrigin) {
+      origins.resize(builder->rows());
+      origins.push_back(streams::take_sized_origin(row));
+    }
     read_stored(row, *builder, deferred_weight(key));
     keys.emplace_back(key);
     return true;
   });
   if (!builder) return std::nullopt;
   for (const std::string& key : keys) deferred_.erase(key);
-  return Chunk{input, builder->finish()};
+  Chunk chunk{input, builder->finish()};
+  if (!origins.empty()) origins.resize(chunk.rows.rows);
+  chunk.rows.origins = std::move(origins);
+  return chunk;
 }
 
 void TickRows::end() {

@@ -45,6 +45,8 @@ class TickRows {
   static size_t time_column(const streams::SourceDefinition& source);
   static size_t hidden_column(const streams::SourceDefinition& source, streams::HiddenColumn column);
   bool has_deferred() const { return deferred_.size() > 0; }
+  // The tick of the earliest row in the table.
+  std::optional<TimestampUs> first_deferred_tick() const;
   streams::Table& table() { return deferred_; }
 
  private:

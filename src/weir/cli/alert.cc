@@ -92,6 +92,16 @@ std::string listed_state(const codec::JsonValue& firing) {
   return text_of_field(firing, "state") + (note.empty() ? "" : " (" + note + ")");
 }
 
+// One line for each entry that waits. The ID of waiting input is the name of its alert.
+std::string waiting_reasons(const codec::JsonValue& firings) {
+  std::string lines;
+  for (const codec::JsonValue& firing : firings.items) {
+    const std::string reason = text_of_field(firing, "waiting_reason");
+    if (!reason.empty()) lines += fmt::format("{}: {}\n", printable(text_of_field(firing, "id")), printable(reason));
+  }
+  return lines;
+}
+
 // Keeps line breaks and escapes all other control characters.
 void print_lines(std::string_view text) {
   while (!text.empty()) {
@@ -105,8 +115,14 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   std::string target = fmt::format("/api/firings?limit={}", args.limit);
   if (args.name) target += "&alert=" + *args.name;
   WEIR_CO_TRY(const codec::JsonValue response, co_await node.get(target));
+  // A node of release 0.3.0 rejects this kind.
+  const Result<codec::JsonValue> waiting = co_await node.get(target + "&kind=input");
+  const codec::JsonValue* const input = waiting ? waiting->field("firings") : nullptr;
   if (args.node.json) {
-    fmt::print("{}\n", command::json_for_output(codec::json_text_of(response)));
+    std::string json = codec::json_text_of(response);
+    if (input != nullptr && !input->items.empty())
+      json.insert(json.size() - 1, ",\"waiting_input\":" + codec::json_text_of(*input));
+    fmt::print("{}\n", command::json_for_output(json));
     co_return Result<void>();
   }
   const codec::JsonValue* const firings = response.field("firings");
@@ -116,6 +132,8 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
                time_of_field(firing, "appeared"), row_text(firing)});
   }
   table.print();
+  const std::string reasons = waiting_reasons(*firings) + (input != nullptr ? waiting_reasons(*input) : "");
+  if (!reasons.empty()) fmt::print("\n{}", reasons);
   co_return Result<void>();
 }
 
@@ -129,6 +147,7 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
              printable(text_of_field(firing, "alert")), text_of_field(firing, "state"), time_of_field(firing, "settled"),
              printable(row_text(firing)), time_of_field(firing, "appeared"), time_of_field(firing, "due"),
              text_of_field(firing, "attempts"));
+  if (const std::string why = text_of_field(firing, "waiting_reason"); !why.empty()) fmt::print("waiting   {}\n", printable(why));
   // These are shown only if they differ from those of a single firing.
   if (const std::string kind = text_of_field(firing, "kind"); !kind.empty() && kind != "firing")
     fmt::print("kind      {}\n", printable(kind));

@@ -111,7 +111,8 @@ TEST_F(ConsoleTest, firings) {
       "null,"
       "\"updated_at\":null,"
       "\"attempts\":0,\"error\":null,\"to\":\"a@b.example\",\"subject\":\"Hi\",\"kind\":\"firing\",\"count\":1,"
-      "\"reported_in\":null,\"resolved_at\":null,\"appeared\":5000,\"settled\":null";
+      "\"reported_in\":null,\"resolved_at\":null,\"waiting_reason\":null,\"waiting_source\":null,\"waiting_partition\":null,"
+      "\"appeared\":5000,\"settled\":null";
   EXPECT_EQ(get("/api/firings?alert=slow").body, "{\"firings\":[\n" + columns + "}]}\n");
   EXPECT_EQ(get("/api/firings?alert=other").body, "{\"firings\":[]}\n");
   const MonoTime began = world.now();

@@ -39,7 +39,7 @@ Result<void> set_firing_filter(alert::FiringFilter& filter, std::string_view nam
   if (name == "state") {
     WEIR_TRY(filter.states, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::State::kUnknown)));
   } else if (name == "kind") {
-    WEIR_TRY(filter.kinds, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::Kind::kTest)));
+    WEIR_TRY(filter.kinds, firing_filter_bits(name, value, firing_names_up_to(alert::Firing::Kind::kInput)));
   } else if (name == "messages") {
     using enum alert::FiringFilter::Messages;
     WEIR_TRY(const uint32_t bits, firing_filter_bits(name, value, {"email", "webhook"}));

@@ -66,10 +66,10 @@ std::string json_of_connector(const connect::Status& status) {
 
 engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
   ListRows rows({"id", "alert", "row", "state", "triggered_at", "due", "updated_at", "attempts", "error", "to", "subject", "kind",
-                 "count", "reported_in", "resolved_at"});
+                 "count", "reported_in", "resolved_at", "waiting_reason", "waiting_source", "waiting_partition"});
   for (const alert::Firing& firing : firings) {
     const alert::Message* const first = firing.messages.empty() ? nullptr : &firing.messages.front();
-    rows.text(fmt::format("{:016x}", firing.id))
+    rows.text(firing.kind == alert::Firing::Kind::kInput ? firing.alert : fmt::format("{:016x}", firing.id))
         .text(firing.alert)
         .json(json_of_row(firing.row))
         .text(std::string(name_of(firing.state)));
@@ -77,6 +77,7 @@ engine::ViewRows rows_of_firings(std::span<const alert::Firing> firings) {
     rows.text_or_null(first == nullptr ? "" : first->to).text_or_null(first == nullptr ? "" : first->subject);
     rows.text(std::string(name_of(firing.kind))).integer(static_cast<int64_t>(firing.count));
     rows.text_or_null(firing.reported_in == 0 ? "" : fmt::format("{:016x}", firing.reported_in)).time(firing.resolved_at);
+    rows.text_or_null(firing.wait.reason).text_or_null(firing.wait.source).integer_or_null(firing.wait.partition);
   }
   return std::move(rows).take({{"triggered_at", "appeared"}, {"updated_at", "settled"}});
 }

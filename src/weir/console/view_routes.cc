@@ -60,6 +60,14 @@ void add_flow_fields(codec::JsonWriter& json, const engine::ObjectStatus& object
   json.field("lag_records", known(object.has_job() && !flow.is_paused ? object.job.records_lag : -1));
   json.field("input_rows", known(flow.input_rows)).field("unsent", object.unsent);
   json.field("memory_bytes", known(flow.memory_bytes)).field("spilled_bytes", known(flow.spilled_bytes));
+  json.field("late_topic", null_if_empty(flow.late_topic)).key("watermarks").begin_array();
+  for (const streams::SourceTime& time : object.has_job() ? object.job.sources : std::vector<streams::SourceTime>()) {
+    json.begin_object().field("source", time.source);
+    json.field("watermark_ms", time.watermark == streams::kNoTime ? std::nullopt : std::optional(time.watermark / 1000));
+    json.field("idle", time.is_idle).field("partition", known(time.partition));
+    json.field("held_back_ms", time.held_back_us / 1000).end_object();
+  }
+  json.end_array();
 }
 
 std::string json_of_watermark(streams::TimestampUs watermark) {

@@ -17,6 +17,7 @@
 #include "weir/engine/query/dashboard_reader.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/query/view_reading.h"
+#include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/status/object_flow.h"
 #include "weir/engine/status/object_warnings.h"
@@ -361,12 +362,10 @@ Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size
                                                          alert::FiringFilter filter) {
   State& state = *state_;
   WEIR_CO_TRY(const Names readable, co_await state.load_alerts(alert, &caller));
+  const Names with_sources = co_await state.privileges.with_visible_inputs(&caller, readable);
   std::vector<alert::Firing> found;
   for (const std::string& name : readable) {
-    const RunningJob* const job = state.deployment->serving(name);
-    const alert::AlertDataflow* const part = job == nullptr ? nullptr : job->alert(name);
-    if (part == nullptr) continue;
-    std::vector<alert::Firing> some = part->firings(limit, filter);
+    std::vector<alert::Firing> some = listed_firings(*state.deployment, name, limit, filter, with_sources.contains(name));
     std::ranges::move(some, std::back_inserter(found));
   }
   for (const alert::Firing* const test : state.alert_tester.visible_to(caller)) {
@@ -401,6 +400,8 @@ Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {
     if (found && name.empty()) name = entry.name;
   }
   if (!found) co_return loaded ? missing() : fail(loaded.error());
+  const Names with_sources = co_await state.privileges.with_visible_inputs(&caller, Names{name});
+  explain_wait(*found, state.deployment->status(name), !with_sources.empty());
   if (!state.privileges.is_restricted(caller)) co_return std::move(*found);
   std::vector<std::string> names = found->topics;
   names.push_back(name);

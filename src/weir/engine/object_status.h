@@ -17,6 +17,7 @@ struct ObjectFlow {
   std::vector<std::string> inputs = {};  // the relations that it reads, including "topics.NAME" and system views
   std::string topic = {};                // that a source or a table reads, or a sink writes
   std::string dead_letter_topic = {};
+  std::string late_topic = {};
   bool is_paused = false;
   // Of its own dataflow, which ObjectStatus::job does not tell apart; -1 if it has none.
   int64_t input_rows = -1;  // since its job was opened
@@ -50,6 +51,7 @@ struct ObjectStatus {
     job.failed_topic.clear();
     job.frontier.positions.clear();
     job.issues.clear();
+    job.sources.clear();
     if (connector) connector->last_error.clear();
     if (connector) connector->warnings.clear();
     if (job.failure) job.failure = Error(job.failure->code(), "stopped; the reason is visible to its owner");

@@ -8,6 +8,7 @@
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"
+#include "weir/sql/system_views.h"
 
 namespace weir::sql {
 
@@ -28,6 +29,7 @@ std::string kind_with_article(ObjectKind kind) {
 ObjectPtr Catalog::find(std::string_view name) const {
   const std::string_view relation = parse_leaf_name(name).relation;
   if (const auto found = objects_.find(relation); found != objects_.end()) return found->second;
+  if (name == "weir.views" && !rules().lists_view_watermarks) return views_without_watermarks();
   return relation.starts_with(kTopicsSchema) ? find_direct_topic(*this, relation) : system_table(name);
 }
 

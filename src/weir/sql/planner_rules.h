@@ -53,6 +53,7 @@ struct PlannerRules {
   bool has_column_watermarks = version >= 6;  // a column loses its watermark where old values can appear or be retracted
   bool delays_temporal_joins = version >= 6;  // with EMIT ON WINDOW CLOSE, until the watermark has passed the left row
   bool has_long_idle_timeout = version >= 6;  // the default of idle_timeout is a minute instead of a second
+  bool lists_view_watermarks = version >= 6;  // weir.views has the watermark columns
   bool has_calendar_windows = version >= 6;   // months and offsets; short windows follow every change of a zone's clock
 };
 

@@ -97,7 +97,7 @@ struct SnapshotTable {
   std::string source;
   std::string table;  // "shop.orders"
 };
-struct ShowConnectors {};
+enum class ShowStatus : uint8_t { kConnectors, kWatermarks, kWaitingFirings };
 struct ShowJobs {};
 // ALTER JOB ... MOVE TO
 struct MoveJob {
@@ -186,7 +186,7 @@ struct TextResult {  // EXPLAIN, SHOW
 struct Prepared {
   std::string tag;  // PostgreSQL's command tag: "CREATE SOURCE", "DROP VIEW", "EXPLAIN"
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
-               CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowConnectors, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
+               CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowStatus, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
                RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, ShowJobs, MoveJob, RestoreCatalog>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op

@@ -1,6 +1,7 @@
 #include "weir/sql/system_views.h"
 
 #include "weir/base/assert.h"
+#include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/system_relations.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 
@@ -17,16 +18,26 @@ partitions=16304 topic:text partition:int4 leader:int4 replicas:int4[] isr:int4[
 nodes=16305 node_id:int4 host:text port:int4 rack:text is_up:bool is_controller:bool leaders:int4 replicas:int4 is_stale:bool
 disks=16306 node_id:int4 path:text is_online:bool size_bytes total_bytes usable_bytes is_stale:bool
 views=16307 name:text kind:text state:text lag_records rows unsent memory_bytes spilled_bytes skipped_records late_rows
-  failed_rows is_stale:bool
+  failed_rows watermark:timestamptz watermark_source:text watermark_partition:int4 is_stale:bool
 connectors=16308 name:text kind:text connector:text state:text lag_time:interval lag_bytes lag_records records dead_letters
   errors last_error_at:timestamptz is_stale:bool
 jobs=16309 job:text objects:text[] state:text owner:text standbys:text[] preferred_owner:text lag_records standby_lag_records
   state_bytes replicas in_sync_replicas reason:text is_stale:bool
 gaps=16310 name:text kind:text input_gaps output_gaps is_stale:bool
+watermarks=16311 name:text source:text watermark:timestamptz is_idle:bool partition:int4 held_back:interval is_stale:bool
 )";
 
+ObjectPtr views_without_watermarks() {
+  auto object = std::make_shared<Object>(*system_table("weir.views"));
+  auto schema = std::make_shared<columnar::Schema>(*object->plan->schema);
+  std::erase_if(schema->fields, [](const columnar::Field& field) { return field.name.starts_with("watermark"); });
+  object->plan = leaf(PlanNode::Kind::kView, object->name, std::move(schema));
+  return object;
+}
+
 bool is_system_view(std::string_view name) {
-  const SystemRelation* const relation = name.starts_with(kSystemViewSchema) ? system_relation(name) : nullptr;
+  const SystemRelation* const relation =
+      name.starts_with(kSystemViewSchema) ? system_relation(system_view_of_leaf(name)) : nullptr;
   return relation != nullptr && relation->schema == kSystemViewSchema;
 }
 
@@ -36,13 +47,13 @@ bool is_system_view(const Catalog& catalog, std::string_view name) {
 
 size_t system_view_key_size(std::string_view name) {
   if (name == "weir.consumer_lag") return 3;
-  return name == "weir.partitions" || name == "weir.disks" ? 2 : 1;
+  return name == "weir.partitions" || name == "weir.disks" || name == "weir.watermarks" ? 2 : 1;
 }
 
 streams::ViewDefinition system_view_definition(std::string_view name) {
   WEIR_ASSERT(is_system_view(name), name);
-  const ObjectPtr object = system_table(name);
-  return {object->name, object->plan, object->key};
+  const ObjectPtr object = name == "weir.views" ? views_without_watermarks() : system_table(name);
+  return {object->plan->name, object->plan, object->key};
 }
 
 }  // namespace weir::sql

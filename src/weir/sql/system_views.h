@@ -17,13 +17,19 @@ inline constexpr std::string_view kSystemViewSchema = "weir";
 // last. The state of jobs depends on these columns, so a released view must keep them.
 extern const std::string_view kSystemViewColumns;
 
+// The plan leaf of weir.views from planner version 6 on, which added columns. The leaf "weir.views" has the earlier columns, so
+// one job can read both.
+inline constexpr std::string_view kViewsWithWatermarks = "weir.views#2";
+inline std::string_view system_view_of_leaf(std::string_view leaf) { return leaf == kViewsWithWatermarks ? "weir.views" : leaf; }
+ObjectPtr views_without_watermarks();
+
 // Whether `name` is the qualified name of a system view.
 bool is_system_view(std::string_view name);
 // Whether `name` refers to a system view in `catalog`.
 bool is_system_view(const Catalog& catalog, std::string_view name);
 // The number of leading columns that identify a row of the system view.
 size_t system_view_key_size(std::string_view name);
-// A view that stores the rows of its only input, by the key of the system view.
+// A view that stores the rows of its only input, by the key of the system view. `name` is that of a plan leaf.
 streams::ViewDefinition system_view_definition(std::string_view name);
 
 }  // namespace weir::sql

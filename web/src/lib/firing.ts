@@ -18,6 +18,7 @@ export interface Firing {
   kind: string; // firing, resolution, summary or test
   count: number; // the firings that its messages report
   reported_in: string | null;
+  waiting_reason: string | null;
 }
 export interface Cause {
   topic: string;
@@ -57,6 +58,7 @@ export const firing_of = (row: Row): Firing => ({
   kind: String(row.kind),
   count: number_of(row.count) ?? 1,
   reported_in: text_or_null(row.reported_in),
+  waiting_reason: text_or_null(row.waiting_reason),
 });
 
 export const text_of = (value: Value | undefined): string =>

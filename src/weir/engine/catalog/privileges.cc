@@ -60,6 +60,17 @@ Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission per
   co_return found;
 }
 
+Task<Names> Privileges::with_visible_inputs(const auth::Caller* caller, Names names) {
+  if (!is_restricted(*caller)) co_return names;
+  const VisibleObjects visible = co_await visible_objects(caller);
+  const sql::Catalog& catalog = store_.objects().catalog;
+  std::erase_if(names, [&](const std::string& name) {
+    const sql::ObjectPtr object = catalog.find(name);
+    return object == nullptr || !visible.can_see_dependencies(*object, catalog);
+  });
+  co_return names;
+}
+
 Task<Result<void>> Privileges::require(const auth::Caller* caller, std::vector<RequiredPrivilege> required) {
   if (!is_restricted(*caller) || required.empty()) co_return Result<void>();
   const std::vector<bool> may = co_await context_.options.authorizer->are_allowed(*caller, required);

@@ -25,6 +25,8 @@ class Privileges {
   // Errors: kTopicAuthorizationFailed, for the first permission that is missing.
   Task<Result<void>> require(const auth::Caller* caller, std::vector<RequiredPrivilege> required);
   Task<VisibleObjects> visible_objects(const auth::Caller* caller);
+  // Those of the objects `names` whose inputs the caller may see.
+  Task<Names> with_visible_inputs(const auth::Caller* caller, Names names);
   // The catalog as the caller may see it.
   Task<sql::Catalog> catalog_for(const auth::Caller* caller);
   // Whether the caller may create the topics that `prepared` needs, and describe those that exist.

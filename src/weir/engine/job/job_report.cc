@@ -63,6 +63,10 @@ class ReportCoder {
     text(warning.summary);
     text(warning.detail);
   }
+  void code(streams::SourceTime& time) {
+    text(time.source);
+    numbers(time.watermark, time.idle_clock, time.is_idle, time.partition, time.held_back_us, time.is_stalled);
+  }
   void code(streams::StepStatistics& step) {
     numbers(step.input_rows, step.output_rows, step.cpu_ns, step.state_rows, step.memory_bytes, step.spilled_bytes);
   }
@@ -96,6 +100,9 @@ class ReportCoder {
     if (!connectors.empty()) object.connector = std::move(connectors.front());
     list(object.statistics);
     list(object.stale_inputs);
+    list(object.status.sources);
+    streams::AlertProgress& alert = object.status.alert;
+    numbers(alert.waiting_rows, alert.waits_until, alert.has_event_time, alert.is_held, alert.is_stopped);
     list(object.status.input_warnings);
   }
   void code(JobReport& report) {
@@ -173,6 +180,7 @@ Bytes fingerprint_of(JobReport report) {
   for (ObjectReport& object : report.objects) {
     object.status.frontier.epoch = 0;
     object.status.frontier.now = object.status.frontier.watermark = 0;
+    for (streams::SourceTime& time : object.status.sources) time.idle_clock = 0;
     for (streams::StepStatistics& step : object.statistics) step.cpu_ns = 0;
   }
   return encode_within_limit(report);

@@ -334,6 +334,8 @@ streams::JobStatus RunningJob::status(std::string_view dataflow) const {
     status.failure = writer->transient_error();
   if (const alert::AlertDataflow* const sender = alert(dataflow); sender != nullptr && !status.failure)
     status.failure = dispatcher_.transient_error(*sender);
+  if (const alert::AlertDataflow* const waiting = alert(dataflow)) status.alert = waiting->progress();
+  status.alert.is_stopped = stop_reason(dataflow).has_value();
   late_writers_.add_failure(dataflow, status);
   return status;
 }

@@ -65,7 +65,7 @@ bool is_as_planned(const streams::PlanNode& plan, std::string_view name, const s
 }
 
 bool lists_objects(const sql::Prepared& one) {
-  return std::holds_alternative<sql::ShowJobs>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what) ||
+  return std::holds_alternative<sql::ShowJobs>(one.what) || std::holds_alternative<sql::ShowStatus>(one.what) ||
          std::ranges::any_of(one.reads, [](const std::string& name) { return sql::system_table(name) != nullptr; });
 }
 
@@ -270,7 +270,8 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
     co_return co_await analyze(query, queries, control);
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))
     co_return co_await show_steps(steps, &queries->caller);
-  if (std::holds_alternative<sql::ShowConnectors>(prepared->what)) co_return co_await show_connectors(&queries->caller);
+  if (const auto* const show = std::get_if<sql::ShowStatus>(&prepared->what))
+    co_return co_await show_status(*show, &queries->caller);
   if (std::holds_alternative<sql::ShowJobs>(prepared->what)) {
     const JobSummaries jobs = co_await visible_jobs(&context_, deployment_, &privileges_, &queries->caller);
     co_return StatementResult{.tag = "SHOW", .text = "", .rows = job_rows(jobs)};
@@ -328,7 +329,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       sources.emplace_back(*topic).name = name;
     } else if (sql::system_table(name) != nullptr && !sql::is_system_view(name)) {
       system_tables.push_back(input);
-    } else if (!is_as_planned(*statement->plan, name, store_.objects().catalog)) {
+    } else if (!system_views_.contains(name) && !is_as_planned(*statement->plan, name, store_.objects().catalog)) {
       co_return fail(
           Error(ErrorCode::kNotFound, fmt::format("relation \"{}\" no longer exists", relation)).with(SqlState::kUndefinedTable));
     } else if (system_views_.contains(name)) {
@@ -336,6 +337,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       WEIR_CO_CHECK(query->add_snapshot(input, system_views_.view(name), make_read_request(*statement, name)));
     } else if (const streams::SourceDefinition* const source = store_.objects().definitions.source(relation)) {
       sources.emplace_back(*source).name = name;
+      sources.back().late_topic.clear();  // nothing is late in a query
       WarningSubject read = warnings_.subject(relation);
       if (std::string remedy = skipped_records_remedy(read); !remedy.empty())
         query->set_skipped_records_remedy(std::move(remedy));

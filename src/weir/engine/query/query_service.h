@@ -69,6 +69,9 @@ class QueryService final : private SelectRunner {
   Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
                                         QueryControl* control);
   Task<Result<StatementResult>> show_connectors(const auth::Caller* caller);
+  Task<Result<StatementResult>> show_watermarks(const auth::Caller* caller);
+  Task<Result<StatementResult>> show_waiting_firings(const auth::Caller* caller);
+  Task<Result<StatementResult>> show_status(sql::ShowStatus what, const auth::Caller* caller);
   Task<Result<StatementResult>> show_steps(const sql::ShowSteps* statement, const auth::Caller* caller);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `statement`, which is one of `queries`.

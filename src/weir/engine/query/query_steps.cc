@@ -77,4 +77,9 @@ Task<Result<StatementResult>> QueryService::show_connectors(const auth::Caller* 
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
 }
 
+Task<Result<StatementResult>> QueryService::show_status(sql::ShowStatus what, const auth::Caller* caller) {
+  if (what == sql::ShowStatus::kConnectors) return show_connectors(caller);
+  return what == sql::ShowStatus::kWatermarks ? show_watermarks(caller) : show_waiting_firings(caller);
+}
+
 }  // namespace weir::engine

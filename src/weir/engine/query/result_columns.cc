@@ -3,6 +3,7 @@
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/query/alert_tester.h"
 #include "weir/engine/query/change_rows.h"
+#include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/status/step_report.h"
 
@@ -22,7 +23,7 @@ columnar::Schema select_columns(const sql::SelectRows& statement) {
 bool is_reading_statement(const sql::Prepared& one) {
   return std::holds_alternative<sql::SelectRows>(one.what) || std::holds_alternative<sql::TextResult>(one.what) ||
          std::holds_alternative<sql::AnalyzeQuery>(one.what) || std::holds_alternative<sql::ShowSteps>(one.what) ||
-         std::holds_alternative<sql::Subscribe>(one.what) || std::holds_alternative<sql::ShowConnectors>(one.what) ||
+         std::holds_alternative<sql::Subscribe>(one.what) || std::holds_alternative<sql::ShowStatus>(one.what) ||
          std::holds_alternative<sql::ShowJobs>(one.what);
 }
 
@@ -32,7 +33,10 @@ std::optional<columnar::Schema> result_columns_of(const sql::Prepared& one) {
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&one.what); steps != nullptr && !steps->style)
     return statistics_columns();
   if (std::holds_alternative<sql::TestAlert>(one.what)) return alert_test_columns();
-  if (std::holds_alternative<sql::ShowConnectors>(one.what)) return connector_columns();
+  if (const auto* const show = std::get_if<sql::ShowStatus>(&one.what)) {
+    if (*show == sql::ShowStatus::kConnectors) return connector_columns();
+    return *show == sql::ShowStatus::kWatermarks ? watermark_columns() : waiting_firing_columns();
+  }
   if (std::holds_alternative<sql::ShowJobs>(one.what)) return job_columns();
   return is_reading_statement(one) ? std::optional(text_columns(one.tag)) : std::nullopt;
 }

@@ -11,6 +11,7 @@ void set_flow_names(ObjectFlow& flow, const sql::Object& object) {
   flow.inputs = object.reads;
   flow.topic = object.topic;
   flow.dead_letter_topic = object.dead_letter_topic;
+  flow.late_topic = object.late_topic;
 }
 
 void set_flow_figures(ObjectFlow& flow, const DataflowDefinition& dataflow,

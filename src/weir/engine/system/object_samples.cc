@@ -1,5 +1,7 @@
 #include "weir/engine/system/object_samples.h"
 
+#include <algorithm>
+#include <tuple>
 #include "weir/columnar/array.h"
 #include "weir/engine/object_status.h"
 
@@ -25,9 +27,17 @@ std::string text_array_cell(const std::vector<std::string>& elements) {
   return columnar::array_from(*column.finish());
 }
 
+// An idle source holds nothing back, so active ones come first.
+streams::SourceTime slowest_source_of(const streams::JobStatus& job) {
+  const auto slowest = std::ranges::min_element(job.sources, {}, [](const streams::SourceTime& one) {
+    return std::tuple(one.is_idle, one.is_idle && one.watermark == streams::kNoTime, one.watermark);
+  });
+  return slowest == job.sources.end() ? streams::SourceTime() : *slowest;
+}
+
 }  // namespace
 
-Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting) {
+Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting, bool has_watermarks) {
   Sample sample{.problem = "an object is starting"};
   for (const ObjectStatus& object : objects) {
     if (!object.has_job()) continue;
@@ -41,7 +51,28 @@ Sample sample_views(const std::vector<ObjectStatus>& objects, bool is_restarting
     row.integer(object.flow.memory_bytes).integer(object.flow.spilled_bytes);
     row.integer(count(is_open, object.job.bad_records)).integer(count(is_open, object.job.late_rows));
     row.integer(is_open ? issue_count_of(object.job, streams::RowIssue::Kind::kFailed) : -1);
+    const streams::SourceTime slowest = slowest_source_of(object.job);
+    if (has_watermarks) row.time(slowest.watermark).text(slowest.source).integer(slowest.partition);
     row.is_provisional = is_restarting && state == "starting";
+  }
+  return sample;
+}
+
+SampledRow watermark_row(std::string_view object, const streams::SourceTime& time) {
+  SampledRow row;
+  row.text(object).text(time.source).time(time.watermark).boolean(time.is_idle).integer(time.partition);
+  row.interval_ms(time.partition < 0 || time.watermark == streams::kNoTime ? -1 : time.held_back_us / 1000);
+  return row;
+}
+
+Sample sample_watermarks(const std::vector<ObjectStatus>& objects, bool is_restarting) {
+  Sample sample{.problem = "an object is starting"};
+  for (const ObjectStatus& object : objects) {
+    if (!object.has_job()) continue;
+    const bool is_starting = is_restarting && sampled_state_of(object) == "starting";
+    if (is_starting && object.job.sources.empty()) sample.has_all_rows_of[object.name] = false;
+    for (const streams::SourceTime& time : object.job.sources)
+      sample.rows.emplace_back(watermark_row(object.name, time)).is_provisional = is_starting;
   }
   return sample;
 }

@@ -1,4 +1,5 @@
 #include "weir/engine/system/sample.h"
+#include "weir/streams/watermark.h"
 
 namespace weir::engine {
 
@@ -9,6 +10,11 @@ SampledRow& SampledRow::text(std::string_view value) {
 
 SampledRow& SampledRow::integer(int64_t value) {
   cells.push_back(value < 0 ? Cell() : Cell(value));
+  return *this;
+}
+
+SampledRow& SampledRow::time(int64_t value_us) {
+  cells.push_back(value_us == streams::kNoTime ? Cell() : Cell(value_us));
   return *this;
 }
 

@@ -21,6 +21,7 @@ struct SampledRow {
   SampledRow& integer(int64_t value);
   SampledRow& boolean(bool value);
   SampledRow& interval_ms(int64_t value);
+  SampledRow& time(int64_t value_us);  // only streams::kNoTime is NULL
   // Marks the last cell as unread, unless `condition` holds.
   SampledRow& read_if(bool condition);
   // Appends a cell that is unread if `value` is nullopt.

@@ -33,7 +33,7 @@ constexpr Duration kRestartPeriod = 60s;
 }  // namespace
 
 struct SystemViews::Relation {
-  explicit Relation(const std::string& view) : name(view), rows(view) {}
+  explicit Relation(const std::string& view) : name(sql::system_view_of_leaf(view)), rows(view) {}
 
   const std::string name;
   SampledView rows;
@@ -97,7 +97,9 @@ Task<void> SystemViews::run_sampler(SystemViews* self, Relation* relation) {
     const bool is_restarting = began < self->started_at_ + kRestartPeriod;
     Result<Sample> sample;
     if (relation->name == "weir.views") {
-      sample = sample_views(self->engine_->objects(), is_restarting);
+      sample = sample_views(self->engine_->objects(), is_restarting, relation->rows.view().name() == sql::kViewsWithWatermarks);
+    } else if (relation->name == "weir.watermarks") {
+      sample = sample_watermarks(self->engine_->objects(), is_restarting);
     } else if (relation->name == "weir.gaps") {
       sample = sample_gaps(self->engine_->objects(), is_restarting);
     } else if (relation->name == "weir.connectors") {
@@ -140,7 +142,7 @@ Task<Result<void>> SystemViews::prepare(std::vector<std::string> names, runtime:
       if (!wanted.has_attempt)
         pending = &wanted;
       else if (!wanted.was_sampled)
-        co_return fail(ErrorCode::kUnavailable, fmt::format("cannot read system view \"{}\": {}", name, wanted.problem));
+        co_return fail(ErrorCode::kUnavailable, fmt::format("cannot read system view \"{}\": {}", wanted.name, wanted.problem));
     }
     if (pending == nullptr) co_return Result<void>();
     const Result<void> woken = co_await context_.notifier.waiting.wait(executor, Deadline::at(wait_until), stop);
@@ -172,7 +174,7 @@ std::string SystemViews::warning(std::string_view name) const {
   const std::string age = found == relations_.end() ? "" : staleness(*found->second);
   if (age.empty()) return "";
   const std::string& problem = found->second->problem;
-  return warning_line(fmt::format("system view \"{}\" is stale: it {}; {}", name, age,
+  return warning_line(fmt::format("system view \"{}\" is stale: it {}; {}", found->second->name, age,
                                   problem.empty() ? "the cluster responds slowly" : problem));
 }
 
@@ -187,8 +189,11 @@ std::vector<std::string> SystemViews::stale_inputs_of(std::string_view object) c
     if (!seen.insert(name).second) continue;
     if (const auto stored = catalog.all().find(name); stored != catalog.all().end()) {
       open.insert(open.end(), stored->second->reads.begin(), stored->second->reads.end());
-    } else if (const auto read = relations_.find(name); read != relations_.end()) {
-      const std::string age = staleness(*read->second);
+    } else {
+      std::string age;
+      for (const auto& [leaf, relation] : relations_) {
+        if (age.empty() && relation->name == name) age = staleness(*relation);
+      }
       if (!age.empty()) found.push_back(fmt::format("is stale: it reads system view \"{}\", which {}", name, age));
     }
   }

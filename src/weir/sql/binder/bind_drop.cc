@@ -99,7 +99,8 @@ Result<ObjectPtr> object_named(const StatementContext& context, const Identifier
 
 Result<bool> check_name_conflict(const StatementContext& context, const Identifier& name, ObjectKind kind, CreateMode creation) {
   const ObjectPtr taken = context.catalog.find(name.text);
-  if (taken == nullptr || (is_system_view(context.catalog, name.text) && context.catalog.dependents(name.text).empty()))
+  if (taken == nullptr ||
+      (taken->name == name.text && is_system_view(context.catalog, name.text) && context.catalog.dependents(name.text).empty()))
     return false;
   if (creation == CreateMode::kIfNotExists && taken->kind == kind) return true;
   if (creation == CreateMode::kOrReplace && taken->kind == kind) return false;
@@ -174,8 +175,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const PauseStat
 
 Result<Prepared> bind_statement(const StatementContext& context, const ShowStatement& statement) {
   if (statement.is_statistics) return bind_show_steps(context, statement);
-  if (statement.kind == "connector") return Prepared{"SHOW", ShowConnectors{}};
+  if (statement.kind == "connector") return Prepared{"SHOW", ShowStatus::kConnectors};
   if (statement.kind == "job") return Prepared{"SHOW", ShowJobs{}};
+  if (statement.kind == "watermark") return Prepared{"SHOW", ShowStatus::kWatermarks};
+  if (statement.kind == "waiting firing") return Prepared{"SHOW", ShowStatus::kWaitingFirings};
   if (statement.kind.empty()) {
     const ObjectPtr object = context.catalog.find(statement.name.text);
     if (object == nullptr) return undefined_object(context, statement.name, "");

@@ -163,6 +163,11 @@ Result<Statement> parse_show(TokenStream& in, ParseState& state) {
     show.kind = "connector";
   } else if (in.take_words("jobs")) {
     show.kind = "job";
+  } else if (in.take_words("watermarks")) {
+    show.kind = "watermark";
+  } else if (in.take_words("waiting")) {
+    WEIR_CHECK(in.expect_words("firings"));
+    show.kind = "waiting firing";
   } else if (in.take_words("statistics")) {
     in.take_words("for");
     show.is_statistics = true;
@@ -239,8 +244,8 @@ Result<std::string> parse_object_kind(TokenStream& in, bool is_plural) {
   }
   constexpr std::string_view kOne = "SOURCE, TABLE, VIEW, MATERIALIZED VIEW, INDEX, SINK, ALERT or DASHBOARD";
   constexpr std::string_view kMany =
-      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, STATISTICS or CREATE "
-      "and a name";
+      "SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, WATERMARKS, "
+      "WAITING FIRINGS, STATISTICS or CREATE and a name";
   constexpr std::string_view kWords[] = {"source", "table",     "view",       "index",     "sink",  "materialized",
                                          "alert",  "dashboard", "sources",    "tables",    "views", "sinks",
                                          "alerts", "indexes",   "statistics", "dashboards"};

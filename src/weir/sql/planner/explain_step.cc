@@ -9,6 +9,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/sql/replayed_source.h"
+#include "weir/sql/system_views.h"
 #include "weir/streams/ops/time_steps.h"
 
 namespace weir::sql {
@@ -116,7 +117,7 @@ std::string describe_step(const PlanNode& step) {
   if (step.method != nullptr) return step.method->describe(step);
   switch (step.kind) {
     case PlanNode::Kind::kSource: return explain_source(step);
-    case PlanNode::Kind::kView: return step.name.empty() ? "single row" : "view " + step.name;
+    case PlanNode::Kind::kView: return step.name.empty() ? "single row" : "view " + std::string(system_view_of_leaf(step.name));
     case PlanNode::Kind::kMap: return explain_map(step);
     case PlanNode::Kind::kWindow: return streams::describe_window(step);
     case PlanNode::Kind::kGroup: return streams::describe_group(step);

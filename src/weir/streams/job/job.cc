@@ -280,6 +280,7 @@ JobStatus Job::status(std::string_view dataflow) const {
   status.is_catching_up = own.is_catching_up;
   status.failure = std::move(own.failure);
   status.issues = std::move(own.issues);
+  status.sources = std::move(own.sources);
   status.input_warnings = std::move(own.input_warnings);
   status.late_rows = status.bad_records = 0;
   status.last_bad_record.clear();

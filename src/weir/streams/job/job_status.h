@@ -25,6 +25,15 @@ struct OverLimit {
   bool is_budget_limit = false;  // if false, the limit was JobOptions::memory_max
 };
 
+// What an alert waits for.
+struct AlertProgress {
+  uint64_t waiting_rows = 0;    // input that its clock has not reached, and that it has therefore not evaluated
+  TimestampUs waits_until = 0;  // when the first of them is due; 0 if that is unknown
+  bool has_event_time = false;  // otherwise it follows the wall clock
+  bool is_held = false;         // see Frontier
+  bool is_stopped = false;
+};
+
 struct JobStatus {
   Frontier frontier;  // the frontier of the last published epoch
   uint64_t durable_epoch = 0;
@@ -43,6 +52,8 @@ struct JobStatus {
   bool is_catching_up = false;        // as in DataflowStatus
   std::vector<RowIssue> issues = {};  // set only by status(dataflow)
   uint64_t spilled_bytes = 0;
+  std::vector<SourceTime> sources = {};           // set only by status(dataflow)
+  AlertProgress alert = {};                       // set by the engine
   std::vector<InputWarning> input_warnings = {};  // set only by status(dataflow)
   uint64_t input_epoch = 0;                       // see InputControl
 };

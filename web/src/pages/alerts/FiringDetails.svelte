@@ -51,6 +51,8 @@
     <header><h2 id="a3">{shown.kind === 'firing' ? `Why ${title_of(shown)}?` : title_of(shown)}</h2><span class="muted">{details_of(shown)}</span></header>
     {#if shown.kind === 'firing'}
       <p class="because"><b>{cause}{within}</b>{then}</p>
+      {@const reason = (now ?? shown).waiting_reason}
+      {#if reason}<p class="muted">{reason}.</p>{/if}
       <Timeline firing={shown} />
     {:else}
       <p class="because">{kExplanations[shown.kind]}</p>

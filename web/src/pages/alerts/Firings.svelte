@@ -7,13 +7,14 @@
   import { reveal, step } from '../../lib/list_navigation.js';
   import { live } from '../../live/live.svelte.js';
   import Pager from './Pager.svelte';
-  import type { FiringList } from './firing_list.svelte.js';
+  import { FiringList } from './firing_list.svelte.js';
 
   // `filter` is a state, or empty for all.
   let { list, alert, selected, filter = $bindable() }: { list: FiringList; alert: string; selected: string | null; filter: string } = $props();
 
   const kStates = ['sent', 'pending', 'failed', 'unknown', 'waiting', 'cancelled', 'missed', 'silenced', 'queued', 'grouped', 'suppressed'];
   const firings = $derived(list.firings);
+  const input = new FiringList(() => ({ alert, kind: 'input' }));
   const open = (id: string) => route.go(`${path_of('alerts', id)}?alert=${encodeURIComponent(alert)}`, true);
   const choose = (id: string) => {
     open(id);
@@ -43,7 +44,7 @@
               </button>
             </td>
             <td class="subject" title={details_of(firing)}>{title_of(firing)}</td>
-            <td><span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span></td>
+            <td title={firing.waiting_reason}><span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span></td>
           </tr>
         {/each}
       </tbody>
@@ -54,6 +55,7 @@
     <p class="muted">This alert has not fired yet. When its query returns a new row, the firing appears here with the records that caused it.</p>
   {/if}
   <Pager {list} />
+  {#if input.firings?.[0]}<p class="note">Not evaluated yet: {input.firings[0].waiting_reason}.</p>{/if}
 </section>
 
 <style>

@@ -6,6 +6,7 @@
   import { quoted } from '../../lib/names.js';
   import { href_of } from '../../lib/route.svelte.js';
   import DeadLetters from './DeadLetters.svelte';
+  import Watermarks from './Watermarks.svelte';
   import { can_pause, lag_text, rate_text } from './figures.js';
   import { has_job, type SqlObject } from './lineage.js';
 
@@ -22,6 +23,7 @@
       ['Connector', object.connector?.name],
       ['Last error', object.connector?.last_error],
       ['Dead letters', object.dead_letters == null ? null : count(object.dead_letters)],
+      ['Late topic', object.late_topic],
       ['File', object.unit || null],
     ].filter(([, value]) => value != null),
   );
@@ -55,6 +57,7 @@
         {#each facts as [label, value] (label)}<dt>{label}</dt><dd>{value}</dd>{/each}
       </dl>
     </section>
+    {#if object.watermarks.length}<Watermarks watermarks={object.watermarks} />{/if}
     {#if object.dead_letter_topic != null}<DeadLetters topic={object.dead_letter_topic} total={object.dead_letters ?? 0} />{/if}
   </div>
   <div class="cols">

@@ -1,6 +1,14 @@
 // The flow of data between external systems, topics and SQL objects, derived from GET /views?flow=true.
 import { href_of } from '../../lib/route.svelte.js';
 
+export interface SourceWatermark {
+  source: string;
+  watermark_ms: number | null;
+  idle: boolean;
+  partition: number | null; // the active one with the oldest event time
+  held_back_ms: number;
+}
+
 export interface SqlObject {
   name: string;
   kind: string;
@@ -23,6 +31,8 @@ export interface SqlObject {
   inputs: string[];
   topic: string | null;
   dead_letter_topic: string | null;
+  late_topic: string | null;
+  watermarks: SourceWatermark[];
   paused: boolean;
   lag_records: number | null;
   input_rows: number | null;
@@ -83,6 +93,7 @@ export const lineage_of = (all: SqlObject[]): Vertex[] => {
       if (topic) connect(topic, self);
     }
     if (object.dead_letter_topic != null) connect(self, of_topic(object.dead_letter_topic));
+    if (object.late_topic != null) connect(self, of_topic(object.late_topic));
   }
   return [...vertices.values()];
 };

@@ -1,0 +1,117 @@
+#include "weir/engine/status/event_time_report.h"
+
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/codec/json_writer.h"
+#include "weir/columnar/time/time_text.h"
+#include "weir/engine/system/object_samples.h"
+#include "weir/sql/system_views.h"
+
+namespace weir::engine {
+namespace {
+
+using alert::Firing;
+using streams::SourceTime;
+
+void add_listed_cells(SampledRow row, ViewRows& rows) {
+  std::vector<columnar::Value>& values = rows.rows.emplace_back();
+  for (size_t i = 0; i < row.cells.size(); ++i) values.push_back({rows.schema.fields[i].type, std::move(row.cells[i])});
+}
+
+// An alert follows the slowest active source, or the newest one if all are idle. Null if every source has reached `due`.
+const SourceTime* awaited_source(const std::vector<SourceTime>& sources, streams::TimestampUs due) {
+  const SourceTime* active = nullptr;
+  const SourceTime* idle = nullptr;
+  for (const SourceTime& one : sources) {
+    if (one.watermark >= due) continue;
+    if (!one.is_idle && (active == nullptr || one.watermark < active->watermark)) active = &one;
+    if (one.is_idle && (idle == nullptr || one.idle_clock > idle->idle_clock)) idle = &one;
+  }
+  return active != nullptr ? active : idle;
+}
+
+std::string awaited_source_text(const SourceTime& time) {
+  if (time.is_idle && time.watermark == streams::kNoTime) return fmt::format("source \"{}\" has no records yet", time.source);
+  if (time.is_idle) return fmt::format("source \"{}\" is idle, so event time advances with the clock", time.source);
+  const std::string partition = time.partition < 0 ? "" : fmt::format("partition {} of ", time.partition);
+  if (time.watermark == streams::kNoTime) return fmt::format("{}source \"{}\" has no watermark yet", partition, time.source);
+  return fmt::format("{}source \"{}\" holds the watermark at {}", partition, time.source,
+                     columnar::iso_text(alert::floor_tick(time.watermark)));
+}
+
+}  // namespace
+
+columnar::Schema watermark_columns() {
+  columnar::Schema schema = *sql::system_view_definition("weir.watermarks").plan->schema;
+  schema.fields.pop_back();
+  return schema;
+}
+
+void add_watermark_rows(const std::string& name, const streams::JobStatus& status, ViewRows& rows) {
+  for (const SourceTime& time : status.sources) add_listed_cells(watermark_row(name, time), rows);
+}
+
+void explain_wait(Firing& firing, const streams::JobStatus& status, bool shows_sources) {
+  if (firing.state != Firing::State::kWaiting) return;
+  const streams::AlertProgress& progress = status.alert;
+  std::string& reason = firing.wait.reason;
+  reason = "DELAY lasts";
+  if (firing.kind == Firing::Kind::kInput)
+    reason = firing.count == 1 ? "1 input row waits" : fmt::format("{} input rows wait", firing.count);
+  if (firing.due != 0)
+    reason += fmt::format(" until {}{}", progress.has_event_time ? "event time " : "", columnar::iso_text(firing.due));
+  const SourceTime* const source = awaited_source(status.sources, firing.due != 0 ? firing.due : INT64_MAX);
+  if (progress.is_stopped) {
+    reason += "; the alert is not running";
+  } else if (progress.is_held) {
+    reason += "; a transaction or snapshot of its input is incomplete";
+  } else if (source != nullptr && progress.has_event_time && shows_sources) {
+    reason += "; " + awaited_source_text(*source);
+    firing.wait.source = source->source;
+    firing.wait.partition = source->partition;
+  }
+}
+
+std::vector<Firing> listed_firings(const Deployment& deployment, const std::string& alert, size_t limit,
+                                   const alert::FiringFilter& filter, bool shows_sources) {
+  const RunningJob* const job = deployment.serving(alert);
+  const alert::AlertDataflow* const dataflow = job == nullptr ? nullptr : job->alert(alert);
+  if (dataflow == nullptr) return {};
+  std::vector<Firing> firings = dataflow->firings(limit, filter);
+  const streams::JobStatus status = deployment.status(alert);
+  Firing input{.alert = alert,
+               .appeared = status.alert.waits_until,
+               .due = status.alert.waits_until,
+               .kind = Firing::Kind::kInput,
+               .count = status.alert.waiting_rows};
+  if (input.count > 0 && filter.kinds != alert::FiringFilter().kinds && matches_filter(input, filter))
+    firings.insert(firings.begin(), std::move(input));
+  for (Firing& firing : firings) explain_wait(firing, status, shows_sources);
+  return firings;
+}
+
+columnar::Schema waiting_firing_columns() {
+  using enum columnar::TypeKind;
+  return {{{"alert", {kText}},
+           {"id", {kText}},
+           {"row", {kText}},
+           {"due", {kTimestamptz}},
+           {"source", {kText}},
+           {"partition", {kInteger}},
+           {"reason", {kText}}}};
+}
+
+void add_waiting_firing_row(const Firing& firing, ViewRows& rows) {
+  const bool is_input = firing.kind == Firing::Kind::kInput;
+  codec::JsonWriter json;
+  json.begin_object();
+  for (const auto& [name, value] : firing.row) json.key(name).raw(columnar::json_of(value));
+  SampledRow row;
+  row.text(firing.alert).text(is_input ? "" : fmt::format("{:016x}", firing.id)).text(is_input ? "" : json.end_object().take());
+  row.time(firing.due == 0 ? streams::kNoTime : firing.due).text(firing.wait.source).integer(firing.wait.partition);
+  add_listed_cells(row.text(firing.wait.reason), rows);
+}
+
+}  // namespace weir::engine
