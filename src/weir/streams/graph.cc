@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <queue>
 #include <ranges>
 #include <utility>
 
@@ -11,65 +10,17 @@
 #include "weir/base/cpu_time.h"
 #include "weir/base/memory_charge.h"
 #include "weir/streams/batch_bytes.h"
-#include "weir/streams/idle_release.h"
+#include "weir/streams/graph_node.h"
 #include "weir/streams/late/origin_tracer.h"
-#include "weir/streams/ops/group.h"
-#include "weir/streams/ops/join.h"
-#include "weir/streams/ops/map.h"
-#include "weir/streams/ops/rank.h"
-#include "weir/streams/ops/single_row.h"
-#include "weir/streams/ops/unnest.h"
 #include "weir/streams/ops/upsert.h"
-#include "weir/streams/ops/window.h"
+#include "weir/streams/plan_properties.h"
 #include "weir/streams/result_buffer.h"
-#include "weir/streams/step_method.h"
 
 namespace weir::streams {
 namespace {
 
 // The maximum number of rows that one step passes between operators. Each operator may multiply its input.
 constexpr size_t kDeliveredRowsPerStep = size_t{32} * columnar::kBatchRowsMax;
-
-// The destination of rows: an input of an operator, or the result of the graph.
-struct Edge {
-  std::optional<size_t> node;
-  size_t input = 0;
-};
-
-struct Leaf {
-  size_t input;  // index into the graph's inputs
-  Edge edge;
-};
-
-struct Node {
-  std::unique_ptr<Operator> op;
-  std::vector<Edge> edges;  // several if the step is shared
-  bool is_window = false;
-  bool waits_for_table = false;  // holds back the rows of its first input until its second has no lag
-  Frontier at;                   // the watermarks of the current epoch
-  IdleRelease release = {};
-  bool has_ttl = false;
-  StepStatistics totals = {};
-  uint64_t epoch_rows = 0;         // the input of the current epoch
-  uint64_t small_calls = 0;        // see timed()
-  const PlanNode* step = nullptr;  // only for set_tracer()
-  std::vector<Table*> tables = op->tables();
-  std::optional<size_t> pinned_bytes = {};  // the size of `tables` when the operator began to pin rows
-
-  size_t table_bytes() const {
-    size_t bytes = 0;
-    for (const Table* const table : tables) bytes += table->bytes();
-    return bytes;
-  }
-
-  // The memory that the operator has gained since its last flush, and that spilling cannot free.
-  size_t measure_unflushed_bytes() {
-    if (!op->pins_rows()) return op->pending_bytes();
-    const size_t bytes = table_bytes();
-    pinned_bytes = std::min(pinned_bytes.value_or(bytes), bytes);
-    return op->pending_bytes() + bytes - *pinned_bytes;
-  }
-};
 
 // Where the statistics of one line of the plan's text come from. A union has neither.
 struct PlanLine {
@@ -82,7 +33,7 @@ constexpr uint64_t kTimedRowsMin = 64;
 constexpr uint64_t kSmallCallsPerSample = 31;
 
 template <typename Call>
-Step timed(Node& node, uint64_t rows, Call call) {
+Step timed(GraphNode& node, uint64_t rows, Call call) {
   const bool is_small = rows < kTimedRowsMin;
   if (is_small && ++node.small_calls % kSmallCallsPerSample != 0) return call();
   const uint64_t began = thread_cpu_ns();
@@ -91,41 +42,21 @@ Step timed(Node& node, uint64_t rows, Call call) {
   return step;
 }
 
-bool closes_windows(const PlanNode& step) {
-  if (step.kind == PlanNode::Kind::kWindow) return true;
-  return step.method != nullptr && std::ranges::any_of(properties_of(step).watermark_columns, &WatermarkColumn::is_window_bound);
-}
-
 struct Delivery {
-  Edge edge;
+  GraphEdge edge;
   Batch batch;
   size_t bytes;
   bool is_flush = false;  // it stands for a call of Operator::flush(), and has no rows
   bool is_traced = false;
 };
 
-std::unique_ptr<Operator> make_operator(const PlanNode& plan, const std::string& name) {
-  if (plan.method != nullptr) return plan.method->make_operator(plan, name);
-  switch (plan.kind) {
-    case PlanNode::Kind::kView: return std::make_unique<SingleRow>(plan, name);
-    case PlanNode::Kind::kMap: return std::make_unique<Map>(plan);
-    case PlanNode::Kind::kWindow: return std::make_unique<Window>(plan, name);
-    case PlanNode::Kind::kGroup: return std::make_unique<Group>(plan, name, is_append_only(*plan.inputs.at(0)));
-    case PlanNode::Kind::kJoin: return std::make_unique<Join>(plan, name);
-    case PlanNode::Kind::kUnnest: return std::make_unique<Unnest>(plan);
-    case PlanNode::Kind::kRank: return std::make_unique<Rank>(plan, name);
-    case PlanNode::Kind::kUpsert: return std::make_unique<Upsert>(plan, name);
-    default: WEIR_UNREACHABLE(static_cast<int>(plan.kind));
-  }
-}
-
 }  // namespace
 
 struct Graph::State {
   std::vector<std::string> inputs;
-  std::vector<Leaf> leaves;
+  std::vector<GraphLeaf> leaves;
   std::vector<uint64_t> input_rows;
-  std::vector<Node> nodes;           // in the order of the plan's text, which their table names depend on
+  std::vector<GraphNode> nodes;      // in the order of the plan's text, which their table names depend on
   std::vector<size_t> finish_order;  // each node follows its inputs
   std::vector<PlanLine> lines;
   std::vector<Lookup> lookups;
@@ -152,7 +83,7 @@ struct Graph::State {
   using SharedNodes = std::map<const PlanNode*, std::vector<PlanLine>>;
 
   // Builds the operators that feed `edge`.
-  void add(const PlanNode& plan, Edge edge, SharedNodes& shared) {
+  void add(const PlanNode& plan, GraphEdge edge, SharedNodes& shared) {
     if (!plan.name.empty()) {
       const auto input = static_cast<size_t>(std::ranges::find(inputs, plan.name) - inputs.begin());
       leaves.push_back({input, edge});
@@ -193,29 +124,7 @@ struct Graph::State {
     if (plan.is_shared) shared[&plan].assign(lines.begin() + first_line, lines.end());
   }
 
-  // Orders the nodes from the last to the first, except that a shared node precedes all of its readers.
-  void order_nodes() {
-    std::vector<size_t> waiting(nodes.size());  // for each node, the number of its inputs that are not ordered yet
-    for (const Node& node : nodes) {
-      for (const Edge& edge : node.edges) {
-        if (edge.node) ++waiting[*edge.node];
-      }
-    }
-    std::priority_queue<size_t> ready;
-    for (size_t number = 0; number < nodes.size(); ++number) {
-      if (waiting[number] == 0) ready.push(number);
-    }
-    while (!ready.empty()) {
-      finish_order.push_back(ready.top());
-      ready.pop();
-      for (const Edge& edge : nodes[finish_order.back()].edges) {
-        if (edge.node && --waiting[*edge.node] == 0) ready.push(*edge.node);
-      }
-    }
-    WEIR_ASSERT(finish_order.size() == nodes.size(), finish_order.size(), nodes.size());
-  }
-
-  void push(Edge edge, Batch batch) {
+  void push(GraphEdge edge, Batch batch) {
     const size_t bytes = memory_bytes(batch);
     delivery_bytes += bytes;
     deliveries.push_back({edge, std::move(batch), bytes});
@@ -250,51 +159,13 @@ struct Graph::State {
     if (last != nullptr) dropped.failed = {dropped.failed.count, last->reason, record_of(last->row)};
   }
 
-  size_t number_of(const Node& node) const { return static_cast<size_t>(&node - nodes.data()); }
-  void inspect(const Node& node, Output& output, const Batch* input) {
+  size_t number_of(const GraphNode& node) const { return static_cast<size_t>(&node - nodes.data()); }
+  void inspect(const GraphNode& node, Output& output, const Batch* input) {
     count_dropped_rows(output, input);
     if (tracer != nullptr) tracer->on_output(number_of(node), input, output);
   }
 
-  void set_frontiers(const Frontier& at) {
-    WEIR_ASSERT(at.inputs.empty() || at.inputs.size() == inputs.size(), at.inputs.size(), inputs.size());
-    for (Node& node : nodes) {
-      node.at.epoch = at.epoch;
-      node.at.now = at.now;
-      node.at.is_held = at.is_held;
-      node.at.watermark = at.inputs.empty() ? at.watermark : INT64_MAX;
-      node.at.idle_clock = at.inputs.empty() ? at.idle_clock : INT64_MAX;
-      node.release = {};
-      std::ranges::fill(node.at.inputs,
-                        at.inputs.empty() ? Watermark({.time = std::max(at.watermark, at.idle_clock)}) : Watermark());
-    }
-    if (at.inputs.empty()) return;
-    for (const Leaf& leaf : leaves) {
-      if (leaf.edge.node) nodes[*leaf.edge.node].at.inputs[leaf.edge.input].merge(at.inputs[leaf.input]);
-    }
-    for (const size_t number : finish_order) {
-      Node& node = nodes[number];
-      Watermark below;
-      for (const Watermark& input : node.at.inputs) below.merge(input);
-      // No operator may be ahead of a window below it, or a group would drop the state of windows that still accept rows.
-      const TimestampUs limit = node.at.watermark;
-      node.at.watermark = std::min(below.for_windows(), limit);
-      const TimestampUs idle_limit = node.at.idle_clock;
-      node.at.idle_clock = std::min(below.idle_clock(), idle_limit);
-      for (const Edge& edge : node.edges) {
-        if (!edge.node) continue;
-        Frontier& reader = nodes[*edge.node].at;
-        reader.inputs[edge.input].merge(below);
-        reader.watermark = std::min(reader.watermark, node.is_window ? node.at.watermark : limit);
-        reader.idle_clock = std::min(reader.idle_clock, node.is_window ? node.at.idle_clock : idle_limit);
-        if (!node.waits_for_table || node.at.inputs[1].is_at_end()) continue;
-        reader.watermark = std::min(reader.watermark, node.at.inputs[1].for_windows());
-        reader.idle_clock = std::min(reader.idle_clock, reader.watermark);
-      }
-    }
-  }
-
-  void take(Output output, Node& node) {
+  void take(Output output, GraphNode& node) {
     for (size_t i = output.batches.size(); i-- > 0;) {
       node.totals.output_rows += output.batches[i].rows;
       for (size_t reader = 1; reader < node.edges.size(); ++reader) push(node.edges[reader], output.batches[i]);
@@ -315,7 +186,7 @@ struct Graph::State {
   }
 
   // Ends the step, so that the job can spill the rows that the operator no longer pins.
-  void flush(Node& node) {
+  void flush(GraphNode& node) {
     Output output;
     if (timed(node, kTimedRowsMin, [&] { return node.op->flush(held, output); }) == Step::kDone) deliveries.pop_back();
     node.pinned_bytes.reset();
@@ -330,7 +201,7 @@ struct Graph::State {
     if (!at.is_held || held.now == kNoTime) held.now = at.now;
     if (!at.is_held) return;
     held.epoch = at.epoch;
-    for (Node& node : nodes) {
+    for (GraphNode& node : nodes) {
       const size_t count = node.at.inputs.size();
       node.at = held;
       node.at.inputs.assign(count, Watermark::unknown());
@@ -358,8 +229,8 @@ struct Graph::State {
         add_result(std::move(next));
         continue;
       }
-      const Edge edge = next.edge;
-      Node& node = nodes[*edge.node];
+      const GraphEdge edge = next.edge;
+      GraphNode& node = nodes[*edge.node];
       Output output;
       if (tracer != nullptr && !std::exchange(next.is_traced, true))
         tracer->on_input(number_of(node), next.edge.input, next.batch);
@@ -384,8 +255,8 @@ struct Graph::State {
   bool close_released_inputs() {
     bool is_raised = false;
     for (const size_t number : std::views::reverse(finish_order)) {
-      Node& node = nodes[number];
-      for (const Edge& edge : node.edges) {
+      GraphNode& node = nodes[number];
+      for (const GraphEdge& edge : node.edges) {
         if (edge.node && !nodes[*edge.node].has_ttl && node.release.follow(nodes[*edge.node].release, node.at)) is_raised = true;
       }
     }
@@ -394,13 +265,14 @@ struct Graph::State {
 
   Step finish_epoch(const Frontier& at) {
     if (!std::exchange(is_finishing, true)) {
-      set_frontiers(at);
+      WEIR_ASSERT(at.inputs.empty() || at.inputs.size() == inputs.size(), at.inputs.size(), inputs.size());
+      set_frontiers(at, leaves, finish_order, nodes);
       hold_time(at);
     }
     while (deliver() == Step::kDone && !is_memory_denied()) {
       if (finished_nodes == nodes.size() && close_released_inputs()) finished_nodes = 0;
       if (finished_nodes == nodes.size()) return Step::kDone;
-      Node& node = nodes[finish_order[finished_nodes]];
+      GraphNode& node = nodes[finish_order[finished_nodes]];
       Output output;
       const Step step = timed(node, node.epoch_rows, [&] { return node.op->finish_epoch(node.at, output); });
       inspect(node, output, nullptr);
@@ -418,9 +290,10 @@ struct Graph::State {
 Graph::Graph(const PlanNode& plan) : state_(std::make_unique<State>()) {
   State::SharedNodes shared;
   state_->add(plan, {}, shared);
-  state_->order_nodes();
+  state_->finish_order = order_nodes(state_->nodes);
   state_->input_rows.resize(state_->inputs.size());
 }
+
 Graph::Graph(const PlanNode& plan, ResultOptions result) : Graph(plan) {
   state_->buffer = std::make_unique<ResultBuffer>(plan.schema, properties_of(plan).is_append_only, std::move(result));
 }
@@ -432,7 +305,7 @@ const std::vector<std::string>& Graph::inputs() const { return state_->inputs; }
 const std::vector<Graph::Lookup>& Graph::lookups() const { return state_->lookups; }
 
 const Table* Graph::rows_by_key(size_t input) const {
-  for (const Leaf& leaf : state_->leaves) {
+  for (const GraphLeaf& leaf : state_->leaves) {
     if (leaf.input != input || !leaf.edge.node) continue;
     if (auto* const upsert = dynamic_cast<Upsert*>(state_->nodes[*leaf.edge.node].op.get())) return upsert->tables().front();
   }
@@ -444,7 +317,7 @@ Step Graph::change(size_t input, const Batch& delta) {
   if (delta.rows == 0) return Step::kDone;
   if (state_->deliveries.empty()) {
     state_->input_rows[input] += delta.rows;
-    for (const Leaf& leaf : state_->leaves) {
+    for (const GraphLeaf& leaf : state_->leaves) {
       if (leaf.input == input) state_->push(leaf.edge, tracer() != nullptr ? tracer()->with_origins(input, delta) : delta);
     }
   }
@@ -487,31 +360,32 @@ void Graph::limit_epoch(size_t bytes) {
 
 std::vector<Table*> Graph::tables() {
   std::vector<Table*> all;
-  for (const Node& node : state_->nodes) std::ranges::copy(node.tables, std::back_inserter(all));
+  for (const GraphNode& node : state_->nodes) std::ranges::copy(node.tables, std::back_inserter(all));
   if (state_->buffer != nullptr) all.push_back(&state_->buffer->table());
   return all;
 }
 
 std::vector<Table*> Graph::spillable_tables() {
   std::vector<Table*> all = tables();
-  for (const Node& node : state_->nodes) {
+  for (const GraphNode& node : state_->nodes) {
     if (node.op->pins_rows()) std::erase_if(all, [&](Table* table) { return std::ranges::count(node.tables, table) > 0; });
   }
   return all;
 }
 
 void Graph::on_restored() {
-  for (const Node& node : state_->nodes) node.op->on_restored();
+  for (const GraphNode& node : state_->nodes) node.op->on_restored();
 }
 
 bool Graph::needs_epoch(TimestampUs now) const {
   if (state_->was_held) return false;
-  return std::ranges::any_of(state_->nodes, [now](const Node& node) { return node.op->next_timer().value_or(INT64_MAX) <= now; });
+  return std::ranges::any_of(state_->nodes,
+                             [now](const GraphNode& node) { return node.op->next_timer().value_or(INT64_MAX) <= now; });
 }
 
 std::optional<TimestampUs> Graph::next_event_timer() const {
   std::optional<TimestampUs> earliest;
-  for (const Node& node : state_->nodes) {
+  for (const GraphNode& node : state_->nodes) {
     for (const std::optional<TimestampUs>& timer : {node.op->next_timer(), node.op->next_watermark_timer()}) {
       if (timer) earliest = std::min(earliest.value_or(*timer), *timer);
     }
@@ -525,7 +399,7 @@ std::vector<StepStatistics> Graph::statistics() const {
     StepStatistics& step = steps.emplace_back();
     if (line.input) step.input_rows = step.output_rows = state_->input_rows[*line.input];
     if (!line.node) continue;
-    const Node& node = state_->nodes[*line.node];
+    const GraphNode& node = state_->nodes[*line.node];
     step = node.totals;
     step.memory_bytes = node.op->pending_bytes();
     for (const Table* const table : node.op->tables()) {
@@ -542,10 +416,10 @@ std::vector<StepStatistics> Graph::statistics() const {
 }
 
 void Graph::set_tracer(OriginTracer& tracer) {
-  const std::vector<Node>& nodes = state_->nodes;
+  const std::vector<GraphNode>& nodes = state_->nodes;
   std::vector<bool> feeds_state(nodes.size());
   for (const size_t number : std::views::reverse(state_->finish_order)) {
-    feeds_state[number] = std::ranges::any_of(nodes[number].edges, [&](const Edge& edge) {
+    feeds_state[number] = std::ranges::any_of(nodes[number].edges, [&](const GraphEdge& edge) {
       return edge.node && (feeds_state[*edge.node] || !nodes[*edge.node].tables.empty());
     });
   }
@@ -558,14 +432,14 @@ const DroppedRowCounts& Graph::dropped_rows() const { return state_->dropped; }
 
 size_t Graph::pending_bytes() const {
   size_t bytes = state_->batch_bytes() + state_->fault_bytes;
-  for (const Node& node : state_->nodes) bytes += node.op->pending_bytes();
+  for (const GraphNode& node : state_->nodes) bytes += node.op->pending_bytes();
   if (tracer() != nullptr) bytes += tracer()->pending_bytes();
   return bytes;
 }
 
 size_t Graph::table_bytes() const {
   size_t bytes = state_->buffer != nullptr ? state_->buffer->table().bytes() : 0;
-  for (const Node& node : state_->nodes) bytes += node.table_bytes();
+  for (const GraphNode& node : state_->nodes) bytes += node.table_bytes();
   return bytes;
 }
 
