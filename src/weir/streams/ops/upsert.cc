@@ -30,6 +30,22 @@ T cell_or(std::string_view cells, T if_null) {
   return cells.front() == 0 ? if_null : fixed_of<T>(cells.substr(1));
 }
 
+// Erases the matching rows of some ranges. Returns true, and resets `next_range`, after the last one.
+bool erase_some_upserted(Table& table, size_t& next_range, Table::Visit matches) {
+  for (size_t bytes = 0; next_range < kRanges; ++next_range) {
+    if (bytes >= kStepBytesMax / 4) return false;
+    std::vector<std::string> keys;
+    table.scan_range(next_range, [&](std::string_view key, std::string_view row) {
+      bytes += kMapEntryBytes + key.size() + row.size();
+      if (matches(key, row)) keys.emplace_back(key);
+      return true;
+    });
+    for (const std::string& key : keys) table.erase(key);
+  }
+  next_range = 0;
+  return true;
+}
+
 }  // namespace
 
 Upsert::Upsert(const PlanNode& plan, const std::string& name)
@@ -59,14 +75,11 @@ Upsert::Version Upsert::version_of(std::string_view row) const {
   return {cell_or<TimestampUs>(timestamp, kNoTime), cell_or<int32_t>(partition, 0)};
 }
 
-void Upsert::sweep_tombstones(TimestampUs watermark) {
-  std::vector<std::string> expired;
-  tombstones_.scan_all([&](std::string_view key, std::string_view row) {
-    if (fixed_of<Version>(row).timestamp < watermark) expired.emplace_back(key);
-    return true;
-  });
-  for (const std::string& key : expired) tombstones_.erase(key);
+bool Upsert::sweep_tombstones(TimestampUs watermark) {
+  const auto has_expired = [&](std::string_view, std::string_view row) { return fixed_of<Version>(row).timestamp < watermark; };
+  if (!erase_some_upserted(tombstones_, next_range_, has_expired)) return false;
   sweep_at_ = std::max(kTombstonesBeforeSweep, 2 * tombstones_.size());
+  return true;
 }
 
 void Upsert::remember(const std::string& key, std::optional<std::string_view> row) {
@@ -74,14 +87,15 @@ void Upsert::remember(const std::string& key, std::optional<std::string_view> ro
   if (is_new) before_bytes_ += former_row_bytes(key, before->second);
 }
 
-void Upsert::truncate(const Version& version) {
-  std::vector<std::string> keys;
-  rows_.scan_all([&](std::string_view key, std::string_view row) {
-    if (!version.is_superseded_by(version_of(row))) remember(keys.emplace_back(key), row);
+bool Upsert::truncate(const Version& version) {
+  const auto remember_if_older = [&](std::string_view key, std::string_view row) {
+    if (version.is_superseded_by(version_of(row))) return false;
+    remember(std::string(key), row);
     return true;
-  });
-  for (const std::string& key : keys) rows_.erase(key);
+  };
+  if (!erase_some_upserted(rows_, next_range_, remember_if_older)) return false;
   tombstones_.put("", {reinterpret_cast<const char*>(&version), sizeof version});
+  return true;
 }
 
 std::string Upsert::completed(std::string_view row, std::optional<std::string_view> previous, uint32_t index, Output& out) const {
@@ -115,11 +129,14 @@ Step Upsert::change(size_t, const Batch& delta, Output& out) {
     return stored ? std::optional(fixed_of<Version>(*stored)) : std::nullopt;
   };
   std::optional<Version> truncation = last_truncation();
-  for (uint32_t row = 0; row < delta.rows; ++row) {
+  for (uint32_t row = std::exchange(next_row_, 0); row < delta.rows; ++row) {
     const Version version = version_of(delta, row);
     if (truncation && version.is_superseded_by(*truncation)) continue;
     if (delta.weight(row) == kTruncateWeight) {
-      truncate(version);
+      if (!truncate(version)) {
+        next_row_ = row;
+        return Step::kMoreOutput;
+      }
       truncation = version;
       continue;
     }
@@ -145,7 +162,8 @@ Step Upsert::change(size_t, const Batch& delta, Output& out) {
 }
 
 Step Upsert::finish_epoch(const Frontier& at, Output& out) {
-  if (tombstones_.size() >= sweep_at_) sweep_tombstones(at.watermark);
+  const bool should_sweep = !at.is_held && (next_range_ > 0 || tombstones_.size() >= sweep_at_);
+  if (should_sweep && !sweep_tombstones(at.watermark)) return Step::kMoreOutput;
   columnar::BatchBuilder changes(schema_);
   const auto add = [&](std::string_view bytes, int64_t weight) {
     const Result<void> read = read_row(bytes, changes, weight);

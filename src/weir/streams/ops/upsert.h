@@ -4,7 +4,7 @@
 // two more weights (decode/change_event.h).
 //
 // Invariants:
-// - result rows change only in finish_epoch(), which retracts the old row and adds the new one
+// - result rows change only in finish_epoch() and flush(), which retract the old row and add the new one
 // - within a partition, offsets decide which record is newer. Across partitions, which a key spans after partitions were added to
 //   the topic, timestamps decide, and then partition numbers
 // - a tombstone is retained until the watermark passes it, because another partition may still hold an older row of its key
@@ -43,10 +43,11 @@ class Upsert final : public Operator {
   Version version_of(const Batch& delta, uint32_t row) const;
   Version version_of(std::string_view row) const;
   void remember(const std::string& key, std::optional<std::string_view> row);
-  void truncate(const Version& version);
+  // This and sweep_tombstones() perform one step, and return false if more are needed.
+  bool truncate(const Version& version);
   // Returns `row` with its unavailable values replaced by those of `previous`.
   std::string completed(std::string_view row, std::optional<std::string_view> previous, uint32_t index, Output& out) const;
-  void sweep_tombstones(TimestampUs watermark);
+  bool sweep_tombstones(TimestampUs watermark);
 
   SchemaPtr schema_;
   std::vector<size_t> key_;
@@ -56,6 +57,8 @@ class Upsert final : public Operator {
   size_t sweep_at_ = kTombstonesBeforeSweep;
   std::map<std::string, std::optional<std::string>> before_;  // rows as they were before this epoch, by key
   size_t before_bytes_ = 0;
+  uint32_t next_row_ = 0;  // at which change() continues
+  size_t next_range_ = 0;  // at which a truncation or a sweep continues
 };
 
 }  // namespace weir::streams
