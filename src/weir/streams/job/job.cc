@@ -4,6 +4,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/runtime/temporary_file.h"
+#include "weir/streams/job/job_inputs.h"
 #include "weir/streams/job/job_state.h"
 #include "weir/streams/source/topic_reader.h"
 #include "weir/streams/state/log_initializer.h"
@@ -62,6 +63,13 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
       tasks(environment.executor) {
   for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow)
     std::ranges::copy(dataflows.tables(dataflow), std::back_inserter(tables));
+  if (options.inputs != nullptr) {
+    options.inputs->on_interrupted([this] {
+      epoch_failure =
+          Error(ErrorCode::kUnavailable, "an upstream view was closed while it was read; restarting from the last stored epoch");
+      dataflows.abandon();
+    });
+  }
   if (topic_log == nullptr) return;
   WEIR_ASSERT(!options.dir.empty(), options.state_topic.name);
   const JobFollower::Callbacks callbacks{.on_epoch = [this] { on_followed_epoch(); },

@@ -80,8 +80,9 @@ class JobDataflows {
   // Stops the dataflow that owns `table`, as if one of its own steps had failed to read a spilled row.
   void on_unreadable(const Table& table, const Error& error);
 
+  void abandon() { is_interrupted_ = true; }
   // If true, the current epoch must be neither published nor stored.
-  bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_ || has_failed_part_; }
+  bool is_abandoned() const { return over_limit_.has_value() || grace_period_expired_ || is_interrupted_; }
   // If true, a call failed to read spilled rows, and the tables must not be stored even if the epoch was published.
   bool has_read_failure() const;
   const std::optional<OverLimit>& over_limit() const { return over_limit_; }
@@ -175,7 +176,7 @@ class JobDataflows {
   std::optional<MonoTime> stop_requested_at_;
   bool grace_period_expired_ = false;
   PartStore* parts_ = nullptr;
-  bool has_failed_part_ = false;
+  bool is_interrupted_ = false;
   bool has_cuts_enabled_ = false;
   std::vector<Member> members_;
   std::vector<std::vector<Reader>> source_readers_;  // indexed by source

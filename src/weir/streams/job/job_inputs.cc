@@ -21,6 +21,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   View* view() const { return upstream_.view; }
   const Job* job() const { return upstream_.job; }
   bool is_required() const { return upstream_.is_required; }
+  bool is_full() const { return copy_.change_bytes() > buffer_bytes_ / 2; }
   RowCopy& copy() { return copy_; }
 
   void subscribe(UpstreamView upstream) {
@@ -66,7 +67,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
     changes_ = copy_.take_changes();
     for (const Batch& batch : changes_) change_bytes_ += memory_bytes(batch);
     take_status();
-    return !changes_.empty();
+    return std::exchange(has_early_changes_, false) || !changes_.empty();
   }
 
   const std::string& name() const override { return copy_.layout().name; }
@@ -76,6 +77,11 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   Step change(size_t input, const Batch& delta) override { return Step::kDone; }
   Step finish_epoch(const Frontier& at) override { return inputs_.read_changes(); }
   const std::vector<Batch>& changes() const override { return changes_; }
+  std::vector<Batch> take_early_changes() override {
+    if (copy_.change_bytes() <= buffer_bytes_ / 4) return {};
+    has_early_changes_ = true;
+    return copy_.take_changes();
+  }
   void publish(const Frontier& at) override {
     changes_.clear();
     change_bytes_ = 0;
@@ -86,7 +92,11 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   std::vector<Table*> tables() override { return {&copy_.table()}; }
   std::vector<Table*> spillable_tables() override { return tables(); }
   size_t pending_bytes() const override { return copy_.pending_bytes() + change_bytes_ + versions_.bytes(); }
-  void limit_buffers(size_t bytes) override { version_bytes_max_ = std::min(bytes, RowCopy::kDirtyBytesMax); }
+  void limit_buffers(size_t bytes) override {
+    buffer_bytes_ = bytes;
+    copy_.set_limit(2 * bytes);
+    version_bytes_max_ = std::min(bytes, RowCopy::kDirtyBytesMax);
+  }
   bool needs_epoch(TimestampUs now) const override { return takes_latest() && !copy_.is_current(); }
   const DataflowStatus* upstream_status() const override { return &status_; }
 
@@ -153,6 +163,8 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   DataflowStatus status_;  // of the view, when it was last taken
   std::vector<Batch> changes_;
   size_t change_bytes_ = 0;
+  size_t buffer_bytes_ = SIZE_MAX;
+  bool has_early_changes_ = false;  // in this epoch
   const std::vector<std::string> no_inputs_;
 };
 
@@ -265,8 +277,12 @@ uint64_t JobInputs::oldest_waiting_epoch() const {
 
 void JobInputs::finish_comparison() {
   comparison_ = catch_spill_failure([this] {
-    while (stage_ == Stage::kComparing) read_changes();
+    while (stage_ == Stage::kComparing && std::ranges::none_of(inputs_, &Input::is_full)) read_changes();
   });
+  if (!comparison_ || stage_ != Stage::kComparing) return;
+  stage_ = Stage::kConsumed;
+  needs_reopen_ = true;
+  abandon_();
 }
 
 Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runtime::StopToken stop) {

@@ -64,6 +64,9 @@ class JobInputs {
 
   // Waits until the changes consumed so far are durable upstream. Errors: kUnavailable; the job must then be reopened.
   runtime::Task<Result<void>> wait_until_durable(runtime::Environment* env, runtime::StopToken stop);
+  // `abandon` is called if a view is detached during a comparison whose rest does not fit into memory. The job must then be
+  // reopened.
+  void on_interrupted(Callback<> abandon) { abandon_ = abandon; }
   bool needs_reopen() const { return needs_reopen_; }
 
   // The remaining functions are for InputControl.
@@ -102,6 +105,7 @@ class JobInputs {
   void require_durable(const Input& input);
 
   Callback<> wake_;
+  Callback<> abandon_;
   runtime::Executor* executor_ = nullptr;
   runtime::WaitQueue* wakeups_ = nullptr;
   bool keeps_versions_ = false;

@@ -18,7 +18,7 @@ runtime::Task<void> JobDataflows::spill_within_epoch() {
     std::erase_if(changed, [](const Table* table) { return table->changes() == 0; });
     if (!changed.empty()) {
       const bool is_stored = co_await parts_->store_part(std::move(changed), stop_);
-      has_failed_part_ = !is_stored;
+      if (!is_stored) abandon();
     }
     while (!is_abandoned() && member.memory->spill_step()) {
       if (time_slice_.is_expired()) co_await time_slice_.yield_turn();

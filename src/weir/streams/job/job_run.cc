@@ -154,6 +154,7 @@ Task<Result<void>> Job::State::run_epoch(runtime::StopToken stop) {
   // The records that were read before the error are still processed.
   is_last_epoch = !gathered;
   WEIR_CO_CHECK(co_await end_epoch(stop));
+  if (epoch_failure) co_return fail(*epoch_failure);
   if (sync_failure) co_return fail(*sync_failure);
   co_return gathered;
 }
@@ -386,7 +387,7 @@ Task<bool> Job::State::store_part(std::vector<Table*> changed, runtime::StopToke
   count_buffers();
   const Result<bool> written = co_await write_prepared(stop);
   count_buffers();
-  if (!written) sync_failure = written.error();
+  if (!written) epoch_failure = written.error();
   co_return written.value_or(false);
 }
 

@@ -115,10 +115,11 @@ struct Job::State final : PartStore {
   ResumeRequests resume_requests;
   Frontier frontier;
   std::vector<StoredPosition> stored_positions;
-  uint64_t records = 0;             // records in published epochs
-  uint64_t epoch_records = 0;       // records of the current epoch
-  std::optional<Error> failure;     // the fatal error that ended the job
-  std::optional<Error> disk_error;  // a transient error that is being retried
+  uint64_t records = 0;                // records in published epochs
+  uint64_t epoch_records = 0;          // records of the current epoch
+  std::optional<Error> failure;        // the fatal error that ended the job
+  std::optional<Error> epoch_failure;  // why the current epoch was abandoned
+  std::optional<Error> disk_error;     // a transient error that is being retried
   runtime::WaitQueue publications;
 
   // Interrupts the wait between two epochs. Each epoch postpones it, which is cheaper than arming it again.

@@ -15,7 +15,7 @@ RowCopy::RowCopy(ViewLayout layout)
 void RowCopy::mark_all_dirty() {
   next_range_ = 0;
   dirty_.clear();
-  dirty_bytes_ = 0;
+  dirty_bytes_ = dirty_row_bytes_ = 0;
 }
 
 void RowCopy::mark_dirty(const std::vector<Batch>& changes) {
@@ -23,9 +23,12 @@ void RowCopy::mark_dirty(const std::vector<Batch>& changes) {
   for (const Batch& batch : changes) {
     dirty_.push_back(batch);
     dirty_bytes_ += memory_bytes(batch);
+    dirty_row_bytes_ += value_bytes(batch) + batch.rows * kMapEntryBytes;
   }
-  // A comparison in progress is never restarted: under constant change it would not end. Its steps drain the noted changes.
-  if (dirty_bytes_ > kDirtyBytesMax && !needs_comparison()) mark_all_dirty();
+  // A comparison in progress is restarted only to save memory, because under constant change it would not end. Its steps drain
+  // the dirty keys.
+  if ((dirty_bytes_ > kDirtyBytesMax && !needs_comparison()) || dirty_bytes_ + dirty_row_bytes_ > step_bytes_max_)
+    mark_all_dirty();
 }
 
 void RowCopy::compare_range(const Table& view) {
@@ -42,7 +45,7 @@ void RowCopy::compare_range(const Table& view) {
     update(key, row);
     return true;
   });
-  if (dirty_bytes_ > kDirtyBytesMax) compare_dirty(view);
+  if (dirty_bytes_ > kDirtyBytesMax || dirty_row_bytes_ > step_bytes_max_ / 8) compare_dirty(view);
 }
 
 void RowCopy::compare_dirty(const Table& view) {
@@ -55,7 +58,7 @@ void RowCopy::compare_dirty(const Table& view) {
       update(key, view.peek(key, buffer));
     }
   }
-  dirty_bytes_ = 0;
+  dirty_bytes_ = dirty_row_bytes_ = 0;
 }
 
 void RowCopy::update(std::string_view key, std::optional<std::string_view> row) {

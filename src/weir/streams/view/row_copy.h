@@ -27,6 +27,8 @@ class RowCopy {
   Table& table() { return rows_; }
   const Table& table() const { return rows_; }
 
+  // Bounds the memory that one step needs for the dirty keys. Beyond it, even a comparison in progress starts again.
+  void set_limit(size_t bytes) { step_bytes_max_ = bytes; }
   // Schedules a full comparison, because any row may differ.
   void mark_all_dirty();
   // Marks the keys of changes that the view has applied as dirty.
@@ -42,7 +44,8 @@ class RowCopy {
   void update(std::string_view key, std::optional<std::string_view> row);
   const StoredRows& format() const { return format_; }
   std::vector<Batch> take_changes();
-  size_t pending_bytes() const { return dirty_bytes_ + change_bytes_; }
+  size_t change_bytes() const { return change_bytes_; }
+  size_t pending_bytes() const { return dirty_bytes_ + dirty_row_bytes_ + change_bytes_; }
 
  private:
   void emit(std::string_view row, int64_t weight);
@@ -53,6 +56,8 @@ class RowCopy {
   size_t next_range_ = 0;
   std::vector<Batch> dirty_;
   size_t dirty_bytes_ = 0;
+  size_t dirty_row_bytes_ = 0;  // what their rows may add to the table
+  size_t step_bytes_max_ = SIZE_MAX;
   columnar::BatchBuilder builder_;
   std::vector<Batch> changes_;
   size_t change_bytes_ = 0;
