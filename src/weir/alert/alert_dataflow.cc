@@ -153,7 +153,7 @@ void AlertDataflow::on_restored() {
 void AlertDataflow::update_progress(bool is_held) {
   TimestampUs due = std::min(rows_.first_deferred_tick().value_or(kNever), cut_rows_.next_tick().value_or(kNever));
   if (!view_rows_.is_empty() && until_ != streams::kNoTime) due = std::min(due, tick_of(until_));
-  progress_.waiting_rows = rows_.table().size() + view_rows_.table().size() + cut_rows_.table().size();
+  progress_.waiting_rows = rows_.table().size() + view_rows_.table().size() + static_cast<uint64_t>(cut_rows_.rows());
   progress_.waits_until = due == kNever || is_held ? 0 : due;
   progress_.is_held = is_held;
 }

@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view kFirstCutChunk = "first";
 constexpr std::string_view kHeldCutChunk = "held";
 constexpr std::string_view kNextCutChunk = "next";
+constexpr std::string_view kCutRowCount = "count";
 // Of the rows without a tick.
 constexpr std::string_view kCutEventTime = "event time";
 constexpr std::string_view kCutRecordTime = "record time";
@@ -39,6 +40,8 @@ bool only_looks_up_captured_tables(const streams::PlanNode& plan, const std::vec
 CutRows::CutRows(const streams::PlanNode& plan, const std::vector<streams::SourceDefinition>& inputs)
     : inputs_(inputs), uses_oldest_time_(only_looks_up_captured_tables(plan, inputs)) {}
 
+int64_t CutRows::rows() const { return find_metadata(table_, kCutRowCount).value_or(0); }
+
 void CutRows::add(size_t input, const columnar::Batch& rows) {
   const int64_t number = find_metadata(table_, kNextCutChunk).value_or(0);
   std::string chunk;
@@ -46,6 +49,7 @@ void CutRows::add(size_t input, const columnar::Batch& rows) {
   streams::append_weighted_rows(chunk, rows);
   table_.put(cut_rows_key(number), chunk);
   put_metadata(table_, kNextCutChunk, number + 1);
+  put_metadata(table_, kCutRowCount, this->rows() + rows.rows);
   const streams::SourceDefinition& source = inputs_[input];
   if (source.topic.empty()) return;
   note_time(kCutEventTime, *rows.columns[TickRows::time_column(source)], rows.rows);
@@ -92,8 +96,9 @@ std::optional<TickRows::Chunk> CutRows::take(TimestampUs tick) {
   table_.erase(cut_rows_key(first));
   table_.erase(cut_tick_key(first));
   put_metadata(table_, kFirstCutChunk, first + 1);
+  put_metadata(table_, kCutRowCount, this->rows() - rows.rows());
   if (find_metadata(table_, kNextCutChunk) == first + 1) {
-    for (const std::string_view key : {kFirstCutChunk, kHeldCutChunk, kNextCutChunk}) table_.erase(key);
+    for (const std::string_view key : {kFirstCutChunk, kHeldCutChunk, kNextCutChunk, kCutRowCount}) table_.erase(key);
   }
   return TickRows::Chunk{input, rows.finish()};
 }

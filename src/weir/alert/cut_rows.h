@@ -25,6 +25,7 @@ class CutRows {
 
   streams::Table& table() { return table_; }
   bool is_empty() const { return table_.size() == 0; }
+  int64_t rows() const;
 
   // `input` may also be a view, whose changes then keep their place among the cuts.
   void add(size_t input, const columnar::Batch& rows);

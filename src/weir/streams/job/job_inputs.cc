@@ -5,6 +5,7 @@
 
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/late/origin_log.h"
 #include "weir/streams/state/spill.h"
 #include "weir/streams/view/row_copy.h"
 #include "weir/streams/view/view.h"
@@ -52,6 +53,11 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   }
   // Whether this epoch makes the copy equal to the view.
   bool takes_latest() const { return view() != nullptr && (inputs_.takes_latest_ || job() == nullptr); }
+  // Copies the origins of the changes that this epoch takes.
+  void follow_origins() {
+    if (view() == nullptr || view()->origin_log() == nullptr || (is_new_ && !takes_latest())) return;
+    origins_.follow(*view()->origin_log(), takes_latest() ? UINT64_MAX : changed_epoch());
+  }
 
   // Ends the comparison of this epoch. Returns true if the copy changed.
   bool read_changes() {
@@ -99,6 +105,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   }
   bool needs_epoch(TimestampUs now) const override { return takes_latest() && !copy_.is_current(); }
   const DataflowStatus* upstream_status() const override { return &status_; }
+  OriginLog* origin_log() override { return &origins_; }
 
  private:
   bool keeps_versions() const { return inputs_.keeps_versions_ && job() != nullptr && !outdated_after_; }
@@ -155,6 +162,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
 
   JobInputs& inputs_;
   RowCopy copy_;
+  OriginLog origins_;
   UpstreamView upstream_;
   ViewVersions versions_;
   size_t version_bytes_max_ = RowCopy::kDirtyBytesMax;
@@ -212,6 +220,7 @@ Step JobInputs::read_changes() {
   if (!comparison_) rethrow_spill_failure(comparison_.error());
   if (stage_ == Stage::kConsumed) return Step::kDone;
   stage_ = Stage::kComparing;
+  for (Input* const input : inputs_) input->follow_origins();
   for (Input* const input : inputs_) {
     if (!input->takes_latest() || !input->copy().needs_comparison()) continue;
     input->copy().compare_range(input->view()->row_table());
