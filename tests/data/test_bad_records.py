@@ -131,6 +131,18 @@ class Permissions(NodeTest):
         server.command("acl", "allow", *grant)
         self.eventually(lambda: server.command("consume", "orders.dead"), "not JSON\n")
 
+        # The same holds for a late topic, whose writers are the readers of the source.
+        server.command("acl", "remove", *grant)
+        create = source(", late_topic = 'orders.dead'")
+        server.command("acl", "allow", "alice", "delete", "topic", "orders")
+        self.assertIn("weir acl allow alice write topic orders.dead", sql(create))
+        server.command("acl", "allow", *grant)
+        self.assertIn("CREATE SOURCE", sql(create))
+        server.command("sql", "-c", "CREATE MATERIALIZED VIEW hidden AS SELECT count(*) FROM orders")
+        self.assertNotIn("hidden", sql("SHOW WATERMARKS"))
+        server.command("acl", "remove", *grant)
+        self.eventually(lambda: "paused" in server.command("sql", "-c", "SELECT state FROM weir.views"), True)
+
 
 class Stop(NodeTest):
     def test_stops_at_the_record_and_continues_behind_it(self):

@@ -100,6 +100,25 @@ describe('pipelines', () => {
     await shows(page, /3 objects\./);
   });
 
+  // Fails if the page of a view or of an alert does not name the partition that delays it.
+  test('watermarks and waiting firings', async () => {
+    await node.weir(['topic', 'create', 'ticks', '--partitions', '2']);
+    const tick = (partition, k, time) => ({ partition, value: { k, at: `2024-01-10 ${time}` } });
+    await node.produce('ticks?envelope=true', [tick(0, 1, '12:00'), tick(0, 2, '12:30'), tick(1, 0, '12:01')]);
+    await node.sql(`
+      CREATE SOURCE ticks (k int, at timestamptz, WATERMARK FOR at AS at) WITH (topic = 'ticks', idle_timeout = '1 hour', late_topic = 'behind');
+      CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM ticks;
+      CREATE ALERT slow AS SELECT k FROM ticks WHERE k > 0 KEY (k) DELAY INTERVAL '10 minutes'`);
+    await shows(await fixture.page('/pipelines/ticks'), /behind\s*topic, from ticks/);
+    const page = await fixture.page('/pipelines/total');
+    await shows(page, /Watermarks\s+ticks\s.*\s+Partition 1 holds it back by 29\smin/);
+    await check_page(page, 'pipelines-watermarks');
+    const alerts = await fixture.page('/alerts?alert=slow');
+    await shows(alerts, /DELAY lasts until event time 2024-01-10T12:10:01Z; partition 1 of source "ticks"/);
+    await shows(alerts, /1 input row waits until event time 2024-01-10T12:30:01Z; partition 1/);
+    await check_page(alerts, 'alerts-waiting');
+  });
+
   // Fails if a cycle breaks the layout, or if hundreds of objects are drawn as a graph.
   test('cycles and large pipelines', async () => {
     const views = Array.from({ length: 220 }, (_, i) => `CREATE VIEW v${i} AS SELECT room FROM rooms;`);

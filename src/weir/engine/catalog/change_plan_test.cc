@@ -240,5 +240,17 @@ TEST_F(ChangePlanTest, an_index_goes_with_its_view) {
   EXPECT_EQ(objects_.file.objects.size(), 1U);
 }
 
+// Property: a stored reader of weir.views keeps the columns of its planner version, and late_topic rebuilds nothing. Fails if an
+// upgrade changes the layout of stored rows, or if a pinned plan misses the option.
+TEST_F(ChangePlanTest, stored_plans_keep_their_state_with_late_topics_and_watermark_columns) {
+  execute(sales_source() + kSums + "CREATE MATERIALIZED VIEW before AS SELECT * FROM weir.views");
+  set_planner_version(5);
+  execute("CREATE MATERIALIZED VIEW after AS SELECT * FROM weir.views");
+  EXPECT_EQ(objects_.dataflow("before")->views.at(0).schema->fields.size(), 12U);
+  EXPECT_EQ(objects_.dataflow("after")->views.at(0).schema->fields.size(), 15U);
+  EXPECT_THAT(execute("CREATE OR REPLACE SOURCE s (note text, k text, v int) WITH (topic = 's', late_topic = 'l')"), IsEmpty());
+  EXPECT_THAT(objects_.dataflow("sums")->late.routes, ElementsAre(streams::LateRoute{"s", "s", "l"}));
+}
+
 }  // namespace
 }  // namespace weir::engine
