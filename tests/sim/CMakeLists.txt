@@ -56,3 +56,6 @@ weir_add_planted_bugs(topic_log 200 count_every_link trust_acknowledgement apply
 weir_add_planted_bugs(takeovers 200 send_before_sync)
 weir_add_planted_bugs(power 50 unflushed_sink unflushed_transactions
   unflushed_schemas unflushed_qos1 unflushed_qos2 new_packet_id unflushed_changes unflushed_checkpoints)
+weir_add_planted_bugs(arrivals 2000 idle_too_early silence_moves_watermark trust_future_times close_after_join no_barrier
+  barrier_at_stable_offset join_before_watermark cut_inside_transaction cut_inside_snapshot publish_held_epochs
+  cut_before_gap views_without_cuts no_delete_repair)

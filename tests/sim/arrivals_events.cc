@@ -31,6 +31,8 @@ EventSource::EventSource(Trial& trial, System& system, EventOptions options)
       uses_event_timestamps_(trial.schedule.chance(50)) {
   std::string with = "topic = 'events', time_unit = 'milliseconds'";
   if (options.allows_late) with += ", late_topic = 'late'";
+  if (trial.planted == "trust_future_times") system.advance_engine_clocks_ms(kFarAheadMs);
+  if (trial.planted == "idle_too_early") options.idle_timeout_ms = 1'000;
   if (options.idle_timeout_ms == kNeverIdle)
     with += ", idle_timeout = 'never'";
   else if (options.idle_timeout_ms != kDefaultTimeout)
@@ -140,16 +142,10 @@ std::set<int64_t> EventSource::disordered() const {
   return ids;
 }
 
-int64_t EventSource::closed_at_most_ms(int64_t resumed_ms, int64_t result_span_ms) const {
-  const int64_t seen_ms = system_.next_healthy_ms(resumed_ms, kFetchDelayMaxMs) + kFetchDelayMaxMs;
+int64_t EventSource::closed_at_most_ms(int64_t sent_ms, int64_t seen_ms, int64_t result_span_ms) const {
   int64_t closed_ms = 0;
   for (const Event& event : events_) {
-    // A fault can reorder partitions. Otherwise, records that are sent with the one that resumes cannot have closed anything.
-    const bool is_earlier =
-        seen_ms > resumed_ms + kFetchDelayMaxMs ? event.sent_ms <= seen_ms : event.acknowledged_ms < resumed_ms;
-    if (event.is_outlier) continue;
-    if (is_earlier) closed_ms = std::max(closed_ms, event.time_ms + result_span_ms);
-    if (partitions_ > 1 && event.sent_ms <= seen_ms) closed_ms = std::max(closed_ms, event.time_ms - delay_ms_);
+    if (!event.is_outlier && event.sent_ms < sent_ms) closed_ms = std::max(closed_ms, event.time_ms + result_span_ms);
   }
   return std::min(closed_ms, seen_ms - delay_ms_);
 }
@@ -160,14 +156,25 @@ std::set<int64_t> EventSource::possibly_late(int64_t result_span_ms) const {
   // Without the option, a new job hardly waits for a partition that has no recent record.
   std::vector<int64_t> idle_from_ms(partitions_, is_default ? 0 : events_.front().due_ms + idle_timeout_ms());
   std::vector<int64_t> closed_ms(partitions_);
+  int64_t last_ms = created_ms_;
   for (const Event& event : events_) {
     const bool is_backlog = event.acknowledged_ms < created_ms_;
-    if (!is_backlog && event.acknowledged_ms + kFetchDelayMaxMs >= idle_from_ms[event.partition] && !event.is_outlier)
-      closed_ms[event.partition] = closed_at_most_ms(event.acknowledged_ms, result_span_ms);
+    const int64_t seen_ms = system_.next_healthy_ms(event.acknowledged_ms, kFetchDelayMaxMs) + kFetchDelayMaxMs;
+    const bool were_all_idle =
+        event.sent_ms > system_.next_healthy_ms(last_ms, seen_ms - last_ms) + idle_timeout_ms() + 3 * kFetchDelayMaxMs;
+    last_ms = std::max(last_ms, event.acknowledged_ms);
+    if (were_all_idle) {
+      // The first record makes all partitions active again.
+      std::ranges::fill(closed_ms, closed_at_most_ms(event.sent_ms, seen_ms, result_span_ms));
+      std::ranges::fill(idle_from_ms, event.sent_ms + idle_timeout_ms());
+    } else if (!is_backlog && event.acknowledged_ms + kFetchDelayMaxMs >= idle_from_ms[event.partition]) {
+      // The records of other partitions may be fetched first.
+      closed_ms[event.partition] = closed_at_most_ms(partitions_ > 1 ? seen_ms : event.sent_ms, seen_ms, result_span_ms);
+    }
     if (event.time_ms <= closed_ms[event.partition]) ids.insert(event.id);
     const int64_t timestamp_ms = uses_event_timestamps_ ? event.time_ms : event.sent_ms;
     const bool is_old = is_default && is_backlog && timestamp_ms < created_ms_ + kFetchDelayMaxMs - kMinuteMs;
-    if (!is_old && !event.is_outlier) idle_from_ms[event.partition] = event.acknowledged_ms + idle_timeout_ms();
+    if (!is_old) idle_from_ms[event.partition] = event.acknowledged_ms + idle_timeout_ms();
   }
   return ids;
 }

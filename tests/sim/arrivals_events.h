@@ -62,7 +62,8 @@ class EventSource {
 
   Pause draw_pause();
   void generate(int64_t partition, int64_t clock_offset_ms, Pause pause, int64_t end_ms);
-  int64_t closed_at_most_ms(int64_t resumed_ms, int64_t result_span_ms) const;
+  // How far the events that were sent before `sent_ms` can have closed a query at `seen_ms`.
+  int64_t closed_at_most_ms(int64_t sent_ms, int64_t seen_ms, int64_t result_span_ms) const;
 
   Trial& trial_;
   System& system_;

@@ -34,8 +34,9 @@ Record stream_record(std::string topic, int64_t partition, int64_t id, int64_t k
       .topic = std::move(topic), .partition = partition, .value = fmt::format(R"({{"id":{},"k":{},"at":{}}})", id, key, time_ms)};
 }
 
-Record version_record(int64_t partitions, int64_t key, int64_t version) {
-  return {"versions", key % partitions, std::to_string(key), fmt::format(R"({{"k":{},"version":{}}})", key, version)};
+Record version_record(int64_t partitions, int64_t key, int64_t version, int64_t time_ms = 0) {
+  return {"versions", key % partitions, std::to_string(key),
+          fmt::format(R"({{"k":{},"version":{},"since":{}}})", key, version, time_ms)};
 }
 
 void define_versions(System& system, int64_t partitions) {
@@ -101,27 +102,37 @@ void run_lookups(Trial& trial) {
   system.expect_rows("SELECT id, CASE WHEN version > id THEN id ELSE version END FROM result", expected);
 }
 
-// Versions arrive up to 4 s after their time, which is within the delay of the orders. A final result has them all. Any other
-// result has them or reports late rows.
+// Versions arrive in order, and within the delay of the orders unless the table has a watermark. A final result has them all.
+// Any other result has them or reports late rows.
 void run_temporal_join(Trial& trial) {
-  constexpr int64_t kReleaseMs = 20'000;  // the idle timeout and the delay
+  constexpr int64_t kReleaseMs = 25'000;  // until both inputs are idle
   System system(trial, {.marker_delay_max_ms = static_cast<int32_t>(pick(trial.schedule, {0, 200}))});
   const int64_t partitions = trial.content.between(1, 2);
-  define_versions(system, partitions);
+  const bool has_watermark = trial.content.chance(30);
+  if (has_watermark) {
+    system.create_topic("versions", partitions);
+    system.define(
+        "CREATE SOURCE versions (k int PRIMARY KEY, version int, since timestamptz, WATERMARK FOR since AS since) "
+        "WITH (topic = 'versions', time_unit = 'milliseconds', idle_timeout = '25 seconds')");
+  } else {
+    define_versions(system, partitions);
+  }
   define_stream(system, "orders", partitions, "15 seconds");
   const bool is_final = trial.content.chance(60);
   const std::string query =
       fmt::format("SELECT o.id, v.version FROM orders o {} versions FOR SYSTEM_TIME AS OF o.at AS v ON v.k = o.k",
                   trial.content.chance(50) ? "JOIN" : "LEFT JOIN");
-  system.define(fmt::format("CREATE MATERIALIZED VIEW result AS {}{}", query, is_final ? " EMIT ON WINDOW CLOSE" : ""));
-  const int64_t version_delay_ms = pick(trial.schedule, {0, 2'000, 4'000});
+  const bool waits = is_final && trial.planted != "join_before_watermark";
+  system.define(fmt::format("CREATE MATERIALIZED VIEW result AS {}{}", query, waits ? " EMIT ON WINDOW CLOSE" : ""));
+  const int64_t version_delay_ms = pick(trial.schedule, {0, 2'000, has_watermark ? 8'000 : 4'000});
   const WriteMode mode = trial.schedule.chance(30) ? WriteMode::kCommit : WriteMode::kPlain;
   std::multimap<int64_t, Record> arrivals;
   int64_t time_ms = system.now_ms();
   for (int64_t id = 0; id < kJoinRounds; ++id) {
-    Record version = version_record(partitions, trial.content.between(0, kJoinKeys - 1), id);
-    version.timestamp_ms = time_ms += trial.content.between(1, 1'000);
+    time_ms += trial.content.between(1, 1'000);
+    Record version = version_record(partitions, trial.content.between(0, kJoinKeys - 1), id, time_ms);
     if (trial.content.chance(10)) version.value.reset();
+    if (!has_watermark || !version.value) version.timestamp_ms = time_ms;
     arrivals.emplace(time_ms + version_delay_ms, std::move(version));
     time_ms += pick(trial.content, {0, 1, 300});
     arrivals.emplace(time_ms, stream_record("orders", id % partitions, id, trial.content.between(0, kJoinKeys - 1), time_ms));
@@ -152,7 +163,9 @@ void run_windows_over_joins(Trial& trial) {
   std::string script =
       fmt::format("CREATE {} joined AS {};", trial.content.chance(50) ? "VIEW" : "MATERIALIZED VIEW", input.query);
   if (trial.content.chance(50)) system.define(std::exchange(script, ""));
-  system.define(fmt::format("{}CREATE MATERIALIZED VIEW result AS {}{}", script, query, is_final ? " EMIT ON WINDOW CLOSE" : ""));
+  const std::string_view with = trial.planted == "close_after_join" ? " WITH (allowed_lateness = '1 day')" : "";
+  system.define(
+      fmt::format("{}CREATE MATERIALIZED VIEW result{} AS {}{}", script, with, query, is_final ? " EMIT ON WINDOW CLOSE" : ""));
 
   const int64_t end_ms = system.now_ms() - 10 * kDayMs;
   std::multimap<int64_t, Record> unsent[2];

@@ -7,7 +7,11 @@ namespace weir::sim {
 
 RunReport run_arrivals(const RunRequest& request);
 
-inline constexpr std::string_view kArrivalsBugs[] = {"cut_inside_transaction", "cut_inside_snapshot"};
+inline constexpr std::string_view kArrivalsBugs[] = {
+    "idle_too_early",           "silence_moves_watermark", "trust_future_times",     "close_after_join",    "no_barrier",
+    "barrier_at_stable_offset", "join_before_watermark",   "cut_inside_transaction", "cut_inside_snapshot", "publish_held_epochs",
+    "cut_before_gap",           "views_without_cuts",      "no_delete_repair",
+};
 inline constexpr std::string_view kArrivalsPoints[] = {
     "arrivals: two engines formed a group",
     "arrivals: an engine restarted",

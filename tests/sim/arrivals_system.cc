@@ -22,6 +22,17 @@ constexpr int64_t kGroupRecoveryMs = 15'000;
 constexpr size_t kRowsShownMax = 6;
 constexpr size_t kFiringsMax = 10'000;
 
+// The other planted bugs change a statement, a clock or the model of the database.
+constexpr std::pair<std::string_view, streams::PlantedBug> kJobBugs[] = {
+    {"silence_moves_watermark", streams::PlantedBug::kSilenceMovesWatermark},
+    {"no_barrier", streams::PlantedBug::kNoBarrier},
+    {"barrier_at_stable_offset", streams::PlantedBug::kBarrierAtStableOffset},
+    {"publish_held_epochs", streams::PlantedBug::kPublishHeldEpochs},
+    {"cut_before_gap", streams::PlantedBug::kCutBeforeGap},
+    {"views_without_cuts", streams::PlantedBug::kViewsWithoutCuts},
+    {"no_delete_repair", streams::PlantedBug::kNoDeleteRepair},
+};
+
 template <typename T>
 Result<T> run_call(runtime::SimWorld& world, runtime::SimNode& machine, Task<Result<T>> task, std::string_view what) {
   std::optional<Result<T>> result = world.try_run(machine, std::move(task), kCallTimeMax);
@@ -202,6 +213,9 @@ void System::start_broker() {
 void System::start_engine(Member& member) {
   engine::EngineOptions options{.dir = "/sql", .memory_max = options_.memory_max, .sender = {}};
   if (options_.memory_max > 0) options.spill_max = uint64_t{1} << 30;
+  for (const auto& [name, bug] : kJobBugs) {
+    if (name == trial_.planted) options.planted = bug;
+  }
   options.connector_access.source_override = options_.database;
   if (members_.size() > 1) {
     options.group = "arrivals";
@@ -216,6 +230,10 @@ int64_t System::now_ms() const { return client_machine_.clock().wall_ms(); }
 
 void System::sleep_ms(int64_t time_ms) {
   if (time_ms > 0) world_.run_for(time_ms * 1ms);
+}
+
+void System::advance_engine_clocks_ms(int64_t time_ms) {
+  for (const Member& member : members_) world_.jump_wall_clock(*member.machine, time_ms * 1ms);
 }
 
 void System::advance_clocks_ms(int64_t time_ms) {

@@ -75,6 +75,7 @@ class System {
   int64_t now_ms() const;
   void sleep_ms(int64_t time_ms);
   void sleep_until_ms(int64_t time_ms) { sleep_ms(time_ms - now_ms()); }
+  void advance_engine_clocks_ms(int64_t time_ms);
   void advance_clocks_ms(int64_t time_ms);
   // Adds a line to the output of --trace.
   void trace(std::string_view line);

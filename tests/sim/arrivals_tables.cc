@@ -38,7 +38,7 @@ class CaptureRun {
         totals_query_(kTotalsQueries[trial.content.below(std::size(kTotalsQueries))]),
         database_(trial),
         system_(trial, {.marker_delay_max_ms = static_cast<int32_t>(pick(random_, {0, 20, 300})),
-                        .tombstone_retention_ms = is_compacted_ ? kTombstoneRetentionMs : 0,
+                        .tombstone_retention_ms = is_compacted_ ? pick(random_, {kTombstoneRetentionMs, kDayMs}) : 0,
                         .memory_max = is_large_ ? kSmallMemoryBytes : 0,
                         .database = &database_}) {}
 

@@ -118,6 +118,19 @@ void run_windows(Trial& trial, std::string_view windows, bool is_final) {
   if (source.disordered().empty() && trial.schedule.chance(20)) check_rebuild(trial, system, source, definition, windows);
 }
 
+// The topic gets the complete row of every window, also of those that expire during a backfill or an outage.
+void run_sink_over_ttl(Trial& trial) {
+  System system(trial, {});
+  EventSource source(trial, system, {.idle_timeout_ms = kNeverIdle});
+  const std::string view = "CREATE MATERIALIZED VIEW result WITH (ttl = '3 seconds') AS " + window_query(kTumble);
+  const std::string sink = "CREATE SINK written FROM result";
+  source.play(trial.content.chance(50) ? std::vector{view, sink} : std::vector{view + ";" + sink});
+  system.define(
+      "CREATE SOURCE history (k int, window_start timestamptz, window_end timestamptz, n int, ids int) WITH (topic = 'written')");
+  system.expect_rows("SELECT k, window_start, window_end, max(n), max(ids) FROM history GROUP BY 1, 2, 3",
+                     system.query(window_query(kTumble)).rows);
+}
+
 std::string_view draw_windows(Prng& random) {
   if (random.chance(50)) return kTumble;
   return random.chance(50) ? kHop : kCumulate;
@@ -131,6 +144,7 @@ void run_sessions(Trial& trial) { run_windows(trial, kSession, /*is_final=*/tria
 
 // A group with a ttl is the last session of its key, until the watermark passes the end of that session.
 void run_ttl(Trial& trial) {
+  if (trial.content.chance(25)) return run_sink_over_ttl(trial);
   System system(trial, {});
   const EventOptions options = draw_event_options(trial.schedule);
   EventSource source(trial, system, options);

@@ -188,8 +188,8 @@ Task<Result<void>> run_job(Environment* env, client::Cluster* cluster, ViewsUnde
   streams::TopicSink* const writes = sink.get();
   parts.push_back(std::move(sink));
   streams::JobOptions options{.dir = "/views", .state_topic = views->state_topic};
-  options.planted_position_before_state = views->planted_position_before_state;
-  options.planted_send_before_sync = views->planted_send_before_sync;
+  if (views->planted_position_before_state) options.planted = streams::PlantedBug::kPositionBeforeState;
+  if (views->planted_send_before_sync) options.planted = streams::PlantedBug::kSendBeforeSync;
   streams::Job job(*env, *cluster, {source}, std::move(parts), std::move(options));
   Result<void> ended = co_await become_owner(env, &job, told, views, is_rival, stop);
   if (ended) {

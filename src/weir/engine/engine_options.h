@@ -10,6 +10,7 @@
 #include "weir/engine/authorizer.h"
 #include "weir/engine/cluster_membership.h"
 #include "weir/runtime/worker_pool.h"
+#include "weir/streams/planted_bug.h"
 
 namespace weir::engine {
 
@@ -32,6 +33,7 @@ struct EngineOptions {
   int standbys = 1;         // weir.sql.standbys
   // Identifies `dir`, and its snapshots, in the catalog's record of imports. If empty, the member's name does.
   std::string directory_id = {};
+  streams::PlantedBug planted = streams::PlantedBug::kNone;
 
   std::string member_name() const { return membership ? std::to_string(membership->node.value()) : member; }
 };

@@ -18,8 +18,8 @@ constexpr Duration kInputPollMax = 200ms;
 
 }  // namespace
 
-InputControl::InputControl(TopicReaders& readers, SourceFeed& feed, JobDataflows& dataflows, JobInputs* views)
-    : context_{readers, feed, tasks_, stop_.token()},
+InputControl::InputControl(TopicReaders& readers, SourceFeed& feed, JobDataflows& dataflows, JobInputs* views, PlantedBug planted)
+    : context_{readers, feed, tasks_, stop_.token(), planted},
       dataflows_(dataflows),
       views_(views),
       tasks_(readers.environment().executor) {
@@ -50,7 +50,7 @@ void InputControl::find_inputs() {
     for (const std::string& input : dataflow.inputs()) own.merge(std::set(below[input]));
     below[dataflow.name()] = inputs_of_.emplace_back(std::move(own));
     const Graph* const graph = is_query_ ? nullptr : dataflow.graph();
-    if (graph == nullptr) continue;
+    if (graph == nullptr || context_.planted == PlantedBug::kNoBarrier) continue;
     for (const Graph::Lookup& lookup : graph->lookups()) {
       std::set<size_t> tables;
       std::set<size_t> rows;
@@ -70,7 +70,7 @@ void InputControl::start(bool is_new) {
   for (CutTracker& cuts : trackers_) cuts.start(!is_new && !is_held_);
   for (size_t index = 0; index < topics_.size() && !is_query_; ++index) {
     for (const TopicSubscription::Source& source : context_.feed.decodings(index)) {
-      if (source.definition->key.empty()) continue;
+      if (source.definition->key.empty() || context_.planted == PlantedBug::kNoDeleteRepair) continue;
       if (repairs_.emplace_back(context_, dataflows_, *source.definition, index, topics_[index].barrier).has_readers())
         topics_[index].repairs.push_back(&repairs_.back());
       else
@@ -133,7 +133,7 @@ void InputControl::update_lookups() {
 }
 
 void InputControl::on_gap(size_t topic) {
-  if (topics_[topic].cuts != nullptr) topics_[topic].cuts->on_gap(topic);
+  if (topics_[topic].cuts != nullptr && context_.planted != PlantedBug::kCutBeforeGap) topics_[topic].cuts->on_gap(topic);
   for (DeleteRepair* const repair : topics_[topic].repairs) repair->on_gap();
 }
 
@@ -307,7 +307,7 @@ bool InputControl::end_input() {
   update();
   for (DeleteRepair& repair : repairs_) repair.retract_some();
   is_held_ = must_hold();
-  return is_held_;
+  return is_held_ && context_.planted != PlantedBug::kPublishHeldEpochs;
 }
 
 void InputControl::on_published(uint64_t epoch, bool has_records) {
@@ -334,7 +334,7 @@ InputProgress InputControl::progress(size_t dataflow) const {
   for (const size_t input : inputs_of_[dataflow]) {
     const InputProgress& one = published_[input];
     all.is_known = all.is_known && one.is_known;
-    all.cuts.insert(one.cuts.begin(), one.cuts.end());
+    if (context_.planted != PlantedBug::kViewsWithoutCuts) all.cuts.insert(one.cuts.begin(), one.cuts.end());
     all.complete_before = std::min(all.complete_before, one.complete_before);
   }
   return all;

@@ -26,7 +26,7 @@ namespace weir::streams {
 class InputControl {
  public:
   // The arguments outlive this object. `views` may be null.
-  InputControl(TopicReaders& readers, SourceFeed& feed, JobDataflows& dataflows, JobInputs* views);
+  InputControl(TopicReaders& readers, SourceFeed& feed, JobDataflows& dataflows, JobInputs* views, PlantedBug planted);
 
   // Call it when the state is restored. `is_new`: none was stored.
   void start(bool is_new);

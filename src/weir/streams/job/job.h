@@ -28,6 +28,7 @@
 #include "weir/streams/job/replica_status.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/plan.h"
+#include "weir/streams/planted_bug.h"
 #include "weir/streams/resume_request.h"
 
 namespace weir::runtime {
@@ -70,9 +71,7 @@ struct JobOptions {
 
   // The lowest kEpochLogReaderLevel of the processes that may read `state_topic`. If empty, all have this program's level.
   Callback<uint64_t> reader_level = {};
-  // Deliberate bugs that the simulator must detect. No configuration can set them.
-  bool planted_position_before_state = false;
-  bool planted_send_before_sync = false;
+  PlantedBug planted = PlantedBug::kNone;
 };
 
 class Job {

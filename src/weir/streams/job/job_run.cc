@@ -230,11 +230,11 @@ Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
     count += input.chunk->records;
     epoch_records = count;
     bytes += input.chunk->record_bytes;
-    if (options.planted_position_before_state) co_await process_taken();
+    if (options.planted == PlantedBug::kPositionBeforeState) co_await process_taken();
     taken.push_back(std::move(input));
     const bool takes_more =
         options.workers != nullptr && taken.size() < kTakenChunksMax && feed.has_input() && dataflows.has_memory_headroom();
-    if (!takes_more && !options.planted_position_before_state) co_await process_taken();
+    if (!takes_more && options.planted != PlantedBug::kPositionBeforeState) co_await process_taken();
   }
   co_return Result<void>();
 }
@@ -254,7 +254,7 @@ Task<void> Job::State::process_taken() {
 }
 
 Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
-  if (!options.planted_position_before_state && !taken.empty()) co_await process_taken();
+  if (options.planted != PlantedBug::kPositionBeforeState && !taken.empty()) co_await process_taken();
   feed.update();
   std::vector<StoredPosition> positions = feed.positions();
   Frontier next{frontier.epoch + 1, known_positions(positions), frontier.watermark, wall_us()};
@@ -283,7 +283,7 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   has_deferred_store = topic_log != nullptr && (is_awaited || has_progress) && !stores;
   if (stores) stored = co_await store(std::move(positions), stop);
   if (stored) co_await dataflows.spill();
-  if (options.planted_position_before_state) co_await process_taken();
+  if (options.planted == PlantedBug::kPositionBeforeState) co_await process_taken();
   co_return stored;
 }
 
@@ -415,7 +415,7 @@ Task<void> Job::State::sync_loop(State* self) {
 }
 
 void Job::State::notify_durable() {
-  const uint64_t epoch = options.planted_send_before_sync ? log.written_epoch() : log.durable_epoch();
+  const uint64_t epoch = options.planted == PlantedBug::kSendBeforeSync ? log.written_epoch() : log.durable_epoch();
   if (epoch <= notified_durable_epoch) return;
   notified_durable_epoch = epoch;
   dataflows.on_durable(epoch);

@@ -8,7 +8,8 @@
 
 namespace weir::streams {
 
-JobWatermarks::JobWatermarks(const std::vector<SourceDefinition>& sources) : sources_(sources) {
+JobWatermarks::JobWatermarks(const std::vector<SourceDefinition>& sources, PlantedBug planted)
+    : sources_(sources), planted_(planted) {
   for (const SourceDefinition& source : sources) watermarks_.emplace_back(source.delay_us, source.idle_timeout_us);
 }
 
@@ -55,7 +56,7 @@ Watermark JobWatermarks::pass_on(size_t source, Watermark::Source state, Dataflo
                                         .is_current = own.is_current()};
   for (const IdleDefault reader : progress.idle_defaults(source)) {
     const SourceTime& time = own.time(reader);
-    state.time = time.watermark;
+    state.time = planted_ == PlantedBug::kSilenceMovesWatermark ? time.idle_clock : time.watermark;
     state.idle_clock = time.idle_clock;
     state.is_idle = time.is_idle;
     progress.set_watermark(source, reader, Watermark(state), time);

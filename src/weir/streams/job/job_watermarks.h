@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "weir/streams/job/dataflow_progress.h"
+#include "weir/streams/planted_bug.h"
 #include "weir/streams/source/source_feed.h"
 #include "weir/streams/source/source_watermark.h"
 #include "weir/streams/state/recover.h"
@@ -19,7 +20,7 @@ class JobWatermarks {
   static constexpr Duration kIgnoredByAlertsAfter = 10s;
 
   // `sources` outlives this object.
-  explicit JobWatermarks(const std::vector<SourceDefinition>& sources);
+  JobWatermarks(const std::vector<SourceDefinition>& sources, PlantedBug planted);
 
   // Indexed by source. The feed reports records and positions to them.
   std::vector<SourceWatermark>& of_sources() { return watermarks_; }
@@ -37,6 +38,7 @@ class JobWatermarks {
   Watermark pass_on(size_t source, Watermark::Source state, DataflowProgress& progress) const;
 
   const std::vector<SourceDefinition>& sources_;
+  PlantedBug planted_;
   std::vector<SourceWatermark> watermarks_;
 };
 

@@ -43,7 +43,8 @@ Task<Result<EndOffsets>> TopicBarrier::list_ends() {
   const client::Patience patience = cluster.one_attempt({Deadline::never(), context_.stop});
   WEIR_CO_CHECK(co_await cluster.refresh({scan.topic}, patience));  // a partition may have been added
   // An ad hoc query does not wait for open transactions.
-  const auto isolation = scan.range.stops_at_log_end ? client::Isolation::kReadCommitted : client::Isolation::kReadUncommitted;
+  const bool is_stable = scan.range.stops_at_log_end || context_.planted == PlantedBug::kBarrierAtStableOffset;
+  const auto isolation = is_stable ? client::Isolation::kReadCommitted : client::Isolation::kReadUncommitted;
   client::Admin admin(cluster);
   const auto listed = co_await admin.list_offsets(scan.topic, {}, client::kLatest, patience, isolation);
   EndOffsets ends;

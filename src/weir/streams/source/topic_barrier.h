@@ -12,6 +12,7 @@
 #include "weir/client/admin.h"
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/input_progress.h"
+#include "weir/streams/planted_bug.h"
 #include "weir/streams/source/source_feed.h"
 
 namespace weir::streams {
@@ -22,6 +23,7 @@ struct InputContext {
   SourceFeed& feed;
   runtime::TaskGroup& tasks;
   runtime::StopToken stop;
+  PlantedBug planted = PlantedBug::kNone;
 
   MonoTime now() const { return readers.environment().executor.now(); }
   TimestampMs wall_ms() const { return readers.environment().clock.wall_ms(); }
