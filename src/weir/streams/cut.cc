@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <iterator>
 #include <utility>
 
 #include <fmt/core.h>
@@ -94,11 +93,10 @@ bool TableCut::is_complete(const columnar::Field& column) const {
 
 std::string cut_text(const Cut& cut) {
   std::string text = fmt::format("{} {} {}", cut.number, cut.marked, cut.time);
-  const auto out = std::back_inserter(text);
   for (const TableCut& table : cut.tables) {
-    fmt::format_to(out, ";{} {} ", table.topic, table.topic_id);
-    for (size_t i = 0; i < table.ends.size(); ++i) fmt::format_to(out, "{}{}", i == 0 ? "" : ",", table.ends[i].value());
-    fmt::format_to(out, " {:d} {} {}", table.has_all_rows, table.complete_columns.text, codec::percent_encoded(table.warning));
+    text += fmt::format(";{} {} ", table.topic, table.topic_id);
+    for (size_t i = 0; i < table.ends.size(); ++i) text += fmt::format("{}{}", i == 0 ? "" : ",", table.ends[i].value());
+    text += fmt::format(" {:d} {} {}", table.has_all_rows, table.complete_columns.text, codec::percent_encoded(table.warning));
   }
   return text;
 }
