@@ -47,6 +47,38 @@ std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const D
   return inputs;
 }
 
+// Whether the rows of the object, or of a view below it, appear or expire with the watermark.
+bool waits_for_watermark(const sql::Catalog& catalog, std::string_view name) {
+  std::set<std::string_view> seen;
+  for (std::vector<std::string_view> open{name}; !open.empty();) {
+    const sql::ObjectPtr object = catalog.find(open.back());
+    open.pop_back();
+    if (object == nullptr || !seen.insert(object->name).second) continue;
+    if (object->kind == sql::ObjectKind::kAlert || object->state_options.ttl_us || object->state_options.emits_on_window_close)
+      return true;
+    open.insert(open.end(), object->reads.begin(), object->reads.end());
+  }
+  return false;
+}
+
+void add_watermark_warnings(const Objects& objects, WarningSubject& subject) {
+  const auto is_stream = [&](const streams::SourceTime& time) {
+    const streams::SourceDefinition* const source = objects.definitions.source(time.source);
+    return source != nullptr && source->time_column;
+  };
+  for (const streams::SourceTime& time : subject.status.sources) {
+    if (!time.is_stalled || !waits_for_watermark(objects.catalog, subject.name)) continue;
+    // Beside a stream, a table does not hold back windows.
+    if (!is_stream(time) && std::ranges::any_of(subject.status.sources, is_stream)) continue;
+    const int64_t hours = time.held_back_us / (3600s / 1us);
+    subject.status.input_warnings.push_back(
+        {fmt::format("has a watermark that is held back by {} hour{}", hours, hours == 1 ? "" : "s"),
+         fmt::format(
+             "it waits for partition {} of source \"{}\"; check the clocks of its producers, or set a shorter idle_timeout",
+             time.partition, time.source)});
+  }
+}
+
 }  // namespace
 
 WarningSubject ObjectWarnings::subject(std::string_view name) const {
@@ -74,6 +106,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   subject.connectors = connector_inputs_of(*deployment_, name);
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;
+  add_watermark_warnings(store_.objects(), subject);
   add_placement_warnings(*deployment_, context_.env.clock.wall_ms(), *entry, subject);
   std::optional<connect::Status> sink = job == nullptr ? std::nullopt : job->connector_sink_status(name);
   if (remote != nullptr) sink = remote->connector;
