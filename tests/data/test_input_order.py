@@ -1,4 +1,4 @@
-"""A job orders its inputs: lookups wait for their tables, views of one database for each other, and missed deletes are repaired."""
+"""Lookups wait for their tables, views of one database for each other, and missed deletes are repaired."""
 
 import json
 

@@ -71,7 +71,7 @@ constexpr std::string_view kLagOptions[] = {"", "", "", "WITH (allowed_lateness 
 
 class LagChain {
  public:
-  LagChain(Views::Mode mode, Prng& random) : random_(random), views_(mode) {}
+  LagChain(Views::Mode mode, Prng& random) : random_(random), views_(mode, random.next()) {}
 
   const std::string& statements() const { return statements_; }
 

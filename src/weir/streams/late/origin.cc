@@ -19,17 +19,6 @@ T take_origin_number(std::string_view& bytes) {
 
 }  // namespace
 
-void append_sized(std::string& bytes, std::string_view part) {
-  bytes += big_endian(static_cast<uint32_t>(part.size()));
-  bytes += part;
-}
-
-std::string_view take_sized(std::string_view& bytes) {
-  const auto size = take_origin_number<uint32_t>(bytes);
-  WEIR_ASSERT(size <= bytes.size(), size, bytes.size());  // stored rows are checksummed
-  return std::exchange(bytes, bytes.substr(size)).substr(0, size);
-}
-
 RowOrigin make_origin(std::string_view source, std::string_view topic, PartitionIndex partition, const record::Record& record) {
   constexpr size_t kFixedBytes = 32;
   const std::string content = pack_record(record);
