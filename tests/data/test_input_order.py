@@ -11,16 +11,11 @@ CREATE TABLE customers (id int PRIMARY KEY, name text) WITH (partitions = 3);
 CREATE TABLE orders (customer int) WITH (partitions = 3);
 """
 LOOKUP = "SELECT o.customer, c.name FROM {} AS o LEFT JOIN {} FOR SYSTEM_TIME AS OF now() AS c ON c.id = o.customer"
-FAST_COMPACTION = (
-    "log.cleaner.backoff.ms=100",
-    "log.roll.ms=200",
-    "log.cleaner.delete.retention.ms=200",
-    "log.cleaner.min.cleanable.ratio=0.01",
-)
+FAST_COMPACTION = ("segment.ms=200", "delete.retention.ms=200", "min.cleanable.dirty.ratio=0", "min.compaction.lag.ms=0")
 
 
 def expect_warning(test, node, view, text):
-    test.eventually(lambda: text in (said := node.psql(f"TABLE {view}").stderr) or said, True)
+    test.eventually(lambda: text in (said := node.psql(f"SELECT * FROM {view}").stderr) or said, True)
 
 
 class Lookups(NodeTest):
@@ -29,8 +24,10 @@ class Lookups(NodeTest):
         # Fails if the order of the fetches decides.
         node = self.start_node()
         node.query(TABLES)
-        node.query("CREATE MATERIALIZED VIEW names AS TABLE customers; CREATE MATERIALIZED VIEW placed AS TABLE orders")
-        node.query("CREATE MATERIALIZED VIEW copied AS TABLE names")
+        node.query(
+            "CREATE MATERIALIZED VIEW names AS SELECT * FROM customers; CREATE MATERIALIZED VIEW placed AS SELECT * FROM orders"
+        )
+        node.query("CREATE MATERIALIZED VIEW copied AS SELECT * FROM names")
         views = {"a": ("orders", "customers"), "b": ("orders", "copied"), "c": ("placed", "customers"), "d": ("placed", "names")}
         for name, sides in views.items():
             node.query(f"CREATE MATERIALIZED VIEW {name} AS {LOOKUP.format(*sides)}", f"REFRESH MATERIALIZED VIEW {name}")
@@ -61,20 +58,21 @@ class Lookups(NodeTest):
         expect_warning(self, node, "named", "waits for the table of a lookup")
         node.query("ALTER MATERIALIZED VIEW named PAUSE", "ALTER MATERIALIZED VIEW named RESUME")
         producer.abort_transaction()
-        self.eventually(lambda: node.query("TABLE named"), ["1|Ann"])
+        self.eventually(lambda: node.query("SELECT * FROM named"), ["1|Ann"])
 
 
 class MissedDeletes(NodeTest):
     def miss_deletes(self, policy):
-        node = self.start_node(*FAST_COMPACTION)
+        node = self.start_node("log.cleaner.backoff.ms=100")
         node.query(
             "CREATE TABLE t (id int PRIMARY KEY, n int) WITH (partitions = 1)",
             "INSERT INTO t SELECT i, 0 FROM generate_series(1, 600) i",
             "CREATE MATERIALIZED VIEW total AS SELECT count(*) AS n FROM t",
             "CREATE SINK mirror FROM t WITH (topic = 'mirror')",
         )
-        node.command("topic", "alter", "t", "--config", f"cleanup.policy={policy}")
-        self.eventually(lambda: (node.query("TABLE total"), len(node.sink_rows("mirror"))), (["600"], 600))
+        for option in (*FAST_COMPACTION, f"cleanup.policy={policy}"):
+            node.command("topic", "alter", "t", "--config", option)
+        self.eventually(lambda: (node.query("SELECT * FROM total"), len(node.sink_rows("mirror"))), (["600"], 600))
         node.query("ALTER MATERIALIZED VIEW total PAUSE", "ALTER SINK mirror PAUSE", "DELETE FROM t WHERE id > 5")
 
         def keys():
@@ -88,7 +86,7 @@ class MissedDeletes(NodeTest):
     def test_repair(self):
         # Property: a view and a sink lose the rows whose tombstones expired during a pause. Fails if they keep them.
         node = self.miss_deletes("compact")
-        done = node.psql("REFRESH MATERIALIZED VIEW total", "TABLE total")
+        done = node.psql("REFRESH MATERIALIZED VIEW total", "SELECT * FROM total")
         self.assertEqual((done.stdout, done.stderr), ("5\n", ""))
         self.eventually(lambda: len(node.sink_rows("mirror")), 5)
 
@@ -96,7 +94,7 @@ class MissedDeletes(NodeTest):
         # Property: where retention may also remove keys, the rows stay and the view warns. Fails if it guesses.
         node = self.miss_deletes("compact,delete")
         expect_warning(self, node, "total", "deleted rows may remain")
-        self.assertEqual(node.query("TABLE total"), ["600"])
+        self.assertEqual(node.query("SELECT * FROM total"), ["600"])
 
 
 class ViewsOfOneDatabase(CutTest):
@@ -110,7 +108,7 @@ class ViewsOfOneDatabase(CutTest):
             "CREATE MATERIALIZED VIEW of_views AS SELECT d.n AS d, c.n AS c FROM debits d, credits c",
             "CREATE MATERIALIZED VIEW mixed AS SELECT (SELECT sum(n) FROM db.debit) AS d, n AS c FROM credits",
         )
-        both = "TABLE of_views UNION ALL TABLE mixed"
+        both = "SELECT * FROM of_views UNION ALL SELECT * FROM mixed"
         self.expect(both, ["780|-780"] * 2)
         self.node.query(
             *[f"ALTER MATERIALIZED VIEW {name} {step}" for name in ("of_views", "mixed") for step in ("PAUSE", "RESUME")]
@@ -120,7 +118,7 @@ class ViewsOfOneDatabase(CutTest):
         for restarts in (False, True):
             if restarts:
                 self.node.restart()
-            self.expect("TABLE debits", ["820"])
+            self.expect("SELECT * FROM debits", ["820"])
             expect_warning(self, self.node, "of_views", "the same transaction")
             self.assertEqual(self.node.query(both), ["780|-780"] * 2)
         self.node.query("ALTER MATERIALIZED VIEW credits RESUME")
