@@ -91,7 +91,7 @@ class Checkpoints(CutTest):
             total = 0
             for records, (end, _) in zip(topics, cut, strict=True):
                 rows = {str(record["key"]): record["value"] for record in records if record["offset"] < end}
-                total += sum(value["after"]["n"] for value in rows.values() if value)
+                total += sum(json.loads(value)["after"]["n"] for value in rows.values() if value)
             self.assertEqual(total, 0, cut)
 
     def test_changes_without_a_snapshot(self):
@@ -121,7 +121,7 @@ class Checkpoints(CutTest):
         self.node.query("ALTER SOURCE db PAUSE")
         current = self.checkpoints()[-1]
         old = re.sub(r',"(cut|seen)":[^}]*', "", current)
-        self.node.command("topic", "delete", "db.public.credit", "--yes")
+        self.node.command("topic", "delete", "db.public.credit")
         produce = [self.node.weir, "produce", CHECKPOINTS, "--input", "json", "--bootstrap-server", self.node.bootstrap]
         subprocess.run(produce, input=json.dumps({"key": "db", "value": old}), text=True, check=True, capture_output=True)
         with self.blocked_snapshots():
@@ -140,7 +140,8 @@ class Checkpoints(CutTest):
         self.node.command("backup", backup)
         self.node.stop(signal.SIGTERM)
         self.node = self.start_node()
-        self.node.command("restore", backup)
+        self.node.command("restore", backup, "--no-sql")
+        self.node.command("restore", backup, "--resume")
         self.assertEqual(self.cuts()[-1], [(40, 2), (40, 2)])
         self.eventually(lambda: self.node.query("SELECT * FROM saved"), ["40"], ignoring=(Failure,))
         self.node.query("CREATE MATERIALIZED VIEW added AS SELECT count(*) FROM db.credit")
@@ -167,7 +168,7 @@ class Readers(CutTest):
         self.pg(TRANSFERS, TRANSFERS, "INSERT INTO debit VALUES (-1, 1000000)")
         for topic in ("direct", "chained"):
             records = self.eventually(lambda topic=topic: self.node.sink_records(topic))
-            self.assertEqual([value for _, value in records], [{"gap": 1000000}])
+            self.assertEqual([value for _, value in records], ['{"gap":1000000}'])
         firings = self.eventually(lambda: self.node.firings("unbalanced"))
         self.assertEqual(["1000000" in firing for firing in firings], [True])
 
@@ -175,6 +176,7 @@ class Readers(CutTest):
         # Property: a transaction of many batches reaches a target, a topic and an alert as a whole, also across a kill. Fails if
         # the end of a Kafka transaction is taken for a cut.
         self.pg("CREATE TABLE t (id int PRIMARY KEY, filler text); INSERT INTO t VALUES (0)")
+        self.pg("CREATE TABLE copied (id int PRIMARY KEY, xid xid8 DEFAULT pg_current_xact_id())")
         self.create_source("t")
         self.node.query(
             f"CREATE SINK copied AS SELECT id FROM db.t {self.to_postgres()}",
@@ -186,8 +188,8 @@ class Readers(CutTest):
         self.pg("INSERT INTO t SELECT i, repeat('x', 1000) FROM generate_series(1, 20000) i")
         self.eventually(lambda: self.status()["records"] > 1, poll_seconds=(0.01, 0.01))
         self.node.restart()
-        self.expect_in_postgres("SELECT count(*), count(DISTINCT xmin::text) FROM copied", ["20001|2"])
-        self.eventually(lambda: [value["n"] for _, value in self.node.sink_records("counts")], [1, 20001])
+        self.expect_in_postgres("SELECT count(*), count(DISTINCT xid) FROM copied", ["20001|2"])
+        self.eventually(lambda: [json.loads(value)["n"] for _, value in self.node.sink_records("counts")], [1, 20001])
         self.eventually(lambda: ["20001" in firing for firing in self.node.firings("counted")], [True])
 
     def test_migration_during_blocked_snapshots(self):
@@ -254,4 +256,4 @@ class Readers(CutTest):
         self.assertEqual(len(self.node.sink_rows("ids")), 2)
         self.node.produce("t", [{"key": 2, "value": None}, {"key": 3, "value": {"n": 3}}])
         self.expect_in_postgres("SELECT * FROM copied ORDER BY 1", ["1|1", "3|3"])
-        self.eventually(lambda: [row[-2] for row in self.node.sink_rows("ids")], ["1", "3"])
+        self.eventually(lambda: [row[1] for row in self.node.sink_rows("ids")], ["1", "3"])
