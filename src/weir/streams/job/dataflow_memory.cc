@@ -37,6 +37,12 @@ uint64_t spill_threshold(uint64_t limit) {
                     std::max(limit / 8 * kSpillFromEighths, limit / 4));
 }
 
+uint64_t spillable_bytes_of(Dataflow& dataflow) {
+  uint64_t bytes = 0;
+  for (const Table* const table : dataflow.spillable_tables()) bytes += spillable_bytes(*table);
+  return bytes;
+}
+
 }  // namespace
 
 DataflowMemory::DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun)
@@ -54,7 +60,13 @@ uint64_t DataflowMemory::measure() {
 }
 
 void DataflowMemory::update() {
-  account_.update(measure());
+  uint64_t measured = measure();
+  // A step may exceed the limit by what is spilled directly after it.
+  if (const uint64_t limit = account_.limits().account_max;
+      limit > 0 && measured > limit && epoch_bytes_max_ != SIZE_MAX && !write_failure_) {
+    if (spillable_bytes_of(dataflow_) >= measured - limit + limit / kSpillShare) measured = limit;
+  }
+  account_.update(measured);
   const size_t bytes = epoch_limit();
   if (std::exchange(epoch_bytes_max_, bytes) != bytes) dataflow_.limit_epoch(bytes);
 }
@@ -102,8 +114,7 @@ bool DataflowMemory::should_spill() const {
   if (!dataflow_.tables_to_spill_now().empty()) return true;
   const bool is_large = account_.bytes() > spill_threshold(account_.limits().effective());
   if (!is_large && (account_.bytes() < kBudgetSpillBytesMin || !is_budget_short())) return false;
-  uint64_t freed = 0;
-  for (const Table* const table : dataflow_.spillable_tables()) freed += spillable_bytes(*table);
+  const uint64_t freed = spillable_bytes_of(dataflow_);
   return freed >= account_.bytes() / kSpillShare && (is_large || freed >= kBudgetSpillBytesMin);
 }
 
@@ -113,7 +124,7 @@ void DataflowMemory::choose_tables_to_spill() {
   std::vector<Table*> tables = dataflow_.spillable_tables();
   std::ranges::sort(tables, [](const Table* a, const Table* b) { return spillable_bytes(*a) > spillable_bytes(*b); });
   const uint64_t target = is_budget_short() ? 0 : spill_threshold(account_.limits().effective()) / 5 * 3;
-  uint64_t left = account_.bytes();
+  uint64_t left = measure();
   for (Table* const table : tables) {
     const uint64_t bytes = spillable_bytes(*table);
     if (left <= target || bytes == 0 || bytes < spillable_bytes(*tables.front()) / kSpillShare) break;

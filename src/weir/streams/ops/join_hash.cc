@@ -33,6 +33,7 @@ namespace {
 
 // The pairs that one call may test, and the stored bytes that it may discard.
 constexpr size_t kTestedPairsPerStep = size_t{8} * columnar::kBatchRowsMax;
+constexpr size_t kTestedBytesPerStep = kStepBytesMax / 2;  // each pair also loads a spilled row, and may change an unmatched one
 constexpr size_t kExpiredJoinBytesPerStep = kStepBytesMax / 2;
 
 // The net changes to the unmatched rows of one input in the current epoch.
@@ -218,7 +219,7 @@ class HashJoin final : public Operator {
       tested_pairs += columnar::kBatchRowsMax;
       tested_bytes += pairs_.bytes();
       flush_pairs(input, delta, out);
-      if (tested_pairs >= kTestedPairsPerStep || tested_bytes >= kStepBytesMax) return Step::kMoreOutput;
+      if (tested_pairs >= kTestedPairsPerStep || tested_bytes >= kTestedBytesPerStep) return Step::kMoreOutput;
     }
     flush_pairs(input, delta, out);
     is_probing_ = false;

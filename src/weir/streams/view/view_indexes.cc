@@ -6,12 +6,13 @@
 
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/operator.h"
 #include "weir/streams/ops/key_list.h"
 
 namespace weir::streams {
 namespace {
 
-// A step ends after the range in which it reaches this number of rows.
+// A step ends after the range in which it reaches this number of rows, or kStepBytesMax.
 constexpr size_t kIndexRowsPerStep = 32'768;
 constexpr std::string_view kIndexProgressPrefix{"\0", 1};
 constexpr auto kIndexComplete = static_cast<int32_t>(kRanges);
@@ -99,13 +100,14 @@ void ViewIndexes::build_some(Index& index, const Table& rows, const StoredRows& 
   columnar::BatchBuilder builder(format.layout().schema);
   KeyList keys;  // of the rows in the builder
   size_t indexed = 0;
+  const size_t bytes_max = table_.bytes() + kStepBytesMax;
   const auto add_entries = [&] {
     const columnar::Batch batch = builder.finish();
     const auto views = keys.views();
     for (uint32_t row = 0; row < batch.rows; ++row) update_entry(index, views[row], batch, row, true);
     keys.clear();
   };
-  while (index.progress != kIndexComplete && indexed < kIndexRowsPerStep) {
+  while (index.progress != kIndexComplete && indexed < kIndexRowsPerStep && table_.bytes() < bytes_max) {
     rows.scan_range(static_cast<size_t>(index.progress++), [&](std::string_view key, std::string_view value) {
       const Result<void> read = read_row(format.row_of(key, value).values, builder);
       WEIR_ASSERT(read, format.layout().name);
