@@ -58,7 +58,7 @@ class LargeEpochs(NodeTest):
 
         def keys():
             expect_running(self.node)
-            return sorted(value["id"] for _, value in self.node.sink_records("plain"))
+            return sorted(int(key) for key, _ in self.node.sink_records("plain"))
 
         self.eventually(keys, list(range(ROWS)), poll_seconds=SLOW_POLL_SECONDS)
 

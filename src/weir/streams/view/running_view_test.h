@@ -27,7 +27,8 @@ class RunningView {
   // In a large epoch, each step is stored and spilled.
   void set_large(bool is_large) {
     is_large_ = is_large;
-    view_->limit_epoch(is_large ? kLargeEpochBytes : SIZE_MAX);
+    steps_ = 0;
+    view_->limit_epoch(is_large ? 0 : SIZE_MAX);
   }
 
   void change(const Batch& delta) {
@@ -93,12 +94,15 @@ class RunningView {
  private:
   using Rows = std::map<std::string, std::string>;
 
-  static constexpr size_t kLargeEpochBytes = 200;
-
   void after_step() {
     if (!is_large_) return;
-    store(view_->spillable_tables());
-    spill_to_memory(view_->spillable_tables());
+    std::vector<Table*> tables = view_->spillable_tables();
+    store(tables);
+    std::erase_if(tables, [](const Table* table) { return spillable_bytes(*table) == 0; });
+    spill_to_memory(tables);
+    // A result of thousands of rows must not take thousands of steps.
+    ++steps_;
+    view_->limit_epoch(steps_ * steps_ * steps_);
   }
 
   static std::vector<size_t> key_of(const PlanNode& plan) {
@@ -109,6 +113,7 @@ class RunningView {
 
   std::unique_ptr<View> view_;
   bool is_large_ = false;
+  size_t steps_ = 0;
   std::map<std::string, Rows> stored_;
 };
 
