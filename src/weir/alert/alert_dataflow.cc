@@ -172,9 +172,10 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   if (delta.rows > 0 && !is_view(input)) clock_.on_records_read();
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
-  const bool is_captured = !inputs_[input].checkpoint_topic.empty();
-  // The rows of an epoch's sources precede the changes of its views, which may be computed from the same cut.
-  if (cut_rows_.is_empty() ? is_captured && has_cuts_ : is_captured || is_view(input)) {
+  const auto is_captured = [](const streams::SourceDefinition& source) { return !source.checkpoint_topic.empty(); };
+  // A view may be computed from the same cut as a table, and in held epochs either may come first.
+  const bool follows_cuts = is_view(input) ? std::ranges::any_of(inputs_, is_captured) : is_captured(inputs_[input]);
+  if (follows_cuts && (has_cuts_ || !cut_rows_.is_empty())) {
     cut_rows_.add(input, rows);
   } else if (is_view(input)) {
     view_rows_.add(input, rows);
@@ -233,6 +234,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
     rows_.begin(done, until_, at.now);
     if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
     cut_rows_.release(done, at.now);
+    if (view_tick_ && done == streams::kNoTime) cut_rows_.release(*view_tick_ - kTickUs, at.now);
     // The changes in view_rows_ are older than those in cut_rows_.
     if (view_tick_) view_tick_ = std::min(*view_tick_, cut_rows_.next_tick().value_or(kNever));
     is_view_tick_live_ = done != streams::kNoTime;
@@ -298,6 +300,7 @@ void AlertDataflow::feed_rows() {
     chunk_ = rows_.take(tick_);
     if (!chunk_) chunk_ = cut_rows_.take(tick_);
     if (chunk_ && !is_view(chunk_->input)) evidence_.add(*chunk_, tick_);
+    if (chunk_ && is_view(chunk_->input) && is_view_tick_live_) live_tick_ = tick_;
   }
   if (!chunk_) {
     stage_ = Stage::kGraph;

@@ -76,6 +76,7 @@ void CutRows::release(TimestampUs done, TimestampUs now) {
   const int64_t next = find_metadata(table_, kNextCutChunk).value_or(0);
   if (held == next) return;
   const TimestampUs time = streams::PartitionWatermark::plausible_time(take_time(kCutEventTime), take_time(kCutRecordTime), now);
+  if (time == streams::kNoTime && done == streams::kNoTime) return;  // the changes of views wait for the first tick
   put_metadata(table_, cut_tick_key(held), tick_of(std::max({time, done, streams::kNoTime + kTickUs})));
   put_metadata(table_, kHeldCutChunk, next);
 }
@@ -88,7 +89,7 @@ std::optional<TimestampUs> CutRows::next_tick() const {
 std::optional<TickRows::Chunk> CutRows::take(TimestampUs tick) {
   if (is_empty() || next_tick().value_or(tick) > tick) return std::nullopt;
   const int64_t first = find_metadata(table_, kFirstCutChunk).value_or(0);
-  WEIR_ASSERT(first < find_metadata(table_, kHeldCutChunk).value_or(0), first);
+  if (first == find_metadata(table_, kHeldCutChunk).value_or(0)) return std::nullopt;
   std::string_view chunk = table_.find(cut_rows_key(first)).value_or("");
   const size_t input = streams::take_count(chunk);
   columnar::BatchBuilder rows(inputs_.at(input).schema);
