@@ -1,8 +1,11 @@
 #include "weir/connect/cdc/settings.h"
 
+#include <set>
+
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
+#include "weir/base/is_among.h"
 #include "weir/base/text.h"
 #include "weir/connect/source_connector.h"
 
@@ -24,14 +27,14 @@ Result<void> read_table_lists(Settings& settings, Options& options) {
   WEIR_TRY(const std::string tables, options.required("tables"));
   auto names = postgres::parse_table_names(tables);
   if (!names) return options.invalid("tables", "expected a list such as 'public.orders, public.customers'");
+  std::set<std::string> relations;
   for (postgres::TableName& name : *names) {
     if (name.schema.empty()) name.schema = "public";
+    const bool is_repeated = is_among(settings.tables, name);
     settings.tables.push_back(name);
-    for (size_t earlier = 0; earlier + 1 < settings.tables.size(); ++earlier) {
-      if (settings.tables[earlier] == name ||
-          settings.relation_name(earlier) == settings.relation_name(settings.tables.size() - 1))
-        return options.invalid(
-            "tables", fmt::format("table {} is listed twice, or its name conflicts with that of another table", name.text()));
+    if (is_repeated || !relations.insert(settings.relation_name(settings.tables.size() - 1)).second) {
+      return options.invalid(
+          "tables", fmt::format("table {} is listed twice, or its name conflicts with that of another table", name.text()));
     }
   }
   WEIR_TRY(const std::string columns, options.text("text_columns"));
