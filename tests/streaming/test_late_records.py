@@ -16,8 +16,15 @@ def source(options=", late_topic = 'late'", name="events"):
     )
 
 
-def hourly(relation, column="at", value="count(*)"):
-    return f"SELECT window_end, {value} AS n FROM TUMBLE({relation}, {column}, INTERVAL '1 hour') GROUP BY window_end"
+def hourly(relation):
+    return f"SELECT window_end, count(*) AS n FROM TUMBLE({relation}, at, INTERVAL '1 hour') GROUP BY window_end"
+
+
+def above(place, name):
+    """A window over an aggregate stays open for as long as the aggregate does, but a ttl does not."""
+    if name == "rows_of":
+        return view(f"{place}_{name}", hourly(name))
+    return view(f"{place}_{name}", f"SELECT * FROM {name}", "WITH (ttl = '1 hour')")
 
 
 def grouped(window):
@@ -62,7 +69,8 @@ READERS = {
     "bounded": "SELECT a.k FROM events a JOIN events b ON a.k = b.k AND b.at BETWEEN a.at AND a.at + INTERVAL '1 minute'",
     "nearest": "SELECT a.k FROM events a ASOF JOIN events b ON a.k = b.k AND a.at > b.at",
     "previous": "SELECT k, lag(at) OVER (PARTITION BY k ORDER BY at) FROM events",
-    "firsts": "SELECT DISTINCT ON (k, window_end) k, window_end FROM TUMBLE(events, at, INTERVAL '1 hour') ORDER BY k, window_end, at",
+    "firsts": "SELECT DISTINCT ON (k, window_end) k, window_end FROM TUMBLE(events, at, INTERVAL '1 hour')"
+    " ORDER BY k, window_end, at",
 }
 STEPS = {
     "joined": "SELECT at FROM events JOIN names USING (k)",
@@ -89,10 +97,10 @@ class LateRecordsTest(NodeTest):
 
         Fails if an operator, a view or a job boundary loses the record, repeats it, or blames its punctual neighbor.
         """
-        first = [view(name, query, "") for name, query in UPSTREAM.items()]
+        first = [view(name, query, CLOSED if name == "rows_of" else "") for name, query in UPSTREAM.items()]
         first += [view(name, query) for name, query in READERS.items()]
         first += [f"CREATE VIEW {name}_rows AS {query};" + view(name, hourly(f"{name}_rows")) for name, query in STEPS.items()]
-        first += [view(f"near_{name}", hourly(name)) for name in UPSTREAM]
+        first += [above("near", name) for name in UPSTREAM]
         expiring = {
             "recent": "SELECT k, at FROM events",
             "active": "SELECT k, count(*) FROM events GROUP BY k",
@@ -105,7 +113,7 @@ class LateRecordsTest(NodeTest):
             "CREATE TABLE names (k int PRIMARY KEY) WITH (partitions = 1, idle_timeout = '1 second')",
             "INSERT INTO names VALUES (1)",
             ";".join(first),
-            ";".join(view(f"far_{name}", hourly(name)) for name in UPSTREAM),
+            ";".join(above("far", name) for name in UPSTREAM),
         )
         send(node, ON_TIME, BEHIND, BEHIND, ON_TIME)
         chained = [f"{place}_{name}" for place in ("near", "far") for name in UPSTREAM]
@@ -170,7 +178,8 @@ class LateRecordsTest(NodeTest):
         Fails if an update is blamed on the record that it replaces, or if a source may write to its own topic.
         """
         node = self.start(
-            "CREATE TABLE t (k int PRIMARY KEY, at timestamptz, WATERMARK FOR at AS at) WITH (partitions = 1, late_topic = 'late')",
+            "CREATE TABLE t (k int PRIMARY KEY, at timestamptz, WATERMARK FOR at AS at)"
+            " WITH (partitions = 1, late_topic = 'late')",
             f"INSERT INTO t VALUES (1, '{LATE}'), (2, '{ON_TIME}')",
             view("hours", hourly("t")),
         )

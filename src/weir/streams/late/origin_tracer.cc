@@ -63,9 +63,11 @@ void OriginTracer::on_output(size_t step, const Batch* input, Output& output) {
   if (output.late_input) input = &*output.late_input;
   if (!traced.is_traced || output.late.empty()) return;
   WEIR_ASSERT(input != nullptr, reader_);
+  std::set<RowOrigin> seen;  // many rows may share a large origin
   for (const LateRow& late : output.late) {
     WEIR_ASSERT(late.row < input->rows, late.row, input->rows);
     const RowOrigin origin = input->origin(late.row);
+    if (origin != nullptr && !seen.insert(origin).second) continue;
     origin != nullptr ? report_records(origin, output.reason_of(late)) : report_row(*input, late.row, output.reason_of(late));
   }
 }
