@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 
 from support.node import NodeTest
 
@@ -71,7 +72,8 @@ class ColumnWatermarksTest(NodeTest):
         self.assertEqual(node.query("SELECT count(*) FROM tasks", "SELECT watermark FROM notes"), ["4", "1"])
         for name in ["TABLE tasks", "SOURCE copied"]:
             self.assertIn(WATERMARK, node.sql(f"SHOW CREATE {name}")["text"])
-        self.assertEqual(node.command("sql", "export", file).count("WATERMARK FOR `$time`"), 3)
+        script = subprocess.check_output([node.weir, "sql", "export", "--to", "flink", file], text=True)
+        self.assertEqual(script.count("WATERMARK FOR `$time`"), 3)
         self.assertIn("must be of type timestamptz", node.psql(f"CREATE TABLE bad (at int, {WATERMARK})").stderr)
 
     def test_alert_applies_the_last_record_of_a_key(self):

@@ -159,7 +159,7 @@ TEST_F(ChangePlanTest, a_rolling_upgrade_limits_the_planner) {
   common_planner_ = sql::kPlannerVersion;
   EXPECT_THAT(execute(kBestSales), ElementsAre("best"));
   common_planner_ = 5;
-  EXPECT_THAT(execute("CREATE VIEW plain AS SELECT 1"), IsEmpty());
+  EXPECT_THAT(execute("CREATE VIEW plain AS SELECT k FROM s"), IsEmpty());
   EXPECT_EQ(planner("sums"), 5);
   EXPECT_EQ(planner("best"), sql::kPlannerVersion);
 }

@@ -77,7 +77,8 @@ ColumnLags union_lags(const std::vector<ColumnLags>& inputs) {
       const std::optional<ColumnLag>& own = input[i];
       if (!own) common.reset();
       if (!own || !common) continue;
-      const bool is_same_bound = common->window == own->window && (common->before_end_us == 0) == (own->before_end_us == 0);
+      const bool is_same_bound = common->window == own->window && common->is_window_bound == own->is_window_bound &&
+                                 (common->before_end_us == 0) == (own->before_end_us == 0);
       common = {std::max(common->lag_us, own->lag_us), common->is_window_bound && own->is_window_bound,
                 common->bounds_rows && own->bounds_rows, is_same_bound ? own->window : 0,
                 std::max(common->before_end_us, own->before_end_us)};
@@ -95,6 +96,14 @@ bool ignores_following_rows(const streams::RankFunction& function) {
   return function.kind == kRowNumber || function.kind == kRank || function.kind == kDenseRank;
 }
 
+// The first sort key that can differ within a partition, or null. The ORDER BY of DISTINCT ON begins with the partition.
+const columnar::SortKey* leading_sort_key(const PlanNode& rank) {
+  for (const columnar::SortKey& key : rank.order) {
+    if (std::ranges::none_of(rank.columns, [&](const ExpressionPtr& by) { return by->text() == key.value->text(); })) return &key;
+  }
+  return nullptr;
+}
+
 ColumnLags rank_lags(const PlanNode& rank, const ColumnLags& input) {
   ColumnLags result = lags_of_stored_rows(input);
   const auto keep = [&](const ExpressionPtr& key, int64_t least_lag_us) {
@@ -102,7 +111,7 @@ ColumnLags rank_lags(const PlanNode& rank, const ColumnLags& input) {
     const std::optional<ColumnLag> lag = time ? input[time->column] : std::nullopt;
     if (time && lag) limit_lag(input, time->column, std::max(lag->lag_us, least_lag_us), result);
   };
-  const columnar::SortKey* const order = rank.order.empty() ? nullptr : &rank.order.front();
+  const columnar::SortKey* const order = leading_sort_key(rank);
   if (rank.ttl_time != nullptr) {
     // A partition expires by its latest row, so any other row may be of any age.
     const bool keeps_latest = order != nullptr && order->order.is_descending && rank.first == 1 && rank.skipped == 0 &&
@@ -244,6 +253,11 @@ class LagAnalysis {
     bound.before_end_us = start->lag_us - end->lag_us;
     bound.lag_us += bound.before_end_us;
     lags[start->column] = bound;
+    // The time lies between the bounds. Its distance must differ from that of the start, which limit_lag() takes for equality.
+    if (std::optional<ColumnLag>& own = lags[window.time_column]; own && own->window == 0 && !own->is_window_bound) {
+      own->window = bound.window;
+      own->before_end_us = bound.before_end_us + 1;
+    }
     return lags;
   }
 
@@ -310,8 +324,14 @@ class LagAnalysis {
   ColumnLags of_temporal_join(const PlanNode& join, const streams::TemporalMatch& match, const ColumnLags& left) const {
     using enum streams::TemporalMatch::Kind;
     const PlanProperties claimed = streams::properties_of(join);
-    const bool may_wait = options_.emits_on_window_close && catalog_.rules().delays_temporal_joins;
-    if (match.kind == kCurrent || (match.kind == kVersion && claimed.is_append_only && !may_wait)) return left;
+    if (match.kind == kCurrent) return left;
+    if (match.kind == kVersion && claimed.is_append_only) {
+      const std::optional<streams::ShiftedColumn> shifted = streams::as_shifted_column(*match.left_time);
+      const WatermarkColumn* const time = shifted ? claimed.watermark_column(shifted->column) : nullptr;
+      const bool may_wait = options_.emits_on_window_close && catalog_.rules().delays_temporal_joins;
+      if (!may_wait || time == nullptr || time->is_window_bound) return left;
+      return lags_of_delayed_rows(left, time->column, accepted_lag_us(*time, left));
+    }
     // The join emits or corrects a row until its time is final.
     ColumnLags result = lags_of_stored_rows(left);
     for (const WatermarkColumn& column : claimed.watermark_columns) {

@@ -32,7 +32,8 @@ bool may_assume_watermark(const PlanNode& step, const Catalog& catalog) {
 bool can_wait_for_versions(const PlanNode& step) {
   if (!step.temporal || step.temporal->kind != streams::TemporalMatch::Kind::kVersion) return false;
   const streams::PlanProperties left = streams::properties_of(*step.inputs[0]);
-  return left.is_append_only && streams::shifted_watermark(*step.temporal->left_time, left);
+  const std::optional<streams::WatermarkColumn> time = streams::shifted_watermark(*step.temporal->left_time, left);
+  return left.is_append_only && time && !time->is_window_bound;
 }
 
 void add_time_messages(const PlanNode& plan, const PhysicalContext& context, DataflowTimes& times) {

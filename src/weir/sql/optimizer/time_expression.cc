@@ -57,8 +57,8 @@ std::optional<streams::ShiftedColumn> time_lower_bound(const columnar::Expressio
   if (operands.size() < 2) return std::nullopt;
   const auto span_of = [&](size_t operand) { return longest_span_us(literal_datum<columnar::Interval>(*operands[operand])); };
   if (function == "date_trunc") return lowered_time(*operands[1], truncated_span_us(*operands[0], operands.size() > 2));
-  if (function == "timezone" && literal_datum<std::string>(*operands[0]) != nullptr)
-    return lowered_time(*operands[1], kLongestDayUs);
+  if (function == "at time zone" && literal_datum<std::string>(*operands[1]) != nullptr)
+    return lowered_time(*operands[0], kLongestDayUs);
   if (function == "date_bin" || (function == "+" && span_of(0))) return lowered_time(*operands[1], span_of(0));
   if (function == "+" || function == "-") return lowered_time(*operands[0], span_of(1));
   return std::nullopt;
