@@ -27,7 +27,8 @@ std::vector<streams::WatermarkColumn> reliable_view_columns(const Object& view, 
   return reliable.watermark_columns;
 }
 
-PlanProperties properties_of_view(const Object& view, const StateOptions& reader, bool assumes_watermarks) {
+PlanProperties properties_of_view(const Object& view, const PhysicalContext& context, bool assumes_watermarks) {
+  const StateOptions& reader = context.options;
   PlanProperties properties;
   if (view.physical_plan != nullptr) properties = streams::properties_of(*view.physical_plan);
   if (view.has_key && !view.has_ambiguous_null_key && !properties.is_unique(view.key)) properties.unique_keys.push_back(view.key);
@@ -38,7 +39,14 @@ PlanProperties properties_of_view(const Object& view, const StateOptions& reader
   }
   // The view may change rows for longer than its reader would accept them.
   const int64_t later_us = std::max<int64_t>(view.state_options.lateness_us - reader.lateness_us, 0);
-  for (streams::WatermarkColumn& column : properties.watermark_columns) column.lag_us += later_us;
+  // A default lateness is no reason to wait, except for the results of windows, which are final only when they close.
+  const bool has_default_lateness =
+      context.catalog.rules().has_column_watermarks && view.times != nullptr && !view.state_options.requests_closing();
+  for (streams::WatermarkColumn& column : properties.watermark_columns) {
+    const bool is_window_result = column.is_window_bound && !properties.is_append_only;
+    if (!has_default_lateness || is_window_result || !is_confirmed(column, view.times->lags.columns, reader))
+      column.lag_us += later_us;
+  }
   return properties;
 }
 
@@ -56,7 +64,7 @@ PlanPtr with_leaf_properties(const PlanPtr& plan, const PhysicalContext& context
       properties.is_append_only = true;
       for (const size_t column : object->event_times) properties.watermark_columns.push_back({.column = column});
     } else if (object->kind == ObjectKind::kMaterializedView || is_system_view(context.catalog, node->name)) {
-      properties = properties_of_view(*object, context.options, assumes_watermarks);
+      properties = properties_of_view(*object, context, assumes_watermarks);
     }
     // An ad hoc query reads a snapshot.
     properties.is_append_only = properties.is_append_only || context.is_ad_hoc;
