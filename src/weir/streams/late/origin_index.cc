@@ -4,11 +4,13 @@
 #include <unordered_set>
 
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/late/origin.h"
 
 namespace weir::streams {
 
 void OriginIndex::add(const std::string& key, columnar::RowOrigin origin, int64_t time) {
-  if (origin == nullptr || bytes_ > bytes_max_) return;
+  if (origin == nullptr) return;
+  if (bytes_ > bytes_max_) return set_incomplete();
   const auto [found, is_new] = entries_.try_emplace(key);
   Entry& entry = found->second;
   if (is_new) bytes_ += kMapEntryBytes + sizeof(*found) + key.size();
@@ -23,7 +25,8 @@ columnar::RowOrigin OriginIndex::find(const std::string& key, TimeRange times) {
   if (found == entries_.end()) return nullptr;
   Entry& entry = found->second;
   const auto is_wanted = [&](int64_t time) { return time >= times.first && time <= times.second; };
-  if (entry.origins.size() == 1) return is_wanted(entry.origins.front().first) ? entry.origins.front().second : nullptr;
+  if (entry.origins.size() == 1 && !is_incomplete_)
+    return is_wanted(entry.origins.front().first) ? entry.origins.front().second : nullptr;
   if (entry.combined != nullptr && entry.combined_times == times) return entry.combined;
   if (bytes_ > 2 * bytes_max_) return nullptr;
   std::string combined;
@@ -32,6 +35,7 @@ columnar::RowOrigin OriginIndex::find(const std::string& key, TimeRange times) {
     if (is_wanted(time) && seen.insert(origin.get()).second) combined += *origin;
   }
   if (seen.empty()) return nullptr;
+  if (is_incomplete_) combined += *make_origin("", "", PartitionIndex(0), {});
   bytes_ += combined.size();
   entry.combined = std::make_shared<const std::string>(std::move(combined));
   entry.combined_times = times;
@@ -39,6 +43,7 @@ columnar::RowOrigin OriginIndex::find(const std::string& key, TimeRange times) {
 }
 
 void OriginIndex::clear() {
+  is_incomplete_ = false;
   if (std::exchange(bytes_, 0) > 0) entries_ = decltype(entries_)();  // frees the buckets
 }
 

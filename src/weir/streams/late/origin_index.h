@@ -1,6 +1,6 @@
 // The origins of the rows of one epoch, by a key of those rows. Performs no I/O.
 //
-// Invariants: beyond the size limit, further origins are unknown.
+// Invariants: beyond the size limit, further origins are dropped. Each result then ends with a record without a topic.
 #pragma once
 
 #include <string>
@@ -24,6 +24,8 @@ class OriginIndex {
   // Combines the origins that were added with `key` and one of `times`. Returns null if there is none.
   columnar::RowOrigin find(const std::string& key, TimeRange times = kAllTimes);
   void clear();
+  // Records that origins of any key may be missing.
+  void set_incomplete() { is_incomplete_ = true; }
 
   size_t bytes() const { return bytes_; }
   void limit(size_t bytes_max) { bytes_max_ = bytes_max; }
@@ -39,6 +41,7 @@ class OriginIndex {
   std::unordered_map<std::string, Entry> entries_;
   size_t bytes_ = 0;
   size_t bytes_max_ = kOriginBytesMax;
+  bool is_incomplete_ = false;
 };
 
 }  // namespace weir::streams

@@ -8,7 +8,7 @@
 // Invariants:
 // - Chunks have ascending numbers. These follow the wall clock, so they also ascend across a rebuild of the view.
 // - A chunk that all readers consume in its own epoch is never stored.
-// - Beyond the size limit, the oldest chunks are dropped.
+// - Beyond the size limit, the oldest chunks of earlier epochs are dropped, and an empty chunk takes their place.
 #pragma once
 
 #include <atomic>
@@ -32,10 +32,10 @@ class OriginLog {
   // Records that `reader` no longer needs the chunks up to `number`.
   void acknowledge(const std::string& reader, int64_t number);
 
-  // `chunk` consists of keys and their origins, each written by append_sized().
+  // `chunk` consists of keys and their origins, each written by append_sized(). An empty one stands for dropped origins.
   void add(std::string chunk);
-  // Whether the current epoch has reached the size limit.
-  bool is_full(size_t more_bytes) const { return added_bytes_ + more_bytes > bytes_max_; }
+  // Whether the current epoch is far above the size limit. The job usually ends it earlier.
+  bool is_full(size_t more_bytes) const { return added_bytes_ + more_bytes > 4 * bytes_max_; }
   // Adds the chunks after `number` to `index`, and returns the number of the last one, or `number`.
   int64_t read_after(int64_t number, OriginIndex& index) const;
   void publish(const Frontier& at);
@@ -44,7 +44,8 @@ class OriginLog {
 
   Table& table() { return table_; }
   void on_restored();
-  size_t bytes() const { return bytes_ + added_bytes_; }
+  size_t bytes() const { return bytes_; }
+  size_t added_bytes() const { return added_bytes_; }
   void limit(size_t bytes_max) { bytes_max_ = bytes_max; }
 
  private:
@@ -56,7 +57,9 @@ class OriginLog {
     bool is_stored = false;
   };
   void append(Chunk chunk);
-  void trim();
+  void drop_first();
+  void drop_consumed();
+  void drop_excess();
 
   Table table_{"late origins", Table::Order::kSorted};
   std::deque<Chunk> chunks_;

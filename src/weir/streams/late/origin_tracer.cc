@@ -84,6 +84,11 @@ std::optional<size_t> OriginTracer::route_of(const OriginRecord& record) const {
 void OriginTracer::report_records(const RowOrigin& origin, std::string_view reason) {
   for (std::string_view rest = *origin; !rest.empty();) {
     const OriginRecord record = take_origin_record(rest);
+    if (record.topic.empty() && reported_.emplace(record.identity).second) {
+      constexpr std::string_view kDropped = "further late records may be missing, because too many were waiting at once";
+      add_to_all_topics(
+          pack_dead_letter(make_dead_letter(std::nullopt, std::nullopt, {reader_, DeadLetterCause::Stage::kLate, kDropped})));
+    }
     const std::optional<size_t> route = route_of(record);
     if (!route || !reported_.emplace(record.identity).second) continue;
     DeadLetter letter = unpack_dead_letter(record.content);
@@ -102,9 +107,13 @@ void OriginTracer::report_row(const Batch& rows, uint32_t row, std::string_view 
   }
   DeadLetter letter = make_dead_letter(std::nullopt, std::move(value), {reader_, DeadLetterCause::Stage::kLate, reason});
   letter.headers.emplace_back("__connect.errors.diff", std::to_string(rows.weight(row)));
+  add_to_all_topics(pack_dead_letter(letter));
+}
+
+void OriginTracer::add_to_all_topics(const std::string& packed) {
   std::set<std::string_view> topics;
   for (size_t route = 0; route < routes_.size(); ++route) {
-    if (topics.insert(routes_[route].late_topic).second) add_letter(route, pack_dead_letter(letter));
+    if (topics.insert(routes_[route].late_topic).second) add_letter(route, packed);
   }
 }
 
@@ -123,7 +132,8 @@ void OriginTracer::on_result(Batch& rows) {
     append_sized(chunk, key);
     append_sized(chunk, *origin);
   }
-  log_.add(std::move(chunk));
+  if (!chunk.empty()) log_.add(std::move(chunk));
+  if (log_.is_full(0)) log_.add("");
   rows.origins = std::vector<RowOrigin>();
 }
 
@@ -144,7 +154,7 @@ std::vector<OriginTracer::Letter> OriginTracer::take_letters() {
 }
 
 size_t OriginTracer::pending_bytes() const {
-  size_t bytes = letter_bytes_;
+  size_t bytes = letter_bytes_ + log_.added_bytes();
   for (const TracedStep& step : steps_) bytes += step.origins.bytes();
   for (const Input& input : inputs_) bytes += input.index.bytes();
   return bytes;
@@ -152,7 +162,7 @@ size_t OriginTracer::pending_bytes() const {
 
 void OriginTracer::limit(size_t bytes_max) {
   for (TracedStep& step : steps_) step.origins.limit(bytes_max);
-  for (Input& input : inputs_) input.index.limit(bytes_max);
+  for (Input& input : inputs_) input.index.limit(2 * bytes_max);
   log_.limit(bytes_max / 2);  // its chunks are also in its table
 }
 

@@ -67,6 +67,7 @@ class OriginTracer {
   std::optional<size_t> route_of(const OriginRecord& record) const;
   void report_records(const RowOrigin& origin, std::string_view reason);
   void report_row(const Batch& rows, uint32_t row, std::string_view reason);
+  void add_to_all_topics(const std::string& packed);
   void add_letter(size_t route, std::string packed);
 
   const std::string reader_;

@@ -60,4 +60,5 @@
 
 <style>
   .subject { width: 100%; max-width: 0; }
+  .note { margin-top: var(--s2); }
 </style>
