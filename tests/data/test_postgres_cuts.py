@@ -191,6 +191,7 @@ class Readers(CutTest):
         self.expect_in_postgres("SELECT count(*), count(DISTINCT xid) FROM copied", ["20001|2"])
         self.eventually(lambda: [json.loads(value)["n"] for _, value in self.node.sink_records("counts")], [1, 20001])
         self.eventually(lambda: ["20001" in firing for firing in self.node.firings("counted")], [True])
+        self.assertEqual(["20001" in row for row in self.node.query("BACKTEST ALERT counted")[1:]], [True])
 
     def test_migration_during_blocked_snapshots(self):
         # Property: a target gets no delete and no NULL from a first snapshot, a rename or a new type, and readers of other

@@ -1,5 +1,6 @@
 // BACKTEST ALERT: runs the dataflow of an alert over the retained records, and feeds its report to the query.
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -10,7 +11,9 @@
 
 #include "weir/alert/alert_dataflow.h"
 #include "weir/client/admin.h"
+#include "weir/connect/source_topics.h"
 #include "weir/engine/query/backtest_clock.h"
+#include "weir/engine/query/backtest_cuts.h"
 #include "weir/engine/query/backtest_report.h"
 #include "weir/engine/query/query_run.h"
 #include "weir/engine/query/query_service.h"
@@ -54,6 +57,7 @@ struct BacktestState {
   alert::AlertDataflow alert;
   BacktestReport report;
   BacktestClock clock;
+  std::map<std::string, BacktestCuts> cuts;        // by checkpoint topic
   std::vector<streams::SourceDefinition> sources;  // by input of the alert
   columnar::TimestampUs until;
   QueryControl& control;
@@ -72,7 +76,10 @@ class BacktestInput final : public streams::Dataflow {
   bool reads_column(size_t input, size_t column) const override { return state_.alert.reads_column(input, column); }
   streams::Step change(size_t input, const columnar::Batch& delta) override {
     if (state_.control.is_stopped()) return streams::Step::kDone;
-    const columnar::Batch rows = state_.clock.observe(input, state_.sources[input], delta, state_.until);
+    const streams::SourceDefinition& source = state_.sources[input];
+    const auto cuts = state_.cuts.find(source.checkpoint_topic);
+    const columnar::Batch timed = cuts == state_.cuts.end() ? delta : cuts->second.at_cuts(source, delta);
+    const columnar::Batch rows = state_.clock.observe(input, source, timed, state_.until);
     return state_.control.step([&] { return state_.alert.change(input, rows); });
   }
   streams::Step finish_epoch(const streams::Frontier& at) override {
@@ -169,6 +176,27 @@ Task<Result<uint64_t>> inspect_backtest_source(client::Cluster* cluster, Backtes
   co_return offsets;
 }
 
+// Whether `plan` reads `table` other than in a lookup, whose versions must keep their times.
+bool reads_changes_of(const streams::PlanNode& plan, const std::string& table) {
+  const bool is_lookup = plan.temporal && plan.temporal->kind != streams::TemporalMatch::Kind::kAsOf;
+  if (is_lookup) return reads_changes_of(*plan.inputs.front(), table);
+  return plan.name == table ||
+         std::ranges::any_of(plan.inputs, [&](const auto& input) { return reads_changes_of(*input, table); });
+}
+
+Task<Result<void>> read_backtest_cuts(client::Cluster* cluster, BacktestState* state, streams::PlanPtr plan,
+                                      client::Patience patience) {
+  for (const streams::SourceDefinition& source : state->sources) {
+    if (!source.checkpoint_topic.empty() && reads_changes_of(*plan, source.name))
+      state->cuts[source.checkpoint_topic].add_table(source, *plan);
+  }
+  for (auto& [topic, cuts] : state->cuts) {
+    WEIR_CO_TRY(const std::vector<client::TopicPtr> existing, co_await cluster->refresh({topic}, patience));
+    if (!existing.empty()) WEIR_CO_CHECK(co_await connect::scan_topic(cluster, topic, &cuts, patience.stop));
+  }
+  co_return Result<void>();
+}
+
 }  // namespace
 
 Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
@@ -188,6 +216,7 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
     WEIR_CO_TRY(const uint64_t retained, co_await inspect_backtest_source(&context_.cluster, state.get(), input, patience()));
     offsets += retained;
   }
+  WEIR_CO_CHECK(co_await read_backtest_cuts(&context_.cluster, state.get(), dataflow.plan(), patience()));
   WEIR_CO_CHECK(
       co_await query->read(&context_.cluster, &context_.schemas, state->sources, std::make_unique<BacktestInput>(*state)));
 
@@ -214,6 +243,8 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
                                                                      .records = query->records(),
                                                                      .dropped = state->alert.dropped_rows()});
   query->warn(state->report.warning());
+  if (std::ranges::any_of(state->cuts, [](const auto& one) { return one.second.has_rows_without_cut(); }))
+    query->warn("the transaction boundaries of older records are no longer known, so firings may show a part of a transaction");
   for (const columnar::Batch& rows : batches) WEIR_CO_CHECK(co_await query->feed(0, &rows));
   co_return co_await query->finish();
 }
