@@ -43,7 +43,8 @@ Rows silences(const std::vector<Event>& events, int64_t length_ms) {
 void run_threshold_alert(Trial& trial) {
   System system(trial, {});
   const bool has_outage = trial.schedule.chance(30);
-  EventSource source(trial, system, {.has_outage = has_outage});
+  // An alert gives a record from the future the time of its arrival, which a slow clock reaches only later.
+  EventSource source(trial, system, {.allows_slow_outliers = false, .has_outage = has_outage});
   const int64_t threshold = trial.content.between(2, 6);
   const int64_t wait_ms = source.delay_ms() + EventSource::kFastClockMs;
   // Returns the keys whose count was reached before the system was healthy for `age_ms`.

@@ -69,7 +69,8 @@ EventSource::Pause EventSource::draw_pause() {
 
 void EventSource::generate(int64_t partition, int64_t clock_offset_ms, Pause pause, int64_t end_ms) {
   Prng& random = trial_.content;
-  const bool has_outliers = options_.allows_far_clocks && random.chance(25);
+  const bool has_outliers =
+      options_.allows_far_clocks && random.chance(25) && (options_.allows_slow_outliers || clock_offset_ms >= 0);
   const bool exceeds_delay = options_.allows_late && random.chance(30);
   const int64_t resend_gap_ms = pick(trial_.schedule, {0, 0, 200});
   // After an outage, newer events would hide an alert that waits for them.

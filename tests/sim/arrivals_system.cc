@@ -20,6 +20,7 @@ constexpr Duration kCallTimeMax = 120s;
 constexpr int64_t kRecoveryMs = 3'000;
 constexpr int64_t kGroupRecoveryMs = 15'000;
 constexpr size_t kRowsShownMax = 6;
+constexpr size_t kRecordsTracedMax = 500;
 constexpr size_t kFiringsMax = 10'000;
 
 // The other planted bugs change a statement, a clock or the model of the database.
@@ -179,12 +180,11 @@ System::System(Trial& trial, SystemOptions options)
       client_machine_(world_.add_node("client")),
       client_(std::make_unique<Client>(client_machine_.environment())),
       members_(random_.chance(12) ? 2 : 1) {
+  // The clock of a machine starts when it is added.
+  for (size_t i = 0; i < members_.size(); ++i) members_[i].machine = &world_.add_node(fmt::format("sql{}", i));
   start_broker();
   world_.run_for(1s);
-  for (size_t i = 0; i < members_.size(); ++i) {
-    members_[i].machine = &world_.add_node(fmt::format("sql{}", i));
-    start_engine(members_[i]);
-  }
+  for (Member& member : members_) start_engine(member);
   if (members_.size() > 1) world_.reached("arrivals: two engines formed a group");
 }
 
@@ -248,7 +248,7 @@ void System::create_topic(std::string name, int64_t partitions) {
 }
 
 void System::write(std::vector<Record> records, WriteMode mode) {
-  for (const Record& record : records)
+  for (const Record& record : std::span(records).first(std::min(records.size(), kRecordsTracedMax)))
     trace(fmt::format("{}-{}: {} {}", record.topic, record.partition, record.key.value_or(""), record.value.value_or("null")));
   const size_t count = records.size();
   complete(world_, client_machine_, client_->write(std::move(records), mode), "writing records");

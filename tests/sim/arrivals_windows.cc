@@ -131,6 +131,26 @@ void run_sink_over_ttl(Trial& trial) {
                      system.query(window_query(kTumble)).rows);
 }
 
+// The backlog takes several epochs. Some of its times were 30 minutes ahead when they were written, and are in the past now.
+void run_long_backfill(Trial& trial) {
+  constexpr int64_t kRecords = 30'000;
+  System system(trial, {});
+  EventSource source(trial, system, {});
+  std::vector<Record> records;
+  for (int64_t id = 0; id < kRecords; ++id) {
+    const int64_t time_ms = system.now_ms() - kHourMs + 10 * id + (trial.content.chance(1) ? 30 * kMinuteMs : 0);
+    records.push_back(
+        {.topic = "events", .value = fmt::format(R"({{"id":{},"k":0,"at":{}}})", id, time_ms), .timestamp_ms = time_ms});
+  }
+  system.write(std::move(records));
+  source.send_heartbeats();
+  system.define(fmt::format("CREATE MATERIALIZED VIEW result AS {} EMIT ON WINDOW CLOSE", window_query(kTumble)));
+  system.sleep_ms(trial.schedule.between(0, 500));
+  system.maybe_inject_fault(100);
+  system.wait_until_healthy();
+  system.expect_rows("SELECT * FROM result", system.query(window_query(kTumble)).rows, kMinuteMs);
+}
+
 std::string_view draw_windows(Prng& random) {
   if (random.chance(50)) return kTumble;
   return random.chance(50) ? kHop : kCumulate;
@@ -138,7 +158,11 @@ std::string_view draw_windows(Prng& random) {
 
 }  // namespace
 
-void run_final_windows(Trial& trial) { run_windows(trial, draw_windows(trial.content), /*is_final=*/true); }
+void run_final_windows(Trial& trial) {
+  if (trial.content.chance(5)) return run_long_backfill(trial);
+  run_windows(trial, draw_windows(trial.content), /*is_final=*/true);
+}
+
 void run_updating_windows(Trial& trial) { run_windows(trial, draw_windows(trial.content), /*is_final=*/false); }
 void run_sessions(Trial& trial) { run_windows(trial, kSession, /*is_final=*/trial.content.chance(60)); }
 
