@@ -79,7 +79,7 @@ class LargeTransactions(ClusterTest):
 
     def test_in_a_topic(self):
         """Property: the same at a follower, which takes over. Fails if it shows held changes, or loses them."""
-        group = self.manage(Group(self.broker.bootstrap, "CREATE VIEW one AS SELECT 1", overrides=[MEMORY])).grow(2)
+        group = self.manage(Group(self.broker.bootstrap, "CREATE TABLE unused (id int)", overrides=[MEMORY])).grow(2)
         self.create_objects(group[0])
         self.expect_version(group.standby("items"), 1)
         owner = group.owner("items")

@@ -36,7 +36,9 @@ def expect_transactions(node, topic, sizes):
 
     def read():
         expect_running(node)
-        offsets = [json.loads(line)["offset"] for line in node.command("consume", topic, "--read-committed", "--json").splitlines()]
+        offsets = [
+            json.loads(line)["offset"] for line in node.command("consume", topic, "--read-committed", "--json").splitlines()
+        ]
         return [len(list(run)) for _, run in itertools.groupby(offset - index for index, offset in enumerate(offsets))]
 
     eventually(read, sizes, what=f"the transactions of {topic}", poll_seconds=SLOW_POLL_SECONDS)
