@@ -5,6 +5,7 @@
 // been released, in batches that end anywhere.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <map>
 
@@ -27,6 +28,7 @@ class Database final : public connect::SourceOverride {
   bool is_snapshotting() const { return state_ != State::kComplete; }
 
   void release_some();
+  void release(size_t entries) { released_ = std::min(released_ + entries, log_.size()); }
   void release_all() { released_ = log_.size(); }
 
   // For each commit: max(txn), count(*) and sum(n) of `debit`, and then of `credit`.

@@ -83,14 +83,14 @@ void run_lookups(Trial& trial) {
   if (table != "versions") trial.world.reached("arrivals: a lookup read a view of another job");
   const std::string orders = define_copies(system, "orders", pick(trial.content, {0, 0, 0, 1}));
   const int64_t backlog = pick(schedule, {0, 0, kJoinRounds / 2});
+  const std::string query =
+      fmt::format("SELECT o.id, v.version FROM {} o LEFT JOIN {} FOR SYSTEM_TIME AS OF now() AS v ON v.k = o.k", orders, table);
+  const bool has_alert = trial.content.chance(30);
   Rows expected;
   for (int64_t id = 0; id < kJoinRounds; ++id) {
-    if (id == backlog) {
-      system.define(
-          fmt::format("CREATE MATERIALIZED VIEW result AS SELECT o.id, v.version FROM {} o "
-                      "LEFT JOIN {} FOR SYSTEM_TIME AS OF now() AS v ON v.k = o.k",
-                      orders, table));
-    }
+    if (id == backlog) system.define("CREATE MATERIALIZED VIEW result AS " + query);
+    if (id == backlog && has_alert)
+      system.define(fmt::format("CREATE ALERT misses AS {} WHERE coalesce(v.version, -1) < o.id", query));
     const int64_t key = trial.content.between(0, kJoinKeys - 1);
     system.write({version_record(partitions, key, id)}, is_transactional ? WriteMode::kCommit : WriteMode::kPlain);
     if (is_transactional && schedule.chance(15)) system.write({version_record(partitions, key, -1)}, WriteMode::kAbort);
@@ -100,6 +100,10 @@ void run_lookups(Trial& trial) {
     system.maybe_inject_fault(10);
   }
   system.expect_rows("SELECT id, CASE WHEN version > id THEN id ELSE version END FROM result", expected);
+  if (!has_alert) return;
+  system.sleep_ms(System::kResultDelayMaxMs);
+  if (const size_t misses = system.firings("misses").size(); misses > 0)
+    violate("false-firing", fmt::format("{} rows of {} missed their version in {}", misses, orders, table));
 }
 
 // Versions arrive in order, and within the delay of the orders unless the table has a watermark. A final result has them all.

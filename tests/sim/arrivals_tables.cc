@@ -59,13 +59,26 @@ class CaptureRun {
       step();
     }
     while (database_.is_snapshotting()) database_.commit(1);
-    database_.release_all();
     if (!paused_.empty()) pause_or_resume();
+    database_.release_all();
     check_end();
   }
 
  private:
+  // Captures a part of a transaction so slowly that compaction removes records of the last cut.
+  void maybe_compact_last_cut() {
+    if (!is_compacted_ || database_.is_snapshotting() || random_.chance(40)) return;
+    database_.release_all();
+    database_.commit(10);
+    for (int batch = 0; batch < 4; ++batch) {
+      system_.sleep_ms(1'500);
+      database_.release(3);
+    }
+    if (random_.chance(30)) check_query();
+  }
+
   void define_readers() {
+    maybe_compact_last_cut();
     std::vector<std::string> statements;
     std::vector<std::string> inputs;
     const auto add_view = [&](const std::string& name, const std::string& query) {
@@ -93,6 +106,7 @@ class CaptureRun {
       if (&statement == &statements.back() || trial_.content.chance(75)) system_.define(std::exchange(script, ""));
     }
     system_.subscribe("result");
+    step();
   }
 
   void step() {
@@ -105,6 +119,7 @@ class CaptureRun {
 
   void pause_or_resume() {
     const bool resumes = !paused_.empty();
+    if (resumes) maybe_compact_last_cut();
     if (!resumes) paused_ = views_[random_.below(views_.size())];
     system_.define(fmt::format("ALTER MATERIALIZED VIEW {} {}", paused_, resumes ? "RESUME" : "PAUSE"));
     if (resumes) paused_.clear();
@@ -163,6 +178,9 @@ class CaptureRun {
     const size_t reports = has_alert_ ? system_.firings("imbalances").size() : system_.read("imbalances").size();
     if (reports > 0)
       violate("partial-transaction", fmt::format("the {} reported {} imbalances", has_alert_ ? "alert" : "sink", reports));
+    // A backtest over compacted topics has a warning instead.
+    if (has_alert_ && !is_compacted_ && !is_large_ && !system_.backtest("imbalances").empty())
+      violate("partial-transaction", "the backtest reported an imbalance");
     trial_.acknowledged += database_.totals().size();
   }
 

@@ -93,7 +93,12 @@ void run_windows(Trial& trial, std::string_view windows, bool is_final) {
   EventSource source(trial, system, options);
   const std::string definition = fmt::format("WITH (allowed_lateness = '0 seconds') AS {}{}", window_query(windows),
                                              is_final ? " EMIT ON WINDOW CLOSE" : "");
-  source.play({"CREATE MATERIALIZED VIEW result " + definition});
+  std::vector<std::string> statements{"CREATE MATERIALIZED VIEW result " + definition};
+  if (trial.content.chance(25)) {
+    statements[0].insert(statements[0].find("events"), "copied_");
+    statements.insert(statements.begin(), "CREATE MATERIALIZED VIEW copied_events AS SELECT * FROM events");
+  }
+  source.play(statements);
 
   int64_t wait_ms = is_final ? EventSource::kFastClockMs + kWindowMs + source.delay_ms() : 0;
   if (is_final && (options.idle_timeout_ms == kNeverIdle || trial.schedule.chance(40))) {
