@@ -43,6 +43,16 @@ class Lookups(NodeTest):
                 node.query(f"REFRESH MATERIALIZED VIEW {name}", f"SELECT count(*), count(name) FROM {name}"), ["200|200"], name
             )
 
+    def test_an_alert_over_a_view(self):
+        # Property: an alert fires only for the order without a customer. Fails if the table's rows wait for their event time
+        # while the view's rows do not.
+        node = self.start_node()
+        node.query(TABLES, "CREATE MATERIALIZED VIEW placed AS SELECT * FROM orders")
+        node.query(f"CREATE ALERT unknown AS {LOOKUP.format('placed', 'customers')} WHERE c.name IS NULL")
+        for count in range(1, 4):
+            node.query(f"INSERT INTO customers VALUES ({count}, 'x')", f"INSERT INTO orders VALUES ({count}), (-{count})")
+            self.eventually(lambda: len(node.firings("unknown")), count)
+
     def test_an_open_transaction(self):
         # Property: a row behind an open transaction is awaited, with a warning and across a restart of the job. Fails if the
         # barrier is the last stable offset, or an abort marker does not end the wait.
@@ -98,6 +108,20 @@ class MissedDeletes(NodeTest):
 
 
 class ViewsOfOneDatabase(CutTest):
+    def test_a_paused_alert(self):
+        # Property: a paused alert and a later one fire for a condition that has ended. Fails if they skip to the last transaction.
+        self.create_books()
+        query = "SELECT id FROM db.debit WHERE n < 0"
+        self.node.query(f"CREATE ALERT live AS {query}", f"CREATE ALERT paused AS {query}")
+        self.pg("UPDATE debit SET n = -1 WHERE id = 1")
+        self.eventually(lambda: len(self.node.firings("paused")), 1)
+        self.node.query("ALTER ALERT paused PAUSE")
+        for count in (2, 3):
+            self.pg(f"UPDATE debit SET n = CASE id WHEN {count} THEN -1 ELSE 0 END")
+            self.eventually(lambda: len(self.node.firings("live")), count)
+        self.node.query("ALTER ALERT paused RESUME", f"CREATE ALERT later AS {query}")
+        self.eventually(lambda: [len(self.node.firings(name)) for name in ("paused", "later")], [3, 3])
+
     def test_a_paused_view(self):
         # Property: readers of two views, or of a view and a table, stay at a common transaction while one view is paused, also
         # after a restart. Fails if they follow the other input.

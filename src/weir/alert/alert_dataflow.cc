@@ -172,9 +172,16 @@ Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   if (delta.rows > 0 && !is_view(input)) clock_.on_records_read();
   const streams::Batch rows = filter_.apply(delta);
   if (rows.rows == 0) return Step::kDone;
-  const auto is_captured = [](const streams::SourceDefinition& source) { return !source.checkpoint_topic.empty(); };
-  // A view may be computed from the same cut as a table, and in held epochs either may come first.
-  const bool follows_cuts = is_view(input) ? std::ranges::any_of(inputs_, is_captured) : is_captured(inputs_[input]);
+  // A view may be computed from the same cut as a table, and in held epochs either may come first. The changes of a view have no
+  // event time, so a table in which they are looked up must keep its place among them too.
+  const auto keeps_order = [&](const streams::SourceDefinition& source) {
+    const auto is_looked_up = [&](const streams::Graph::Lookup& lookup) {
+      return lookup.tables.contains(static_cast<size_t>(&source - inputs_.data())) &&
+             std::ranges::any_of(lookup.rows, [this](size_t left) { return is_view(left); });
+    };
+    return !source.checkpoint_topic.empty() || (!source.key.empty() && std::ranges::any_of(graph_.lookups(), is_looked_up));
+  };
+  const bool follows_cuts = is_view(input) ? std::ranges::any_of(inputs_, keeps_order) : keeps_order(inputs_[input]);
   if (follows_cuts && (has_cuts_ || !cut_rows_.is_empty())) {
     cut_rows_.add(input, rows);
   } else if (is_view(input)) {

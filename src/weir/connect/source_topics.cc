@@ -111,12 +111,14 @@ Task<Result<void>> scan_topic(client::Cluster* cluster, std::string topic, Commi
 
 Task<Result<void>> create_source_topics(client::Cluster* cluster, std::string source, const std::vector<SourceTable>* tables,
                                         client::Patience patience) {
-  // Small segments, because the active segment is never compacted.
+  const bool has_cuts = std::ranges::any_of(*tables, [](const SourceTable& table) { return !table.key.empty(); });
+  // Small segments, because the active segment is never compacted. An alert that was paused needs the cuts of the last hour.
   std::vector<client::NewTopic> wanted{{.name = checkpoint_topic_of(source),
                                         .partitions = 1,
                                         .configs = {{"cleanup.policy", "compact"},
                                                     {"segment.bytes", "8388608"},
                                                     {"delete.retention.ms", "600000"},
+                                                    {"min.compaction.lag.ms", has_cuts ? "3600000" : "0"},
                                                     {"max.message.bytes", "8388608"}}}};
   for (const SourceTable& table : *tables) {
     wanted.push_back(

@@ -62,12 +62,43 @@ void InputControl::find_inputs() {
   awaited_ = awaited_tables(lookups_);
 }
 
+std::vector<size_t> InputControl::alerts_reading(const CutTracker& cuts) const {
+  const auto is_table = [&](size_t input) { return input < topics_.size() && topics_[input].cuts == &cuts; };
+  std::vector<size_t> alerts;
+  for (size_t index = 0; index < dataflows_.size() && !is_query_; ++index) {
+    if (dataflows_[index].idle_default() == IdleDefault::kAlert && std::ranges::any_of(inputs_of_[index], is_table))
+      alerts.push_back(index);
+  }
+  return alerts;
+}
+
+std::optional<CutReader::History> InputControl::history_for(const CutTracker& cuts, bool is_new) const {
+  const std::vector<size_t> alerts = alerts_reading(cuts);
+  if (alerts.empty()) return std::nullopt;
+  const DataflowIssues& notes = dataflows_.progress().issues(alerts.front());
+  const CutReader::History stored{notes.note("cut " + cuts.checkpoint_topic()),
+                                  notes.note("cut time " + cuts.checkpoint_topic())};
+  return is_new || stored.after_number != 0 ? std::optional(stored) : std::nullopt;
+}
+
+void InputControl::store_targets() {
+  for (const CutTracker& cuts : trackers_) {
+    const CutPtr& target = cuts.target();
+    if (target == nullptr && cuts.has_cuts()) continue;
+    for (const size_t alert : alerts_reading(cuts)) {
+      DataflowIssues& notes = dataflows_.progress().issues(alert);
+      notes.set_note("cut " + cuts.checkpoint_topic(), target != nullptr ? target->number : 0);
+      notes.set_note("cut time " + cuts.checkpoint_topic(), target != nullptr ? std::max<int64_t>(target->time, 0) : 0);
+    }
+  }
+}
+
 void InputControl::start(bool is_new) {
   is_running_ = true;
   for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
     is_held_ = is_held_ || dataflows_.progress().issues(dataflow).note(kHeldNote) != 0;
   if (is_held_) held_since_ = context_.now();
-  for (CutTracker& cuts : trackers_) cuts.start(!is_new && !is_held_);
+  for (CutTracker& cuts : trackers_) cuts.start(!is_new && !is_held_, history_for(cuts, is_new));
   for (size_t index = 0; index < topics_.size() && !is_query_; ++index) {
     for (const TopicSubscription::Source& source : context_.feed.decodings(index)) {
       if (source.definition->key.empty() || context_.planted == PlantedBug::kNoDeleteRepair) continue;
@@ -315,6 +346,7 @@ void InputControl::on_published(uint64_t epoch, bool has_records) {
   is_planned_ = false;
   if (std::exchange(is_comparing_, false)) compared_at_ = last_comparison_ = context_.now();
   for (DeleteRepair& repair : repairs_) repair.store(has_records);
+  if (has_records || published_epoch_ == 0) store_targets();
   if (is_held_ != held_since_.has_value()) {
     held_since_ = is_held_ ? std::optional(context_.now()) : std::nullopt;
     for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)

@@ -70,6 +70,9 @@ class InputControl {
   };
   size_t view_count() const { return views_ != nullptr ? views_->size() : 0; }
   void find_inputs();
+  std::vector<size_t> alerts_reading(const CutTracker& cuts) const;
+  std::optional<CutReader::History> history_for(const CutTracker& cuts, bool is_new) const;
+  void store_targets();
   InputProgress current_progress(size_t input) const;
   MonoTime complete_before(size_t input) const;
   // As TopicBarrier::pass().

@@ -7,10 +7,11 @@ namespace weir::streams {
 
 using runtime::Task;
 
-CutReader::CutReader(client::Cluster& cluster, std::string topic)
+CutReader::CutReader(client::Cluster& cluster, std::string topic, std::optional<History> history)
     : cluster_(cluster),
       topic_(std::move(topic)),
-      consumer_(cluster, {.read_committed = true, .keeps_to_its_log = true, .passes_gaps = true}) {}
+      consumer_(cluster, {.read_committed = true, .keeps_to_its_log = true, .passes_gaps = true}),
+      history_(std::move(history)) {}
 
 uint64_t CutReader::subscribe(runtime::WaitQueue& wakeups) {
   subscribers_.push_back(&wakeups);
@@ -57,6 +58,10 @@ Task<Result<void>> CutReader::follow() {
   }
   current_for_ = 0;
   WEIR_CO_TRY(Offset end, co_await stable_end());
+  if (history_) {
+    consumer_.assign(topic_, PartitionIndex(0), {.kind = client::Start::Kind::kTimestamp, .value = history_->since});
+    WEIR_CO_CHECK(co_await read_until(end));
+  }
   // Only markers and aborted records can follow the last checkpoint.
   for (int64_t count = kGrowth, begin = 1; begin > 0 && !has_checkpoint_; count *= kGrowth) {
     begin = std::max<int64_t>(end.value() - count, 0);
@@ -91,6 +96,18 @@ Task<Result<void>> CutReader::read_until(Offset end) {
   co_return Result<void>();
 }
 
+void CutReader::list(const History& history, const CutPtr& previous) {
+  constexpr size_t kListedTablesMax = 200'000;
+  const auto has_changed = [&](const TableCut& table) {
+    return std::ranges::count(history.topics, table.topic) > 0 && std::ranges::count(previous->tables, table) == 0;
+  };
+  if (previous != nullptr && std::ranges::none_of(last_->tables, has_changed)) return;
+  if (!listed_.empty() && listed_.back()->marked != listed_.back()->number && listed_.back()->time / 1000 == last_->time / 1000)
+    listed_.pop_back();
+  listed_.push_back(last_);
+  if (listed_.size() * last_->tables.size() > kListedTablesMax) listed_.pop_front();
+}
+
 Task<Result<void>> CutReader::read_batch(Deadline deadline) {
   WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch, co_await consumer_.poll({deadline, stop_.token()}));
   if (has_ended()) co_return fail(ErrorCode::kCancelled);
@@ -100,7 +117,11 @@ Task<Result<void>> CutReader::read_batch(Deadline deadline) {
     if (!cut) continue;  // the source reports it, and the previous cut stays valid
     std::optional<Cut>& found = *cut;
     has_checkpoint_ = record.value.has_value();
-    last_ = found ? std::make_shared<const Cut>(std::move(*found)) : nullptr;
+    const CutPtr previous = std::exchange(last_, found ? std::make_shared<const Cut>(std::move(*found)) : nullptr);
+    if (history_ && last_ != nullptr && last_->number > history_->after_number) {
+      list(*history_, previous);
+      history_->after_number = last_->number;
+    }
     if (last_ == nullptr || last_->marked == last_->number) last_marked_ = last_;
   }
   notify();

@@ -3,6 +3,7 @@
 // Owner: shared by its subscribers and by the task of TopicReaders that runs it. Errors are retried.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,7 +17,13 @@ namespace weir::streams {
 
 class CutReader {
  public:
-  CutReader(client::Cluster& cluster, std::string topic);
+  // Makes a reader list the cuts after a given one that change some tables.
+  struct History {
+    int64_t after_number = 0;
+    TimestampMs since = 0;
+    std::vector<std::string> topics = {};
+  };
+  CutReader(client::Cluster& cluster, std::string topic, std::optional<History> history = {});
 
   // Returns when the last subscriber has left.
   runtime::Task<void> run();
@@ -35,6 +42,8 @@ class CutReader {
   const CutPtr& last() const { return last_; }
   // May be null.
   const CutPtr& last_marked() const { return last_marked_; }
+  // The last cut of each second, and the marked ones. The subscriber removes those that it has passed.
+  std::deque<CutPtr>& listed() { return listed_; }
   const std::optional<Error>& error() const { return error_; }
 
  private:
@@ -44,6 +53,7 @@ class CutReader {
   runtime::Task<Result<void>> read_batch(Deadline deadline);
   void set_current(uint64_t subscription);
   void notify();
+  void list(const History& history, const CutPtr& previous);
 
   client::Cluster& cluster_;
   std::string topic_;
@@ -54,6 +64,8 @@ class CutReader {
   bool has_checkpoint_ = false;
   CutPtr last_;
   CutPtr last_marked_;
+  std::optional<History> history_;
+  std::deque<CutPtr> listed_;
   std::optional<Error> error_;
   runtime::StopSource stop_;
 };

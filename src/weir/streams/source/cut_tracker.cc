@@ -20,9 +20,15 @@ CutTracker::~CutTracker() {
   if (reader_ != nullptr) reader_->unsubscribe(context_.feed.wakeups());
 }
 
-void CutTracker::start(bool is_at_cut) {
+void CutTracker::start(bool is_at_cut, std::optional<CutReader::History> history) {
   is_at_cut_ = is_at_cut;
-  reader_ = context_.readers.cut_reader(name_);
+  if (history) {
+    for (const Table& table : tables_) history->topics.push_back(context_.feed.scan(table.topic).topic);
+    reader_ = std::make_shared<CutReader>(context_.readers.cluster(), name_, std::move(history));
+    context_.tasks.spawn([](std::shared_ptr<CutReader> own) -> runtime::Task<void> { co_await own->run(); }, reader_);
+  } else {
+    reader_ = context_.readers.cut_reader(name_);
+  }
   subscription_ = reader_->subscribe(context_.feed.wakeups());
 }
 
@@ -119,13 +125,21 @@ bool CutTracker::can_advance() const {
          (context_.now() > advanced_at_ + kCutTargetStallMax && !context_.feed.has_input() && !context_.feed.expects_more());
 }
 
+CutPtr CutTracker::next_cut() {
+  const CutPtr& marked = reader_->last_marked();
+  const bool stops_at_mark = is_at_cut_ && marked != nullptr && marked->number > least_number() && !obstacle_in(*marked);
+  const CutPtr& newest = stops_at_mark ? marked : reader_->last();
+  std::deque<CutPtr>& listed = reader_->listed();
+  if (std::ranges::any_of(tables_, [](const Table& table) { return table.gap_at.has_value(); })) listed.clear();
+  while (!listed.empty() && obstacle_in(*listed.front())) listed.pop_front();
+  return !listed.empty() && listed.front()->number < newest->number ? listed.front() : newest;
+}
+
 bool CutTracker::advance(CutPtr cut) {
+  std::deque<CutPtr>& listed = reader_->listed();
+  while (target_ != nullptr && !listed.empty() && listed.front()->number <= target_->number) listed.pop_front();
   const bool is_own_choice = cut == nullptr;
-  if (is_own_choice) {
-    const CutPtr& marked = reader_->last_marked();
-    const bool stops_at_mark = is_at_cut_ && marked != nullptr && marked->number > least_number() && !obstacle_in(*marked);
-    cut = stops_at_mark ? marked : reader_->last();
-  }
+  if (is_own_choice) cut = next_cut();
   if (target_ != nullptr && cut->number <= target_->number) return false;
   obstacle_ = obstacle_in(*cut);
   if (obstacle_ && is_at_cut_ && is_own_choice) return false;

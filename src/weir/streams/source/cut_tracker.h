@@ -5,6 +5,7 @@
 // - Compaction may have removed a record of the cut in favor of a later one. After a gap in the offsets, a cut therefore counts
 // only
 //   if it includes the end offsets that were requested afterwards.
+// - A job with an alert that is behind stops at a cut of each second, so that the alert sees the states that it has missed.
 // - An ad hoc query reads up to one cut. If there is none that it can use, it reads all records, and warns.
 //
 // Owner: InputControl. Call close() before destruction.
@@ -31,7 +32,8 @@ class CutTracker {
   const std::string& checkpoint_topic() const { return name_; }
   void add_table(size_t topic, TopicBarrier& barrier) { tables_.push_back({topic, &barrier}); }
   // `is_at_cut`: the job's state is that of an epoch that was not held.
-  void start(bool is_at_cut);
+  // `history` is for a job with an alert, and needs no topics.
+  void start(bool is_at_cut, std::optional<CutReader::History> history);
   void close();
 
   void on_gap(size_t topic);
@@ -70,6 +72,7 @@ class CutTracker {
   const TableCut* find(const Cut& cut, size_t topic) const;
   // Why the job cannot show this cut.
   std::optional<InputWarning> obstacle_in(const Cut& cut) const;
+  CutPtr next_cut();
   bool has_passed_gaps();
   void compare_positions();
   void update_query();
