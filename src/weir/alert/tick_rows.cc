@@ -148,7 +148,9 @@ std::optional<TimestampUs> TickRows::next() const {
 }
 
 std::optional<TickRows::Chunk> TickRows::take(TimestampUs tick) {
-  if (taken_ == due_.size() || due_[taken_].tick != tick) return take_deferred(tick);
+  // The rows of earlier epochs come first, because the last record of a key wins.
+  if (std::optional<Chunk> earlier = take_deferred(tick)) return earlier;
+  if (taken_ == due_.size() || due_[taken_].tick != tick) return std::nullopt;
   const uint32_t batch = due_[taken_].batch;
   std::vector<uint32_t> rows;
   for (; taken_ < due_.size() && due_[taken_].tick == tick && due_[taken_].batch == batch; ++taken_)
