@@ -108,6 +108,20 @@ class MissedDeletes(NodeTest):
 
 
 class ViewsOfOneDatabase(CutTest):
+    def test_a_view_is_paused_during_the_snapshot(self):
+        # Property: a sink over that view replaces no row of its target. Fails if it takes the view for empty.
+        self.pg("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY); INSERT INTO u VALUES (1), (2)")
+        self.pg("CREATE TABLE target (id int PRIMARY KEY, note text); INSERT INTO target VALUES (1, 'kept'), (3, 'stale')")
+        self.create_source("t")
+        self.expect_complete_columns(1)
+        with self.blocked_snapshots():
+            self.create_source("t, u")
+            self.node.query("CREATE MATERIALIZED VIEW v AS SELECT id FROM db.u", "ALTER MATERIALIZED VIEW v PAUSE")
+            self.node.query("CREATE SINK s FROM v " + self.to_postgres(", table = 'target', existing_rows = 'delete'"))
+            self.eventually(lambda: "has stopped" in str(self.node.objects()["s"]), True)
+        self.node.query("ALTER MATERIALIZED VIEW v RESUME")
+        self.expect_in_postgres("SELECT * FROM target ORDER BY id", ["1|kept", "2|"])
+
     def test_a_paused_alert(self):
         # Property: a paused alert and a later one fire for a condition that has ended. Fails if they skip to the last transaction.
         self.create_books()

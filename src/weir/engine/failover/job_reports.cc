@@ -47,6 +47,7 @@ bool JobReports::answer_requests() {
     }
     const bool is_running = job->is_open() && !job->is_paused() && !job->has_failed();
     if (is_running && job->status().input_epoch < state.epoch) {
+      if (epoch >= state.epoch) continue;  // further epochs would not shorten its wait for input
       job->wake();
       is_waiting = true;
       continue;

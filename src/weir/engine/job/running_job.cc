@@ -163,8 +163,10 @@ void RunningJob::on_published() {
 }
 
 bool RunningJob::report_caught_up(const std::string& name) {
-  const bool lacks_rows = std::ranges::any_of(job_->dataflow_status(name).issues,
-                                              [](const streams::RowIssue& issue) { return issue.unreadable_keys > 0; });
+  const streams::DataflowStatus status = job_->dataflow_status(name);
+  if (status.failure || status.is_catching_up) return false;  // an upstream view may have stopped before it was complete
+  const bool lacks_rows =
+      std::ranges::any_of(status.issues, [](const streams::RowIssue& issue) { return issue.unreadable_keys > 0; });
   if (streams::TopicSink* const sink = dataflow_named(sinks_, name)) {
     if (!lacks_rows) sink->on_caught_up();
     return !lacks_rows;

@@ -91,7 +91,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
       const bool has_inputs = job.spec().inputs.empty() || status.input_epoch >= *first_epoch + 2;
       if (status.failure || (has_inputs && has_records(job.spec(), status) && job.has_caught_up(name) && !entry->previous))
         co_return true;
-      if (!has_inputs) job.wake();
+      if (!has_inputs && status.frontier.epoch < *first_epoch + 2) job.wake();
     } else {
       const uint64_t id = entry->job;
       const bool is_replacing = entry->previous.has_value();

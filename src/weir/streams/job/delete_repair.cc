@@ -30,7 +30,10 @@ DeleteRepair::DeleteRepair(InputContext& context, JobDataflows& dataflows, const
         graph->lookups(), [&](const Graph::Lookup& lookup) { return lookup.has_versions && lookup.tables.contains(input); });
     const Table* const rows = graph->rows_by_key(input);
     if (rows == nullptr && !has_versions) continue;
-    readers_.push_back({dataflow, input, rows, has_versions});
+    const bool has_old_input =
+        dataflows[dataflow].idle_default() == IdleDefault::kAlert &&
+        std::ranges::any_of(dataflows[dataflow].spillable_tables(), [](const Table* table) { return table->size() > 0; });
+    readers_.push_back({dataflow, input, rows, has_versions, has_old_input});
     stored_ms_ = dataflows.progress().issues(dataflow).note(note_key());
   }
   complete_ms_ = context.feed.taken_offsets(topic).empty() ? context.wall_ms() : stored_ms_;
@@ -83,8 +86,9 @@ void DeleteRepair::update() {
   if (stage_ == Stage::kIdle && gap_at_) check_gap();
   if (!holds_epochs()) {
     if (context_.now() >= entered_at_ + kCompleteCheckInterval) barrier_.pass(entered_at_ = context_.now());
-    if (barrier_.complete_before() != kNeverComplete)
-      complete_ms_ = context_.wall_ms() - (context_.now() - barrier_.complete_before()) / 1ms;
+    if (barrier_.complete_before() == kNeverComplete) return;
+    complete_ms_ = context_.wall_ms() - (context_.now() - barrier_.complete_before()) / 1ms;
+    for (Reader& reader : readers_) reader.has_old_input = false;
   }
   if (stage_ == Stage::kCatchingUp && barrier_.pass(gap_at_.value_or(entered_at_))) {
     gap_at_.reset();
@@ -103,6 +107,7 @@ void DeleteRepair::update() {
 }
 
 std::string_view DeleteRepair::obstacle_for(const Reader& reader) const {
+  if (reader.has_old_input) return "the alert had rows that it had not evaluated yet";
   return reader.has_versions ? "a temporal join needs the times of the deletes" : "";
 }
 

@@ -44,6 +44,7 @@ class DeleteRepair {
     size_t input;
     const Table* rows;  // null if it stores only versions
     bool has_versions;
+    bool has_old_input;  // an alert has buffered rows from before the start, which `rows` lacks
   };
   struct Cleanup {
     MonoTime read_at;

@@ -10,6 +10,7 @@ namespace weir::streams {
 namespace {
 
 constexpr std::string_view kHeldNote = "is held";
+constexpr std::string_view kDatabasesNote = "databases";
 // A shorter wait is part of normal operation, and is not reported.
 constexpr Duration kReportedInputWait = 3s;
 constexpr std::string_view kDisagreementWarning = "waits until all inputs of its job have reached the same transaction";
@@ -72,13 +73,13 @@ std::vector<size_t> InputControl::alerts_reading(const CutTracker& cuts) const {
   return alerts;
 }
 
-std::optional<CutReader::History> InputControl::history_for(const CutTracker& cuts, bool is_new) const {
+std::optional<CutReader::History> InputControl::history_for(const CutTracker& cuts) const {
   const std::vector<size_t> alerts = alerts_reading(cuts);
   if (alerts.empty()) return std::nullopt;
   const DataflowIssues& notes = dataflows_.progress().issues(alerts.front());
   const CutReader::History stored{notes.note("cut " + cuts.checkpoint_topic()),
                                   notes.note("cut time " + cuts.checkpoint_topic())};
-  return is_new || stored.after_number != 0 ? std::optional(stored) : std::nullopt;
+  return !cuts.has_positions() || stored.after_number != 0 ? std::optional(stored) : std::nullopt;
 }
 
 void InputControl::store_targets() {
@@ -93,12 +94,38 @@ void InputControl::store_targets() {
   }
 }
 
-void InputControl::start(bool is_new) {
+// After a restart, they are needed before the views are attached, and also if this job stays paused.
+void InputControl::store_databases() {
+  for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow) {
+    std::set<std::string> databases;
+    for (const size_t input : inputs_of_[dataflow]) databases.merge(std::set(lookups_[input].databases));
+    std::string names;
+    for (const std::string& database : databases) names += database + ' ';
+    Table& notes = dataflows_.progress().issues(dataflow).table();
+    if (notes.find(kDatabasesNote).value_or("") != names) notes.put(kDatabasesNote, names);
+  }
+}
+
+void InputControl::on_restored() {
+  for (size_t dataflow = 0; dataflow < dataflows_.size() && views_ != nullptr; ++dataflow) {
+    if (dataflows_[dataflow].upstream_status() == nullptr) continue;
+    const size_t input = *inputs_of_[dataflow].begin();
+    published_[input].is_known = true;
+    std::string_view names = dataflows_.progress().issues(dataflow).table().find(kDatabasesNote).value_or("");
+    for (size_t end = names.find(' '); end != std::string_view::npos; end = names.find(' ')) {
+      published_[input].cuts.emplace(names.substr(0, end), nullptr);
+      names.remove_prefix(end + 1);
+    }
+    views_->versions(input - topics_.size()).reset({.progress = published_[input]});
+  }
+}
+
+void InputControl::start() {
   is_running_ = true;
   for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
     is_held_ = is_held_ || dataflows_.progress().issues(dataflow).note(kHeldNote) != 0;
   if (is_held_) held_since_ = context_.now();
-  for (CutTracker& cuts : trackers_) cuts.start(!is_new && !is_held_, history_for(cuts, is_new));
+  for (CutTracker& cuts : trackers_) cuts.start(!is_held_, history_for(cuts));
   for (size_t index = 0; index < topics_.size() && !is_query_; ++index) {
     for (const TopicSubscription::Source& source : context_.feed.decodings(index)) {
       if (source.definition->key.empty() || context_.planted == PlantedBug::kNoDeleteRepair) continue;
@@ -160,7 +187,9 @@ void InputControl::update_lookups() {
     for (const auto& [database, cut] : progress.cuts)
       has_changed = lookups_[input].databases.insert(database).second || has_changed;
   }
-  if (has_changed) awaited_ = awaited_tables(lookups_);
+  if (!has_changed) return;
+  awaited_ = awaited_tables(lookups_);
+  store_databases();
 }
 
 void InputControl::on_gap(size_t topic) {
@@ -279,7 +308,7 @@ bool InputControl::advance_views() {
   Cuts agreed;
   for (size_t view = 0; view < view_count(); ++view) {
     const InputProgress& progress = *inputs[view].versions[(*chosen)[view]];
-    if (!progress.is_known && !views_agree_ && !views_->is_attached(view)) return false;
+    if (progress.epoch == 0 && !views_agree_ && !views_->is_attached(view)) return false;
     agreed.insert(progress.cuts.begin(), progress.cuts.end());
   }
   for (const CutTracker* const cuts : following) {
@@ -354,8 +383,10 @@ void InputControl::on_published(uint64_t epoch, bool has_records) {
   }
   if (is_held_) return;
   for (size_t input = 0; input < published_.size(); ++input) published_[input] = current_progress(input);
-  has_been_current_ =
-      has_been_current_ || (!context_.feed.is_catching_up() && std::ranges::all_of(published_, &InputProgress::is_known));
+  bool is_current = has_been_current_ || !context_.feed.is_catching_up();
+  for (size_t view = 0; view < view_count() && !has_been_current_; ++view)
+    is_current = is_current && views_->is_attached(view) && !views_->needs_comparison();
+  has_been_current_ = is_current;
   published_epoch_ = epoch;
   input_epoch_ = views_ != nullptr ? std::min(epoch, views_->oldest_waiting_epoch()) : epoch;
   for (JobListener* const listener : listeners_) listener->on_job_published();

@@ -28,8 +28,8 @@ class InputControl {
   // The arguments outlive this object. `views` may be null.
   InputControl(TopicReaders& readers, SourceFeed& feed, JobDataflows& dataflows, JobInputs* views, PlantedBug planted);
 
-  // Call it when the state is restored. `is_new`: none was stored.
-  void start(bool is_new);
+  void on_restored();
+  void start();
   runtime::Task<void> close();
 
   // Chooses the input of the next epoch. Call it only between two epochs.
@@ -71,8 +71,9 @@ class InputControl {
   size_t view_count() const { return views_ != nullptr ? views_->size() : 0; }
   void find_inputs();
   std::vector<size_t> alerts_reading(const CutTracker& cuts) const;
-  std::optional<CutReader::History> history_for(const CutTracker& cuts, bool is_new) const;
+  std::optional<CutReader::History> history_for(const CutTracker& cuts) const;
   void store_targets();
+  void store_databases();
   InputProgress current_progress(size_t input) const;
   MonoTime complete_before(size_t input) const;
   // As TopicBarrier::pass().

@@ -95,6 +95,7 @@ Task<Result<void>> Job::State::open() {
 
 void Job::State::restore(const Recovered& recovered) {
   feed.restore(recovered.positions);
+  input_control.on_restored();
   adopt_epoch(recovered);
   dataflows.on_restored();
 }

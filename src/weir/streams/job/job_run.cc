@@ -45,7 +45,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
   if (running && !has_unstored_start) co_await apply_resume_requests(stop);
   if (running && !has_unstored_start) {
     feed.start();
-    input_control.start(stored_positions.empty());
+    input_control.start();
   }
   if (running && !options.dir.empty() && topic_log == nullptr) tasks.spawn(&sync_loop, this);
   while (running && !stop.stop_requested() && !dataflows.is_abandoned()) {

@@ -21,7 +21,7 @@ CutTracker::~CutTracker() {
 }
 
 void CutTracker::start(bool is_at_cut, std::optional<CutReader::History> history) {
-  is_at_cut_ = is_at_cut;
+  is_at_cut_ = is_at_cut && has_positions();
   if (history) {
     for (const Table& table : tables_) history->topics.push_back(context_.feed.scan(table.topic).topic);
     reader_ = std::make_shared<CutReader>(context_.readers.cluster(), name_, std::move(history));
@@ -30,6 +30,10 @@ void CutTracker::start(bool is_at_cut, std::optional<CutReader::History> history
     reader_ = context_.readers.cut_reader(name_);
   }
   subscription_ = reader_->subscribe(context_.feed.wakeups());
+}
+
+bool CutTracker::has_positions() const {
+  return std::ranges::any_of(tables_, [this](const Table& table) { return !context_.feed.taken_offsets(table.topic).empty(); });
 }
 
 void CutTracker::close() {

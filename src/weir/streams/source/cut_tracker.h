@@ -35,6 +35,8 @@ class CutTracker {
   // `history` is for a job with an alert, and needs no topics.
   void start(bool is_at_cut, std::optional<CutReader::History> history);
   void close();
+  // False for a job that has not read the tables yet.
+  bool has_positions() const;
 
   void on_gap(size_t topic);
   // Compares the target with the positions of the job.
