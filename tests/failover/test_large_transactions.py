@@ -83,9 +83,10 @@ class LargeTransactions(ClusterTest):
         self.create_objects(group[0])
         self.expect_version(group.standby("items"), 1)
         owner = group.owner("items")
-        spilled = owner.objects()["items"]["spilled_bytes"]
+        query = "SELECT spilled_bytes FROM weir.views WHERE name = 'items'"
+        spilled = owner.query(query)
         self.server.query("UPDATE items SET version = 2")
-        retry(lambda: owner.objects()["items"]["spilled_bytes"] != spilled)
+        retry(lambda: owner.query(query) != spilled)
         owner.kill()
         self.expect_version(group.live(), 2)
 
