@@ -87,7 +87,7 @@ void OriginTracer::report_records(const RowOrigin& origin, std::string_view reas
     if (record.topic.empty() && reported_.emplace(record.identity).second) {
       constexpr std::string_view kDropped = "further late records may be missing, because too many were waiting at once";
       add_to_all_topics(
-          pack_dead_letter(make_dead_letter(std::nullopt, std::nullopt, {reader_, DeadLetterCause::Stage::kLate, kDropped})));
+          pack_dead_letter(make_dead_letter(std::nullopt, "{}", {reader_, DeadLetterCause::Stage::kLate, kDropped})));
     }
     const std::optional<size_t> route = route_of(record);
     if (!route || !reported_.emplace(record.identity).second) continue;
@@ -98,7 +98,7 @@ void OriginTracer::report_records(const RowOrigin& origin, std::string_view reas
 }
 
 void OriginTracer::report_row(const Batch& rows, uint32_t row, std::string_view reason) {
-  std::optional<std::string> value;
+  std::string value = "{}";  // a query would skip a record without a value
   if (spec_.has_one_source) {
     std::vector<columnar::Value> values;
     values.reserve(rows.columns.size());
