@@ -82,6 +82,8 @@ class LagChain {
     released_ = catalog_;
     released_.set_planner_version(kAssumingPlannerVersion);
     for (int view = 2; view < 2 + kLagViewsMax;) view += add_view(view) ? 1 : 0;
+    views_.raise_watermark(watermark_);
+    views_.finish_epoch(watermark_);
     for (int epoch = 0; epoch < kLagEpochs; ++epoch) run_epoch();
     catalog_.set_planner_version(sql::kPlannerVersion);
     for (const auto& [view, query] : exact_) check_result(view, query);

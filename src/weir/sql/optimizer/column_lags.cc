@@ -98,8 +98,15 @@ bool ignores_following_rows(const streams::RankFunction& function) {
 
 // The first sort key that can differ within a partition, or null. The ORDER BY of DISTINCT ON begins with the partition.
 const columnar::SortKey* leading_sort_key(const PlanNode& rank) {
+  const PlanNode& input = *rank.inputs[0];
+  // A map may provide the same value in two columns.
+  const auto text_of_key = [&](const ExpressionPtr& key) {
+    const std::optional<size_t> column = input.kind == PlanNode::Kind::kMap ? as_column(*key) : std::nullopt;
+    return std::pair(column.has_value(), (column ? input.columns[*column] : key)->text());
+  };
   for (const columnar::SortKey& key : rank.order) {
-    if (std::ranges::none_of(rank.columns, [&](const ExpressionPtr& by) { return by->text() == key.value->text(); })) return &key;
+    if (std::ranges::none_of(rank.columns, [&](const ExpressionPtr& by) { return text_of_key(by) == text_of_key(key.value); }))
+      return &key;
   }
   return nullptr;
 }
