@@ -115,7 +115,7 @@ class ViewsOfOneDatabase(CutTest):
         self.create_source("t")
         self.expect_complete_columns(1)
         with self.blocked_snapshots():
-            self.create_source("t, u")
+            self.create_source("t, u", verb="CREATE OR REPLACE")
             self.node.query("CREATE MATERIALIZED VIEW v AS SELECT id FROM db.u", "ALTER MATERIALIZED VIEW v PAUSE")
             self.node.query("CREATE SINK s FROM v " + self.to_postgres(", table = 'target', existing_rows = 'delete'"))
             self.eventually(lambda: "has stopped" in str(self.node.objects()["s"]), True)

@@ -239,7 +239,12 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
   if (has_event_time_) {
     advance_event_time(at);
     rows_.begin(done, until_, at.now);
-    if (until_ > done) view_tick_ = done == streams::kNoTime ? rows_.next().value_or(until_) : until_;
+    // A view that is looked up must change before the rows that have waited for it.
+    const bool is_view_first =
+        done == streams::kNoTime || std::ranges::any_of(graph_.lookups(), [this](const streams::Graph::Lookup& lookup) {
+          return std::ranges::any_of(lookup.tables, [this](size_t input) { return is_view(input); });
+        });
+    if (until_ > done) view_tick_ = is_view_first ? rows_.next().value_or(until_) : until_;
     cut_rows_.release(done, at.now);
     if (view_tick_ && done == streams::kNoTime) cut_rows_.release(*view_tick_ - kTickUs, at.now);
     // The changes in view_rows_ are older than those in cut_rows_.
