@@ -96,7 +96,7 @@ void run_lookups(Trial& trial) {
     if (is_transactional && schedule.chance(15)) system.write({version_record(partitions, key, -1)}, WriteMode::kAbort);
     system.write({stream_record("orders", id % partitions, id, key, 0)});
     expected.push_back({id, id});
-    system.sleep_ms(schedule.between(0, pick(schedule, {0, 20, 1'000})));
+    system.sleep_ms(schedule.between(0, pick(schedule, {0, 20, 1'000, 3'000})));
     system.maybe_inject_fault(10);
   }
   system.expect_rows("SELECT id, CASE WHEN version > id THEN id ELSE version END FROM result", expected);
