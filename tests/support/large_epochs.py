@@ -9,7 +9,7 @@ from .waiting import eventually
 ROWS = 300_000 if IS_LONG else 30_000
 NOTE_BYTES = 100 if IS_LONG else 250
 MEMORY = f"weir.sql.memory.max={(32 if IS_LONG else 8) << 20}"
-SLOW_POLL_SECONDS = (0.2, 1)
+SLOW_POLL_SECONDS = (1, 10) if IS_LONG else (0.2, 1)  # each poll reads all rows, which delays the job
 
 
 def expect_running(node):
