@@ -43,7 +43,7 @@ void BacktestCuts::on_record(std::string_view, std::optional<std::string_view> v
 columnar::Batch BacktestCuts::at_cuts(const streams::SourceDefinition& table, columnar::Batch rows) {
   has_rows_without_cut_ = has_rows_without_cut_ || !has_cut_;
   if (!has_cut_ || !tables_.contains(table.topic)) return rows;
-  const CapturedTable& cuts = tables_.at(table.topic);
+  CapturedTable& cuts = tables_.at(table.topic);
   const columnar::Column& offsets = *rows.columns[alert::TickRows::hidden_column(table, streams::HiddenColumn::kOffset)];
   columnar::ColumnPtr& stamps = rows.columns[alert::TickRows::hidden_column(table, streams::HiddenColumn::kTimestamp)];
   columnar::ColumnBuilder moved(stamps->type);
@@ -56,7 +56,9 @@ columnar::Batch BacktestCuts::at_cuts(const streams::SourceDefinition& table, co
     const bool is_in_other_tick = cut != cuts.ticks.end() && alert::floor_tick(time) != alert::floor_tick(cut->time);
     const bool is_known = offset >= cuts.unknown_until;
     has_rows_without_cut_ = has_rows_without_cut_ || (is_in_other_tick && !is_known);
-    moved.add(is_in_other_tick && is_known ? cut->time : time);
+    // An alert orders the rows of a tick by their times, and the last record of a key must win.
+    cuts.last_time = std::max(cuts.last_time, is_in_other_tick && is_known ? cut->time : time);
+    moved.add(cuts.last_time);
   }
   stamps = moved.finish();
   return kept.size() == rows.rows ? rows : pick(rows, kept);

@@ -13,6 +13,7 @@
 
 #include "weir/connect/source_connector.h"
 #include "weir/streams/cut.h"
+#include "weir/streams/frontier.h"
 #include "weir/streams/plan.h"
 
 namespace weir::engine {
@@ -40,6 +41,7 @@ class BacktestCuts final : public connect::CommittedRecords::Visitor {
     Uuid topic_id;
     Offset unknown_until = Offset(0);  // earlier cuts may have been compacted
     std::vector<TickEnd> ticks;
+    columnar::TimestampUs last_time = streams::kNoTime;
   };
   bool is_complete(const streams::Cut& cut) const;
 
