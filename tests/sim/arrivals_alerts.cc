@@ -43,16 +43,15 @@ Rows silences(const std::vector<Event>& events, int64_t length_ms) {
 void run_threshold_alert(Trial& trial) {
   System system(trial, {});
   const bool has_outage = trial.schedule.chance(30);
-  // An alert gives a record from the future the time of its arrival, which a slow clock reaches only later.
-  EventSource source(trial, system, {.allows_slow_outliers = false, .has_outage = has_outage});
+  EventSource source(trial, system, {.has_outage = has_outage});
   const int64_t threshold = trial.content.between(2, 6);
   const int64_t wait_ms = source.delay_ms() + EventSource::kFastClockMs;
   // Returns the keys whose count was reached before the system was healthy for `age_ms`.
-  const auto keys_due = [&](int64_t age_ms) {
+  const auto keys_due = [&](int64_t age_ms, bool with_outliers = false) {
     std::map<int64_t, int64_t> counts;
     Rows keys;
     for (const Event& event : source.events()) {
-      if (event.acknowledged_ms == 0 || ++counts[event.key] != threshold) continue;
+      if (event.acknowledged_ms == 0 || (event.is_outlier && !with_outliers) || ++counts[event.key] != threshold) continue;
       const int64_t reached_ms = std::max(event.acknowledged_ms, source.created_ms());
       if (system.next_healthy_ms(reached_ms, age_ms) + age_ms <= system.now_ms()) keys.push_back({event.key});
     }
@@ -66,7 +65,13 @@ void run_threshold_alert(Trial& trial) {
     fired = fired_rows(system);
     if (!std::ranges::includes(fired, due)) violate("delayed-firing", difference(fired, due));
   });
-  system.expect_soon("wrong-firings", wait_ms, [&] { return difference(fired_rows(system), keys_due(0)); });
+  system.expect_soon("delayed-firing", wait_ms, [&] {
+    fired = fired_rows(system);
+    return std::ranges::includes(fired, keys_due(0)) ? "" : difference(fired, keys_due(0));
+  });
+  // A record from the future counts at the time of its arrival, which event time reaches later if all others are older.
+  system.expect_soon("wrong-firings", kReplayLagMs + 3 * kMinuteMs,
+                     [&] { return difference(fired_rows(system), keys_due(0, /*with_outliers=*/true)); });
   if (has_outage) trial.world.reached("arrivals: an alert received buffered records after an outage");
 }
 

@@ -45,7 +45,7 @@ EventSource::EventSource(Trial& trial, System& system, EventOptions options)
   Prng& random = trial.schedule;
   common_pause_ = draw_pause();
   const bool pause_together = options.has_outage || random.chance(60);
-  const int64_t replay_ms = pick(random, {0, 0, -10 * kMinuteMs});
+  const int64_t replay_ms = pick(random, {0, 0, -kReplayLagMs});
   for (int64_t partition = 0; partition < partitions_; ++partition) {
     int64_t offset_ms = replay_ms + pick(random, {0, 0, 0, kFastClockMs, -15'000});
     if (options.allows_far_clocks && partition > 0 && random.chance(20)) offset_ms = pick(random, {kFarAheadMs, -kDayMs});
@@ -69,8 +69,7 @@ EventSource::Pause EventSource::draw_pause() {
 
 void EventSource::generate(int64_t partition, int64_t clock_offset_ms, Pause pause, int64_t end_ms) {
   Prng& random = trial_.content;
-  const bool has_outliers =
-      options_.allows_far_clocks && random.chance(25) && (options_.allows_slow_outliers || clock_offset_ms >= 0);
+  const bool has_outliers = options_.allows_far_clocks && random.chance(25);
   const bool exceeds_delay = options_.allows_late && random.chance(30);
   const int64_t resend_gap_ms = pick(trial_.schedule, {0, 0, 200});
   // After an outage, newer events would hide an alert that waits for them.

@@ -11,13 +11,13 @@ namespace weir::sim::arrivals {
 
 inline constexpr int64_t kDefaultTimeout = 0;  // the source has no idle_timeout
 inline constexpr int64_t kNeverIdle = 1000 * kDayMs;
+inline constexpr int64_t kReplayLagMs = 10 * kMinuteMs;  // of producers that replay old events
 
 struct EventOptions {
   int64_t idle_timeout_ms = kDefaultTimeout;
-  bool allows_late = false;          // pauses may exceed the timeout, and disorder may exceed the delay
-  bool allows_far_clocks = true;     // clocks may be 30 minutes fast or a day slow
-  bool allows_slow_outliers = true;  // also a producer whose clock is slow may have single times in the future
-  bool has_outage = false;           // the engine is down for most of a pause of all producers
+  bool allows_late = false;       // pauses may exceed the timeout, and disorder may exceed the delay
+  bool allows_far_clocks = true;  // clocks may be 30 minutes fast or a day slow
+  bool has_outage = false;        // the engine is down for most of a pause of all producers
 };
 
 struct Event {
