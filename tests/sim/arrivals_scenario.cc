@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "arrivals_families.h"
+#include "weir/base/cpu_time.h"
 
 namespace weir::sim {
 namespace {
@@ -30,6 +31,7 @@ constexpr QueryFamily kQueryFamilies[] = {
 }  // namespace
 
 RunReport run_arrivals(const RunRequest& request) {
+  disable_thread_cpu_time();  // job reports contain it
   Prng schedule = runtime::sim_stream(request.seed, "arrivals", "schedule");
   runtime::SimOptions options;
   options.drift_ppm_max = 0;  // the checks compare the times of different machines

@@ -7,5 +7,7 @@
 namespace weir {
 
 uint64_t thread_cpu_ns();
+// Makes thread_cpu_ns() return 0 on this thread, so that the messages of a simulation depend only on its seed.
+void disable_thread_cpu_time();
 
 }  // namespace weir

@@ -235,7 +235,9 @@ Step JobInputs::read_changes() {
 
 void JobInputs::require_durable(const Input& input) {
   if (input.job() == nullptr || input.is_new()) return;
-  uint64_t& epoch = required_epochs_[input.job()->durable_epoch_tracker()];
+  const auto& upstream = input.job()->durable_epoch_tracker();
+  const auto known = std::ranges::find_if(required_epochs_, [&](const auto& one) { return one.first == upstream; });
+  uint64_t& epoch = known != required_epochs_.end() ? known->second : required_epochs_.emplace_back(upstream, 0).second;
   epoch = std::max(epoch, input.changed_epoch());
 }
 
@@ -301,7 +303,7 @@ Task<Result<void>> JobInputs::wait_until_durable(runtime::Environment* env, runt
     const std::shared_ptr<DurableEpochTracker> upstream = required_epochs_.begin()->first;
     const uint64_t epoch = required_epochs_.begin()->second;
     if (upstream->durable_epoch() >= epoch) {
-      required_epochs_.erase(upstream);
+      required_epochs_.erase(required_epochs_.begin());
       continue;
     }
     const bool is_stopping = stop.stop_requested();

@@ -11,9 +11,9 @@
 // - A view is detached before it is destroyed.
 #pragma once
 
-#include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "weir/base/callback.h"
@@ -113,8 +113,8 @@ class JobInputs {
   uint64_t epoch_ = 0;  // the last one of this job
   std::vector<Input*> inputs_;
   Stage stage_ = Stage::kIdle;
-  std::map<std::shared_ptr<DurableEpochTracker>, uint64_t>
-      required_epochs_;  // the epoch that each upstream job must make durable
+  // The epoch that each upstream job must make durable.
+  std::vector<std::pair<std::shared_ptr<DurableEpochTracker>, uint64_t>> required_epochs_;
   bool needs_reopen_ = false;
   Result<void> comparison_;  // of finish_comparison(); the job's next step reports an error
 };
