@@ -208,7 +208,8 @@ constexpr Mistake kMistakes[] = {
     {"DROP MATERIALIZED VIEW »cart", "materialized view \"cart\" does not exist", "did you mean \"carts\"?"},
     {"DROP TABLE »carts", "\"carts\" is not a table", "use DROP MATERIALIZED VIEW carts"},
     {"SHOW »TRIGGERS", "syntax error at or near \"TRIGGERS\"",
-     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, STATISTICS or "
+     "expected SOURCES, TABLES, VIEWS, MATERIALIZED VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, WATERMARKS, "
+     "WAITING FIRINGS, STATISTICS or "
      "CREATE "
      "and a name"},
     {"SHOW CREATE »cart", "object \"cart\" does not exist", "did you mean \"carts\"?"},

@@ -131,10 +131,10 @@ TEST(SqlStatements, byte_order_mark_and_crlf) {
   ASSERT_EQ(prepared->size(), 2U);
   EXPECT_EQ(catalog.find("a")->text, "CREATE VIEW a AS SELECT product FROM events");
   EXPECT_EQ(std::get<TextResult>((*prepared)[1].what).text, "a\nbig\ncarts\n");
-  EXPECT_EQ(
-      error("\r\n\r\nSHOW VEWS", catalog),
-      "syntax error at or near \"VEWS\"\nline 3: SHOW VEWS\n             ^ expected SOURCES, TABLES, VIEWS, MATERIALIZED "
-      "VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, STATISTICS or CREATE and a name; did you mean \"views\"?");
+  EXPECT_EQ(error("\r\n\r\nSHOW VEWS", catalog),
+            "syntax error at or near \"VEWS\"\nline 3: SHOW VEWS\n             ^ expected SOURCES, TABLES, VIEWS, MATERIALIZED "
+            "VIEWS, INDEXES, SINKS, ALERTS, DASHBOARDS, CONNECTORS, JOBS, WATERMARKS, WAITING FIRINGS, STATISTICS or CREATE and "
+            "a name; did you mean \"views\"?");
 }
 
 // Property: if one statement of a text is invalid, none is applied.

@@ -36,6 +36,15 @@ bool can_wait_for_versions(const PlanNode& step) {
   return left.is_append_only && time && !time->is_window_bound;
 }
 
+bool joins_captured_versions(const PlanNode& step, const Catalog& catalog) {
+  const auto is_captured = [&](const PlanNode& leaf) {
+    const ObjectPtr table = leaf.name.empty() ? nullptr : catalog.find(leaf.name);
+    return table != nullptr && !table->parent.empty();
+  };
+  return step.temporal && step.temporal->kind == streams::TemporalMatch::Kind::kVersion &&
+         has_step_where(*step.inputs[1], is_captured);
+}
+
 void add_time_messages(const PlanNode& plan, const PhysicalContext& context, DataflowTimes& times) {
   constexpr std::string_view kCause =
       "can be further behind the watermark, as after a join without a time bound, a Top-N or an update";
@@ -47,6 +56,10 @@ void add_time_messages(const PlanNode& plan, const PhysicalContext& context, Dat
         "may skip rows as late although their records are on time: {0} closes its state by column \"{1}\", which {2}; set "
         "allowed_lateness to the longest such delay, or remove {0}",
         options.emits_on_window_close ? "EMIT ON WINDOW CLOSE" : "allowed_lateness", times.lags.early_column, kCause);
+  } else if (has_step_where(plan, [&](const PlanNode& step) { return joins_captured_versions(step, context.catalog); })) {
+    times.warning =
+        "joins versions that begin when they are captured, not when they are committed, so a row gets an older version if the "
+        "source was behind at its time";
   }
   if (!times.lags.open_column.empty()) {
     times.notice = fmt::format(

@@ -11,6 +11,7 @@
 #include "weir/columnar/batch.h"
 #include "weir/record/record.h"
 #include "weir/streams/dropped_rows.h"
+#include "weir/streams/ops/rank_row.h"
 
 namespace weir::streams {
 
@@ -29,9 +30,7 @@ RowOrigin make_origin(std::string_view source, std::string_view topic, Partition
 // Removes the first record from `origin`, which must not be empty.
 OriginRecord take_origin_record(std::string_view& origin);
 
-// Appends `part` with its length, and removes such a part from the start of `bytes`.
-void append_sized(std::string& bytes, std::string_view part);
-std::string_view take_sized(std::string_view& bytes);
+// Removes an origin that append_sized() has written.
 inline RowOrigin take_sized_origin(std::string_view& bytes) { return std::make_shared<const std::string>(take_sized(bytes)); }
 
 }  // namespace weir::streams
