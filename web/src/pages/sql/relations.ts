@@ -22,7 +22,18 @@ export const relations = (): Relation[] => [
   ...(live.rows(kTopicNames) ?? []).map(({ name }) => ({ name: relation_of_topic(String(name)), kind: 'topic' })),
 ];
 
-const kSystemViews = ['connectors', 'consumer_groups', 'consumer_lag', 'disks', 'jobs', 'nodes', 'partitions', 'topics', 'views', 'watermarks'];
+const kSystemViews = [
+  'connectors',
+  'consumer_groups',
+  'consumer_lag',
+  'disks',
+  'jobs',
+  'nodes',
+  'partitions',
+  'topics',
+  'views',
+  'watermarks',
+];
 
 // The relations to suggest, which include the system views (docs/system-views.md).
 export const suggested_relations = (): Relation[] => [
