@@ -1,6 +1,7 @@
 """Lookups wait for their tables, views of one database for each other, and missed deletes are repaired."""
 
 import json
+import time
 
 from kafka_support import Producer, connection, produce
 from support.node import NodeTest
@@ -71,6 +72,19 @@ class Lookups(NodeTest):
         self.eventually(lambda: node.query("SELECT * FROM named"), ["1|Ann"])
 
 
+class SlowClock(NodeTest):
+    def test_the_last_record_of_a_key_wins(self):
+        # Property: an alert applies the records of a table in order. Fails if it sorts them by their timestamps.
+        node = self.start_node()
+        node.query("CREATE TABLE t (id int PRIMARY KEY, n int) WITH (partitions = 1)")
+        now = int(time.time())
+        rows = [(1, 1, now - 20), (1, 0, now - 30), (2, 1, now - 10)]
+        produce(node, "t", [{"key": str(key), "value": json.dumps({"n": n}), "timestamp": at * 1000} for key, n, at in rows])
+        node.query("CREATE ALERT positive AS SELECT id FROM t WHERE n > 0")
+        self.eventually(lambda: len(node.firings("positive")), 1)
+        self.assertRegex(node.firings("positive")[0], r'"id\W+2')
+
+
 class MissedDeletes(NodeTest):
     def miss_deletes(self, policy):
         node = self.start_node("log.cleaner.backoff.ms=100")
@@ -123,7 +137,7 @@ class ViewsOfOneDatabase(CutTest):
         self.expect_in_postgres("SELECT * FROM target ORDER BY id", ["1|kept", "2|"])
 
     def test_a_paused_alert(self):
-        # Property: a paused alert and a later one fire for a condition that has ended. Fails if they skip to the last transaction.
+        # Property: a paused alert and a later one fire for a condition that has ended. Fails if they skip to the last cut.
         self.create_books()
         query = "SELECT id FROM db.debit WHERE n < 0"
         self.node.query(f"CREATE ALERT live AS {query}", f"CREATE ALERT paused AS {query}")

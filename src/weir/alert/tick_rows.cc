@@ -25,8 +25,6 @@ constexpr char kPartialRow = 'p';
 constexpr char kWithOrigin = 'o';
 constexpr size_t kKeyBytes = kTimeBytes + 1 + sizeof(int32_t) + sizeof(int64_t);
 
-bool keeps_record_order(const streams::SourceDefinition& source) { return !source.key.empty() && source.time_column; }
-
 int64_t deferred_weight(std::string_view key) {
   if (key.size() == kKeyBytes || key[kKeyBytes] == kWithOrigin) return 1;
   if (key[kKeyBytes] == kRetraction) return -1;
@@ -81,9 +79,8 @@ void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
       time = streams::PartitionWatermark::plausible_time(
           time, stamps.is_null(row) ? streams::kNoTime : stamps.get<TimestampUs>(row), now);
       time = std::max(time, done);
-      if (keeps_record_order(sources_[chunk.input])) {
-        defer(chunk, row, ordered_time(chunk, row, time));
-      } else if (time < until) {
+      if (!sources_[chunk.input].key.empty()) time = ordered_time(chunk, row, time);
+      if (time < until) {
         due_.push_back({tick_of(time), batch, row});
       } else {
         defer(chunk, row, time);
@@ -117,7 +114,7 @@ void TickRows::defer(const Chunk& from, uint32_t row, TimestampUs time) {
   append_integer(key, from.rows.columns[hidden_column(source, HiddenColumn::kOffset)]->get<int64_t>(row));
   const int64_t weight = from.rows.weight(row);
   if (weight < 0) key += weight == streams::kTruncateWeight && !source.key.empty() ? kTruncation : kRetraction;
-  if (weight == streams::kPartialRowWeight && keeps_record_order(source)) key += kPartialRow;
+  if (weight == streams::kPartialRowWeight && source.time_column) key += kPartialRow;
   std::string bytes;
   if (const columnar::RowOrigin origin = from.rows.origin(row)) {
     key += kWithOrigin;

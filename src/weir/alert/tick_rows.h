@@ -7,7 +7,7 @@
 // - A row that arrives after its tick joins the next one.
 // - A row whose event time is too far ahead to advance the watermark uses its record's timestamp, or the wall clock if that is
 // earlier.
-// - The records of a keyed source with an event time stay in the order of their partition, because the last one of a key wins.
+// - The records of a keyed source stay in the order of their partition, because the last one of a key wins.
 #pragma once
 
 #include <map>
