@@ -101,7 +101,7 @@ TEST_F(SqlReadsSim, status_is_the_same_everywhere) {
     EXPECT_THAT(ask(i, "SHOW STATISTICS totals"), testing::Contains(testing::StartsWith("1|NULL|materialized view totals|1|")));
     EXPECT_EQ(lives_[i]->engine.objects().back().is_remote, i != owner);
   }
-  world_.run_for(10s);
+  world_.run_for(70s);  // the source becomes idle
   const std::string before = status_records();
   world_.run_for(60s);
   EXPECT_EQ(status_records(), before);
