@@ -36,6 +36,8 @@ weir_add_scenario(topic_log 16 4 --reach)
 weir_add_scenario(takeovers 15 15 --reach)
 weir_add_scenario(power 12 4 --reach)
 weir_add_scenario(arrivals 300 24 --reach)
+# In this seed, a key is deleted while an alert has its row buffered, and the tombstone expires.
+weir_add_test(sim_arrivals_buffered_delete ci sim COMMAND weir_sim --scenario arrivals --seed 2770)
 
 # weir_add_planted_bugs(<scenario> <seeds> <bug>...): one of the seeds must find each bug.
 function(weir_add_planted_bugs name seeds)

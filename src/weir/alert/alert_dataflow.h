@@ -39,7 +39,7 @@
 
 namespace weir::alert {
 
-class AlertDataflow final : public streams::Dataflow {
+class AlertDataflow final : public streams::Dataflow, public streams::BufferedInput {
  public:
   static constexpr int64_t kLateMaxUs = int64_t{3600} * 1'000'000;
 
@@ -76,6 +76,10 @@ class AlertDataflow final : public streams::Dataflow {
   std::vector<streams::Table*> tables() override;
   std::vector<streams::Table*> spillable_tables() override { return {&rows_.table(), &view_rows_.table(), &cut_rows_.table()}; }
   void limit_epoch(size_t bytes) override;
+  void visit_buffered(size_t input, Visit visit) const override {
+    rows_.visit(input, visit);
+    cut_rows_.visit(input, visit);
+  }
   void enable_cuts() override { has_cuts_ = true; }
   void on_restored() override;
   std::vector<streams::Table*> result_tables() override { return firings_.tables(); }

@@ -90,18 +90,31 @@ std::optional<TickRows::Chunk> CutRows::take(TimestampUs tick) {
   if (is_empty() || next_tick().value_or(tick) > tick) return std::nullopt;
   const int64_t first = find_metadata(table_, kFirstCutChunk).value_or(0);
   if (first == find_metadata(table_, kHeldCutChunk).value_or(0)) return std::nullopt;
-  std::string_view chunk = table_.find(cut_rows_key(first)).value_or("");
-  const size_t input = streams::take_count(chunk);
-  columnar::BatchBuilder rows(inputs_.at(input).schema);
-  while (!chunk.empty()) streams::WeightedRow::take(chunk).add_to(rows);
+  TickRows::Chunk chunk = read_chunk(first);
   table_.erase(cut_rows_key(first));
   table_.erase(cut_tick_key(first));
   put_metadata(table_, kFirstCutChunk, first + 1);
-  put_metadata(table_, kCutRowCount, this->rows() - rows.rows());
+  put_metadata(table_, kCutRowCount, rows() - chunk.rows.rows);
   if (find_metadata(table_, kNextCutChunk) == first + 1) {
     for (const std::string_view key : {kFirstCutChunk, kHeldCutChunk, kNextCutChunk, kCutRowCount}) table_.erase(key);
   }
-  return TickRows::Chunk{input, rows.finish()};
+  return chunk;
+}
+
+TickRows::Chunk CutRows::read_chunk(int64_t number) const {
+  std::string buffer;
+  std::string_view chunk = table_.peek(cut_rows_key(number), buffer).value_or("");
+  const size_t input = streams::take_count(chunk);
+  columnar::BatchBuilder rows(inputs_.at(input).schema);
+  while (!chunk.empty()) streams::WeightedRow::take(chunk).add_to(rows);
+  return {input, rows.finish()};
+}
+
+void CutRows::visit(size_t input, streams::BufferedInput::Visit visit) const {
+  const int64_t end = find_metadata(table_, kNextCutChunk).value_or(0);
+  for (int64_t number = find_metadata(table_, kFirstCutChunk).value_or(0); number < end; ++number) {
+    if (const TickRows::Chunk chunk = read_chunk(number); chunk.input == input) visit(chunk.rows);
+  }
 }
 
 }  // namespace weir::alert

@@ -34,8 +34,10 @@ class CutRows {
   std::optional<TimestampUs> next_tick() const;
   // Returns nullopt when no rows are left up to `tick`.
   std::optional<TickRows::Chunk> take(TimestampUs tick);
+  void visit(size_t input, streams::BufferedInput::Visit visit) const;
 
  private:
+  TickRows::Chunk read_chunk(int64_t number) const;
   void note_time(std::string_view key, const columnar::Column& times, uint32_t rows);
   TimestampUs take_time(std::string_view key);
 

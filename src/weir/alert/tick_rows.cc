@@ -188,4 +188,19 @@ void TickRows::end() {
   taken_ = 0;
 }
 
+void TickRows::visit(size_t input, streams::BufferedInput::Visit visit) const {
+  for (const Chunk& chunk : batches_) {
+    if (chunk.input == input) visit(chunk.rows);
+  }
+  columnar::BatchBuilder rows(sources_[input].schema);
+  deferred_.scan_all([&](std::string_view key, std::string_view row) {
+    if (static_cast<uint8_t>(key[kTimeBytes]) != input) return true;
+    if (key.size() > kKeyBytes && key.back() == kWithOrigin) streams::take_sized(row);
+    read_stored(row, rows, deferred_weight(key));
+    if (rows.is_full()) visit(rows.finish());
+    return true;
+  });
+  visit(rows.finish());
+}
+
 }  // namespace weir::alert

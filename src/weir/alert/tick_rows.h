@@ -18,6 +18,7 @@
 
 #include "weir/alert/tick.h"
 #include "weir/columnar/batch.h"
+#include "weir/streams/job/buffered_input.h"
 #include "weir/streams/plan.h"
 #include "weir/streams/state/table.h"
 
@@ -40,6 +41,7 @@ class TickRows {
   // Returns a chunk of the rows of `tick`, which must be next(). Returns nullopt when none are left.
   std::optional<Chunk> take(TimestampUs tick);
   void end();
+  void visit(size_t input, streams::BufferedInput::Visit visit) const;
 
   // The column that holds a source's event time.
   static size_t time_column(const streams::SourceDefinition& source);

@@ -7,6 +7,7 @@
 
 #include "weir/columnar/row.h"
 #include "weir/streams/graph.h"
+#include "weir/streams/job/buffered_input.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::streams {
@@ -30,10 +31,7 @@ DeleteRepair::DeleteRepair(InputContext& context, JobDataflows& dataflows, const
         graph->lookups(), [&](const Graph::Lookup& lookup) { return lookup.has_versions && lookup.tables.contains(input); });
     const Table* const rows = graph->rows_by_key(input);
     if (rows == nullptr && !has_versions) continue;
-    const bool has_old_input =
-        dataflows[dataflow].idle_default() == IdleDefault::kAlert &&
-        std::ranges::any_of(dataflows[dataflow].spillable_tables(), [](const Table* table) { return table->size() > 0; });
-    readers_.push_back({dataflow, input, rows, has_versions, has_old_input});
+    readers_.push_back({dataflow, input, rows, has_versions});
     stored_ms_ = dataflows.progress().issues(dataflow).note(note_key());
   }
   complete_ms_ = context.feed.taken_offsets(topic).empty() ? context.wall_ms() : stored_ms_;
@@ -88,7 +86,6 @@ void DeleteRepair::update() {
     if (context_.now() >= entered_at_ + kCompleteCheckInterval) barrier_.pass(entered_at_ = context_.now());
     if (barrier_.complete_before() == kNeverComplete) return;
     complete_ms_ = context_.wall_ms() - (context_.now() - barrier_.complete_before()) / 1ms;
-    for (Reader& reader : readers_) reader.has_old_input = false;
   }
   if (stage_ == Stage::kCatchingUp && barrier_.pass(gap_at_.value_or(entered_at_))) {
     gap_at_.reset();
@@ -106,15 +103,11 @@ void DeleteRepair::update() {
   stage_ = Stage::kRetracting;
 }
 
-std::string_view DeleteRepair::obstacle_for(const Reader& reader) const {
-  if (reader.has_old_input) return "the alert had rows that it had not evaluated yet";
-  return reader.has_versions ? "a temporal join needs the times of the deletes" : "";
-}
-
 // Ends the repair.
 void DeleteRepair::report(std::string_view failure) {
   for (const Reader& reader : readers_) {
-    const std::string_view reason = failure.empty() ? obstacle_for(reader) : failure;
+    const std::string_view reason =
+        failure.empty() && reader.has_versions ? "a temporal join needs the times of the deletes" : failure;
     if (reason.empty()) continue;
     dataflows_.progress()
         .issues(reader.dataflow)
@@ -126,13 +119,28 @@ void DeleteRepair::report(std::string_view failure) {
   enter(Stage::kConfirming);
 }
 
+void DeleteRepair::retract_buffered(const Reader& reader) {
+  const auto* const buffer = dynamic_cast<const BufferedInput*>(&dataflows_[reader.dataflow]);
+  if (buffer == nullptr) return;
+  buffer->visit_buffered(reader.input, [&](const Batch& rows) {
+    columnar::BatchBuilder tombstones(source_.schema);
+    std::string key;
+    for (uint32_t row = 0; row < rows.rows; ++row) {
+      key.clear();
+      append_key(key, rows, row, source_.key);
+      if (rows.weight(row) > 0 && scan_->lacks(key)) tombstones.add_row(rows, row, -1);
+    }
+    if (tombstones.rows() > 0) dataflows_.queue_change(reader.dataflow, reader.input, tombstones.finish());
+  });
+}
+
 // Returns the number of rows that it has checked.
 size_t DeleteRepair::retract_range(const Reader& reader) {
   columnar::BatchBuilder tombstones(source_.schema);
   size_t checked = 0;
   reader.rows->scan_range(next_range_, [&](std::string_view key, std::string_view row) {
     ++checked;
-    if (scan_->contains(key)) return true;
+    if (!scan_->lacks(key)) return true;
     const Result<void> read = read_row(row, tombstones, -1);
     WEIR_ASSERT(read, read.error().message());  // stored rows are checksummed
     if (tombstones.is_full()) dataflows_.queue_change(reader.dataflow, reader.input, tombstones.finish());
@@ -147,7 +155,10 @@ void DeleteRepair::retract_some() {
   for (size_t checked = 0; checked < kRepairedRowsPerEpoch && next_range_ < scan_->end_range(); ++next_range_) {
     for (const Reader& reader : readers_) {
       if (reader.rows == nullptr) continue;
-      const Result<void> read = catch_spill_failure([&] { checked += retract_range(reader); });
+      const Result<void> read = catch_spill_failure([&] {
+        if (next_range_ + 1 == scan_->end_range()) retract_buffered(reader);
+        checked += retract_range(reader);
+      });
       if (!read) return dataflows_.on_unreadable(*reader.rows, read.error());
     }
   }

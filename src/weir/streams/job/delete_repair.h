@@ -44,7 +44,6 @@ class DeleteRepair {
     size_t input;
     const Table* rows;  // null if it stores only versions
     bool has_versions;
-    bool has_old_input;  // an alert has buffered rows from before the start, which `rows` lacks
   };
   struct Cleanup {
     MonoTime read_at;
@@ -55,9 +54,8 @@ class DeleteRepair {
   std::string note_key() const { return "complete " + source_.topic; }
   void check_gap();
   void enter(Stage stage);
-  // Empty if the reader can be repaired.
-  std::string_view obstacle_for(const Reader& reader) const;
   void report(std::string_view failure);
+  void retract_buffered(const Reader& reader);
   size_t retract_range(const Reader& reader);
 
   InputContext& context_;

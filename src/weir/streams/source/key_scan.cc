@@ -71,10 +71,11 @@ void KeyScan::add(const Batch& rows) {
   while (count_ > count_max_ && end_range_ > first_range_ + 1) count_ -= std::exchange(hashes_[--end_range_], {}).size();
 }
 
-bool KeyScan::contains(std::string_view key) {
+bool KeyScan::lacks(std::string_view key) {
   const size_t range = Table::range_of(key);
+  if (range < first_range_ || range >= end_range_) return false;
   if (!std::exchange(is_sorted_[range], true)) std::ranges::sort(hashes_[range]);
-  return std::ranges::binary_search(hashes_[range], std::hash<std::string_view>()(key));
+  return !std::ranges::binary_search(hashes_[range], std::hash<std::string_view>()(key));
 }
 
 }  // namespace weir::streams

@@ -26,8 +26,8 @@ class KeyScan {
   Result<bool> step();
   // The scan covers the ranges before this one.
   size_t end_range() const { return end_range_; }
-  // `key` is encoded as in columnar/row.h.
-  bool contains(std::string_view key);
+  // `key` is encoded as in columnar/row.h. False outside the covered ranges.
+  bool lacks(std::string_view key);
 
  private:
   void add(const Batch& rows);
