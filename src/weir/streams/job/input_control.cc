@@ -107,6 +107,10 @@ void InputControl::store_databases() {
 }
 
 void InputControl::on_restored() {
+  // Without any note, the state may be from before version 0.4, so the job waits for all views if one turns out to have cuts.
+  bool has_notes = false;
+  for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
+    has_notes = has_notes || dataflows_.progress().issues(dataflow).table().find(kDatabasesNote);
   for (size_t dataflow = 0; dataflow < dataflows_.size() && views_ != nullptr; ++dataflow) {
     if (dataflows_[dataflow].upstream_status() == nullptr) continue;
     const size_t input = *inputs_of_[dataflow].begin();
@@ -116,7 +120,7 @@ void InputControl::on_restored() {
       published_[input].cuts.emplace(names.substr(0, end), nullptr);
       names.remove_prefix(end + 1);
     }
-    views_->versions(input - topics_.size()).reset({.progress = published_[input]});
+    if (has_notes) views_->versions(input - topics_.size()).reset({.progress = published_[input]});
   }
 }
 

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kCutTargetStallMax = 5s;
 // How long an ad hoc query waits for the end of a transaction that has displaced records of the last cut.
 constexpr Duration kQueryCutWaitMax = 10s;
+// How long a starting job waits for an upgraded source to add a cut to its checkpoint.
+constexpr Duration kFirstCutWaitMax = 10s;
 
 }  // namespace
 
@@ -22,6 +24,7 @@ CutTracker::~CutTracker() {
 
 void CutTracker::start(bool is_at_cut, std::optional<CutReader::History> history) {
   is_at_cut_ = is_at_cut && has_positions();
+  advanced_at_ = context_.now();
   if (history) {
     for (const Table& table : tables_) history->topics.push_back(context_.feed.scan(table.topic).topic);
     reader_ = std::make_shared<CutReader>(context_.readers.cluster(), name_, std::move(history));
@@ -93,7 +96,8 @@ void CutTracker::compare_positions() {
 void CutTracker::update() {
   if (!reader_->is_current(subscription_)) return;
   if (is_query()) return update_query();
-  if (reader_->has_checkpoint()) has_cuts_ = reader_->last() != nullptr;
+  const bool awaits_first_cut = target_ == nullptr && has_cuts_ && context_.now() < advanced_at_ + kFirstCutWaitMax;
+  if (reader_->has_checkpoint() && !awaits_first_cut) has_cuts_ = reader_->last() != nullptr;
   if (!has_cuts_) {
     target_ = nullptr;
     first_number_ = 0;
