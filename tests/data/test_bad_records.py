@@ -143,6 +143,15 @@ class Permissions(NodeTest):
         server.command("acl", "remove", *grant)
         self.eventually(lambda: "paused" in server.command("sql", "-c", "SELECT state FROM weir.views"), True)
 
+        # Owning a view does not reveal the sources of the views that it reads.
+        server.command("sql", "-c", "CREATE TABLE secret (n int); CREATE MATERIALIZED VIEW shown AS SELECT count(*) FROM secret")
+        server.command("acl", "allow", "alice", "read", "topic", "shown")
+        server.command("acl", "allow", "alice", "create", "topic", "mine")
+        server.command("acl", "allow", "alice", "read", "topic", "mine")
+        self.assertIn("CREATE MATERIALIZED VIEW", sql("CREATE MATERIALIZED VIEW mine AS SELECT * FROM shown"))
+        self.eventually(lambda: server.command("sql", "-c", "SHOW WATERMARKS").count("secret"), 2)
+        self.assertNotIn("secret", sql("SHOW WATERMARKS"))
+
 
 class Stop(NodeTest):
     def test_stops_at_the_record_and_continues_behind_it(self):

@@ -235,6 +235,7 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
     set_flow_names(one.flow, *filtered.find(one.name));
     if (!visible.can_see_dependencies(*state.store.objects().catalog.find(one.name), state.store.objects().catalog))
       one.redact_sources();
+    std::erase_if(one.job.sources, [&](const streams::SourceTime& time) { return !visible.can_see_source(time.source); });
   }
   std::vector<std::vector<std::string>> warnings = co_await state.warnings.lines(std::move(subjects), &caller);
   for (size_t i = 0; i < found.size(); ++i) {

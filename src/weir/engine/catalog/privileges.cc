@@ -62,7 +62,8 @@ Task<Names> Privileges::allowed(const auth::Caller* caller, auth::Permission per
 
 Task<Names> Privileges::with_visible_inputs(const auth::Caller* caller, Names names) {
   if (!is_restricted(*caller)) co_return names;
-  const VisibleObjects visible = co_await visible_objects(caller);
+  VisibleObjects visible = co_await visible_objects(caller);
+  visible.own.clear();  // an object may read a view whose sources its owner cannot see
   const sql::Catalog& catalog = store_.objects().catalog;
   std::erase_if(names, [&](const std::string& name) {
     const sql::ObjectPtr object = catalog.find(name);

@@ -52,6 +52,11 @@ bool VisibleObjects::can_see_dependencies(const sql::Object& object, const sql::
   return are_dependencies_visible(*this, object, catalog, known);
 }
 
+bool VisibleObjects::can_see_source(const std::string& name) const {
+  return own.contains(name) ||
+         describable.contains(name.starts_with(sql::kTopicsSchema) ? name.substr(sql::kTopicsSchema.size()) : name);
+}
+
 sql::Catalog VisibleObjects::filter(const sql::Catalog& catalog) const {
   sql::Catalog filtered = catalog;
   DependencyVisibility known;

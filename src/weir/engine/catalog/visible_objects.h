@@ -20,6 +20,8 @@ struct VisibleObjects {
   bool can_see_definition(const sql::Object& object) const;
   // Whether the user may see all direct and indirect inputs of the object.
   bool can_see_dependencies(const sql::Object& object, const sql::Catalog& catalog) const;
+  // The owner of a view may not be allowed to know the sources of the views that it reads.
+  bool can_see_source(const std::string& name) const;
   // The catalog without hidden objects, and with hidden definitions redacted.
   sql::Catalog filter(const sql::Catalog& catalog) const;
 };

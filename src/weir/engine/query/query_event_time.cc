@@ -23,7 +23,10 @@ Task<Result<StatementResult>> QueryService::show_watermarks(const auth::Caller* 
   for (const auto& [name, object] : catalog.all()) {
     if (object->physical_plan == nullptr) continue;
     if (visible && (!visible->describable.contains(name) || !visible->can_see_dependencies(*object, catalog))) continue;
-    add_watermark_rows(name, subjects.emplace_back(warnings_.subject(name)).status, rows);
+    streams::JobStatus& status = subjects.emplace_back(warnings_.subject(name)).status;
+    if (visible)
+      std::erase_if(status.sources, [&](const streams::SourceTime& time) { return !visible->can_see_source(time.source); });
+    add_watermark_rows(name, status, rows);
   }
   rows.warning = co_await warnings_.text(std::move(subjects), caller);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
