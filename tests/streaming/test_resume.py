@@ -54,7 +54,8 @@ class ResumeTest(ClusterTest):
         self.shows(node, "SELECT * FROM twice", "40")
         self.eventually(lambda: [row["offset"] for row in node.objects()["seen"].get("offsets", [])], [20])
         node.query("ALTER ALERT seen PAUSE")
-        node.query("ALTER MATERIALIZED VIEW total PAUSE", RESUME)  # makes the state durable
+        node.query("ALTER MATERIALIZED VIEW total PAUSE", RESUME, "REFRESH MATERIALIZED VIEW total")
+        node.stop(signal.SIGTERM)  # stores the state, and that the RESUME was applied
         node.restore_logs()
         send(node, 21, 35)
         self.warns(node, "total", f"{RESUME} continues")
