@@ -38,6 +38,8 @@ weir_add_scenario(power 12 4 --reach)
 weir_add_scenario(arrivals 300 24 --reach)
 # In this seed, a key is deleted while an alert has its row buffered, and the tombstone expires.
 weir_add_test(sim_arrivals_buffered_delete ci sim COMMAND weir_sim --scenario arrivals --seed 2770)
+# In this one, a view is paused before it has read its upstream view, and the engine restarts.
+weir_add_test(sim_arrivals_unattached_view ci sim COMMAND weir_sim --scenario arrivals --seed 7534)
 
 # weir_add_planted_bugs(<scenario> <seeds> <bug>...): one of the seeds must find each bug.
 function(weir_add_planted_bugs name seeds)

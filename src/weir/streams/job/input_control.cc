@@ -114,8 +114,9 @@ void InputControl::on_restored() {
   for (size_t dataflow = 0; dataflow < dataflows_.size() && views_ != nullptr; ++dataflow) {
     if (dataflows_[dataflow].upstream_status() == nullptr) continue;
     const size_t input = *inputs_of_[dataflow].begin();
-    published_[input].is_known = true;
     std::string_view names = dataflows_.progress().issues(dataflow).table().find(kDatabasesNote).value_or("");
+    // An empty copy may never have been attached.
+    published_[input].is_known = !names.empty() || views_->stored_rows(input - topics_.size()).size() > 0;
     for (size_t end = names.find(' '); end != std::string_view::npos; end = names.find(' ')) {
       published_[input].cuts.emplace(names.substr(0, end), nullptr);
       names.remove_prefix(end + 1);
