@@ -8,6 +8,7 @@
 #include "weir/engine/query/query_rows.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_reading.h"
+#include "weir/runtime/cached_reads.h"
 #include "weir/streams/batch_bytes.h"
 
 namespace weir::engine {
@@ -65,7 +66,7 @@ class ServedViews::Read final : public DirectRead {
   Task<Pin> pin(runtime::StopToken stop) const override { return tables_.empty() ? pin_view(stop) : pin_table(stop); }
 
   std::optional<ResultChunk> run(const ServedRows& served) const override {
-    if (served.snapshot->summary().is_spilled) return std::nullopt;
+    const runtime::CachedReadScope cached_reads;
     DirectMemoryLimit limit;
     const ActivityScope activity(Activity::Kind::kStatement, text_);
     const ChargeScope charges(limit);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/statvfs.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -9,10 +10,13 @@
 #include <string>
 #include <utility>
 
+#include "weir/runtime/cached_reads.h"
 #include "weir/runtime/real/disk.h"
 
 namespace weir::runtime {
 namespace {
+
+thread_local int cached_read_scopes = 0;
 
 class RealTemporaryFile final : public TemporaryFile {
  public:
@@ -33,7 +37,8 @@ class RealTemporaryFile final : public TemporaryFile {
 
   Result<void> read_at(uint64_t position, MutableBytes into) const override {
     while (!into.empty()) {
-      const ssize_t read = ::pread(fd_, into.data(), into.size(), static_cast<off_t>(position));
+      const iovec part{into.data(), into.size()};
+      const ssize_t read = ::preadv2(fd_, &part, 1, static_cast<off_t>(position), cached_read_scopes > 0 ? RWF_NOWAIT : 0);
       if (read < 0 && errno == EINTR) continue;
       if (read <= 0) return disk_failure("read a temporary file in", dir_, read < 0 ? errno : EIO);
       position += static_cast<uint64_t>(read);
@@ -54,6 +59,9 @@ class RealTemporaryFile final : public TemporaryFile {
 };
 
 }  // namespace
+
+CachedReadScope::CachedReadScope() { ++cached_read_scopes; }
+CachedReadScope::~CachedReadScope() { --cached_read_scopes; }
 
 Result<std::unique_ptr<TemporaryFile>> create_temporary_file(Disk& disk, const std::string& dir) {
   if (auto* const factory = dynamic_cast<TemporaryFileFactory*>(&disk)) return factory->create_temporary(dir);
