@@ -104,6 +104,25 @@ class Backup(ClusterTest):
         backup = self.back_up_under_load(cluster[1], "cluster")
         self.restore_and_check(self.start_node(), backup, -3)
 
+    def test_rows_that_were_just_shown(self):
+        """Property: a backup has the rows that a view showed before it began, and a restore names the patterns whose ties it may
+        reorder. Fails if a new job has not stored its last epoch when it is copied."""
+        node, target = self.start_node(), self.start_node()
+        node.query(
+            "CREATE TABLE t (n int, at timestamptz DEFAULT now(), WATERMARK FOR at AS at) WITH (partitions = 1)",
+            "CREATE MATERIALIZED VIEW pairs AS SELECT * FROM t MATCH_RECOGNIZE (ORDER BY at MEASURES a.n AS n "
+            "PATTERN (a b) WITHIN INTERVAL '1 minute' DEFINE a AS true)",
+            "CREATE MATERIALIZED VIEW total AS SELECT sum(n) FROM t",
+            *(f"INSERT INTO t (n) VALUES ({n})" for n in range(5)),
+            "REFRESH MATERIALIZED VIEW pairs",
+            "REFRESH MATERIALIZED VIEW total",
+        )
+        node.command("topic", "delete-records", "t", "--before", "4")
+        node.command("backup", "--to", self.directory / "new")
+        (warning,) = json.loads(target.command("restore", self.directory / "new", "--json"))["warnings"]
+        self.assertRegex(warning, '"pairs" .* ties of a row pattern')
+        self.expect(lambda: target.rows("total"), ["[10]"])
+
     def test_partial_and_rejected(self):
         """Property: a command says when it skips the objects, and changes nothing if the target has some or the state is corrupt.
         Fails if topics are created first, or if the objects of a single node are overlooked."""

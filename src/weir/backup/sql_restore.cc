@@ -155,10 +155,11 @@ Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
     if (!restored) co_return fail(restored.error().within(fmt::format("the state of SQL job {}", origin)));
   }
   for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
-    if (!has_renumbered_source_ || !mentions_offset_column(entry.sql)) continue;
-    warn(fmt::format(
-        "{} \"{}\" may use _offset; stored rows keep the offsets of the original topic, whose records were renumbered",
-        name_of(entry.kind), entry.name));
+    if (!has_renumbered_source_ || !may_use_offsets(entry.sql)) continue;
+    warn(
+        fmt::format("{} \"{}\" may use _offset, directly or to order the ties of a row pattern; stored rows keep the offsets of "
+                    "the original topic, whose records were renumbered",
+                    name_of(entry.kind), entry.name));
   }
   translate_skip_offsets(offsets_, plan_.catalog.objects);
   WEIR_CO_CHECK(co_await store_catalog());

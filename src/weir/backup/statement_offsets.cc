@@ -57,8 +57,9 @@ void translate_skip_offsets(const OffsetMaps& offsets, engine::ObjectsFile& file
   }
 }
 
-bool mentions_offset_column(std::string_view statement) {
-  return std::ranges::count(sql::tokens_of(statement), "_offset", &sql::Token::text) > 0;
+bool may_use_offsets(std::string_view statement) {
+  return std::ranges::any_of(sql::tokens_of(statement),
+                             [](const sql::Token& token) { return token.text == "_offset" || token.text == "match_recognize"; });
 }
 
 }  // namespace weir::backup

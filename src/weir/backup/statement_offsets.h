@@ -11,6 +11,7 @@ namespace weir::backup {
 // Makes the option skip_offsets of each source name the same records in the restored topic.
 void translate_skip_offsets(const OffsetMaps& offsets, engine::ObjectsFile& file);
 
-bool mentions_offset_column(std::string_view statement);
+// Also true for a row pattern, which orders rows with equal times by their offsets.
+bool may_use_offsets(std::string_view statement);
 
 }  // namespace weir::backup

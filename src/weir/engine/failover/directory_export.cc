@@ -11,12 +11,14 @@
 #include "weir/client/admin.h"
 #include "weir/engine/failover/failover.h"
 #include "weir/engine/failover/local_files.h"
+#include "weir/streams/job/durable_epoch_tracker.h"
 
 namespace weir::engine {
 namespace {
 
 constexpr size_t kExportChunkBytes = size_t{2} << 20;
 constexpr Duration kExportRequestTimeMax = 60s;
+constexpr Duration kExportStoreTimeMax = 5s;
 constexpr Duration kAbandonedExportTime = 10min;  // the client reads while the response is written, and then deletes the topic
 
 using JobReaders = std::map<uint64_t, std::set<uint64_t>>;
@@ -56,6 +58,23 @@ Task<Result<void>> open_last_files(runtime::Disk* disk, uint64_t job, std::strin
   co_return Result<void>();
 }
 
+// A job defers its writes while it catches up. One that cannot store its epoch in time is copied at an earlier one.
+Task<void> store_published_epochs(runtime::Executor* executor, const JobManager* jobs, std::vector<uint64_t> ids,
+                                  client::Patience patience) {
+  std::vector<std::pair<std::shared_ptr<streams::DurableEpochTracker>, uint64_t>> requests;
+  for (const uint64_t id : ids) {
+    const RunningJob* const job = jobs->find(id);
+    if (job == nullptr || !job->is_open() || job->is_stopped() || job->is_paused() || job->has_failed()) continue;
+    const auto& [tracker, epoch] = requests.emplace_back(job->job().durable_epoch_tracker(), job->status().frontier.epoch);
+    tracker->request(epoch);
+  }
+  for (const auto& [tracker, epoch] : requests) {
+    while (tracker->durable_epoch() < epoch && !tracker->is_lost(epoch)) {
+      if (!co_await tracker->changes().wait(*executor, patience.deadline, patience.stop)) co_return;
+    }
+  }
+}
+
 class ExportResponse {
  public:
   ExportResponse(EngineContext& context, Failover& failover, chain::LogTopic topic, runtime::StopToken stop)
@@ -90,6 +109,10 @@ class ExportResponse {
 
   Task<Result<std::string>> open(ObjectStore* store, const JobManager* jobs, bool has_state) {
     constexpr int kAttemptsMax = 10;
+    if (has_state) {
+      const client::Patience soon{Deadline::at(context_.env.executor.now() + kExportStoreTimeMax), stop_};
+      co_await store_published_epochs(&context_.env.executor, jobs, downstream_first(store->objects()), soon);
+    }
     WEIR_CO_CHECK(co_await store->ddl_lock().acquire(context_.env.executor, 1, Deadline::never(), stop_));
     const runtime::HeldPermit held(store->ddl_lock());
     const Objects& objects = store->objects();
