@@ -11,6 +11,14 @@ TRY_CAST = """CREATE FUNCTION try_{0}(value anyelement) RETURNS {1} LANGUAGE plp
 AS 'BEGIN RETURN value::{1}; EXCEPTION WHEN data_exception THEN RETURN NULL; END'"""
 CAST_TARGETS = ("small", "int", "big", "float")
 OVERLOADED = ("small", "int", "big", "numeric", "float", "text", "bool", "date", "stamp", "time", "ints", "texts")
+ORDERED_READS = (
+    "SELECT * FROM {}",
+    "SELECT b, a FROM {} WHERE a <> {} LIMIT 3",
+    "SELECT array_agg(a), string_agg(b::text, ','), jsonb_agg(b) FROM {} WHERE a <> {}",
+    "SELECT a, row_number() OVER (), rank() OVER (), lead(b) OVER (), sum(a) OVER (ROWS 1 PRECEDING) FROM {}",
+    "SELECT jsonb_agg(r) FROM (SELECT a, b FROM {}) AS r",
+    "SELECT id, (SELECT jsonb_agg(r) FROM (SELECT b FROM {} WHERE a > t0.id LIMIT 2) AS r) FROM t0 ORDER BY id",
+)
 # Their results do not depend on the values that are drawn.
 RANDOM_QUERIES = (
     "SELECT count(DISTINCT random()) FROM ({}) AS q",
@@ -84,11 +92,31 @@ def ordered_view_steps(rng: random.Random, table: Relation, name: str) -> list[S
     order = [f"{column}{rng.choice(['', ' DESC', ' NULLS FIRST'])}" for column in ("k", *table.key)]
     is_materialized = rng.random() < 0.5
     items = "id, s, k" if is_materialized else rng.choice(["id, s, k", "id, id", "id + 1, s"])
-    view = f"VIEW {name} (a, b) AS SELECT {items} FROM {table.name} ORDER BY {', '.join(order)}{rng.choice(['', ' LIMIT 4'])}"
-    steps = [Step(Kind.WRITE, f"CREATE {'MATERIALIZED ' * is_materialized}{view}")]
+    query = f"SELECT {items} FROM {table.name} ORDER BY {', '.join(order)}{rng.choice(['', ' LIMIT 4'])}"
+    steps = [Step(Kind.WRITE, f"CREATE {'MATERIALIZED ' * is_materialized}VIEW {name} (a, b) AS {query}")]
     steps += [Step(Kind.WRITE, f"REFRESH MATERIALIZED VIEW {name}")] * is_materialized
-    reads = (f"SELECT * FROM {name}", f"SELECT b, a FROM {name} WHERE a <> {rng.randrange(8)} LIMIT 3")
-    return steps + [Step(Kind.SORTED, read) for read in reads]
+    reads = [read.format(one, rng.randrange(8)) for one in (name, f"({query}) AS q (a, b)") for read in ORDERED_READS]
+    return [*steps, *(Step(Kind.SORTED, read) for read in reads), Step(Kind.VIEW, rng.choice(reads[-5:]), f"{name}_reader")]
+
+
+def add_forced_drop(scenario: Scenario, table: Relation) -> None:
+    """A view loses its input and misses some writes. Once it is resumed, it must equal one that never stopped."""
+    steps, rng = scenario.steps, scenario.rng
+    between = Step(Kind.VIEW, f"SELECT * FROM {table.name}", "between_them", is_materialized=False)
+    query = Queries(rng, [Relation(between.name, table.columns)]).keyed().node
+    steps += [between, Step(Kind.VIEW, query, "dependent"), Step(Kind.CHECK)]
+    steps.append(Step(Kind.WRITE, f"DROP VIEW {between.name} FORCE", postgres="DROP VIEW IF EXISTS absent"))
+    for _ in range(3):
+        scenario.add_write(table)
+    steps.append(Step(rng.choice([Kind.STOP, Kind.KILL])))
+    steps.append(Step(Kind.WRITE, between.statement(), postgres="SELECT 1"))
+    steps.append(
+        Step(
+            Kind.WRITE,
+            "ALTER MATERIALIZED VIEW dependent RESUME",
+            postgres="ALTER MATERIALIZED VIEW IF EXISTS absent RENAME TO other",
+        )
+    )
 
 
 def add_function_steps(scenario: Scenario) -> None:
@@ -112,4 +140,6 @@ def add_function_steps(scenario: Scenario) -> None:
     steps.append(Step(Kind.CHECK))
     for number in range(4):
         steps += ordered_view_steps(rng, tables[number % 2], f"ordered_{number}")
+    add_forced_drop(scenario, rng.choice(tables[:2]))
+    steps.append(Step(Kind.CHECK))
     steps += [Step(Kind.QUERY, query.format(queries.select(2).node.text())) for query in RANDOM_QUERIES * 6]

@@ -89,6 +89,8 @@ class Scenario:
                 self.add_write(table)
                 write, returning = self.steps.pop(), " RETURNING id + 1, *"
                 self.steps.append(Step(Kind.WRITE, write.text() + returning, postgres=write.postgres_text() + returning))
+            if table.key:
+                self.steps.append(Step(Kind.WRITE, f"UPDATE {table.name} SET k = DEFAULT, a_{sort} = DEFAULT WHERE id % 2 = 0"))
             self.steps.append(Step(Kind.QUERY, Node("query", [f"SELECT * FROM {table.name}"])))
         self.steps.append(Step(Kind.CHECK))
 

@@ -49,6 +49,21 @@ SELECT n FROM all_ids LIMIT 3;
 --> NULL
 --> 9
 --> 5
+-- Aggregates, window functions and LIMIT follow the order of a view or subquery.
+SELECT array_agg(a), string_agg(a, '-') FILTER (WHERE a > 'm'), array_agg(DISTINCT a) FROM scarcest;
+--> {desk,lamp,rug,pan,mug,pen}|rug-pan-mug-pen|{desk,lamp,mug,pan,pen,rug}
+SELECT jsonb_agg(t) FROM (SELECT product FROM products ORDER BY price LIMIT 2) AS t;
+--> [{"product": "pen"}, {"product": "mug"}]
+WITH w AS (SELECT product FROM products ORDER BY price) SELECT * FROM w LIMIT 2;
+--> pen
+--> mug
+SELECT article, row_number() OVER (), rank() OVER (), lag(article) OVER (), last_value(article) OVER (RANGE CURRENT ROW),
+  count(*) OVER (), sum(cost) OVER (ROWS 1 PRECEDING), array_agg(article) OVER () FROM dearest WHERE cost < 30;
+--> pan|1|1|NULL|pen|3|29.90|{pan,mug,pen}
+--> mug|2|1|pan|pen|3|34.40|{pan,mug,pen}
+--> pen|3|1|mug|pen|3|5.75|{pan,mug,pen}
+SELECT product, (SELECT array_agg(article) FROM dearest WHERE cost > price) FROM products WHERE product = 'pan';
+--> pan|{desk,rug,lamp}
 CREATE VIEW wrong (a, b) AS SELECT id FROM shoppers;
 --> error: CREATE VIEW specifies more column names than columns
 CREATE MATERIALIZED VIEW wrong (a, b) AS SELECT id FROM shoppers;

@@ -59,7 +59,7 @@ class ForcedDropTest(NodeTest):
         for statement, error in [
             ("REFRESH MATERIALIZED VIEW grand", "paused or has stopped"),
             ("ALTER VIEW sums RESUME", "is missing"),
-            ("SELECT * FROM positive", "could not be loaded"),
+            ("SELECT * FROM positive", "dropped with FORCE, create that again"),
             ("CREATE SINK k FROM sums", "stopped by DROP"),
             ("DROP SOURCE other CASCADE FORCE", "cannot be combined"),
             (SOURCE.replace("'e'", "'f'") + "; ALTER VIEW sums RESUME", "CREATE OR REPLACE"),

@@ -46,6 +46,8 @@ Result<ExpressionPtr> square_factor(const ExpressionPtr& value, const BindContex
 
 }  // namespace
 
+bool is_collecting_aggregate(std::string_view name) { return name.ends_with("_agg") && is_aggregate_name(name); }
+
 bool is_aggregate_name(std::string_view name) {
   if (is_extended_aggregate_name(name)) return true;
   if (std::ranges::find(kCompositeAggregates, name) != std::end(kCompositeAggregates)) return true;
@@ -65,18 +67,47 @@ Result<void> Binder::check_aggregate(const Expr& expr) const {
   return {};
 }
 
-Result<ExpressionPtr> Binder::add_aggregate(const Expr& expr, Result<Aggregate> one) {
-  if (!one) return text_.error_at(expr.words[0].at, one.error());
-  if (expr.over != nullptr) return window_->add(std::move(*one));
-  // In SQL, an aggregate of outer columns alone belongs to the outer query.
+bool Binder::reads_only_outer_columns(std::initializer_list<ExpressionPtr> values) const {
   std::vector<size_t> read;
-  if (one->argument != nullptr) one->argument->collect_columns(read);
-  if (one->filter != nullptr) one->filter->collect_columns(read);
+  for (const ExpressionPtr& value : values) {
+    if (value != nullptr) value->collect_columns(read);
+  }
   const auto is_outer = [&](size_t column) {
     return std::ranges::any_of(scope_.columns,
                                [&](const ScopeColumn& known) { return known.column == column && known.is_outer; });
   };
-  if (!read.empty() && std::ranges::all_of(read, is_outer) && rules().rejects_outer_aggregates) {
+  return !read.empty() && std::ranges::all_of(read, is_outer);
+}
+
+std::vector<SortKey> Binder::window_input_order() const {
+  return grouping_ == nullptr && scope_.first_ordered_column == 0 ? scope_.order : std::vector<SortKey>();
+}
+
+// The ORDER BY of the call, or else that of the input. Ties are then ordered by the values of the query's earlier aggregates, so
+// that the elements at one position of their results belong to one row.
+Result<std::vector<SortKey>> Binder::collection_order(const Expr& expr, const ExpressionPtr& value) {
+  const std::string& name = expr.words[0].text;
+  if (!expr.order.empty() || expr.is_distinct || !is_collecting_aggregate(name) || reads_only_outer_columns({value}) ||
+      !rules().has_view_order)
+    return order(expr.order);
+  if (expr.over != nullptr) return window_input_order();
+  const auto is_ordered = [&](size_t column) { return column >= scope_.first_ordered_column; };
+  std::vector<SortKey> keys = std::ranges::any_of(columns_read(*value), is_ordered) ? scope_.order : std::vector<SortKey>();
+  if (name.ends_with("object_agg") || is_volatile(*value) || columns_read(*value).empty()) return keys;
+  WEIR_TRY(const ExpressionPtr filter, filter_of(expr));
+  std::vector<SortKey>& shared =
+      grouping_->collection_orders.try_emplace(filter != nullptr ? filter->text() : "", std::move(keys)).first->second;
+  keys = shared;
+  if (std::ranges::none_of(shared, [&](const SortKey& key) { return key.value->text() == value->text(); }))
+    shared.push_back({value, {}});
+  return keys;
+}
+
+Result<ExpressionPtr> Binder::add_aggregate(const Expr& expr, Result<Aggregate> one) {
+  if (!one) return text_.error_at(expr.words[0].at, one.error());
+  if (expr.over != nullptr) return window_->add(std::move(*one));
+  // In SQL, an aggregate of outer columns alone belongs to the outer query.
+  if (reads_only_outer_columns({one->argument, one->filter}) && rules().rejects_outer_aggregates) {
     return text_.error_at(expr.words[0].at, SqlState::kFeatureNotSupported,
                           "an aggregate of the outer query's columns is not supported in a subquery",
                           "compute it in a subquery in FROM");
@@ -132,11 +163,11 @@ Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
   }
   ExpressionPtr argument;
   if (!expr.has_first) {
-    WEIR_TRY(argument, bind(*expr.operands[0]));
+    WEIR_TRY(argument, name.text == "count" ? json_operand(*expr.operands[0]) : bind(*expr.operands[0]));
   }
   WEIR_TRY(ExpressionPtr filter, filter_of(expr));
   if (name.text == "array_agg" && argument != nullptr) {
-    WEIR_TRY(std::vector<SortKey> by, order(expr.order));
+    WEIR_TRY(std::vector<SortKey> by, collection_order(expr, argument));
     Result<Aggregate> result = columnar::make_collection(std::move(argument), std::move(by), expr.is_distinct, std::move(filter));
     if (!result) return text_.error_at(name.at, result.error());
     return result;
@@ -174,7 +205,7 @@ Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
         fmt::format("function {} requires {}", name, wanted == 1 ? "exactly one argument" : "a value and a delimiter"),
         wanted == 2 ? "for example: string_agg(name, ', ')" : "");
   }
-  WEIR_TRY(ExpressionPtr value, bind(*expr.operands[0]));
+  WEIR_TRY(ExpressionPtr value, name.starts_with("json") ? json_operand(*expr.operands[0]) : bind(*expr.operands[0]));
   if (name == "any_value") {
     ExpressionPtr filter;
     if (expr.filter != nullptr && rules().filters_any_value) {
@@ -182,7 +213,7 @@ Result<ExpressionPtr> Binder::composite_aggregate(const Expr& expr) {
     }
     return add_aggregate(expr, columnar::make_aggregate("min", std::move(value), false, std::move(filter)));
   }
-  WEIR_TRY(std::vector<SortKey> by, order(expr.order));
+  WEIR_TRY(std::vector<SortKey> by, collection_order(expr, value));
   if (name == "string_agg") return string_aggregate(expr, std::move(value), std::move(by));
   if (name.starts_with("bit_") && !columnar::is_integer(value->type().kind)) {
     return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
@@ -251,8 +282,8 @@ Result<ExpressionPtr> Binder::json_object_aggregate(const Expr& expr) {
     return text_.error_at(expr.words[0].at, SqlState::kUndefinedFunction,
                           fmt::format("function {} requires a key and a value", expr.words[0].text));
   WEIR_TRY(ExpressionPtr name, bind(*expr.operands[0]));
-  WEIR_TRY(ExpressionPtr value, bind(*expr.operands[1]));
-  WEIR_TRY(std::vector<SortKey> by, order(expr.order));
+  WEIR_TRY(ExpressionPtr value, json_operand(*expr.operands[1]));
+  WEIR_TRY(std::vector<SortKey> by, collection_order(expr, value));
   by.push_back({name, {}});
   by.push_back({value, {}});
   WEIR_TRY(ExpressionPtr names, collect_values(expr, std::move(name), by, true));

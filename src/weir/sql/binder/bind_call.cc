@@ -245,7 +245,14 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
                           fmt::format("FILTER specified, but {} is not an aggregate function", name.text),
                           "use CASE WHEN ... THEN ... END");
   }
-  WEIR_TRY(std::vector<ExpressionPtr> arguments, bind_all(expr.operands));
+  if (expr.operands.size() == 1 && (name.text == "to_json" || name.text == "to_jsonb" || name.text == "row_to_json")) {
+    if (Result<ExpressionPtr> row = row_as_json(*expr.operands[0]); !row || *row != nullptr) return row;
+  }
+  const bool builds_json = name.text.starts_with("json_build_") || name.text.starts_with("jsonb_build_");
+  std::vector<ExpressionPtr> arguments;
+  for (const ExprPtr& operand : expr.operands) {
+    WEIR_TRY(arguments.emplace_back(), builds_json ? json_operand(*operand) : bind(*operand));
+  }
   if (Result<ExpressionPtr> scoped = scoped_call(expr, arguments); !scoped || *scoped != nullptr) return scoped;
   std::string function = name.text;
   if (function == "trim" && expr.words.size() > 1) {

@@ -1,9 +1,45 @@
-// Binds row comparisons, as used in keyset pagination: (a, b) < (1, 2) is a < 1 OR (a = 1 AND b < 2).
+// Binds whole rows as JSON, and row comparisons, as used in keyset pagination: (a, b) < (1, 2) is a < 1 OR (a = 1 AND b < 2).
 #include <algorithm>
 
 #include "weir/sql/binder/binder.h"
 
 namespace weir::sql {
+
+Result<ExpressionPtr> Binder::row_as_json(const Expr& expr) {
+  const bool is_name = expr.kind == Expr::Kind::kName;
+  if ((!is_name && expr.kind != Expr::Kind::kStar) || expr.words.size() != 1 || !rules().has_view_order) return nullptr;
+  const auto is_member = [&](const ScopeColumn& column) { return column.is_visible && column.relation == expr.words[0].text; };
+  const auto first = std::ranges::find_if(scope_.columns, is_member);
+  if (first == scope_.columns.end()) return nullptr;
+  // A column takes precedence.
+  if (is_name && scope_.find(text_, expr).value_or(0).has_value()) return nullptr;
+  if (is_name && context_ != nullptr && context_->outer_column(expr).value_or(nullptr) != nullptr) return nullptr;
+  const auto bind_member = [&](std::string_view column) {
+    Expr reference;
+    reference.kind = Expr::Kind::kName;
+    reference.at = expr.at;
+    reference.words = {expr.words[0], {std::string(column), expr.at}};
+    return bind(reference);
+  };
+  std::vector<ExpressionPtr> members;
+  for (const ScopeColumn& column : scope_.columns) {
+    if (!is_member(column)) continue;
+    WEIR_TRY(const ExpressionPtr value, bind_member(column.name));
+    if (column.is_whole_row) return call(expr, expr.at, "to_jsonb", {value});
+    members.insert(members.end(), {columnar::make_literal({{columnar::TypeKind::kText}, column.name}), value});
+  }
+  WEIR_TRY(ExpressionPtr object, call(expr, expr.at, "jsonb_build_object", std::move(members)));
+  if (!first->may_lack_row) return object;
+  const Result<ExpressionPtr> is_present = bind_member(kRowMarkerColumn);
+  if (is_present) return columnar::make_case({{*is_present, std::move(object)}}, nullptr);
+  return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "the row of an outer-joined relation is not supported here",
+                        "list its columns in jsonb_build_object()");
+}
+
+Result<ExpressionPtr> Binder::json_operand(const Expr& expr) {
+  WEIR_TRY(const ExpressionPtr row, row_as_json(expr));
+  return row != nullptr ? row : bind(expr);
+}
 
 Result<ExpressionPtr> Binder::compare_rows(const Identifier& comparison, const Expr& left, const Expr& right) {
   constexpr std::string_view kComparisons[] = {"=", "<>", "<", ">", "<=", ">="};

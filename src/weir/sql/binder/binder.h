@@ -28,10 +28,14 @@ struct Grouping {
   std::vector<ExpressionPtr> keys;
   std::vector<columnar::Aggregate> aggregates;
   std::map<std::string, size_t, std::less<>> positions;  // the position of each key and aggregate, by expression text
+  std::map<std::string, std::vector<columnar::SortKey>> collection_orders = {};  // by FILTER; see Binder::collection_order()
 
   // Returns false if the key is already present.
   bool add_key(ExpressionPtr key);
 };
+
+// Whether the result of the aggregate has its values in an order.
+bool is_collecting_aggregate(std::string_view name);
 
 class Binder;
 
@@ -91,6 +95,8 @@ class Binder {
 
   // The keys and aggregates that follow the columns of the scope, or null.
   const Grouping* grouping() const { return grouping_; }
+  // The order in which window functions receive their rows; empty if there is none.
+  std::vector<columnar::SortKey> window_input_order() const;
   const SourceText& text() const { return text_; }
 
  private:
@@ -111,6 +117,9 @@ class Binder {
   Result<ExpressionPtr> like(const Expr& expr);
   Result<ExpressionPtr> between(const Expr& expr);
   Result<ExpressionPtr> in(const Expr& expr);
+  // The row as a JSON object, if `expr` is the name of a relation or name.*; otherwise null.
+  Result<ExpressionPtr> row_as_json(const Expr& expr);
+  Result<ExpressionPtr> json_operand(const Expr& expr);
   Result<ExpressionPtr> compare_rows(const Identifier& comparison, const Expr& left, const Expr& right);
   Result<ExpressionPtr> in_rows(const Expr& expr);
   Result<ExpressionPtr> case_of(const Expr& expr);
@@ -130,6 +139,8 @@ class Binder {
   Result<ExpressionPtr> add_aggregate(const Expr& expr, Result<columnar::Aggregate> one);
   // An aggregate that is computed from other aggregates.
   Result<ExpressionPtr> composite_aggregate(const Expr& expr);
+  bool reads_only_outer_columns(std::initializer_list<ExpressionPtr> values) const;
+  Result<std::vector<columnar::SortKey>> collection_order(const Expr& expr, const ExpressionPtr& value);
   Result<ExpressionPtr> collect_values(const Expr& expr, ExpressionPtr value, std::vector<columnar::SortKey> order,
                                        bool has_nulls);
   Result<ExpressionPtr> string_aggregate(const Expr& expr, ExpressionPtr value, std::vector<columnar::SortKey> order);

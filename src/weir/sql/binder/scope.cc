@@ -78,6 +78,10 @@ Result<std::optional<size_t>> Scope::find(const SourceText& text, const Expr& na
 std::unexpected<Error> Scope::missing_column(const SourceText& text, const Expr& name) const {
   const Identifier& word = name.words.back();
   const std::vector<std::string_view> known = relations();
+  if (name.words.size() == 1 && std::ranges::count(known, word.text) > 0) {
+    return text.error_at(word.at, SqlState::kUndefinedColumn, fmt::format("column \"{}\" does not exist", word.text),
+                         "the row of a relation can only be counted or converted to JSON, as by to_jsonb()");
+  }
   if (name.words.size() > 1) {
     const Identifier& relation = name.words[name.words.size() - 2];
     if (std::ranges::find(known, relation.text) == known.end()) {

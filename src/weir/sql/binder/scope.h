@@ -6,11 +6,15 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/columnar/expression/collection.h"
 #include "weir/columnar/expression/expression.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sql/parser/syntax.h"
 
 namespace weir::sql {
+
+// A hidden column that is NULL if an outer join has found no row of its relation.
+inline constexpr std::string_view kRowMarkerColumn = "?present?";
 
 struct ScopeColumn {
   std::string relation;  // the qualifier; empty if it has none
@@ -19,6 +23,8 @@ struct ScopeColumn {
   bool is_visible = true;           // included in *
   bool requires_qualifier = false;  // the unqualified name refers to the merged column of USING
   bool is_outer = false;            // belongs to an enclosing query; the query's own columns take precedence
+  bool may_lack_row = false;        // its relation is on the nullable side of an outer join
+  bool is_whole_row = false;        // the result of a function that returns a single column
 };
 
 struct Scope {
@@ -26,6 +32,9 @@ struct Scope {
   std::vector<ScopeColumn> columns;                   // in the order of *
   std::vector<std::string_view> output_aliases = {};  // the names that the select list defines; only for hints
   bool is_topic_log = false;                          // the rows are the records of a topic
+  // The order of the only relation, or of a lateral one at the end, which begins at `first_ordered_column`.
+  std::vector<columnar::SortKey> order = {};
+  size_t first_ordered_column = 0;
 
   // A scope without columns.
   static Scope empty();

@@ -88,7 +88,7 @@ Result<ExpressionPtr> ClausePlanner::bind_subquery(const Expr& expr, Binder& bin
     return text.error_at(expr.at, SqlState::kStatementTooComplex,
                          fmt::format("at most {} subqueries are allowed in {}", kNestedMax, clause_));
   Subquery subquery{.kind = expr.kind, .is_condition = is_condition, .slot = std::make_shared<ExpressionPtr>()};
-  WEIR_TRY(subquery.query, planner_.plan_subquery(*expr.query, binder, subquery.outer));
+  WEIR_TRY(subquery.query, planner_.plan_subquery(*expr.query, binder, subquery.outer, expr.kind == Expr::Kind::kArrayQuery));
   if (subquery.outer.domain != nullptr) subquery.domain = subquery.outer.domain->name;
   if (expr.kind != Expr::Kind::kExists && subquery.query.visible != 1) {
     return text.error_at(expr.at, SqlState::kSyntaxError, "subquery must return only one column",
@@ -161,7 +161,8 @@ bool ClausePlanner::has_same_window(const Window& a, const Window& b) {
   return std::ranges::equal(a.partition, b.partition, same_text) && std::ranges::equal(a.order, b.order, same_key);
 }
 
-PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns) {
+PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns,
+                             bool adds_position) {
   // Taking the outer values from the plan with the earlier subqueries doubles that plan each time.
   const PlanPtr input = plan;
   for (Subquery& subquery : subqueries_) plan = attach(plan, rules().shares_subquery_input ? input : plan, by, subquery);
@@ -183,7 +184,8 @@ PlanPtr ClausePlanner::apply(PlanPtr plan, const std::vector<ExpressionPtr>& by,
     names.push_back(planner_.generate_column_name("element"));
   }
   const size_t before = plan->schema->fields.size();
-  plan = unnested(std::move(plan), std::move(arrays), std::move(names), false, false);
+  if (adds_position) names.push_back(planner_.generate_column_name("ordinality"));
+  plan = unnested(std::move(plan), std::move(arrays), std::move(names), adds_position, false);
   for (size_t i = 0; i < set_returning_calls_.size(); ++i) *set_returning_calls_[i].slot = column_of(*plan->schema, before + i);
   return plan;
 }

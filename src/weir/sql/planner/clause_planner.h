@@ -37,7 +37,9 @@ class ClausePlanner final : public BindContext {
   // Returns `plan` extended with a column for each placeholder. `by[i]` is the expression over `plan` that replaces input column
   // i of the bound expressions. In a correlated subquery, `outer_columns` are the columns of `plan` that hold values of the outer
   // query; they are added to every PARTITION BY, so that a window never spans different outer values.
-  PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {});
+  // With `adds_position` and a set-returning call, the last column numbers the rows of each call.
+  PlanPtr apply(PlanPtr plan, const std::vector<ExpressionPtr>& by, const std::vector<size_t>& outer_columns = {},
+                bool adds_position = false);
   // Defined in clause_filter.cc. `binder` must have this object as its context.
   Result<void> bind_filter(const Expr& condition, Binder& binder);
   // Returns the rows of `plan` that satisfy the condition, extended as by `apply`. An empty `by` leaves the columns as they are.

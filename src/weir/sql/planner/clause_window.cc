@@ -39,6 +39,14 @@ constexpr WindowFunctionEntry kFunctions[] = {
     {"nth_value", FunctionKind::kNthValue, TypeKind::kUnknown, 2, 2},
 };
 
+// Whether the result of a window function depends on the order of rows that are peers.
+bool depends_on_row_positions(const Expr& call) {
+  using enum FunctionKind;
+  const auto* const known = std::ranges::find(kFunctions, call.words[0].text, &WindowFunctionEntry::name);
+  if (known == std::end(kFunctions)) return call.over->has_frame && call.over->counts_rows;
+  return known->kind == kRowNumber || known->kind == kNtile || known->kind == kLagLead || known->kind == kNthValue;
+}
+
 // Rewrites FILTER as CASE: the excluded rows get NULL, which aggregates ignore.
 void fold_filter_into_argument(columnar::Aggregate& aggregate) {
   ExpressionPtr value = aggregate.argument;
@@ -181,6 +189,10 @@ Result<ExpressionPtr> ClausePlanner::bind_window(const Expr& expr, Binder& binde
       WEIR_CHECK(bind_range_frame(binder, over, window.order, frame));
   } else if (!over.order.empty()) {
     frame.end = 0;
+  }
+  if (over.order.empty() && depends_on_row_positions(expr)) {
+    window.order = binder.window_input_order();
+    if (!window.order.empty() && !frame.counts_rows) frame = {};  // all rows remain peers
   }
   if (!is_window_function_name(expr.words[0].text)) return bind_window_aggregate(expr, binder, window);
   WEIR_CHECK(bind_function(expr, binder, window));

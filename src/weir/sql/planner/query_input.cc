@@ -121,7 +121,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
       return text_.error_at(
           name.at, SqlState::kObjectNotInPrerequisiteState,
           fmt::format("cannot select from {} \"{}\" because it could not be loaded", name_of(object->kind), name.text),
-          "the server log and GET /views give the reason");
+          object->kind == ObjectKind::kView
+              ? "if an object that it reads was dropped with FORCE, create that again; SHOW CREATE gives the definition"
+              : "the server log and GET /views give the reason");
     }
     return text_.error_at(name.at, SqlState::kWrongObjectType,
                           fmt::format("cannot select from \"{}\" because it is {}", name.text, kind_with_article(object->kind)),
@@ -171,6 +173,10 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_jo
     OuterReferences* const outer = std::exchange(outer_, nullptr);
     Result<Query> planned = plan_select(*from.query, QueryRole::kNested);
     outer_ = outer;
+    // It is computed for each outer value only if it needs them.
+    const bool is_plain = !from.is_lateral && from.as_of == nullptr && from.window == nullptr && from.match == nullptr;
+    if (!planned && outer != nullptr && is_plain && is_undefined_name(planned.error()) && rules().has_view_order)
+      planned = plan_select(*from.query, QueryRole::kNested);
     if (!planned) return fail(planned.error());
     input.query = std::move(*planned);
     // Columns that only its ORDER BY uses are not visible.
@@ -191,6 +197,7 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_jo
     WEIR_TRY(input, plan_match(*from.match, input));
   }
   WEIR_CHECK(rename(from, input));
+  if (input.query.outer_columns > 0) add_outer_columns(input);
   return input;
 }
 
@@ -264,11 +271,13 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   const std::string name = from.alias ? from.alias->text : function;
   std::vector<std::string> names = {generate_column_name(name)};
   if (returns_pairs(function)) names.push_back(generate_column_name("value"));
-  if (from.has_ordinal) names.push_back(generate_column_name("ordinality"));
+  const bool has_position = positions_.in_input && returns_set(function);
+  if (from.has_ordinal || has_position) names.push_back(generate_column_name("ordinality"));
   if (returns_set(function)) {
     arrays.push_back(std::move(array));
     if (function == kRegexpMatches && !rules().keeps_unmatched_regexp_rows) keeps_empty = false;
-    input.query.plan = unnested(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal, keeps_empty);
+    input.query.plan =
+        unnested(std::move(input.query.plan), std::move(arrays), std::move(names), from.has_ordinal || has_position, keeps_empty);
     if (function == kRegexpMatches) {
       std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
       std::vector<std::string> all;
@@ -287,12 +296,23 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
   input.query.is_keyed = false;
   input.query.key.clear();
   input.scope.schema = input.query.plan->schema;
+  const size_t last = input.scope.schema->fields.size() - 1;
+  if (has_position && before == nullptr) input.query.order = {{last, {}}};
+  if (has_position && before != nullptr) {
+    if (input.scope.order.empty() && input.query.ordered_plan == nullptr) set_scope_order(input.scope, input.query.order, 0);
+    if (input.scope.order.empty()) input.scope.first_ordered_column = first;
+    input.scope.order.push_back({column_of(*input.scope.schema, last), {}});
+  }
   std::vector<std::string> visible = {name};
   if (returns_pairs(function)) visible = {"key", "value"};
   if (from.has_ordinal) visible.emplace_back("ordinality");
   for (size_t i = 0; i < visible.size(); ++i) {
     if (i < from.column_names.size()) visible[i] = from.column_names[i].text;
-    input.scope.columns.push_back({.relation = name, .name = visible[i], .column = first + i});
+    input.scope.columns.push_back({.relation = name,
+                                   .name = visible[i],
+                                   .column = first + i,
+                                   .may_lack_row = keeps_empty,
+                                   .is_whole_row = visible.size() == 1});
   }
   return input;
 }

@@ -153,6 +153,16 @@ bool can_join_in_sequence(const Relation& from) {
   return is_lateral(join->left) || is_lateral(join->right) || can_join_in_sequence(join->left);
 }
 
+// Whether a call in `expr` may have the row of `relation` as an argument (Binder::row_as_json).
+bool may_use_row(const Expr& expr, std::string_view relation) {
+  const bool accepts_rows =
+      expr.kind == Expr::Kind::kCall && (expr.words[0].text.contains("json") || expr.words[0].text == "count");
+  return std::ranges::any_of(expr.operands, [&](const ExprPtr& operand) {
+    if (operand->kind != Expr::Kind::kName && operand->kind != Expr::Kind::kStar) return may_use_row(*operand, relation);
+    return accepts_rows && operand->words.size() == 1 && operand->words[0].text == relation;
+  });
+}
+
 }  // namespace
 
 Result<QueryPlanner::Input> QueryPlanner::plan_join(const Join& join) {
@@ -213,9 +223,36 @@ Result<QueryPlanner::Input> QueryPlanner::plan_function_join(const Join& join, c
   return rows;
 }
 
-Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, const Input& left, const Input& right,
+// `input` is a nullable side of a join. Only the relations whose rows the query uses get a marker.
+void QueryPlanner::add_row_markers(Input& input) {
+  if (!rules().has_view_order) return;
+  std::set<std::string> relations;
+  for (const ScopeColumn& column : input.scope.columns) {
+    if (!column.may_lack_row && !column.is_outer) relations.insert(column.relation);
+  }
+  for (const std::string& relation : relations) {
+    const auto uses = [&](const ExprPtr& expr) { return expr != nullptr && may_use_row(*expr, relation); };
+    if (std::ranges::none_of(select_->items, uses, &SelectItem::value) && !uses(select_->where) && !uses(select_->having))
+      continue;
+    std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
+    std::vector<std::string> names = names_of_fields(*input.query.plan->schema);
+    input.scope.columns.push_back({relation, std::string(kRowMarkerColumn), columns.size(), false});
+    columns.push_back(columnar::make_literal({{columnar::TypeKind::kBoolean}, true}));
+    names.push_back(generate_column_name("present"));
+    input.query.plan = mapped(input.query.plan, std::move(columns), std::move(names));
+    input.scope.schema = input.query.plan->schema;
+  }
+}
+
+Result<QueryPlanner::Input> QueryPlanner::plan_join_of_inputs(const Join& join, Input left, Input right,
                                                               std::vector<JoinKey> correlation) {
+  if (join.kind == JoinKind::kRight || join.kind == JoinKind::kFull) add_row_markers(left);
+  if (join.kind == JoinKind::kLeft || join.kind == JoinKind::kFull) add_row_markers(right);
   WEIR_TRY(BoundJoin bound, bind_join(join, left, right));
+  const size_t before = left.query.plan->schema->fields.size();
+  for (ScopeColumn& column : bound.scope.columns)
+    column.may_lack_row |=
+        join.kind == JoinKind::kFull || join.kind == (column.column < before ? JoinKind::kRight : JoinKind::kLeft);
   const PlanPtr& left_plan = left.query.plan;
   const PlanPtr& right_plan = right.query.plan;
   Input both;

@@ -40,7 +40,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_lateral_join(const Join& join, In
     outer = {};
     ClausePlanner context(*this, outer_, false, "FROM");
     Binder binder(text_, left.scope, "FROM", nullptr, &context);
-    Result<Query> query = plan_subquery(*from.query, binder, outer);
+    Result<Query> query = plan_subquery(*from.query, binder, outer, positions_.in_input);
     outer.enclosing = nullptr;
     return query;
   };
@@ -94,7 +94,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_lateral_join(const Join& join, In
   std::vector<streams::JoinKey> correlation;
   for (size_t i = 0; i < values.size(); ++i)
     correlation.push_back({values[i], column_of(*inner.plan->schema, first + i), inner.has_domain});
-  return plan_join_of_inputs(join, left, right, std::move(correlation));
+  WEIR_TRY(Input both, plan_join_of_inputs(join, left, right, std::move(correlation)));
+  if (positions_.in_input) set_scope_order(both.scope, right.query.order, left.query.plan->schema->fields.size());
+  return both;
 }
 
 }  // namespace weir::sql

@@ -88,7 +88,7 @@ Result<QueryPlanner::AdHocQuery> QueryPlanner::plan_ad_hoc(const SelectStatement
   return std::move(ad_hoc_);
 }
 
-Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer) {
+Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer, bool is_order_used) {
   constexpr size_t kNestingMax = 10;  // each correlated level is planned twice
   if (subquery_depth_ == kNestingMax) {
     return text_.error_at(query.at, SqlState::kStatementTooComplex,
@@ -97,6 +97,7 @@ Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing
   }
   outer.enclosing = &enclosing;
   OuterReferences* const before = std::exchange(outer_, &outer);
+  const PositionUse positions = std::exchange(positions_, {.in_input = is_order_used});
   ++subquery_depth_;
   const size_t random_uses = FunctionScope::random_uses();
   Result<Query> planned = plan_select(query, QueryRole::kNested);
@@ -114,6 +115,7 @@ Result<Query> QueryPlanner::plan_subquery(const Select& query, Binder& enclosing
     planned = plan_select(query, QueryRole::kNested);
   }
   --subquery_depth_;
+  positions_ = positions;
   outer_ = before;
   return planned;
 }
@@ -157,6 +159,8 @@ Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
   Result<Query> planned = fail(ErrorCode::kInvalidArgument);
   const std::vector<columnar::Type>* const target_types =
       rules().target_types_skip_with ? std::exchange(target_types_, nullptr) : nullptr;
+  const PositionUse positions = std::exchange(positions_, position_use_of(query, role));
+  const Select* const enclosing = std::exchange(select_, &query);
   const Result<void> with = plan_with(query);
   if (target_types != nullptr) target_types_ = target_types;  // the types apply to this query's columns, not to its WITH queries
   if (!with) {
@@ -167,6 +171,8 @@ Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
   } else {
     planned = plan_body(query, role);
   }
+  positions_ = positions;
+  select_ = enclosing;
   with_.erase(with_.begin() + static_cast<ptrdiff_t>(before), with_.end());
   if (planned) WEIR_CHECK(check_plan(text_, query.at, *planned->plan));
   return planned;
@@ -175,13 +181,17 @@ Result<Query> QueryPlanner::plan_select(const Select& query, QueryRole role) {
 // Joins the domain, the distinct values of the outer columns, so that the subquery is evaluated for each of them.
 void QueryPlanner::join_outer_domain(Input& input) const {
   if (outer_ == nullptr || outer_->domain == nullptr) return;
-  if (std::ranges::any_of(input.scope.columns, &ScopeColumn::is_outer)) return;  // already added for a function in FROM
-  const size_t before = input.query.plan->schema->fields.size();
+  if (std::ranges::any_of(input.scope.columns, &ScopeColumn::is_outer)) return;  // already added for a relation in FROM
   input.query.plan = joined(input.query.plan, outer_->domain, {}, false, false);
   input.query.outer_columns = outer_->columns.size();
   // With LATERAL, a key identifies a row among those of one outer value.
   if (!rules().has_lateral_subqueries) input.query.is_keyed = false;
   input.scope.schema = input.query.plan->schema;
+  add_outer_columns(input);
+}
+
+void QueryPlanner::add_outer_columns(Input& input) const {
+  const size_t before = input.scope.schema->fields.size() - outer_->columns.size();
   for (size_t i = 0; i < outer_->columns.size(); ++i) {
     const OuterReferences::Column& column = outer_->columns[i];
     input.scope.columns.push_back(
@@ -192,7 +202,7 @@ void QueryPlanner::join_outer_domain(Input& input) const {
 Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
   const std::vector<columnar::Type>* const target_types = std::exchange(target_types_, nullptr);
   WEIR_TRY(Input from, input(query.from));
-  WEIR_TRY(const bool has_view_order, take_view_order(query, from));
+  WEIR_TRY(const bool has_view_order, take_input_order(query, from));
   WEIR_CHECK(check_plan(text_, query.at, *from.query.plan));
   if (plan_depth(*from.query.plan) > kPlanDepthMax - 5) {
     return text_.error_at(query.from.at, SqlState::kStatementTooComplex,
@@ -275,8 +285,13 @@ Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items
   }
   if (!clause_planner.is_empty()) {
     const std::vector<ExpressionPtr> by = columns_of(*input.scope.schema);
-    plan = clause_planner.apply(std::move(plan), by, outer_columns);
+    plan = clause_planner.apply(std::move(plan), by, outer_columns, positions_.in_result);
     for (ExpressionPtr& column : columns) column = column->substitute(by);
+  }
+  if (positions_.in_result && clause_planner.has_set_returning_calls()) {
+    result.order.push_back({columns.size(), {}});
+    columns.push_back(column_of(*plan->schema, plan->schema->fields.size() - 1));
+    names.push_back(generate_column_name("position"));
   }
   const std::optional<std::vector<size_t>> key = visible_key(input.query.key, std::span(columns).first(items.visible));
   result.is_keyed = input.query.is_keyed && key && clause_planner.is_empty();
@@ -301,7 +316,7 @@ Result<void> QueryPlanner::check_order(const Select& query, QueryRole role) cons
 // Applies DISTINCT, ORDER BY and LIMIT to the select list.
 Result<Query> QueryPlanner::apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items) {
   result.visible = items.visible;
-  result.order = items.order;
+  result.order.insert(result.order.begin(), items.order.begin(), items.order.end());
   const PlanPtr select_list = result.plan;
   const columnar::SchemaPtr schema = select_list->schema;
   if (query.is_distinct || !items.distinct_on.empty()) result.has_ambiguous_null_key = false;

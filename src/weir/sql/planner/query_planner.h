@@ -30,7 +30,7 @@ struct Query {
   std::vector<std::string> names = {};  // the selected names of the visible columns; the plan's names are made unique
   std::vector<bool> is_untyped = {};    // per visible column: whether it is an untyped literal
   bool has_ambiguous_null_key = false;  // a FULL JOIN may give two rows whose key columns are all NULL
-  bool has_view_order = false;          // `order` is that of a view, and passes to the queries that read this one
+  bool has_view_order = false;          // `order` is inherited, and passes to the queries that read this one
   PlanPtr ordered_plan = {};            // see Object::ordered_plan
 };
 
@@ -66,7 +66,7 @@ class QueryPlanner {
   const std::vector<std::string>& reads() const { return reads_; }
 
   // For ClausePlanner. Plans a subquery of an expression that `enclosing` is binding, and adds its outer references to `outer`.
-  Result<Query> plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer);
+  Result<Query> plan_subquery(const Select& query, Binder& enclosing, OuterReferences& outer, bool is_order_used);
   const SourceText& text() const { return text_; }
   const Catalog& catalog() const { return catalog_; }
   PlannerRules rules() const { return catalog_.rules(); }
@@ -113,6 +113,11 @@ class QueryPlanner {
     std::vector<std::pair<size_t, size_t>> merged;  // the left and right column of each name in USING
     bool is_factored = false;                       // conjuncts were factored out of an OR
   };
+  // Rows of functions and VALUES are numbered only where their order can change a result.
+  struct PositionUse {
+    bool in_input = false;
+    bool in_result = false;  // its limit or the enclosing query uses the order of the result
+  };
   enum class QueryRole : uint8_t { kNested, kView, kAdHoc };
 
   // query_planner.cc
@@ -123,6 +128,8 @@ class QueryPlanner {
   Result<PlanPtr> optimize(Span at, PlanPtr plan) const;
   Result<Query> plan_ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
   void join_outer_domain(Input& input) const;
+  // Makes the last columns of `input` its outer columns.
+  void add_outer_columns(Input& input) const;
   Result<Query> apply_distinct_and_limit(const Select& query, QueryRole role, Query result, const Items& items);
   Result<void> check_order(const Select& query, QueryRole role) const;
   // query_items.cc
@@ -130,9 +137,10 @@ class QueryPlanner {
   Result<void> add_star(const Expr& star, const Scope& scope, std::vector<Item>& items) const;
   Result<void> add_order(const Select& query, Items& items) const;
   void add_offset_order(const Select& query, const Scope& scope, Items& items) const;
-  // query_view.cc
-  // Returns whether `query` keeps the order of the view that it reads. If so, `from` gets the columns of that order.
-  Result<bool> take_view_order(const Select& query, Input& from);
+  // query_order.cc
+  PositionUse position_use_of(const Select& query, QueryRole role) const;
+  // Gives the scope of `from` the order of its only relation. Returns whether the result of `query` has that order too.
+  Result<bool> take_input_order(const Select& query, Input& from);
   // query_group.cc
   Result<Query> plan_grouped_query(const Select& query, const Input& input, Items items);
   Result<size_t> add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping, Binder& binder) const;
@@ -164,8 +172,8 @@ class QueryPlanner {
   Result<Input> join_relation(const Join& join, const Input& left, const Relation& from);
   Result<Input> plan_function_join(const Join& join, const Input& left, const Relation& from);
   // `correlation`: the keys that pair the rows of a LATERAL subquery with their left rows.
-  Result<Input> plan_join_of_inputs(const Join& join, const Input& left, const Input& right,
-                                    std::vector<streams::JoinKey> correlation = {});
+  Result<Input> plan_join_of_inputs(const Join& join, Input left, Input right, std::vector<streams::JoinKey> correlation = {});
+  void add_row_markers(Input& input);
   Result<BoundJoin> bind_join(const Join& join, const Input& left, const Input& right);
   Result<void> merge_columns(const Join& join, const Input& left, const Input& right, BoundJoin& both) const;
   Result<PlanPtr> plan_outer_join(const Join& join, const PlanPtr& left, const PlanPtr& right,
@@ -177,6 +185,8 @@ class QueryPlanner {
   const Catalog& catalog_;
   const CreateViewStatement* view_ = nullptr;  // set by plan_view()
   AdHocQuery ad_hoc_;
+  const Select* select_ = nullptr;  // the current query
+  PositionUse positions_;           // of the current query
   std::vector<std::string> reads_;
   std::vector<std::pair<std::string_view, Input>> with_;       // the WITH queries in scope, innermost last
   const std::vector<columnar::Type>* target_types_ = nullptr;  // the types for the untyped columns of the next query to plan
@@ -191,6 +201,9 @@ class QueryPlanner {
 // closed window.
 std::vector<size_t> event_times_of(const PlanNode& plan, const Catalog& catalog);
 bool is_event_time(const PlanNode& plan, size_t column, const Catalog& catalog);
+
+// `order` is that of the last relation of the scope, which begins at `first_column`.
+void set_scope_order(Scope& scope, const std::vector<ResultOrder>& order, size_t first_column);
 
 // Converts an interval to microseconds. Fails if `value` is not an interval, contains months (whose length varies), exceeds 100
 // years, is negative, or is zero and `may_be_zero` is false.

@@ -175,7 +175,10 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
     names.push_back(fmt::format("column{}", column + 1));
   }
   const PlanPtr one = leaf(PlanNode::Kind::kView, "", std::make_shared<const columnar::Schema>());
-  Input input{.query = {.plan = unnested(one, std::move(arrays), names, false, false), .visible = count}, .scope = {}};
+  if (positions_.in_result) names.push_back(generate_column_name("position"));
+  Input input{.query = {.plan = unnested(one, std::move(arrays), names, positions_.in_result, false), .visible = count},
+              .scope = {}};
+  if (positions_.in_result) input.query.order = {{count, {}}};
   if (!array_columns.empty()) {
     std::vector<ExpressionPtr> columns = columns_of(*input.query.plan->schema);
     for (const auto& [column, type] : array_columns) {
@@ -185,6 +188,7 @@ Result<Query> QueryPlanner::plan_values(const Select& query) {
   }
   input.scope = Scope::of("", input.query.plan->schema, count);
   join_outer_domain(input);
+  names.resize(count);
   input.query.names = std::move(names);
   return std::move(input.query);
 }

@@ -61,17 +61,4 @@ Result<Query> QueryPlanner::plan_view(const CreateViewStatement& view) {
   return planned;
 }
 
-Result<bool> QueryPlanner::take_view_order(const Select& query, Input& from) {
-  if (!from.query.has_view_order || query.from.join != nullptr || query.from.window != nullptr || !query.order.empty())
-    return false;
-  if (query.is_distinct || !query.distinct_on.empty() || !query.group_by.empty() || query.having != nullptr ||
-      std::ranges::any_of(query.items, [](const SelectItem& item) { return has_aggregate(*item.value); }))
-    return false;
-  if (from.query.ordered_plan == nullptr) return true;
-  from.query.plan = from.query.ordered_plan;
-  from.scope.schema = from.query.plan->schema;
-  if (query.from.as_of != nullptr) WEIR_CHECK(apply_as_of(query.from, from));
-  return true;
-}
-
 }  // namespace weir::sql
