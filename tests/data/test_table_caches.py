@@ -137,6 +137,8 @@ class TableCaches(NodeTest):
             if spills:
                 changes = ("UPDATE t SET n = -1 WHERE id = 7", "DELETE FROM t WHERE n = 8")
                 self.assertEqual(node.query(*changes, "SELECT id FROM t WHERE n IN (-1, 7, 8)"), ["7"])
+            else:
+                self.eventually(lambda node=node: 'cache of "t" has stopped' in node.psql("SELECT pad FROM t WHERE n = 7").stderr)
             self.assertEqual("queries replay" in node.log_path.read_text(), not spills)
 
 

@@ -13,7 +13,7 @@ foreach(name dashboards forced_drop functions jobs manual rename resume source_o
   weir_add_test(streaming_${name}_shared ci streaming ENVIRONMENT WEIR_SHARED_SQL=1
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_${name}.py ${only_${name}})
 endforeach()
-weir_add_test(long_streaming_large_epochs full streaming ENVIRONMENT WEIR_LONG=1
+weir_add_test(long_streaming_large_epochs full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_large_epochs.py)
 weir_add_test(long_streaming_patterns full streaming ENVIRONMENT WEIR_LONG=1 WEIR_SHARED_SQL=1
   PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_patterns.py)

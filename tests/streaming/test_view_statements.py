@@ -109,6 +109,17 @@ class ViewStatementsTest(NodeTest):
         node.query("CREATE OR REPLACE MATERIALIZED VIEW base AS SELECT k, v FROM t WHERE v < 2")
         self.eventually(lambda: node.query("SELECT * FROM greatest_v, top_v"), ["a|1|a|1"])
 
+    def test_previous_rows_have_a_warning(self):
+        """Property: a replaced view warns until it has its new rows. Fails if only the job of the old ones is asked."""
+        node = self.start_node()
+        replace = "CREATE OR REPLACE MATERIALIZED VIEW m AS SELECT v * {} AS v FROM t"
+        node.query("CREATE TABLE t (v int)", "INSERT INTO t VALUES (1)", replace.format(1))
+        for factor in (2, 3, 4):
+            self.assertNotIn("previous", node.psql("REFRESH MATERIALIZED VIEW m", "SELECT v FROM m").stderr)
+            read = node.psql(replace.format(factor), "SELECT v FROM m")
+            if read.stdout != f"{factor}\n":
+                self.assertIn("has the rows of the previous one", read.stderr)
+
     def test_follower_of_a_view_without_key(self):
         """Property: a view without a key counts duplicates, and another job can follow it, also after a crash."""
         node = self.start()

@@ -311,8 +311,10 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
   const std::string warning = co_await warnings_.text(std::move(subjects), &queries->caller);
   query->warn(warning);
   if (!sources.empty()) co_await read_caches(query, &sources, queries->request->table_ticket, control);
-  if (!sources.empty()) WEIR_CO_CHECK(co_await read_sources(query, std::move(sources), control));
-  WEIR_CO_CHECK(co_await query->finish());
+  Result<void> done;
+  if (!sources.empty()) done = co_await read_sources(query, std::move(sources), control);
+  if (done) done = co_await query->finish();
+  if (!done) co_return fail(caches_.with_cache_failure(done.error(), query->inputs()));
   co_return co_await finish_effects(&queries->request->session, control);
 }
 

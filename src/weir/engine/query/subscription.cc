@@ -222,7 +222,7 @@ Result<void> Subscription::check_progress() {
         "Read the rows faster, or write the view to a topic with CREATE SINK.");
   }
   if (const auto change = dependencies_.find_change(store_.objects().catalog)) {
-    return change->is_drop ? ended(SqlState::kUndefinedTable, change->subject + " was dropped", "")
+    return change->is_drop ? ended(SqlState::kUndefinedTable, change->subject + " was dropped or renamed", "")
                            : ended(kSubscriptionInterrupted, change->subject + " was replaced", kSubscribeAgain);
   }
   if (std::optional<Error> failure = job_ != nullptr ? job_->failure() : std::nullopt) return fail(std::move(*failure));
@@ -236,7 +236,7 @@ Result<void> Subscription::follow_view(Input& input) {
   };
   const ObjectEntry* const entry = store_.objects().entry(name);
   if (entry == nullptr || entry->kind != sql::ObjectKind::kMaterializedView)
-    return ended(SqlState::kUndefinedTable, the_view("was dropped"), "");
+    return ended(SqlState::kUndefinedTable, the_view("was dropped or renamed"), "");
   if (entry->since_us != input.since_us || entry->previous.has_value() != input.is_previous_version)
     return ended(kSubscriptionInterrupted, the_view("was replaced"), kSubscribeAgain);
   const RunningJob* const job = deployment_->serving(name);

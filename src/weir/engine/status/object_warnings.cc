@@ -88,6 +88,14 @@ void add_stopped_inputs(const Deployment& deployment, WarningSubject& subject) {
         {fmt::format("depends on a {} view", input.state), fmt::format("\"{}\"", input.view)});
 }
 
+void add_rebuild_warning(const Deployment& deployment, const ObjectEntry& entry, WarningSubject& subject) {
+  if (!entry.previous) return;
+  const RunningJob* const job = deployment.jobs().find(entry.job);
+  const std::optional<Error> failure = job != nullptr ? job->status(entry.name).failure : std::nullopt;
+  subject.status.input_warnings.push_back(
+      {"is catching up with its new definition, and has the rows of the previous one", failure ? failure->message() : ""});
+}
+
 // A sink that does not inline a view sees only the states that the view publishes.
 void add_expiry_warning(const Objects& objects, const sql::Object& sink, WarningSubject& subject) {
   const DataflowDefinition* const dataflow = objects.dataflow(sink.name);
@@ -131,6 +139,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;
   add_stopped_inputs(*deployment_, subject);
+  add_rebuild_warning(*deployment_, *entry, subject);
   add_watermark_warnings(store_.objects(), subject);
   if (planned != nullptr) add_expiry_warning(store_.objects(), *planned, subject);
   add_placement_warnings(*deployment_, context_.env.clock.wall_ms(), *entry, subject);

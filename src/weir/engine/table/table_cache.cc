@@ -6,7 +6,8 @@
 namespace weir::engine {
 namespace {
 
-constexpr Duration kFailedCacheDelay = 1min;
+constexpr Duration kFailedCacheDelayMin = 2s;
+constexpr Duration kFailedCacheDelayMax = 1min;
 // A cache gets this share of the free budget, and is dropped if less than the second share is free.
 constexpr uint64_t kCacheBudgetShare = 2;
 constexpr uint64_t kCacheReserveShare = 6;
@@ -57,12 +58,14 @@ Task<std::shared_ptr<CacheJob>> TableCache::current_job(uint64_t ticket, runtime
   std::shared_ptr<CacheJob> job = job_;
   const bool is_current = co_await job->catch_up(std::move(*range), stop);
   if (job == job_ && job->is_stopped()) drop_job();  // the replay needs the memory
+  if (is_current) retry_delay_ = {};
   co_return is_current ? std::move(job) : nullptr;
 }
 
 void TableCache::drop_job() {
   if (job_ == nullptr) return;
-  if (job_->has_failed()) replays_until_ = context_.env.executor.now() + kFailedCacheDelay;
+  retry_delay_ = job_->has_failed() ? std::clamp(2 * retry_delay_, kFailedCacheDelayMin, kFailedCacheDelayMax) : Duration::zero();
+  replays_until_ = context_.env.executor.now() + retry_delay_;
   std::exchange(job_, nullptr)->stop();
 }
 

@@ -21,6 +21,7 @@ class TableCache : public std::enable_shared_from_this<TableCache> {
 
   const streams::SourceDefinition& source() const { return source_; }
   MonoTime used_at() const { return used_at_; }
+  bool has_failed() const { return retry_delay_ != Duration::zero(); }
   void set_indexes(std::vector<std::vector<size_t>> indexes);
   // Waiting calls share one request.
   Task<Result<StableRange>> stable_range(uint64_t ticket, runtime::StopToken stop);
@@ -41,6 +42,7 @@ class TableCache : public std::enable_shared_from_this<TableCache> {
   std::vector<std::vector<size_t>> indexes_;
   MonoTime used_at_ = context_.env.executor.now();
   MonoTime replays_until_;
+  Duration retry_delay_{};  // zero unless the last job has failed
   uint64_t wanted_ticket_ = 0;
   uint64_t confirmed_ticket_ = 0;
   StableRange range_;

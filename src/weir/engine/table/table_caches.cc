@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/engine/query_error.h"
 #include "weir/engine/table/table_cache.h"
 #include "weir/streams/source/decoded_chunk.h"
 #include "weir/streams/source/source_columns.h"
@@ -164,6 +165,18 @@ Task<Result<streams::EndOffsets>> TableCaches::stable_offsets(std::string table,
     if (!client::is_transport_failure(range.error().code())) co_return fail(range.error());
     WEIR_CO_CHECK(co_await context_.cluster.back_off(attempt, range.error(), patience));
   }
+}
+
+Error TableCaches::with_cache_failure(Error error, const std::vector<std::string>& tables) const {
+  if (sql_state_of(error) != SqlState::kOutOfMemory) return error;
+  for (const std::string& table : tables) {
+    const auto found = caches_.find(table);
+    if (found == caches_.end() || !found->second->has_failed()) continue;
+    return query_error(SqlState::kOutOfMemory,
+                       fmt::format("the query needs too much memory, because the cache of \"{}\" has stopped", table),
+                       "The server log has the reason. Free disk space, or raise weir.sql.spill.max or weir.sql.memory.max.");
+  }
+  return error;
 }
 
 Task<void> TableCaches::close() {

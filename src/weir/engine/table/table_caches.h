@@ -50,6 +50,8 @@ class TableCaches {
   Task<std::vector<CachedTable>> read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop);
   // Offsets below which a later read with `ticket`, or a replay, has every record of `table`.
   Task<Result<streams::EndOffsets>> stable_offsets(std::string table, uint64_t ticket, runtime::StopToken stop);
+  // Adds a failed cache as the cause, if the replay of one of `tables` has run out of memory.
+  Error with_cache_failure(Error error, const std::vector<std::string>& tables) const;
   Task<void> close();
 
  private:
