@@ -48,6 +48,9 @@ Task<Result<ResultChunk>> Cursor::fetch(Deadline deadline) {
   while (defers_rows() || (!has_ended_.is_set() && !run_.has_ready())) {
     if (!co_await run_.wait_for_change(deadline)) break;
   }
+  // The run may know why it needed so much memory.
+  if (const Result<void> checked = control_.check(); !checked && checked.error().sql_state() == SqlState::kOutOfMemory)
+    (void)co_await has_ended_.wait(env_.executor);
   if (!ended_) co_return fail(ended_.error());
   ResultChunk found{
       .columns = run_.schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.remaining_records()}};
