@@ -135,6 +135,20 @@ class ReadsTest(NodeTest):
         self.assertEqual(session.run("FETCH ALL c").state, "72000")
         self.assertEqual(self.rows(session, "SELECT sum(n) FROM wide"), [("2800",)])
 
+    def test_waits_include_a_long_epoch(self):
+        """Property: REFRESH and read_your_writes wait until a record has had its effect, even if that takes seconds.
+        Fails if they trust a lag of zero, which only means that the record was fetched."""
+        self.start()
+        writer, rows = self.connect(), 120_000
+        slow = "count(md5(repeat(md5(i::text), 250))) FROM t, generate_series(1, n) AS i"
+        self.node.query(
+            "CREATE TABLE t (n int)", f"CREATE MATERIALIZED VIEW slow AS SELECT {slow}", "REFRESH MATERIALIZED VIEW slow"
+        )
+        self.rows(writer, f"SET weir.read_your_writes = on; INSERT INTO t VALUES ({rows})")
+        own = self.threads.submit(self.rows, writer, "SELECT * FROM slow")
+        self.assertEqual(self.node.query("REFRESH MATERIALIZED VIEW slow", "SELECT * FROM slow"), [str(rows)])
+        self.assertEqual(own.result(), [(str(rows),)])
+
     def test_lookups_have_warnings(self):
         """Property: a repeated lookup has the warnings of the epoch that it reads. Fails if they are cached with its plan."""
         self.start()

@@ -95,10 +95,15 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
   *failures = {.lacks_topic = failures->lacks_topic || ends.size() < sources};
   const MonoTime lag_is_recent = executor.now() + kReportedLagAge;
   std::optional<uint64_t> first_epoch;
+  uint64_t epoch_without_lag = UINT64_MAX;
   const auto is_current = [&](const JobSpec& spec, const streams::JobStatus& status, bool has_caught_up) {
     if (status.failure && !is_view) return true;
     if (failures->blocks(status) || (!has_caught_up && !status.failure)) return false;
-    return has_read_up_to(ends, spec, status.frontier) || (status.records_lag == 0 && executor.now() >= lag_is_recent);
+    if (has_read_up_to(ends, spec, status.frontier)) return true;
+    if (status.records_lag != 0 || executor.now() < lag_is_recent) return false;
+    // The lag excludes the records of the epoch that is being computed.
+    epoch_without_lag = std::min(epoch_without_lag, status.frontier.epoch);
+    return status.frontier.epoch > epoch_without_lag;
   };
   for (Duration pause = kRefreshCheck;;) {
     const ObjectEntry* const entry = deployment->objects().entry(name);
@@ -112,7 +117,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
       const bool has_inputs = job.spec().inputs.empty() || status.input_epoch >= *first_epoch + 2;
       if (has_inputs && !entry->previous && is_current(job.spec(), status, job.has_caught_up(name))) co_return true;
       if (failures->has_lasted(status, executor.now())) co_return false;
-      if (!has_inputs && status.frontier.epoch < *first_epoch + 2) job.wake();
+      if ((!has_inputs && status.frontier.epoch < *first_epoch + 2) || status.frontier.epoch == epoch_without_lag) job.wake();
     } else {
       const uint64_t id = entry->job;
       const bool is_replacing = entry->previous.has_value();
