@@ -184,6 +184,7 @@ RESULTS = {
     "SHOW VIEWS": r"(?m)^purchases\b",
     "SHOW CREATE revenue": r"HAVING sum\(amount\) > 0",
     "SELECT code FROM ranking": ["USD", "EUR"],
+    "SELECT jsonb_agg(t)": ['[{"total": 1630.00, "currency": "EUR"}, {"total": 200.00, "currency": "USD"}]'],
     "SELECT net(119)": ["100.00|100.00"],
     "DROP FUNCTION net": Effect("SHOW FUNCTIONS", ["net(numeric, integer)"]),
     "DESCRIBE events": r"(?m)^price numeric\(10,2\)",
