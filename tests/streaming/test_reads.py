@@ -2,6 +2,7 @@
 
 import contextlib
 import threading
+import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 
@@ -139,15 +140,20 @@ class ReadsTest(NodeTest):
         """Property: REFRESH and read_your_writes wait until a record has had its effect, even if that takes seconds.
         Fails if they trust a lag of zero, which only means that the record was fetched."""
         self.start()
-        writer, rows = self.connect(), 120_000
+        writer, total, seconds = self.connect(), 0, 0
         slow = "count(md5(repeat(md5(i::text), 250))) FROM t, generate_series(1, n) AS i"
         self.node.query(
             "CREATE TABLE t (n int)", f"CREATE MATERIALIZED VIEW slow AS SELECT {slow}", "REFRESH MATERIALIZED VIEW slow"
         )
-        self.rows(writer, f"SET weir.read_your_writes = on; INSERT INTO t VALUES ({rows})")
-        own = self.threads.submit(self.rows, writer, "SELECT * FROM slow")
-        self.assertEqual(self.node.query("REFRESH MATERIALIZED VIEW slow", "SELECT * FROM slow"), [str(rows)])
-        self.assertEqual(own.result(), [(str(rows),)])
+        # The work doubles until it is slow on this machine.
+        while seconds < 3 and total < 1_000_000:
+            rows, began = total + 1000, time.monotonic()
+            total += rows
+            self.rows(writer, f"SET weir.read_your_writes = on; INSERT INTO t VALUES ({rows})")
+            own = self.threads.submit(self.rows, writer, "SELECT * FROM slow")
+            self.assertEqual(self.node.query("REFRESH MATERIALIZED VIEW slow", "SELECT * FROM slow"), [str(total)])
+            self.assertEqual(own.result(), [(str(total),)])
+            seconds = time.monotonic() - began
 
     def test_lookups_have_warnings(self):
         """Property: a repeated lookup has the warnings of the epoch that it reads. Fails if they are cached with its plan."""
