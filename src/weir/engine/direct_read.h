@@ -10,6 +10,7 @@
 #include "weir/engine/result_chunk.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task.h"
+#include "weir/base/time.h"
 
 namespace weir::engine {
 
