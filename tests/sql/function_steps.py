@@ -16,7 +16,7 @@ ORDERED_READS = (
     "SELECT b, a FROM {} WHERE a <> {} LIMIT 3",
     "SELECT array_agg(a), string_agg(b::text, ','), jsonb_agg(b) FROM {} WHERE a <> {}",
     "SELECT a, row_number() OVER (), rank() OVER (), lead(b) OVER (), sum(a) OVER (ROWS 1 PRECEDING) FROM {}",
-    "SELECT jsonb_agg(r) FROM (SELECT a, b FROM {}) AS r",
+    "SELECT jsonb_agg(row_to_json(r)) FROM (SELECT a, b FROM {}) AS r",
     "SELECT id, (SELECT jsonb_agg(r) FROM (SELECT b FROM {} WHERE a > t0.id LIMIT 2) AS r) FROM t0 ORDER BY id",
 )
 # Their results do not depend on the values that are drawn.

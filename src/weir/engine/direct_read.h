@@ -7,10 +7,10 @@
 #include <memory>
 #include <optional>
 
+#include "weir/base/time.h"
 #include "weir/engine/result_chunk.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task.h"
-#include "weir/base/time.h"
 
 namespace weir::engine {
 
