@@ -124,10 +124,8 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::Prepared* prepa
   const std::shared_ptr<Topic> topic = topic_named(insert->table->topic);
   Write write{insert, queries, control};
   WEIR_CO_CHECK(co_await write.lock(&context_.env.executor, topic.get(), share));
-  Result<void> written = co_await write_locked(&write, topic.get());
+  const Result<void> written = co_await write_locked(&write, topic.get());
   write.unlock(*topic);
-  if (!written && written.error().code() == ErrorCode::kKafkaStorageError)
-    written = fail(written.error().within("the broker's disk is full or has failed").with(SqlState::kIoError));
   if (const std::shared_ptr<OwnWrites>& own = queries->request->own_writes; own != nullptr && write.stored > 0)
     own->add(insert->table->topic, write.ends);
   if (!written && write.stored == 0) co_return fail(written.error());
