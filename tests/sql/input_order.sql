@@ -90,3 +90,46 @@ SELECT (SELECT e FROM unnest(ARRAY[3, 1, 2]) AS e LIMIT 1), (SELECT unnest(ARRAY
 (SELECT unnest(ARRAY[3, 1]) LIMIT 1) UNION (SELECT n FROM (VALUES (9), (8)) AS v (n) LIMIT 1) ORDER BY 1;
 --> 3
 --> 9
+-- An earlier aggregate that does not read the lateral relation.
+SELECT array_agg(id), string_agg(c, '') FROM shoppers, regexp_split_to_table(name, '') AS c WHERE id IN (1, 4);
+--> {1,1,1,4,4,4,4}|AdaDora
+-- The elements of a JSON array are named value.
+SELECT value FROM jsonb_array_elements('[3, 1]') ORDER BY 1;
+--> 1
+--> 3
+SELECT e, e.value, value, to_jsonb(e) FROM jsonb_array_elements_text('["a"]') AS e;
+--> a|a|a|"a"
+SELECT value FROM jsonb_array_elements('[3]') AS value;
+--> 3
+SELECT jsonb_agg(x), jsonb_agg(x.*) FROM jsonb_array_elements('[3, 1]') WITH ORDINALITY AS x;
+--> [{"value": 3, "ordinality": 1}, {"value": 1, "ordinality": 2}]|[{"value": 3, "ordinality": 1}, {"value": 1, "ordinality": 2}]
+SELECT b.value, count(*) FROM jsonb_array_elements('[[1, 1]]') AS a, jsonb_array_elements(value) AS b GROUP BY b.value;
+--> 1|2
+SELECT value FROM jsonb_array_elements('[1]') AS a, jsonb_array_elements('[2]') AS b;
+--> error: column reference "value" is ambiguous
+SELECT value FROM jsonb_array_elements('[1]') AS a (n);
+--> error: column "value" does not exist
+SELECT (SELECT sum(value::int) FROM jsonb_array_elements_text(t.value)) FROM (SELECT '[1, 2]'::jsonb AS value) AS t;
+--> 3
+SELECT (SELECT sum(value::int) FROM jsonb_array_elements_text(value)) FROM (SELECT '[1, 2]'::jsonb AS value) AS t;
+--> 3
+SELECT id, value FROM shoppers JOIN jsonb_array_elements_text('[1, 2]') AS e ON value::int = id ORDER BY 1;
+--> 1|1
+--> 2|2
+-- Outer values that are equal but print differently.
+SELECT (SELECT v::text FROM shoppers WHERE id = 1) FROM (VALUES (1.0), (1.00), (NULL)) AS a (v) ORDER BY 1;
+--> 1.0
+--> 1.00
+--> NULL
+SELECT n, (SELECT count(*) FROM shoppers WHERE id <= scale(v)) FROM (VALUES (1, 1.0), (2, 1.00)) AS a (n, v) ORDER BY 1;
+--> 1|1
+--> 2|2
+SELECT l.* FROM (VALUES (interval '1 month'), ('30 days')) AS a (v),
+  LATERAL (SELECT date '2026-02-01' + v FROM shoppers WHERE id = 1) AS l ORDER BY 1;
+--> 2026-03-01 00:00:00
+--> 2026-03-03 00:00:00
+SELECT v FROM (VALUES ('[1.0]'::jsonb), ('[1.00]')) AS a (v) WHERE EXISTS (SELECT FROM jsonb_array_elements_text(v) AS e WHERE e = '1.00');
+--> [1.00]
+SELECT (SELECT (SELECT v::text)) FROM (VALUES (ARRAY[1.0]), (ARRAY[1.00])) AS a (v) ORDER BY 1;
+--> {1.00}
+--> {1.0}

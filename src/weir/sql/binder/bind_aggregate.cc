@@ -95,11 +95,14 @@ Result<std::vector<SortKey>> Binder::collection_order(const Expr& expr, const Ex
   std::vector<SortKey> keys = std::ranges::any_of(columns_read(*value), is_ordered) ? scope_.order : std::vector<SortKey>();
   if (name.ends_with("object_agg") || is_volatile(*value) || columns_read(*value).empty()) return keys;
   WEIR_TRY(const ExpressionPtr filter, filter_of(expr));
-  std::vector<SortKey>& shared =
-      grouping_->collection_orders.try_emplace(filter != nullptr ? filter->text() : "", std::move(keys)).first->second;
+  std::vector<SortKey>& shared = grouping_->collection_orders[filter != nullptr ? filter->text() : ""];
+  const auto share = [&](const SortKey& key) {
+    if (std::ranges::none_of(shared, [&](const SortKey& other) { return other.value->text() == key.value->text(); }))
+      shared.push_back(key);
+  };
+  std::ranges::for_each(keys, share);
   keys = shared;
-  if (std::ranges::none_of(shared, [&](const SortKey& key) { return key.value->text() == value->text(); }))
-    shared.push_back({value, {}});
+  share({value, {}});
   return keys;
 }
 

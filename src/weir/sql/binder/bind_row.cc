@@ -11,8 +11,10 @@ Result<ExpressionPtr> Binder::row_as_json(const Expr& expr) {
   const auto is_member = [&](const ScopeColumn& column) { return column.is_visible && column.relation == expr.words[0].text; };
   const auto first = std::ranges::find_if(scope_.columns, is_member);
   if (first == scope_.columns.end()) return nullptr;
-  // A column takes precedence.
-  if (is_name && scope_.find(text_, expr).value_or(0).has_value()) return nullptr;
+  const auto synonym = std::next(first);
+  const bool has_synonym = synonym != scope_.columns.end() && synonym->is_synonym && !first->is_whole_row;
+  // A column takes precedence, unless PostgreSQL has another name for it.
+  if (is_name && !has_synonym && scope_.find(text_, expr).value_or(0).has_value()) return nullptr;
   if (is_name && context_ != nullptr && context_->outer_column(expr).value_or(nullptr) != nullptr) return nullptr;
   const auto bind_member = [&](std::string_view column) {
     Expr reference;
@@ -26,7 +28,8 @@ Result<ExpressionPtr> Binder::row_as_json(const Expr& expr) {
     if (!is_member(column)) continue;
     WEIR_TRY(const ExpressionPtr value, bind_member(column.name));
     if (column.is_whole_row) return call(expr, expr.at, "to_jsonb", {value});
-    members.insert(members.end(), {columnar::make_literal({{columnar::TypeKind::kText}, column.name}), value});
+    const std::string& key = has_synonym && members.empty() ? synonym->name : column.name;
+    members.insert(members.end(), {columnar::make_literal({{columnar::TypeKind::kText}, key}), value});
   }
   WEIR_TRY(ExpressionPtr object, call(expr, expr.at, "jsonb_build_object", std::move(members)));
   if (!first->may_lack_row) return object;

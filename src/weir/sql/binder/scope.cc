@@ -18,8 +18,14 @@ Result<std::optional<size_t>> find_scope_column(const Scope& scope, const Source
   const std::string* const relation = name.words.size() > 1 ? &name.words[name.words.size() - 2].text : nullptr;
   std::optional<size_t> own;
   std::optional<size_t> outer;
+  const auto matches = [&](const ScopeColumn& column) {
+    return column.name == target && (relation != nullptr ? column.relation == *relation : !column.requires_qualifier);
+  };
+  const auto hides_synonyms = [&](const ScopeColumn& column) {
+    return matches(column) && !column.is_synonym && !column.is_outer;
+  };
   for (const ScopeColumn& column : scope.columns) {
-    if (column.name != target || (relation != nullptr ? column.relation != *relation : column.requires_qualifier)) continue;
+    if (!matches(column) || (column.is_synonym && std::ranges::any_of(scope.columns, hides_synonyms))) continue;
     std::optional<size_t>& found = column.is_outer ? outer : own;
     if (found && !column.is_outer) {
       return text.error_at(

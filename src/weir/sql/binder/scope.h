@@ -25,6 +25,7 @@ struct ScopeColumn {
   bool is_outer = false;            // belongs to an enclosing query; the query's own columns take precedence
   bool may_lack_row = false;        // its relation is on the nullable side of an outer join
   bool is_whole_row = false;        // the result of a function that returns a single column
+  bool is_synonym = false;          // PostgreSQL's name for the previous column; the query's other columns take precedence
 };
 
 struct Scope {

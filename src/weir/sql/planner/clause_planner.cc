@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/catalog_functions.h"
 #include "weir/sql/planner/columns.h"
 
@@ -44,7 +45,15 @@ Result<ExpressionPtr> ClausePlanner::outer_column(const Expr& name) {
   const std::string& column = name.words.back().text;
   const auto is_same = [&](const OuterReferences::Column& one) { return one.relation == relation && one.name == column; };
   const columnar::Type type = (*found)->type();
-  if (std::ranges::none_of(outer_->columns, is_same)) outer_->columns.push_back({relation, column, std::move(*found)});
+  if (std::ranges::none_of(outer_->columns, is_same)) {
+    outer_->columns.push_back({relation, column, *found});
+    // The subquery is evaluated once for equal values, but it can tell 1.0 from 1.00.
+    const bool has_fixed_scale = type.kind == TypeKind::kNumeric && type != columnar::without_modifiers(type);
+    if (rules().has_view_order && !has_fixed_scale && !(has_canonical_form(type.kind) && has_canonical_form(type.element))) {
+      WEIR_TRY(ExpressionPtr text, columnar::make_cast(*found, {TypeKind::kText}));
+      outer_->columns.push_back({relation, fmt::format("?text of {}?", column), std::move(text)});
+    }
+  }
   // The subquery is planned again once all outer references are known. Until then, any value of the type will do.
   return columnar::make_literal({type, {}});
 }

@@ -313,6 +313,9 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
                                    .column = first + i,
                                    .may_lack_row = keeps_empty,
                                    .is_whole_row = visible.size() == 1});
+    if (i == 0 && from.column_names.empty() && function.contains("_array_elements") && rules().has_view_order)
+      input.scope.columns.push_back(
+          {.relation = name, .name = "value", .column = first, .is_visible = false, .is_synonym = true});
   }
   return input;
 }
