@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from support.node import NodeTest
@@ -167,6 +168,27 @@ class Spill(NodeTest):
         self.assertIn("waiting for disk space", stale.stderr)
         filler.unlink()
         self.expect_exact_rows(node)
+
+    def test_writes_to_tables_report_a_full_disk(self):
+        """Property: INSERT and UPDATE fail with an I/O error, and work again after space has been freed."""
+        disk = self.enterContext(small_disk())
+        node = self.new_node(f"weir.disk.reserve.bytes.max={4 * LEFT_BYTES}")
+        (node.work / "data").symlink_to(disk)
+        node.start()
+        for table in "a", "b":
+            node.query(f"CREATE TABLE {table} (k int PRIMARY KEY, n int)", f"INSERT INTO {table} VALUES (1, 1)")
+        statements = ["INSERT INTO a VALUES (1, 2)", "UPDATE b SET n = 2"]
+        node.query(*statements)
+        fill(disk / "filler", LEFT_BYTES)
+
+        def expect_error(statement):
+            self.eventually(lambda: "could not write to the table's topic" in node.psql(statement).stderr, True)
+
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(expect_error, statements))
+        (disk / "filler").unlink()
+        node.query(*(statement.replace("2", "3") for statement in statements))
+        self.assertEqual(node.query("SELECT a.n, b.n FROM a, b"), ["3|3"])
 
     def test_recovery_waits_for_space_to_spill(self):
         """Property: a view that cannot spill during recovery gives the reason, and is exact after space has been freed.

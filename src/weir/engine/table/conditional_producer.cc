@@ -106,7 +106,8 @@ Task<Result<client::ProducedPartition>> ConditionalProducer::send(Target target,
     const bool is_deleted = !response && code == ErrorCode::kUnknownTopicOrPartition;
     if (code == ErrorCode::kNone || is_deleted || client::reaction_to(code) == client::Reaction::kFail) co_return response;
     cluster_.forget(name_);
-    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, response ? Error(code) : response.error(), patience));
+    const Error reason = response ? Error(code, response->error_message.value_or("")) : response.error();
+    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, reason, patience));
   }
 }
 

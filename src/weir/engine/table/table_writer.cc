@@ -24,6 +24,13 @@ constexpr size_t kWrittenTopicsMax = 1000;     // beyond that, those that are no
 constexpr Duration kRowConflictTimeMax = 30s;  // without storing any row
 constexpr Duration kRowConflictPauseMax = 100ms;
 
+// The producers retry until their time limit, for example on a full disk. An attempt may have stored its records.
+Error table_write_error(const Error& error) {
+  if (error.code() != ErrorCode::kDeadlineExceeded) return error;
+  return query_error(SqlState::kIoError, fmt::format("could not write to the table's topic: {}", error.message()),
+                     "Some rows may have been stored. Check the cluster with weir doctor.");
+}
+
 }  // namespace
 
 struct TableWriter::Topic {
@@ -102,6 +109,7 @@ Task<Result<void>> TableWriter::insert_records(std::string topic, std::span<RowR
     if (one) records[i].stored = *one;
     if (!one && outcome) outcome = fail(one.error());
   }
+  if (!outcome) co_return fail(table_write_error(outcome.error()));
   co_return outcome;
 }
 
@@ -193,7 +201,7 @@ Task<Result<void>> TableWriter::change_rows(Write* write, Topic* topic) {
     if (stored > 0) std::erase_if(*records, [&](const RowRecord& record) { return !conflicts.contains(record.key); });
     const Result<bool> written = co_await topic->producer.write(*records, *read_ends, context_.stop.token());
     write->take_stored(*records);
-    WEIR_CO_CHECK(written);
+    if (!written) co_return fail(table_write_error(written.error()));
     is_safe = is_safe && *written;
     if (records->empty()) break;
     conflicts.clear();
