@@ -155,6 +155,16 @@ class ReadsTest(NodeTest):
             self.assertEqual(own.result(), [(str(total),)])
             seconds = time.monotonic() - began
 
+    def test_the_lag_includes_the_current_epoch(self):
+        """Property: a record counts as lag until its effect is visible. Fails if it stops counting when it is fetched."""
+        self.start()
+        slow = "count(md5(repeat(md5((i + j)::text), 250))) FROM t, generate_series(1, n) AS i, generate_series(1, n) AS j"
+        self.node.query(
+            "CREATE TABLE t (n int)", f"CREATE MATERIALIZED VIEW slow AS SELECT {slow}", "REFRESH MATERIALIZED VIEW slow"
+        )
+        self.node.query("INSERT INTO t VALUES (100000)")  # takes days
+        self.eventually(lambda: self.node.query("SELECT lag_records FROM weir.views WHERE name = 'slow'"), ["1"])
+
     def test_lookups_have_warnings(self):
         """Property: a repeated lookup has the warnings of the epoch that it reads. Fails if they are cached with its plan."""
         self.start()

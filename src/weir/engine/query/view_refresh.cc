@@ -101,7 +101,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
     if (failures->blocks(status) || (!has_caught_up && !status.failure)) return false;
     if (has_read_up_to(ends, spec, status.frontier)) return true;
     if (status.records_lag != 0 || executor.now() < lag_is_recent) return false;
-    // The lag excludes the records of the epoch that is being computed.
+    // The lag that a node of version 0.3.0 reports excludes the records of the epoch that is being computed.
     epoch_without_lag = std::min(epoch_without_lag, status.frontier.epoch);
     return status.frontier.epoch > epoch_without_lag;
   };

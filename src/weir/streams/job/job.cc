@@ -231,7 +231,7 @@ std::optional<size_t> Job::State::find_dataflow(std::string_view name) const {
 
 DataflowStatus Job::State::dataflow_status(size_t dataflow) const {
   const std::span<const size_t> below = dataflows.progress().upstream_sources(dataflow);
-  DataflowStatus status{.records_lag = feed.lag(below), .is_catching_up = is_stale(below)};
+  DataflowStatus status{.records_lag = feed.published_lag(below), .is_catching_up = is_stale(below)};
   if (const std::optional<std::string>& reason = dataflows.stopped(dataflow))
     status.failure = Error(ErrorCode::kUnavailable, *reason);
   else

@@ -166,6 +166,7 @@ DecodedChunkPtr SourceFeed::take_chunk(Topic& topic) {
 }
 
 void SourceFeed::on_taken(Topic& topic, const DecodedChunk& chunk) {
+  topic.unpublished_records += static_cast<int64_t>(chunk.records);
   const TimestampUs wall = readers_.environment().clock.wall_ms() * 1000;
   const MonoTime now = readers_.environment().executor.now();
   for (const DecodedChunk::Range& range : chunk.ranges) {
@@ -400,12 +401,21 @@ int64_t SourceFeed::lag(Sources of) const {
   return records;
 }
 
+int64_t SourceFeed::published_lag(Sources of) const {
+  int64_t records = lag(of);
+  for (const std::unique_ptr<Topic>& topic : topics_) {
+    if (records >= 0 && topic->has_any_source(of)) records += topic->unpublished_records;
+  }
+  return records;
+}
+
 bool SourceFeed::Topic::has_reached_target() const {
   return std::ranges::all_of(partitions, [](const auto& one) { return one.second.taken.next >= one.second.target; });
 }
 
 void SourceFeed::mark_published() {
   for (const std::unique_ptr<Topic>& topic : topics_) {
+    topic->unpublished_records = 0;
     if (topic->target_set_at && topic->has_reached_target())
       topic->reached_at = std::exchange(topic->target_set_at, std::nullopt);
     if (topic->target_set_at || topic->lag() < 0) continue;

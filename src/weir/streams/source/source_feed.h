@@ -92,10 +92,12 @@ class SourceFeed {
   bool has_partition_metadata(size_t source) const;
   MonoTime records_delayed_until() const { return readers_.records_delayed_until(); }
 
-  // The next three functions consider the topics of the given sources, or all topics.
+  // The next four functions consider the topics of the given sources, or all topics.
   using Sources = std::optional<std::span<const size_t>>;
   // The total lag in records; -1 if an end offset is not known.
   int64_t lag(Sources sources = {}) const;
+  // The same, including the records that were taken since mark_published().
+  int64_t published_lag(Sources sources) const;
   bool is_catching_up(Sources sources = {}) const;
   std::optional<Error> transient_error(Sources sources = {}) const;
   // The topic that made take() fail, or empty.
@@ -133,6 +135,7 @@ class SourceFeed {
     std::vector<size_t> sources;
     TopicSubscription subscription;
     std::map<PartitionIndex, PartitionState> partitions;
+    int64_t unpublished_records = 0;
     bool has_metadata = false;
     bool has_start = false;            // it has a start that is stored as positions
     std::optional<ScanRange> start;    // that start, until the positions are known
