@@ -134,6 +134,7 @@ class OtherUsersTest(NodeTest):
         self.assertIn("FORCE", self.ask("alice", "DROP TABLE alice_t CASCADE"))
         self.assertRegex(self.ask("alice", "DROP TABLE alice_t FORCE"), "state: objects of other users$")
         self.assertIn(count, self.ask("bob", "SHOW CREATE bob_d"))
+        self.assertIn("alice_t", self.ask("bob", "SELECT * FROM bob_v"))
         self.assertIn("is missing", self.ask("bob", "ALTER VIEW bob_v RESUME"))
         self.ask("alice", table)
         Viewer(self, self.node, "bob_d", login=f"bob:{PASSWORD}").shows("0", [["0"]])

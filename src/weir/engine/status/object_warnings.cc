@@ -158,14 +158,23 @@ Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<Wa
   for (const WarningSubject& one : subjects) found.push_back(view_warnings(one, true));
   if (!privileges_.is_restricted(*caller) || std::ranges::all_of(found, [](const auto& some) { return some.empty(); }))
     co_return found;
-  // Owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
+  // The first warning of such an object is the reason, which its owner also gets from SHOW CREATE.
+  const auto lacks_input = [&](const WarningSubject& one) {
+    const ObjectEntry* const entry = store_.objects().entry(one.name);
+    return entry != nullptr && entry->has_dropped_input() && one.is_paused && one.status.failure;
+  };
+  VisibleObjects visible;
+  if (std::ranges::any_of(subjects, lacks_input)) visible = co_await privileges_.visible_objects(caller);
+  // Otherwise owning an object is not enough: it may inherit warnings from a view whose source the owner may not read.
   VisibleObjects readable;
   readable.describable = co_await privileges_.allowed(caller, auth::Permission::kRead, names_in(store_.objects().catalog));
   const sql::Catalog& catalog = store_.objects().catalog;
   for (size_t i = 0; i < subjects.size(); ++i) {
     if (found[i].empty()) continue;
     const sql::ObjectPtr object = catalog.find(subjects[i].name);
-    if (object == nullptr || !readable.can_see_dependencies(*object, catalog)) found[i] = view_warnings(subjects[i], false);
+    if (object != nullptr && readable.can_see_dependencies(*object, catalog)) continue;
+    const std::vector<std::string> detailed = std::exchange(found[i], view_warnings(subjects[i], false));
+    if (lacks_input(subjects[i]) && visible.own.contains(subjects[i].name)) found[i].front() = detailed.front();
   }
   co_return found;
 }
