@@ -1,7 +1,9 @@
 """Every node of a cluster reads and changes the same table."""
 
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 
+from sql.wire import Connection
 from support.cluster import ClusterTest
 
 ROUNDS = 25
@@ -25,6 +27,27 @@ class TableWritesTest(ClusterTest):
         self.increment_at(cluster.members)
         cluster[2].kill()
         self.increment_at(cluster.members[:2])
+
+    def test_writes_at_a_stalled_node(self):
+        """Property: a write uses every definition that was stored before it was sent. Fails if a node that has missed them
+        erases a new column, calls a replaced function, or appends to the topic that a table had before TRUNCATE."""
+        cluster = self.start_cluster()
+        first, stalled = cluster[0], cluster[2]
+        function = "CREATE OR REPLACE FUNCTION fee() RETURNS int LANGUAGE sql RETURN {}"
+        first.query("CREATE TABLE t (id int PRIMARY KEY, n int); CREATE TABLE fees (n int)", function.format(0))
+        first.query("INSERT INTO t VALUES (1, 0)")
+        cluster.wait_for_replicas()
+        writes = ["UPDATE t SET n = n + 1 WHERE id = 1", "INSERT INTO fees VALUES (fee())"]
+        sessions = [self.enterContext(closing(Connection(stalled.port + 3, "me", "weir"))) for _ in writes]
+        stalled.query(*writes)
+        stalled.pause(stalled.pids("sql"))
+        first.query("ALTER TABLE t ADD c int", function.format(5), "UPDATE t SET c = 7", "TRUNCATE fees")
+        with ThreadPoolExecutor() as pool:
+            outcomes = pool.map(Connection.run, sessions, writes)
+            first.query("SELECT * FROM t")
+            stalled.resume()
+            self.assertEqual([outcome.message for outcome in outcomes], ["", ""])
+        self.assertEqual(first.query("SELECT n, c FROM t", "SELECT n FROM fees"), ["2|7", "5"])
 
     def increment_at(self, nodes):
         self.expect(lambda: nodes[0].query("INSERT INTO t SELECT i, 0 FROM generate_series(1, 6) i"), [])

@@ -164,13 +164,17 @@ Task<void> Failover::update_objects() {
   co_await install();
 }
 
-Task<bool> Failover::refresh(uint64_t revision, Duration time_max) {
-  const client::Patience patience = context_.patience(time_max);
-  was_refreshed_ = (co_await catalog_.sync(patience)).has_value();
+Task<Result<void>> Failover::catch_up(client::Patience patience) {
+  const Result<void> read = co_await catalog_.sync(patience);
+  was_refreshed_ = read.has_value();
   const uint64_t wanted = catalog_.latest().objects_revision;
-  while (revision_ < wanted) {
-    if (!co_await context_.notifier.waiting.wait(context_.env.executor, patience.deadline, patience.stop)) break;
-  }
+  while (revision_ < wanted)
+    WEIR_CO_CHECK(co_await context_.notifier.waiting.wait(context_.env.executor, patience.deadline, patience.stop));
+  co_return read;
+}
+
+Task<bool> Failover::refresh(uint64_t revision, Duration time_max) {
+  (void)co_await catch_up(context_.patience(time_max));
   co_return revision_ != revision;
 }
 

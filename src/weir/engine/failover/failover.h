@@ -38,7 +38,9 @@ class Failover {
   Task<void> hand_over();
   Task<void> close();
 
-  // Reads the catalog to its end, and returns true if the objects have changed since `revision`. Not under the DDL lock.
+  // Reads the catalog to its end, and waits until its objects are installed. Not under the DDL lock.
+  Task<Result<void>> catch_up(client::Patience patience);
+  // Attempts that, and returns true if the objects have changed since `revision`.
   Task<bool> refresh(uint64_t revision, Duration time_max = kReadTimeMax);
   // Whether the last refresh() could read the catalog.
   bool was_refreshed() const { return was_refreshed_; }

@@ -25,6 +25,7 @@ constexpr Duration kStartupLoadReadTimeMax = 2s;
 constexpr Duration kSourceRequestsTimeMax = 30s;
 constexpr Duration kLoadCheckInterval = 250ms;
 constexpr Duration kListingRefreshTimeMax = 300ms;
+constexpr Duration kWriteRefreshTimeMax = 30s;
 
 // Does not quote the URL, which may be secret.
 std::string loopback_webhook_warning(const sql::Prepared& prepared) {
@@ -148,6 +149,16 @@ Task<Result<void>> SharedDeployment::commit(Objects next) {
 }
 
 Task<void> SharedDeployment::refresh() { (void)co_await failover_.refresh(revision(), kListingRefreshTimeMax); }
+
+Task<Result<void>> SharedDeployment::require_current(runtime::StopToken stop) {
+  const client::Patience patience{Deadline::at(context_.env.executor.now() + kWriteRefreshTimeMax), stop};
+  const Result<void> current = co_await failover_.catch_up(patience);
+  if (current) co_return current;
+  if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
+  co_return fail(ErrorCode::kUnavailable,
+                 fmt::format("cannot write rows, because the current definitions could not be read from topic {}: {}",
+                             failover_.names().catalog(), current.error().describe()));
+}
 
 Task<bool> SharedDeployment::should_bind_again(uint64_t revision, Error* error) {
   if (error->code() == ErrorCode::kCancelled || error->sql_state() == SqlState::kSyntaxError) co_return false;

@@ -22,6 +22,7 @@ class SharedDeployment final : public Deployment {
   Task<void> restart(uint64_t job) override { co_return failover_.scheduler().restart(job); }
   uint64_t revision() const override { return failover_.revision(); }
   Task<void> refresh() override;
+  Task<Result<void>> require_current(runtime::StopToken stop) override;
   Task<bool> should_bind_again(uint64_t revision, Error* error) override;
   bool has_separate_nodes() const override { return false; }
   Task<Redirects> redirects_for(const auth::Caller* /*caller*/) override { co_return Redirects(); }

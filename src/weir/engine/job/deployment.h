@@ -93,6 +93,8 @@ class Deployment {
   virtual uint64_t revision() const { return 0; }
   // Reads such changes before objects are listed, unless that takes long.
   virtual Task<void> refresh() { co_return; }
+  // Applies all such changes, before rows are written. Errors: kUnavailable, kCancelled.
+  virtual Task<Result<void>> require_current(runtime::StopToken /*stop*/) { co_return Result<void>(); }
   // Call it after a statement that was bound with the objects of `revision` has failed. Adds a hint to the error if it cannot be
   // determined whether they are current.
   virtual Task<bool> should_bind_again(uint64_t /*revision*/, Error* /*error*/) { co_return false; }

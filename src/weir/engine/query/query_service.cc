@@ -121,9 +121,13 @@ Task<Error> QueryService::no_such_topic(std::string topic, const auth::Caller* c
 Task<Result<PreparedQueries>> QueryService::prepare_queries(std::string sql, const auth::Caller* caller, RequestPtr request) {
   const uint64_t revision = deployment_->revision();
   Result<PreparedQueries> queries = co_await prepare_queries_once(sql, caller, request);
+  const auto writes_rows = [](const sql::Prepared& one) { return std::holds_alternative<sql::InsertRows>(one.what); };
   bool is_outdated = false;
   if (!queries) {
     is_outdated = co_await deployment_->should_bind_again(revision, &queries.error());
+  } else if (std::ranges::any_of(queries->statements, writes_rows)) {
+    WEIR_CO_CHECK(co_await deployment_->require_current(queries->request->stop.token()));
+    is_outdated = deployment_->revision() != revision;
   } else if (std::ranges::any_of(queries->statements, lists_objects)) {
     co_await deployment_->refresh();
     is_outdated = deployment_->revision() != revision;

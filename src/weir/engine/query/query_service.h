@@ -112,7 +112,7 @@ class QueryService final : private SelectRunner {
   ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
   TopicColumns topic_columns_{context_};
   TableCaches caches_{context_, store_};
-  TableWriter writer_{context_, store_, caches_, *this};
+  TableWriter writer_{context_, deployment_, caches_, *this};
   ServedViews served_{context_, store_, privileges_, deployment_, caches_};
   runtime::Semaphore query_jobs_{kQueryJobsMax};
   std::map<uint64_t, std::shared_ptr<RowStream>> cursors_;  // shared with a fetch that is waiting

@@ -124,7 +124,7 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::Prepared* prepa
                                  "Use psql, INSERT INTO name VALUES (...), (...), or weir produce TOPIC < FILE."));
     }
     WEIR_CO_TRY(streams::SourceDefinition definition, definition_of(*insert));
-    const sql::ObjectPtr table = store_.objects().catalog.find(insert->table->name);
+    const sql::ObjectPtr table = deployment_->objects().catalog.find(insert->table->name);
     WEIR_CO_CHECK(co_await add_copied(&context_, insert, table, std::move(definition), copy, control));
     if (!copy->is_last) co_return StatementResult{.tag = "COPY 0", .text = ""};
   }
@@ -160,7 +160,7 @@ Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRo
     created.key = insert.table->key;
     return created;
   }
-  const streams::SourceDefinition* const table = store_.objects().definitions.source(insert.table->name);
+  const streams::SourceDefinition* const table = deployment_->objects().definitions.source(insert.table->name);
   if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return *table;
   return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" no longer exists", insert.table->name))
                   .with(SqlState::kUndefinedTable));
@@ -191,8 +191,12 @@ Task<Result<void>> TableWriter::change_rows(Write* write, Topic* topic) {
   for (MonoTime stored_at = executor.now();;) {
     const uint64_t ticket = caches_.ticket();
     const Result<streams::EndOffsets> read_ends = co_await caches_.stable_offsets(name, ticket, stop);
+    // The records below those offsets may have columns that another process has just added.
+    Result<void> current;
+    if (read_ends) current = co_await deployment_->require_current(stop);
     WEIR_CO_CHECK(write->control->check());
     WEIR_CO_CHECK(read_ends);
+    WEIR_CO_CHECK(current);
     write->queries->request->table_ticket = ticket;
     Result<std::vector<RowRecord>> records = co_await records_of(write);
     write->queries->request->table_ticket = 0;

@@ -11,7 +11,7 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/client/producer.h"
-#include "weir/engine/catalog/object_store.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_control.h"
 #include "weir/engine/table/table_caches.h"
@@ -34,8 +34,8 @@ class SelectRunner {
 
 class TableWriter {
  public:
-  TableWriter(EngineContext& context, const ObjectStore& store, TableCaches& caches, SelectRunner& select_runner)
-      : context_(context), store_(store), caches_(caches), select_runner_(select_runner) {}
+  TableWriter(EngineContext& context, CurrentDeployment deployment, TableCaches& caches, SelectRunner& select_runner)
+      : context_(context), deployment_(deployment), caches_(caches), select_runner_(select_runner) {}
 
   // UPDATE and DELETE lock the table at this process. So does the write of COPY, whose open transaction would hide the rows of a
   // concurrent INSERT. `prepared` is an InsertRows.
@@ -58,7 +58,7 @@ class TableWriter {
   Task<Result<void>> insert_records(std::string topic, std::span<RowRecord> records);
 
   EngineContext& context_;
-  const ObjectStore& store_;
+  const CurrentDeployment deployment_;
   TableCaches& caches_;
   SelectRunner& select_runner_;
   std::unique_ptr<client::Producer> producer_;  // created with the first row
