@@ -31,7 +31,8 @@ std::optional<Error> PartitionClient::transient_error() const {
   if (executor().now() - *retrying_since_ < kReportedAfter) return std::nullopt;
   if (subscriber_->metadata_error) return named(*subscriber_->metadata_error);
   if (route().leader().broker == kNoBroker) return named(Error(ErrorCode::kLeaderNotAvailable, "the partition has no leader"));
-  return named(Error(ErrorCode::kRequestTimedOut, fmt::format("broker {} does not respond", route().leader().broker.value())));
+  return named(Error(ErrorCode::kRequestTimedOut,
+                     fmt::format("broker {} does not respond, or waits for other replicas", route().leader().broker.value())));
 }
 
 Error PartitionClient::timed_out() const {
