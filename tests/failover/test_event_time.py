@@ -26,6 +26,7 @@ class EventTimeTest(ClusterTest):
         frozen = cluster.standby("counts")
         frozen.pause()
         retry(lambda: f"broker {frozen.name} does not respond" in owner.log)
+        retry(lambda: "waits for the producers" in owner.psql("SELECT * FROM counts").stderr)
         owner.produce("rides", [ride(0, "00:00:01"), ride(1, "00:00:01"), ride(0, "00:05:00")])
         time.sleep(2.5)  # longer than a partition normally takes to become idle
         owner.produce("rides", [ride(1, "00:00:02"), ride(1, "00:05:00")])

@@ -89,3 +89,21 @@ class WatermarkStatusTest(NodeTest):
         send(node, 1, 0, 30)
         self.eventually(lambda: [len(node.firings(name)) for name in ("direct", "indirect")], [1, 1])
         self.assertEqual([row.split("|")[0] for row in node.query("SHOW WAITING FIRINGS")], ["indirect"])
+
+    def test_readers_are_warned_of_a_stalled_watermark(self):
+        """Fails if a view whose rows wait for the watermark does not warn, or if another view does."""
+        node = self.start_node()
+        node.create_topic("events", 2)
+        send(node, 1, 0, 0)
+        node.produce("events", [{"partition": 0, "value": {"k": 1, "at": "2024-01-10 14:00"}}])
+        queries = {
+            "pairs": "SELECT * FROM events MATCH_RECOGNIZE (PARTITION BY k ORDER BY at MEASURES b.at AS last "
+            "PATTERN (a b) WITHIN INTERVAL '1 minute' DEFINE b AS b.k = a.k)",
+            "above": "SELECT count(*) FROM pairs",
+            "joined": "SELECT a.k, b.at FROM events a ASOF JOIN events b ON a.k = b.k AND a.at > b.at",
+        }
+        node.query(OBJECTS, *(f"CREATE MATERIALIZED VIEW {name} AS {query}" for name, query in queries.items()))
+        self.eventually(
+            lambda: [name for name in queries if "held back by 2 hours" not in node.psql(f"SELECT * FROM {name}").stderr], []
+        )
+        self.assertEqual(node.psql("SELECT * FROM total").stderr, "")

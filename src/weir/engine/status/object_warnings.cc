@@ -11,9 +11,12 @@
 #include "weir/engine/status/stopped_inputs.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/sql/optimizer/dataflow_times.h"
+#include "weir/streams/source/topic_readers.h"
 
 namespace weir::engine {
 namespace {
+
+constexpr Duration kUnreportedProducerDelay = 3s;  // follows every restart of a broker
 
 void add_placement_warnings(const Deployment& deployment, int64_t now_ms, const ObjectEntry& entry, WarningSubject& subject) {
   if (const std::string problem = entry.job == 0 ? "" : deployment.job_health(entry.serving_job()).problem; !problem.empty()) {
@@ -49,6 +52,19 @@ std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const D
   return inputs;
 }
 
+// Whether the plan has a pattern, or a join by event time.
+bool has_step_in_time_order(const streams::PlanNode* plan) {
+  std::set<const streams::PlanNode*> seen;
+  for (std::vector<const streams::PlanNode*> open{plan}; !open.empty();) {
+    const streams::PlanNode* const step = open.back();
+    open.pop_back();
+    if (step == nullptr || !seen.insert(step).second) continue;
+    if (step->pattern != nullptr || (step->temporal && step->temporal->left_time != nullptr)) return true;
+    for (const streams::PlanPtr& input : step->inputs) open.push_back(input.get());
+  }
+  return false;
+}
+
 // Whether the rows of the object, or of a view below it, appear or expire with the watermark.
 bool waits_for_watermark(const sql::Catalog& catalog, std::string_view name) {
   std::set<std::string_view> seen;
@@ -58,16 +74,23 @@ bool waits_for_watermark(const sql::Catalog& catalog, std::string_view name) {
     if (object == nullptr || !seen.insert(object->name).second) continue;
     if (object->kind == sql::ObjectKind::kAlert || object->state_options.ttl_us || object->state_options.emits_on_window_close)
       return true;
+    if (has_step_in_time_order(object->logical_plan.get())) return true;
     open.insert(open.end(), object->reads.begin(), object->reads.end());
   }
   return false;
 }
 
-void add_watermark_warnings(const Objects& objects, WarningSubject& subject) {
+// `producer_delay` is how much longer idle partitions count as active after the failure of a broker.
+void add_watermark_warnings(const Objects& objects, Duration producer_delay, WarningSubject& subject) {
   const auto is_stream = [&](const streams::SourceTime& time) {
     const streams::SourceDefinition* const source = objects.definitions.source(time.source);
     return source != nullptr && source->time_column;
   };
+  if (producer_delay > kUnreportedProducerDelay && std::ranges::any_of(subject.status.sources, is_stream) &&
+      waits_for_watermark(objects.catalog, subject.name)) {
+    subject.status.input_warnings.push_back(
+        {"may be delayed, because its watermark waits for the producers of a broker that stopped responding"});
+  }
   for (const streams::SourceTime& time : subject.status.sources) {
     if (!time.is_stalled || !waits_for_watermark(objects.catalog, subject.name)) continue;
     // Beside a stream, a table does not hold back windows.
@@ -140,7 +163,8 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
     subject.is_paused = subject.failure_mentions_pause = true;
   add_stopped_inputs(*deployment_, subject);
   add_rebuild_warning(*deployment_, *entry, subject);
-  add_watermark_warnings(store_.objects(), subject);
+  const Duration producer_delay = deployment_->jobs().readers().records_delayed_until() - context_.env.executor.now();
+  add_watermark_warnings(store_.objects(), producer_delay, subject);
   if (planned != nullptr) add_expiry_warning(store_.objects(), *planned, subject);
   add_placement_warnings(*deployment_, context_.env.clock.wall_ms(), *entry, subject);
   std::optional<connect::Status> sink = job == nullptr ? std::nullopt : job->connector_sink_status(name);
