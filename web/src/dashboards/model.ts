@@ -21,7 +21,7 @@ export interface Dashboard {
   name: string;
   unit: string | null;
   sql: string;
-  options: Options; // title, time_range
+  options: Options; // title, time_range, time_zone
   time_range_ms?: number | null; // the option time_range; null is all time
   variables: Variable[];
   panels: Panel[];
@@ -30,6 +30,14 @@ export interface Dashboard {
 export interface TimeRange {
   from: number; // ms since 1970
   to: number;
+}
+
+// An event or a period that is marked on a time axis.
+export interface Annotation {
+  from: number; // ms since 1970
+  to: number | null; // equal to `from` for an event; null if the period has not ended
+  label: string;
+  href: string;
 }
 
 // The props of PanelBody.svelte, which draws a result.
@@ -41,6 +49,9 @@ export interface PanelBodyProps {
   rows: Cell[][]; // replace the array to redraw
   range?: TimeRange | null; // the time axis; by default it fits the rows
   zoom?: (range: TimeRange) => void; // called after a drag over a time axis
+  time_zone?: string; // an IANA name; by default the browser's
+  annotations?: Annotation[];
+  select?: (row: Cell[], column: number | null) => void; // called for a click or Enter on a value; null stands for the whole row
 }
 
 export const kGridColumns = 12;
