@@ -57,7 +57,12 @@ export interface SqlResponse {
 }
 
 // Executes statements that may change something. For queries, see query.ts.
-export const run_sql = (sql: string, { dry_run = false } = {}): Promise<ApiResult<SqlResponse>> =>
-  request(dry_run ? '/sql?dry_run=true' : '/sql', { method: 'POST', type: 'application/sql', body: sql });
+export const run_sql = (
+  sql: string,
+  { dry_run, if_version }: { dry_run?: boolean; if_version?: string | null } = {},
+): Promise<ApiResult<SqlResponse>> => {
+  const query = [dry_run && 'dry_run=true', if_version && `if_version=${if_version}`].filter(Boolean).join('&');
+  return request(query ? `/sql?${query}` : '/sql', { method: 'POST', type: 'application/sql', body: sql });
+};
 
 export const error_of = (result: ApiResult<unknown>): string | null => ('error' in result ? result.error : null);

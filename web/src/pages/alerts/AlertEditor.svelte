@@ -30,7 +30,7 @@
   {#if stored.unit}
     <p class="hint">This alert was loaded from the file <code>{stored.unit}</code>. Copy the statement into that file to keep the change there.</p>
   {/if}
-  {#key stored}<AlertForm initial={stored.definition} stored={name} />{/key}
+  {#key stored}<AlertForm initial={stored.definition} stored={name} version={stored.version} />{/key}
 {:else if alerts.value}
   <p class="blank">{stored ? 'You are not permitted to see or change the definition of this alert.' : 'This alert does not exist.'}</p>
 {/if}

@@ -2,12 +2,14 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import Code from '../../parts/Code.svelte';
+  import EditConflict from '../../parts/EditConflict.svelte';
   import Field from '../../parts/Field.svelte';
   import SqlError from '../../parts/SqlError.svelte';
   import { trim_query } from '../../dashboards/editor/tokens.js';
   import { error_of, run_sql } from '../../lib/api.js';
   import { quoted } from '../../lib/names.js';
   import { describe } from '../../lib/query.js';
+  import { Replacement } from '../../lib/replacement.svelte.js';
   import { href_of, route } from '../../lib/route.svelte.js';
   import { object } from '../../live/objects.svelte.js';
   import Backtest from './Backtest.svelte';
@@ -16,12 +18,13 @@
   import ReceiverFields from './ReceiverFields.svelte';
   import TestDialog from './TestDialog.svelte';
   import TestResults from './TestResults.svelte';
+  import TimeZoneField from './TimeZoneField.svelte';
   import TimingFields from './TimingFields.svelte';
   import { threshold_in, type Mode, type Query } from './condition.js';
   import { alert_path, clauses_of, inputs_of, query_error, type Definition, type TestResult } from './definition.js';
   import { kPresets, missing_argument } from './presets.js';
 
-  let { initial, stored = null }: { initial: Definition; stored?: string | null } = $props();
+  let { initial, stored = null, version }: { initial: Definition; stored?: string | null; version?: string | null } = $props();
 
   const kModes = { threshold: 'A value crosses a threshold', absence: 'Events stop arriving', lag: 'A consumer group lags', sql: 'A SQL query returns a row' };
   const kDescribeDelay = 300; // ms after the last change of the query
@@ -35,10 +38,11 @@
   let is_saving = $state(false);
   let is_testing = $state(false);
   let tested = $state.raw<TestResult[]>([]);
+  const replacement = new Replacement('alert');
 
   const clauses = $derived(clauses_of(alert));
   const sql_name = $derived(quoted((stored ?? name.trim()) || 'new_alert'));
-  const statement = $derived(`CREATE ${stored == null ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`);
+  const statement = $derived(`CREATE ${stored == null || replacement.recreates ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`);
   const incomplete = $derived.by(() => {
     if (!alert.query.trim()) return 'Complete the condition.';
     const invalid = query_error(alert.query);
@@ -83,7 +87,7 @@
     if (incomplete || is_saving) return;
     const saved = stored ?? name.trim();
     is_saving = true;
-    error = error_of(await run_sql(statement));
+    error = stored == null ? error_of(await run_sql(statement)) : await replacement.save(statement, stored, version);
     is_saving = false;
     if (error != null) return;
     route.may_leave = null;
@@ -122,10 +126,12 @@
         {/each}
       </div>
       <p class="note">Placeholders: {[...columns, 'alert.title', 'alert.text'].map((column) => `{{${column}}}`).join(' ')}</p>
+      <TimeZoneField bind:options={alert.options} />
     </section>
     <TimingFields bind:alert {columns} has_key={mode === 'sql'} />
     {#if reads_only_views}<CurrentMatches {alert} is_new={stored == null} />{/if}
     {#if error != null}<SqlError {error} />{/if}
+    <EditConflict {replacement} />
     <div class="row">
       <button type="submit" class="b main" disabled={incomplete != null || is_saving}>{stored == null ? 'Create alert' : 'Save alert'}</button>
       <button type="button" class="b" disabled={incomplete != null || !alert.notifications.length} onclick={() => (is_testing = true)}>Send test</button>

@@ -29,6 +29,7 @@ export interface Silence {
 export interface Alert {
   name: string;
   unit: string;
+  version: string | null;
   paused: boolean;
   error: string | null;
   silences: Silence[];
@@ -44,12 +45,12 @@ export interface TestResult {
 
 export const alert_path = (name: string): string => '/alerts?alert=' + encodeURIComponent(name);
 
-export const new_definition = (query: string): Definition => ({
+export const new_definition = (query: string, time_zone = new Intl.DateTimeFormat().resolvedOptions().timeZone): Definition => ({
   query,
   key: null,
   delay: null,
   cooldown: '1 hour',
-  options: {},
+  options: time_zone === 'UTC' ? {} : { time_zone },
   emit_on_window_close: false,
   notifications: [{ type: 'email', arguments: { to: '' } }],
   send_resolved: false,
