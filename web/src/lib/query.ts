@@ -1,9 +1,17 @@
 // Runs SQL on the node and reads the response line by line; see docs/http.md, "Queries".
 import { authorized_fetch } from './login.svelte.js';
 
+// What a column means in a panel; see docs/dashboards.md, "Result columns".
+export type Role = 'time' | 'axis' | 'series' | 'value' | 'previous' | 'other';
 export interface Column {
   name: string;
   type: string;
+  // The rest is set only in the result of a panel.
+  role?: Role;
+  is_key?: boolean; // one of the columns that identify a row, if the plan has a key
+  scale?: number; // of numeric(p,s)
+  interval?: { months: number; ms: number }; // of a binned time
+  time_zone?: string; // of the bins
 }
 export type Cell = string | null;
 export interface Progress {
