@@ -1,9 +1,11 @@
 #include "weir/console/dashboard_routes.h"
 
+#include <algorithm>
 #include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/columnar/time/time_zone.h"
 #include "weir/console/live/dashboard_feeds.h"
 #include "weir/console/sql_error.h"
 #include "weir/console/sql_text.h"
@@ -28,6 +30,13 @@ Result<int64_t> range_milliseconds(const http::Field& parameter) {
                           is_length ? "all or a number of milliseconds" : "a number of milliseconds", text));
 }
 
+// A browser may know a zone that the node does not, so it also sends its offset.
+Result<void> check_viewer_zone(const std::string& zone, const std::vector<http::Field>& parameters) {
+  const auto is_offset = [](const http::Field& one) { return one.name == "utc_offset"; };
+  if (zone.empty() || std::ranges::any_of(parameters, is_offset) || columnar::TimeZone::find_setting(zone)) return {};
+  return fail(ErrorCode::kInvalidArgument, fmt::format("time zone \"{}\" not recognized", zone));
+}
+
 }  // namespace
 
 Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>& parameters) {
@@ -42,18 +51,22 @@ Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>
       query.variables.emplace_back(name.substr(4), value);
     } else if (name == "null") {
       query.variables.emplace_back(value, std::nullopt);
+    } else if (name == "time_zone") {
+      query.time_zone = value;
     } else if (name == "utc_offset") {
       WEIR_TRY(query.utc_offset_ms, range_milliseconds(parameter));
     } else if (name == "from" || name == "to" || name == "last") {
       WEIR_TRY(const int64_t ms, range_milliseconds(parameter));
       (name == "from" ? query.from_ms : name == "to" ? query.to_ms : query.last_ms) = ms;
     } else {
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("unknown parameter \"{}\"; expected from, to, last, utc_offset, var.NAME or null", name));
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format("unknown parameter \"{}\"; expected from, to, last, time_zone, utc_offset, var.NAME or null", name));
     }
   }
   if ((query.from_ms || query.to_ms) && (!query.from_ms || !query.to_ms || *query.from_ms > *query.to_ms || query.last_ms))
     return fail(ErrorCode::kInvalidArgument, "a time range is either last, or from and a later to");
+  WEIR_CHECK(check_viewer_zone(query.time_zone, parameters));
   return query;
 }
 

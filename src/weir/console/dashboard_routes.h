@@ -10,7 +10,7 @@
 
 namespace weir::console {
 
-// Reads name, from, to, last, utc_offset, var.NAME and null. Errors: kInvalidArgument.
+// Reads name, from, to, last, time_zone, utc_offset, var.NAME and null. Errors: kInvalidArgument.
 Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>& parameters);
 
 class DashboardRoutes {

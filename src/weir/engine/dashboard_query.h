@@ -25,6 +25,7 @@ struct DashboardQuery {
   std::optional<int64_t> to_ms = {};
   std::optional<int64_t> last_ms = {};
   int64_t utc_offset_ms = 0;                                                       // of the viewer
+  std::string time_zone = {};                                                      // of the viewer, if known
   std::vector<std::pair<std::string, std::optional<std::string>>> variables = {};  // nullopt is NULL
   uint64_t definition_version = 0;  // if the definition has another version, it is returned and no query runs
   std::vector<Wanted> wanted = {};

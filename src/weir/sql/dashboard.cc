@@ -9,6 +9,7 @@
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/session_time_zone.h"
 
 namespace weir::sql {
 namespace {
@@ -28,12 +29,15 @@ std::optional<size_t> first_time_column(const Query& query) {
 }
 
 Result<PlanPtr> within_time_range(const PlanPtr& plan, size_t column, const DashboardSelection& selection) {
-  WEIR_TRY(const ExpressionPtr time, columnar::make_cast(column_of(*plan->schema, column), {TypeKind::kTimestamptz}));
+  const bool is_local = plan->schema->fields[column].type.kind != TypeKind::kTimestamptz;
+  const columnar::Type type{is_local ? TypeKind::kTimestamp : TypeKind::kTimestamptz};
+  WEIR_TRY(const ExpressionPtr time, columnar::make_cast(column_of(*plan->schema, column), type));
+  const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(selection.time_zone);
   std::vector<ExpressionPtr> conditions;
-  const int64_t shift = plan->schema->fields[column].type.kind == TypeKind::kTimestamptz ? 0 : selection.utc_offset_us;
   for (const auto& [comparison, bound] : {std::pair(">=", selection.from_us), std::pair("<=", selection.to_us)}) {
-    if (bound)
-      conditions.push_back(checked_call(comparison, {time, columnar::make_literal({{TypeKind::kTimestamptz}, *bound + shift})}));
+    if (!bound) continue;
+    const int64_t local = zone ? zone->to_local(*bound) : *bound + selection.utc_offset_us;
+    conditions.push_back(checked_call(comparison, {time, columnar::make_literal({type, is_local ? local : *bound})}));
   }
   return filtered(plan, conditions);
 }
@@ -99,10 +103,14 @@ Result<PreparedPanel> prepare_panel(const Dashboard& dashboard, const Dashboard:
       if (name == binding.name) binding.value = value;
     }
   }
+  const columnar::ZoneContext zone = zone_of_setting(dashboard.time_zone);
+  const columnar::TimeZoneScope zone_scope(zone);
+  DashboardSelection zoned = selection;
+  if (!dashboard.time_zone.empty()) zoned.time_zone = dashboard.time_zone;
   TokenStream in(text);
   std::vector<std::string> topics;
   WEIR_TRY(const SelectStatement statement, parse_dashboard_query(in, variables, &topics));
-  return bind_panel_query({text, catalog, statement.query.at}, statement, query.kind, selection);
+  return bind_panel_query({text, catalog, statement.query.at}, statement, query.kind, zoned);
 }
 
 }  // namespace weir::sql

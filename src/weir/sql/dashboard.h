@@ -53,6 +53,7 @@ struct Dashboard {
   uint64_t text_hash = 0;  // of the statement
   Options options;
   int64_t time_range_us = 0;  // 0 for all time
+  std::string time_zone;      // the session zone of its queries; if empty, UTC
   std::vector<Variable> variables;
   std::vector<Panel> panels;
   std::vector<Query> queries;
@@ -63,7 +64,8 @@ struct DashboardSelection {
   std::optional<columnar::TimestampUs> from_us = {};
   std::optional<columnar::TimestampUs> to_us = {};
   std::vector<std::pair<std::string, std::optional<std::string>>> variables = {};  // the others have their defaults
-  int64_t utc_offset_us = 0;  // of the viewer, for whom a time without a zone is local time
+  int64_t utc_offset_us = 0;   // of the viewer, for whom a time without a zone is local time
+  std::string time_zone = {};  // of the viewer; replaces `utc_offset_us`. The zone of the dashboard replaces both
 };
 
 struct PreparedPanel {

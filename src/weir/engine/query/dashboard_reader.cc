@@ -23,7 +23,8 @@ uint64_t mixed_version(uint64_t version, const std::string& text) {
 }
 
 sql::DashboardSelection selection_of(const DashboardQuery& query, const sql::Dashboard& dashboard, int64_t now_ms) {
-  sql::DashboardSelection selection{.variables = query.variables, .utc_offset_us = query.utc_offset_ms * 1000};
+  sql::DashboardSelection selection{
+      .variables = query.variables, .utc_offset_us = query.utc_offset_ms * 1000, .time_zone = query.time_zone};
   const int64_t last_us = query.last_ms ? *query.last_ms * 1000 : dashboard.time_range_us;
   if (query.from_ms && query.to_ms) {
     selection.from_us = *query.from_ms * 1000;
@@ -152,6 +153,7 @@ Task<Result<void>> DashboardReader::prepare(Reading* reading, Run* run) {
   std::erase_if(topics, [](const std::string& name) { return !name.starts_with(sql::kTopicsSchema); });
   for (const std::string& name : topics) catalog.remove(name);  // an earlier query may have added it
   WEIR_CO_TRY(queries.topics, co_await queries_.add_topics(std::move(topics), &catalog, &reading->caller, reading->object.get()));
+  if (!dashboard.time_zone.empty()) queries.request->session.settings["timezone"] = dashboard.time_zone;
   catalog.set_session({queries.request, &queries.request->session});
   WEIR_CO_TRY(sql::PreparedPanel panel,
               sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,

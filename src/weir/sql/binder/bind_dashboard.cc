@@ -17,6 +17,7 @@
 #include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/planner/planning_budget.h"
+#include "weir/sql/session_time_zone.h"
 #include "weir/sql/system_views.h"
 #include "weir/sql/user_function.h"
 
@@ -145,6 +146,13 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateDas
   WEIR_TRY(dashboard.options, bind_panel_options(context.text, "dashboard", statement.options, {}));
   if (const Option* const range = find_option(statement.options, "time_range"); range != nullptr && range->value.text != "all") {
     WEIR_TRY(dashboard.time_range_us, bind_duration_text(context.text, range->value, false));
+  }
+  columnar::ZoneContext zone;
+  std::optional<columnar::TimeZoneScope> zone_scope;
+  if (const Option* const named = find_option(statement.options, "time_zone")) {
+    zone = zone_of_setting(named->value.text);
+    dashboard.time_zone = zone.zone.name();
+    zone_scope.emplace(zone);
   }
   std::set<std::string> reads;
   for (const VariableDeclaration& variable : statement.variables)

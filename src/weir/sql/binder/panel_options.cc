@@ -5,9 +5,11 @@
 #include <cmath>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "weir/base/is_among.h"
 #include "weir/base/text.h"
+#include "weir/columnar/time/time_zone.h"
 #include "weir/sql/binder/format_options.h"
 #include "weir/sql/binder/scope.h"
 #include "weir/sql/panel_kinds.h"
@@ -15,7 +17,7 @@
 namespace weir::sql {
 namespace {
 
-enum class PanelValue : uint8_t { kText, kInteger, kNumber, kBoolean, kThresholds, kColumns, kUnits, kTemplate };
+enum class PanelValue : uint8_t { kText, kInteger, kNumber, kBoolean, kThresholds, kColumns, kUnits, kColors, kZone, kTemplate };
 
 struct PanelOptionRule {
   std::string_view name;
@@ -27,6 +29,7 @@ struct PanelOptionRule {
 constexpr PanelOptionRule kPanelOptionRules[] = {
     {"title"},
     {"time_range"},
+    {"time_zone", PanelValue::kZone},
     {"width", PanelValue::kInteger, 1, 12},
     {"height", PanelValue::kInteger, 2, 30},
     {"description"},
@@ -36,6 +39,8 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
     {"thresholds", PanelValue::kThresholds},
     {"min", PanelValue::kNumber},
     {"max", PanelValue::kNumber},
+    {"log_scale", PanelValue::kBoolean},
+    {"colors", PanelValue::kColors},
     {"stacked", PanelValue::kBoolean},
     {"separate", PanelValue::kBoolean},
     {"bars", PanelValue::kColumns},
@@ -47,7 +52,7 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
 
 // `panel` is null for the dashboard itself.
 bool has_panel_option(const PanelKind* panel, std::string_view name) {
-  if (panel == nullptr) return name == "title" || name == "time_range";
+  if (panel == nullptr) return name == "title" || name == "time_range" || name == "time_zone";
   return name == "width" || name == "height" || name == "description" || is_among(panel->options, name);
 }
 
@@ -75,6 +80,47 @@ bool is_panel_threshold(std::string_view item) {
   if (item.starts_with('<') || item.starts_with('>')) item.remove_prefix(item.substr(1).starts_with('=') ? 2 : 1);
   if (item.ends_with("warning") || item.ends_with("critical")) item.remove_suffix(item.ends_with("warning") ? 7 : 8);
   return !item.contains('e') && !item.contains('E') && panel_number(item).has_value();
+}
+
+// web/src/dashboards/plot/colors.ts has the same names.
+constexpr std::string_view kSeriesColors[] = {"red",  "orange", "yellow", "green", "teal",
+                                              "blue", "purple", "pink",   "brown", "gray"};
+
+// [series:] color
+bool is_series_color(std::string_view item) {
+  const std::string color = ascii_lower(trim(item.substr(item.rfind(':') + 1)));
+  if (!color.starts_with('#')) return is_among(kSeriesColors, color);
+  return color.size() == 7 && color.find_first_not_of("0123456789abcdef", 1) == std::string::npos;
+}
+
+// Browsers do not accept POSIX offsets, or read them with the opposite sign.
+bool is_named_time_zone(std::string_view name) {
+  const std::string lower = ascii_lower(name);
+  return lower == "utc" ||
+         std::ranges::any_of(columnar::TimeZone::names(), [&](const std::string& one) { return ascii_lower(one) == lower; });
+}
+
+bool is_panel_flag_set(const std::vector<Option>& options, std::string_view name) {
+  constexpr std::string_view kTrue[] = {"true", "on", "yes", "1"};
+  const Option* const option = find_option(options, name);
+  return option != nullptr && is_among(kTrue, ascii_lower(option->value.text));
+}
+
+// Checks the options of the scale against each other. Each is valid by itself.
+Result<void> check_panel_scale(const SourceText& text, const std::vector<Option>& options) {
+  const Option* const min = find_option(options, "min");
+  const Option* const max = find_option(options, "max");
+  if (min != nullptr && max != nullptr && panel_number(min->value.text) >= panel_number(max->value.text))
+    return text.error_at(max->value.at, SqlState::kInvalidParameterValue, "max must be greater than min");
+  if (!is_panel_flag_set(options, "log_scale")) return {};
+  for (const Option* const end : {min, max}) {
+    if (end != nullptr && panel_number(end->value.text) <= 0.0)
+      return text.error_at(end->value.at, SqlState::kInvalidParameterValue,
+                           fmt::format("{} must be greater than 0 on a log scale", end->name.text));
+  }
+  if (!is_panel_flag_set(options, "stacked")) return {};
+  return text.error_at(find_option(options, "stacked")->name.at, SqlState::kInvalidParameterValue,
+                       "series cannot be stacked on a log scale", "equal values would have different sizes");
 }
 
 // The columns that a value names.
@@ -107,6 +153,10 @@ std::string expected_panel_value(const PanelOptionRule& rule, std::string_view v
     return "a list such as '> 70 warning, > 90 critical'";
   if (rule.value == PanelValue::kUnits && !std::ranges::all_of(items, [](std::string_view item) { return item.contains(':'); }))
     return "a list such as 'price: €, size: bytes'";
+  if (rule.value == PanelValue::kColors && !std::ranges::all_of(items, is_series_color))
+    return fmt::format("a list such as 'errors: red, ok: #2e7d32'; the named colors are {}", fmt::join(kSeriesColors, ", "));
+  if (rule.value == PanelValue::kZone && !is_named_time_zone(value))
+    return "a name in pg_timezone_names, such as 'Europe/Berlin' or 'UTC'";
   return "";
 }
 
@@ -143,10 +193,7 @@ Result<Dashboard::Options> bind_panel_options(const SourceText& text, std::strin
     }
     bound.emplace_back(name, option.value.text);
   }
-  const Option* const min = find_option(options, "min");
-  const Option* const max = find_option(options, "max");
-  if (min != nullptr && max != nullptr && *panel_number(min->value.text) >= *panel_number(max->value.text))
-    return text.error_at(max->value.at, SqlState::kInvalidParameterValue, "max must be greater than min");
+  WEIR_CHECK(check_panel_scale(text, options));
   return bound;
 }
 
