@@ -266,6 +266,7 @@ void AlertDataflow::begin_epoch(const Frontier& at) {
 
 void AlertDataflow::advance_event_time(const Frontier& at) {
   if (inheritance_.replay_end() == kNever) inheritance_.end_replay(at.now);  // the predecessor was still waiting for a snapshot
+  if (definition_.skips_history && until_ == streams::kNoTime) inheritance_.begin_replay(floor_tick(at.now));
   const TimestampUs time = clock_.advance(at);
   if (time != streams::kNoTime) until_ = std::max(until_, floor_tick(time));
   if (until_ >= inheritance_.replay_end() || !clock_.is_idle()) return;
@@ -339,6 +340,8 @@ void AlertDataflow::finish_graph_epoch(const Frontier& at) {
   }
   streams::Output out;
   const Step step = graph_.finish_epoch(tick, out);
+  if (definition_.skips_history && !tracker_.stores_rows() && tick_ + definition_.delay_us <= inheritance_.replay_end())
+    out.batches.clear();
   for (const streams::Batch& delta : out.batches) tracker_.change(delta);
   if (step == Step::kDone) stage_ = Stage::kKeys;
 }
@@ -370,6 +373,7 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
   std::optional<FiringRecord> record;
   if (transition.action == KeyAction::kWait) {
     record = FiringRecord{.firing = {.id = key.id, .appeared = key.appeared}, .is_live = !has_event_time_ || live_tick_ == tick_};
+    if (definition_.skips_history && tick_ <= inheritance_.replay_end()) record->is_live = true;
   } else {
     record = firings_.find_open(key);
     WEIR_ASSERT(record, key.id);

@@ -38,6 +38,7 @@ struct Definition {
   std::vector<Notification> notifications;  // if empty, firings are only listed
   std::string text;                         // the statement as written
   NotificationPolicy policy = {};
+  bool skips_history = false;          // of the records from before the start, only rows that still exist then fire
   std::vector<Silence> silences = {};  // when the alert starts; see AlertDataflow::set_silences()
 };
 

@@ -187,6 +187,12 @@ void Inheritance::inherit(const Predecessor& predecessor, bool awaits_snapshot) 
   if (predecessor.clock_offset_us) put_metadata(metadata_, kInheritedOffsetKey, *predecessor.clock_offset_us);
 }
 
+void Inheritance::begin_replay(TimestampUs time) {
+  if (find_metadata(metadata_, kGenerationKey)) return;
+  put_metadata(metadata_, kGenerationKey, generation_);
+  set_replay_end(time);
+}
+
 void Inheritance::on_restored() {
   generation_ = find_metadata(metadata_, kGenerationKey).value_or(0);
   replay_end_ = find_metadata(metadata_, kReplayEndKey).value_or(kNoTime);

@@ -36,6 +36,8 @@ class Inheritance {
   };
   // With `awaits_snapshot`, the replay lasts until end_replay() regardless of time.
   void inherit(const Predecessor& predecessor, bool awaits_snapshot);
+  // For an alert without a predecessor: treats the input up to `time` as a replay. Only the first call ever has an effect.
+  void begin_replay(TimestampUs time);
   void on_restored();
 
   // The number of edits so far.

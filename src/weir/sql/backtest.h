@@ -16,6 +16,7 @@ struct Backtest {
   std::optional<CreateAlert> unsaved;  // nullopt for a stored alert
   std::optional<columnar::TimestampUs> since;
   std::optional<columnar::TimestampUs> until;
+  std::string order_by;  // a column of the sources; empty if omitted
   uint64_t rows_max = kBacktestRowsDefault;
   columnar::TimestampUs now = 0;  // the time of the request
   columnar::SchemaPtr columns;    // of the report: time, kind, state, key, row, recipient, subject, body

@@ -48,6 +48,7 @@ struct CreateAlert {
   std::vector<size_t> group_by = {};  // columns of the plan
   int64_t group_wait_us = 0;          // 0 without grouping
   int64_t hourly_limit = 0;           // 0 for no limit
+  bool skips_history = false;
 };
 // ALTER ALERT ... SILENCE; or UNSILENCE, which has neither `duration_us` nor `until_us`.
 struct SetSilence {

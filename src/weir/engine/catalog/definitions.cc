@@ -118,6 +118,7 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
       .cooldown_us = made.cooldown_us,
       .text = made.object->text,
       .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit},
+      .skips_history = made.skips_history,
   };
   for (const sql::CreateAlert::Notification& notification : made.notifications) {
     alert::Notification& added = definition.notifications.emplace_back();

@@ -12,6 +12,14 @@ void BacktestClock::add_partition(size_t source, PartitionIndex partition, Offse
   unfinished_[{source, partition.value()}].end = end;
 }
 
+void BacktestClock::observe_writes(const streams::SourceDefinition& definition, const columnar::Batch& rows) {
+  const columnar::Column& stamps = *rows.columns[alert::TickRows::hidden_column(definition, streams::HiddenColumn::kTimestamp)];
+  for (uint32_t row = 0; row < rows.rows; ++row) {
+    const Time stamp = stamps.is_null(row) ? streams::kNoTime : stamps.get<Time>(row);
+    if (stamp <= now_ + streams::PartitionWatermark::kAheadToleranceUs) last_timestamp_ = std::max(last_timestamp_, stamp);
+  }
+}
+
 columnar::Batch BacktestClock::observe(size_t source, const streams::SourceDefinition& definition, const columnar::Batch& rows,
                                        Time until) {
   using alert::TickRows;
@@ -25,7 +33,6 @@ columnar::Batch BacktestClock::observe(size_t source, const streams::SourceDefin
   for (uint32_t row = 0; row < rows.rows; ++row) {
     const Time written = times.is_null(row) ? streams::kNoTime : times.get<Time>(row);
     const Time stamp = stamps.is_null(row) ? streams::kNoTime : stamps.get<Time>(row);
-    if (stamp <= now_ + streams::PartitionWatermark::kAheadToleranceUs) last_timestamp_ = std::max(last_timestamp_, stamp);
     const Time time = streams::PartitionWatermark::plausible_time(written, stamp, now_);
     if (time < until) kept.push_back(row);
     if (time < kTimeMin || time > -kTimeMin) continue;

@@ -26,6 +26,8 @@ class BacktestClock {
 
   // Declares a partition that has records before the offset `end`. It holds back event time until they have been read.
   void add_partition(size_t source, PartitionIndex partition, Offset end);
+  // Records when `rows` were written, before their timestamps are replaced.
+  void observe_writes(const streams::SourceDefinition& definition, const columnar::Batch& rows);
   // Accounts for `rows` of `definition`, and returns those whose event time is before `until`.
   columnar::Batch observe(size_t source, const streams::SourceDefinition& definition, const columnar::Batch& rows, Time until);
   // The time that all partitions have reached, except those that were read to their end.

@@ -127,8 +127,9 @@ std::vector<columnar::Batch> BacktestReport::finish(const BacktestExtent& extent
   std::string sent = emails_ > 0 ? backtest_count_text(emails_, "e-mail") : "";
   if (webhooks_ > 0) sent += (sent.empty() ? "" : " and ") + backtest_count_text(webhooks_, "webhook request");
   const std::string sentence =
-      fmt::format("{} would have been sent between {} and {} ({})", sent.empty() ? "No messages" : sent,
-                  backtest_time_text(since), backtest_time_text(until), backtest_count_text(firings_, "firing"));
+      fmt::format("{} would have been sent between {} and {} ({}){}", sent.empty() ? "No messages" : sent,
+                  backtest_time_text(since), backtest_time_text(until), backtest_count_text(firings_, "firing"),
+                  extent.order_by.empty() ? "" : ", by the times in column " + extent.order_by);
 
   codec::JsonWriter json;
   const auto add_time = [&](std::string_view name, columnar::TimestampUs time, bool is_known) {
@@ -138,6 +139,7 @@ std::vector<columnar::Batch> BacktestReport::finish(const BacktestExtent& extent
   add_time("since", since, true);
   add_time("until", until, true);
   add_time("last_event", extent.last_event, extent.has_records);
+  if (!extent.order_by.empty()) json.field("order_by", extent.order_by);
   json.field("records", extent.records).field("firings", firings_).field("emails", emails_).field("webhooks", webhooks_);
   json.field("failed", failed_).field("cancelled", cancelled_).field("suppressed", suppressed_).field("rows", rows_);
   const std::string totals = columnar::jsonb_text(json.end_object().take()).value_or("");

@@ -25,6 +25,7 @@ struct BacktestExtent {
   columnar::TimestampUs end = 0;
   uint64_t records = 0;
   streams::DroppedRowCounts dropped;
+  std::string order_by = {};  // the columns that replaced the timestamps of the records
 };
 
 class BacktestReport final : public alert::FiringObserver {

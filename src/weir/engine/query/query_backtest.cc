@@ -15,6 +15,7 @@
 #include "weir/engine/query/backtest_clock.h"
 #include "weir/engine/query/backtest_cuts.h"
 #include "weir/engine/query/backtest_report.h"
+#include "weir/engine/query/backtest_times.h"
 #include "weir/engine/query/query_run.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/engine/query/topic_history.h"
@@ -40,6 +41,16 @@ struct BacktestState {
     alert.observe(report);
     for (const std::string& input : alert.inputs())
       sources.push_back(*std::ranges::find(dataflow.sources, input, &streams::SourceDefinition::name));
+    for (const streams::SourceDefinition& source : sources) times.emplace_back(source, *dataflow.plan(), statement.order_by, "");
+  }
+
+  // The columns whose times replace the timestamps of the records.
+  std::string order_by() const {
+    std::set<std::string> names;
+    for (const BacktestTimes& source : times) {
+      if (source.is_used()) names.insert(source.name());
+    }
+    return fmt::format("{}", fmt::join(names, ", "));
   }
 
   // One step of the epoch that advances event time to `time`.
@@ -62,6 +73,7 @@ struct BacktestState {
   BacktestClock clock;
   std::map<std::string, BacktestCuts> cuts;        // by checkpoint topic
   std::vector<streams::SourceDefinition> sources;  // by input of the alert
+  std::vector<BacktestTimes> times;                // likewise
   columnar::TimestampUs until;
   QueryControl& control;
   uint64_t steps = 0;
@@ -76,18 +88,23 @@ class BacktestInput final : public streams::Dataflow {
   const std::string& name() const override { return state_.alert.name(); }
   std::string plan_text() const override { return {}; }
   const std::vector<std::string>& inputs() const override { return state_.alert.inputs(); }
-  bool reads_column(size_t input, size_t column) const override { return state_.alert.reads_column(input, column); }
+  bool reads_column(size_t input, size_t column) const override {
+    return state_.alert.reads_column(input, column) || state_.times[input].reads_column(column);
+  }
   streams::Step change(size_t input, const columnar::Batch& delta) override {
     if (state_.control.is_stopped()) return streams::Step::kDone;
     const streams::SourceDefinition& source = state_.sources[input];
     if (!state_.outcome) return streams::Step::kDone;
     const auto cuts = state_.cuts.find(source.checkpoint_topic);
     const columnar::Batch timed = cuts == state_.cuts.end() ? delta : cuts->second.at_cuts(source, delta);
-    const columnar::Batch rows = state_.clock.observe(input, source, timed, state_.until);
+    state_.clock.observe_writes(source, timed);
+    const columnar::Batch rows = state_.clock.observe(input, source, state_.times[input].apply(timed), state_.until);
     return state_.control.step([&] { return state_.alert.change(input, rows); });
   }
   streams::Step finish_epoch(const streams::Frontier& at) override {
-    if (std::exchange(state_.epoch, at.epoch) != at.epoch) time_ = std::min(state_.clock.watermark(at.positions), state_.until);
+    // A file may be in any order. While event time does not advance, the alert stores its input sorted by time.
+    if (std::exchange(state_.epoch, at.epoch) != at.epoch && std::ranges::none_of(state_.times, &BacktestTimes::is_used))
+      time_ = std::min(state_.clock.watermark(at.positions), state_.until);
     return state_.advance(at.epoch, time_);
   }
   const std::vector<columnar::Batch>& changes() const override { return state_.alert.changes(); }
@@ -150,8 +167,18 @@ Result<DataflowDefinition> backtest_definition(const sql::Backtest& statement, c
   }
   DataflowDefinition dataflow = definitions.for_job(name, std::vector<std::string>());
   std::get<alert::Definition>(dataflow.definition).silences.clear();
+  std::get<alert::Definition>(dataflow.definition).skips_history = false;
   if (dataflow.sources.empty()) return fail(SqlState::kFeatureNotSupported, "cannot backtest an alert that reads no topic");
   return dataflow;
+}
+
+Result<void> check_backtest_order(const std::string& column, const BacktestState& state) {
+  const auto is_event_time = [&](const streams::SourceDefinition& source) {
+    return column == (source.time_column ? source.schema->fields[*source.time_column].name : "_timestamp");
+  };
+  if (column.empty() || !state.order_by().empty() || std::ranges::any_of(state.sources, is_event_time)) return {};
+  return fail(query_error(SqlState::kUndefinedColumn, fmt::format("cannot order the backtest by column \"{}\"", column),
+                          "Name a time column of a source that has no watermark and no primary key."));
 }
 
 // Declares the partitions of a source to the clock, and warns if records of the period were deleted. Returns the number of
@@ -216,6 +243,7 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
   }
   WEIR_CO_TRY(const DataflowDefinition dataflow, backtest_definition(*statement, store_.objects(), queries->topics));
   const auto state = std::make_unique<BacktestState>(dataflow, *statement, hides_secrets, *control);
+  WEIR_CO_CHECK(check_backtest_order(statement->order_by, *state));
   const auto patience = [&] {
     return client::Patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
   };
@@ -250,7 +278,8 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
                                                                      .last_event = clock.newest(),
                                                                      .end = end,
                                                                      .records = query->records(),
-                                                                     .dropped = state->alert.dropped_rows()});
+                                                                     .dropped = state->alert.dropped_rows(),
+                                                                     .order_by = state->order_by()});
   query->warn(state->report.warning());
   if (std::ranges::any_of(state->cuts, [](const auto& one) { return one.second.has_rows_without_cut(); }))
     query->warn("the transaction boundaries of older records are no longer known, so firings may show a part of a transaction");

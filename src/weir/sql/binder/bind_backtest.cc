@@ -52,6 +52,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const BacktestS
   const SourceText& text = context.text;
   auto backtest = std::make_shared<Backtest>();
   backtest->name = statement.alert.name.text;
+  backtest->order_by = statement.order_by.text;
   backtest->now = text.now();
   backtest->columns = backtest_columns();
   WEIR_TRY(backtest->since, bind_backtest_argument(text, statement.since, "SINCE", kTimestamptz, kTimeHint));

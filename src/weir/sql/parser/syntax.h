@@ -346,6 +346,7 @@ struct BacktestStatement {
   ExprPtr since;  // null if omitted, like the next two
   ExprPtr until;
   ExprPtr limit;
+  Identifier order_by = {};  // empty if omitted
 };
 // A variable of a dashboard with its value. The parser replaces :name with a literal.
 struct VariableBinding {

@@ -1,0 +1,37 @@
+// Gives the records of an uploaded file their own times in a backtest (docs/alerts.md, "Backtests of files"). Performs no I/O.
+//
+// Owner: the dataflow of the backtest, which has one for each source.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "weir/columnar/batch.h"
+#include "weir/streams/plan.h"
+
+namespace weir::engine {
+
+class BacktestTimes {
+ public:
+  // `plan` has no views. `column` is the argument of ORDER BY; if it is empty, the plan and the first records decide.
+  // `zone` applies to dates and to timestamps without a time zone; empty for UTC.
+  BacktestTimes(const streams::SourceDefinition& source, const streams::PlanNode& plan, std::string_view column,
+                const std::string& zone);
+
+  // Returns `rows` with their own times as _timestamp if is_used(). A record without a time follows the record before it.
+  columnar::Batch apply(columnar::Batch rows);
+  bool is_used() const { return is_used_.value_or(false); }
+  bool reads_column(size_t column) const;
+  // The first column that the times are computed from.
+  const std::string& name() const { return name_; }
+
+ private:
+  columnar::ExpressionPtr time_;  // a timestamptz over the source; null if it has none
+  std::string name_;
+  size_t stamp_column_;
+  std::optional<bool> is_used_;  // nullopt until the first records are read
+  std::optional<columnar::TimestampUs> previous_;
+};
+
+}  // namespace weir::engine
