@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/console/login/single_sign_on.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 
@@ -62,6 +63,7 @@ void StaticPages::add_routes(http::Router& router) {
   router.add("GET", "/", *this, &StaticPages::root);
   if (assets_.empty()) return;
   for (const std::string_view path : kPaths) router.add("GET", path, *this, &StaticPages::page);
+  router.add("GET", kSignOnCallbackPath, *this, &StaticPages::page);
   router.add("GET", "/shop", *this, &StaticPages::former_dashboard);
   for (const Asset& asset : assets_) {
     if (asset.path != kPage) router.add("GET", asset.path, *this, &StaticPages::file);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -26,6 +27,10 @@
 #include "weir/server/options.h"
 #include "weir/storage/log_manager.h"
 #include "weir/tls/settings.h"
+
+namespace weir::oauth {
+struct OidcSettings;
+}
 
 namespace weir::node {
 
@@ -81,6 +86,7 @@ struct ListenerTls {
 struct DoorSecurity {
   bool asks = false;               // who comes: as some of Kafka's listeners do
   std::optional<ListenerTls> tls;  // where one of them speaks it
+  std::shared_ptr<const oauth::OidcSettings> oidc = nullptr;  // null without single sign-on
 };
 
 // How this node speaks to others of its cluster.

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/node/auth/oidc_options.h"
 #include "weir/node/settings.h"
 
 namespace weir::node {
@@ -43,6 +44,7 @@ class ServiceListenerChooser {
                      fmt::format("{}=true requires a listener that authenticates clients; the audit log is disabled without one",
                                  kAuditRequired)));
     }
+    chosen_.security.oidc = read_oidc_options(settings_, chosen_.security.asks, problems_);
     read_proxy();
     chosen_.http = choose(kHttp);
     add_proxy();

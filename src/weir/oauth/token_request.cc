@@ -10,25 +10,18 @@
 #include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/percent.h"
-#include "weir/http/text.h"
+#include "weir/oauth/message_text.h"
 
 namespace weir::oauth {
 namespace {
 
 using codec::JsonValue;
 
-constexpr size_t kProviderErrorBytesMax = 300;  // limit for the provider's error message
-
 // Encodes as application/x-www-form-urlencoded.
 std::string form_encoded(std::string_view text) {
   std::string coded = codec::percent_encoded(text, "-._* ");
   std::ranges::replace(coded, ' ', '+');
   return coded;
-}
-
-std::string_view member_text(const JsonValue& object, std::string_view name) {
-  const JsonValue* const found = object.field(name);
-  return found == nullptr || found->kind != JsonValue::Kind::kText ? std::string_view() : std::string_view(found->text);
 }
 
 std::optional<double> member_number(const JsonValue& object, std::string_view name) {
@@ -42,16 +35,8 @@ std::optional<double> member_number(const JsonValue& object, std::string_view na
 // The provider's error as one short line.
 std::string provider_error(const http::Response& response) {
   const Result<JsonValue> value = codec::parse_json(response.body);
-  std::string output;
-  if (value && value->kind == JsonValue::Kind::kObject) {
-    output = member_text(*value, "error");
-    const std::string_view more = member_text(*value, "error_description");
-    if (!more.empty()) output += fmt::format("{}{}", output.empty() ? "" : ": ", more);
-  }
-  if (output.empty()) return fmt::format("the server returned HTTP status {}", response.status);
-  output = http::sanitize_utf8(output.substr(0, kProviderErrorBytesMax));
-  std::ranges::replace_if(output, [](unsigned char c) { return c < ' ' || c == 0x7F; }, ' ');
-  return output;
+  const std::string line = value ? error_line(member_text(*value, "error"), member_text(*value, "error_description")) : "";
+  return line.empty() ? fmt::format("the server returned HTTP status {}", response.status) : line;
 }
 
 // True if repeating the request may succeed.
@@ -60,6 +45,12 @@ bool is_retriable_status(int status) {
 }
 
 }  // namespace
+
+http::Field basic_authorization(const ClientCredentials& client) {
+  const auto coded = [&](std::string_view text) { return client.url_encodes_header ? form_encoded(text) : std::string(text); };
+  const std::string both = fmt::format("{}:{}", coded(client.id), coded(client.secret.reveal()));
+  return {"Authorization", "Basic " + base64_encode(as_bytes(both))};
+}
 
 http::Request token_request(const ClientCredentials& client, const std::optional<auth::Secret>& assertion) {
   http::Request request{.method = "POST", .target = {}, .fields = {}, .body = "grant_type=client_credentials"};
@@ -72,9 +63,7 @@ http::Request token_request(const ClientCredentials& client, const std::optional
     request.body += form_encoded(assertion->reveal());
     if (!client.id.empty()) request.body += "&client_id=" + form_encoded(client.id);
   } else {
-    const auto coded = [&](std::string_view text) { return client.url_encodes_header ? form_encoded(text) : std::string(text); };
-    const std::string both = fmt::format("{}:{}", coded(client.id), coded(client.secret.reveal()));
-    request.fields.push_back({"Authorization", "Basic " + base64_encode(as_bytes(both))});
+    request.fields.push_back(basic_authorization(client));
   }
   if (!client.scope.empty()) request.body += "&scope=" + form_encoded(client.scope);
   return request;
@@ -93,6 +82,7 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
   if (text.empty()) text = member_text(*value, "id_token");
   if (text.empty()) return fail(ErrorCode::kSaslAuthenticationFailed, "the token endpoint's response has no access_token");
   Token token{.text = auth::Secret(std::string(text)), .expires_at = expiry_of(text)};
+  token.id_token = auth::Secret(std::string(member_text(*value, "id_token")));
   constexpr double kSecondsMax = 1e10;
   const std::optional<double> lifetime = member_number(*value, "expires_in");
   if (!token.expires_at && lifetime)
@@ -101,12 +91,7 @@ Result<Token> parse_token_response(const http::Response& response, TimestampMs n
 }
 
 std::optional<TimestampMs> expiry_of(std::string_view token) {
-  const size_t first = token.find('.');
-  const size_t second = first == std::string_view::npos ? first : token.find('.', first + 1);
-  if (second == std::string_view::npos) return std::nullopt;
-  const std::optional<Bytes> claims = base64url_decode(token.substr(first + 1, second - first - 1));
-  if (!claims) return std::nullopt;
-  const Result<JsonValue> value = codec::parse_json(as_text(*claims));
+  const Result<JsonValue> value = unverified_claims(token);
   if (!value || value->kind != JsonValue::Kind::kObject) return std::nullopt;
   constexpr double kLatest = 1e14;  // in seconds; its value in milliseconds fits in int64
   const std::optional<double> end = member_number(*value, "exp");

@@ -20,12 +20,14 @@ struct ClientCredentials {
   bool url_encodes_header = false;  // percent-encodes the ID and secret in the header, as RFC 6749 requires
 };
 
+http::Field basic_authorization(const ClientCredentials& client);
 // `assertion` is a signed JWT that is sent instead of the client secret.
 http::Request token_request(const ClientCredentials& client, const std::optional<auth::Secret>& assertion);
 
 struct Token {
   auth::Secret text;
   std::optional<TimestampMs> expires_at;  // expiry; nullopt if unknown
+  auth::Secret id_token = {};             // empty unless the scope includes openid
 };
 
 // Errors, with the provider's message: kSaslAuthenticationFailed if the request is rejected; kUnavailable if a retry may succeed.

@@ -15,11 +15,13 @@ namespace weir::console {
 namespace {
 
 constexpr std::string_view kLoginPath = "/api/login";
+constexpr std::string_view kSignOnPath = "/api/login/oidc";
 constexpr std::string_view kKeyField = "Weir-Login";  // sent only by the console
 constexpr std::string_view kJson[] = {"application/json"};
 constexpr std::string_view kNoBody[] = {""};
 constexpr size_t kLoginBytesMax = 64 << 10;  // a token is longer than a password
 constexpr std::string_view kAuditService = "HTTP";
+constexpr std::string_view kAuditSignOn = "OIDC";
 constexpr ptrdiff_t kJwtDots = 2;  // a JWT has three parts; a ticket with its key has four
 
 bool is_from_console(const http::Request& request) { return request.field(kKeyField) != nullptr; }
@@ -89,6 +91,12 @@ std::unexpected<Error> https_required() {
               "weir.http.trusted.proxies and send X-Forwarded-Proto");
 }
 
+// Null unless the body is an object with this string.
+const std::string* login_field(const Result<codec::JsonValue>& body, std::string_view name) {
+  const codec::JsonValue* const value = body ? body->field(name) : nullptr;
+  return value != nullptr && value->kind == codec::JsonValue::Kind::kText ? &value->text : nullptr;
+}
+
 }  // namespace
 
 class AuthHandler::RevocableBody final : public http::BodySource {
@@ -111,7 +119,7 @@ class AuthHandler::RevocableBody final : public http::BodySource {
 
 AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
                          AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider,
-                         RevokedLogins* revoked, std::span<const Asset> assets)
+                         RevokedLogins* revoked, std::span<const Asset> assets, SingleSignOn* sign_on)
     : env_(env),
       access_control_(access_control),
       inner_(inner),
@@ -121,6 +129,7 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
       tickets_(access_control.credentials()),
       passwords_(env, access_control.credentials()),
       revoked_(revoked),
+      sign_on_(sign_on),
       pages_(assets, fallback_),
       public_routes_(std::move(guard), &fallback_) {
   pages_.add_routes(public_routes_);
@@ -129,6 +138,10 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
   public_routes_.add("GET", kLoginPath, *this, &AuthHandler::current_user);
   public_routes_.add("POST", kLoginPath, *this, &AuthHandler::log_in, {.content_types = kJson, .body_bytes_max = kLoginBytesMax});
   public_routes_.add("DELETE", kLoginPath, *this, &AuthHandler::log_out, {.content_types = kNoBody});
+  public_routes_.add("GET", kSignOnPath, *this, &AuthHandler::describe_sign_on);
+  public_routes_.add("POST", kSignOnPath, *this, &AuthHandler::start_sign_on, {.content_types = kNoBody});
+  public_routes_.add("POST", "/api/login/oidc/session", *this, &AuthHandler::finish_sign_on,
+                     {.content_types = kJson, .body_bytes_max = kLoginBytesMax});
 }
 
 Task<http::Response> AuthHandler::handle(http::Request request) {
@@ -303,32 +316,73 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   if (!access_control_.requires_authentication()) co_return http::json_error(400, "authentication is not enabled on this node");
   if (!is_secure(request)) co_return http::json_error(https_required().error());
   const Result<codec::JsonValue> body = codec::parse_json(request.body);
-  const codec::JsonValue* const user = body ? body->field("user") : nullptr;
-  const codec::JsonValue* const password = body ? body->field("password") : nullptr;
-  const auto is_text = [](const codec::JsonValue* value) {
-    return value != nullptr && value->kind == codec::JsonValue::Kind::kText;
-  };
-  if (!is_text(user) || !is_text(password))
+  const std::string* const user = login_field(body, "user");
+  const std::string* const password = login_field(body, "password");
+  if (user == nullptr || password == nullptr)
     co_return http::json_error(400, "invalid login request: expected {\"user\":\"NAME\",\"password\":\"...\"}");
-  const Result<auth::Caller> caller = co_await check(user->text, password->text, request.peer.host);
+  const Result<auth::Caller> caller = co_await check(*user, *password, request.peer.host);
   if (!caller) co_return authentication_error(request, caller.error());
   if (caller->principal.by_token) {
     co_return http::json_error(
         400, "a delegation token cannot start a session; send its id and HMAC as the user name and password with each request");
   }
+  co_return start_session(request, *caller);
+}
 
+Task<http::Response> AuthHandler::describe_sign_on(http::Request /*request*/) {
+  co_return http::json_response(codec::JsonWriter().begin_object().field("enabled", sign_on_ != nullptr).end_object().take());
+}
+
+Result<SingleSignOn::Browser> AuthHandler::browser_of(const http::Request& request) const {
+  if (sign_on_ == nullptr)
+    return fail(ErrorCode::kInvalidRequest, "single sign-on is not enabled on this node; set weir.http.oidc.issuer.url");
+  if (!is_secure(request)) return https_required();
+  const std::string* const origin = request.field("Origin");
+  if (origin == nullptr) return fail(ErrorCode::kInvalidRequest, "single sign-on requires the Origin header");
+  return SingleSignOn::Browser{.origin = *origin, .address = request.peer.host};
+}
+
+Task<http::Response> AuthHandler::start_sign_on(http::Request request) {
+  const Result<SingleSignOn::Browser> browser = browser_of(request);
+  if (!browser) co_return http::json_error(browser.error());
+  const Result<SingleSignOn::Redirect> redirect = co_await sign_on_->start(*browser);
+  if (!redirect) co_return http::json_error(redirect.error());
+  codec::JsonWriter json;
+  json.begin_object().field("url", redirect->url).field("handle", redirect->handle).end_object();
+  http::Response response = http::json_response(json.take());
+  response.fields.push_back({"Cache-Control", "no-store"});
+  co_return response;
+}
+
+Task<http::Response> AuthHandler::finish_sign_on(http::Request request) {
+  const Result<SingleSignOn::Browser> browser = browser_of(request);
+  if (!browser) co_return http::json_error(browser.error());
+  const Result<codec::JsonValue> body = codec::parse_json(request.body);
+  const std::string* const handle = login_field(body, "handle");
+  const std::string* const query = login_field(body, "query");
+  if (handle == nullptr || query == nullptr)
+    co_return http::json_error(400, R"(invalid login request: expected {"handle":"...","query":"..."})");
+  const Result<SingleSignOn::User> user = co_await sign_on_->finish(*browser, *handle, *query);
+  const auth::Caller caller{.principal = {.name = user ? user->name : ""}, .host = request.peer.host};
+  access_control_.audit_login(caller, kAuditSignOn, user.has_value());
+  if (!user) co_return authentication_error(request, user.error());
+  co_return start_session(request, caller, user->logout_url);
+}
+
+http::Response AuthHandler::start_session(const http::Request& request, const auth::Caller& caller, std::string_view logout_url) {
   const TimestampMs now = env_.clock.wall_ms();
-  const Ticket ticket = tickets_.issue(caller->principal.name, now, env_.random);
+  const Ticket ticket = tickets_.issue(caller.principal.name, now, env_.random);
   const bool for_console = is_from_console(request);
   const std::string secret = for_console ? ticket.key : ticket.text + "." + ticket.key;
   codec::JsonWriter json;
-  add_user_fields(json.begin_object(), *caller);
+  add_user_fields(json.begin_object(), caller);
+  if (!logout_url.empty()) json.field("logout_url", logout_url);
   json.field(for_console ? "key" : "token", secret).field("expires_at", ticket.until);
   json.field("until", ticket.until).end_object();  // the former name of "expires_at"
   http::Response response = http::json_response(json.take());
   response.fields.push_back({"Cache-Control", "no-store"});
   if (for_console) response.fields.push_back(cookie(request, ticket.text, Tickets::kLifetimeMs / 1000));
-  co_return response;
+  return response;
 }
 
 // Logging out of an expired session succeeds.

@@ -6,6 +6,7 @@
 // - POST /api/login, with {"user":"alice","password":"..."}, issues a ticket (ticket.h): as a cookie for the console, otherwise
 //   as a token.
 // - GET /api/login returns the current user, and DELETE /api/login logs out.
+// - /api/login/oidc and /api/login/oidc/session issue the same ticket after single sign-on (single_sign_on.h).
 //
 // All other routes need Basic credentials, or a Bearer token from this cluster or from the identity provider. The console sends
 // its cookie instead, with the cookie's key in the Weir-Login header.
@@ -32,6 +33,7 @@
 #include "weir/console/assets.h"
 #include "weir/console/login/password_verifier.h"
 #include "weir/console/login/revoked_logins.h"
+#include "weir/console/login/single_sign_on.h"
 #include "weir/console/login/ticket.h"
 #include "weir/console/static_pages.h"
 #include "weir/http/router.h"
@@ -54,10 +56,10 @@ class AuthHandler final : public http::Handler {
   static constexpr size_t kRevokedMax = 10'000;  // sessions revoked on this node, kept until they expire
 
   // `plain` serves /healthz and /readyz. `provider` validates the identity provider's tokens. `revoked` shares logouts with the
-  // other nodes. The last two may be null.
+  // other nodes. The pointers may be null.
   AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
               AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider = nullptr,
-              RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets());
+              RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets(), SingleSignOn* sign_on = nullptr);
 
   Task<http::Response> handle(http::Request request) override;
   http::BodyRule body_rule(const http::Request& head) const override;
@@ -81,6 +83,11 @@ class AuthHandler final : public http::Handler {
   };
 
   Task<http::Response> log_in(http::Request request);
+  Task<http::Response> describe_sign_on(http::Request request);
+  Task<http::Response> start_sign_on(http::Request request);
+  Task<http::Response> finish_sign_on(http::Request request);
+  Result<SingleSignOn::Browser> browser_of(const http::Request& request) const;
+  http::Response start_session(const http::Request& request, const auth::Caller& caller, std::string_view logout_url = "");
   Task<http::Response> current_user(http::Request request);
   Task<http::Response> log_out(http::Request request);
   Task<http::Response> health(http::Request request);
@@ -111,6 +118,7 @@ class AuthHandler final : public http::Handler {
   PasswordVerifier passwords_;
   std::map<std::string, TimestampMs, std::less<>> revoked_locally_;  // the expiry time of each revoked session
   RevokedLogins* revoked_;
+  SingleSignOn* sign_on_;
   Fallback fallback_{*this};
   StaticPages pages_;
   http::Router public_routes_;

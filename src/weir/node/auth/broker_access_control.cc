@@ -65,7 +65,9 @@ auth::BearerTokenValidator* BrokerAccessControl::provider() const {
 std::optional<Uuid> BrokerAccessControl::user_id(std::string_view user) const {
   const std::optional<Uuid> known = credentials().user_id(user);
   const auto accepts_tokens = [](const server::ListenerOptions& one) { return one.bearer_rules != nullptr; };
-  if (known || std::ranges::none_of(context_.options.server.listeners, accepts_tokens)) return known;
+  const bool has_external_users =
+      context_.options.doors.oidc != nullptr || std::ranges::any_of(context_.options.server.listeners, accepts_tokens);
+  if (known || !has_external_users) return known;
   return auth::kExternalUserId;
 }
 

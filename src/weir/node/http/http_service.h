@@ -33,6 +33,7 @@ struct HttpServiceOptions {
   http::ProxyOptions proxy = {};
   runtime::Network* tls_network = nullptr;  // the TLS network to listen on; null: the environment's network
   registry::Registry* registry = nullptr;
+  console::SingleSignOn* sign_on = nullptr;
 };
 
 class HttpService {

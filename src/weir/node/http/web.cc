@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/node/auth/oidc_client.h"
 #include "weir/node/http/caller_transport.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/node/sql/sql_service.h"
@@ -23,6 +24,12 @@ Task<Result<void>> Web::check() {
 Task<Result<void>> Web::open() {
   const NodeOptions& options = context_.options;
   if (!options.http) co_return Result<void>();
+  if (options.doors.oidc != nullptr) {
+    auto client = std::make_unique<OidcClient>(context_.named("http"), *options.doors.oidc, options.http->proxy.url,
+                                               security_.access_control.credentials());
+    WEIR_CO_CHECK(co_await client->open());
+    sign_on_ = std::move(client);
+  }
   pages_ = std::make_unique<Pages>(PageSources{.environment = context_.environment,
                                                .options = options,
                                                .ready = context_.ready,
@@ -58,7 +65,8 @@ Task<Result<void>> Web::open() {
                                                                    .quotas = &broker_.services(),
                                                                    .proxy = options.http->proxy,
                                                                    .tls_network = tls_network(*options.http),
-                                                                   .registry = &*registry_});
+                                                                   .registry = &*registry_,
+                                                                   .sign_on = sign_on_.get()});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (options.registry)
     WEIR_CO_CHECK(co_await http_service_->listen_for_registry(options.registry->bind, tls_network(*options.registry)));

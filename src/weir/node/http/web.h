@@ -47,6 +47,7 @@ class Web final : public Component, public console::NodeInfoSource, console::Use
   const ServiceSecurity& security_;
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<SharedLogouts> logouts_;
+  std::unique_ptr<console::SingleSignOn> sign_on_;
   std::optional<LoopbackTransport> registry_transport_;
   std::optional<client::Cluster> registry_cluster_;
   std::optional<registry::Registry> registry_;
