@@ -84,12 +84,15 @@ Task<http::Response> DashboardRoutes::get(http::Request request) {
 }
 
 Task<http::Response> DashboardRoutes::preview(http::Request request) {
+  const bool omits_rows =
+      std::erase_if(request.parameters, [](const http::Field& one) { return one.name == "rows" && one.value == "false"; }) > 0;
   Result<engine::DashboardQuery> query = dashboard_query_of(request.parameters);
   if (!query) co_return http::json_error(query.error());
   Result<std::string> sql = sql_of(request);
   if (!sql) co_return sql_error(sql.error());
   if (sql->empty()) co_return http::json_error(400, "expected a single CREATE DASHBOARD statement");
   query->draft = std::move(*sql);
+  query->omits_rows = omits_rows;
   query->time_max = DashboardFeeds::kQueryTimeMax;
   Result<engine::DashboardRows> found = co_await engine_.read_dashboard(*query);
   if (!found) co_return sql_error(found.error());

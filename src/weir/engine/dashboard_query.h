@@ -30,6 +30,7 @@ struct DashboardQuery {
   uint64_t definition_version = 0;  // if the definition has another version, it is returned and no query runs
   std::vector<Wanted> wanted = {};
   bool checks_permissions = false;  // for the dashboard, even if no query runs
+  bool omits_rows = false;          // a query runs only if the description of its columns depends on its rows
   Duration time_max{0};             // the queries that take longer are canceled
 };
 

@@ -20,12 +20,16 @@ using columnar::TypeKind;
 constexpr columnar::TimestampUs kEarliestRangeUs = -62'135'596'800'000'000;
 constexpr columnar::TimestampUs kLatestRangeUs = 253'402'214'400'000'000;
 
-std::optional<size_t> first_time_column(const Query& query) {
-  for (size_t i = 0; i < query.names.size(); ++i) {
-    const TypeKind kind = query.plan->schema->fields[i].type.kind;
-    if (kind == TypeKind::kTimestamptz || kind == TypeKind::kTimestamp || kind == TypeKind::kDate) return i;
+// For an array, the empty string is NULL, and a text that is no array literal is the only element.
+std::optional<std::string> variable_value(const Dashboard::Variable& variable, const std::optional<std::string>& text) {
+  if (!text || !variable.type.ends_with("[]") || text->starts_with('{')) return text;
+  if (text->empty()) return std::nullopt;
+  std::string array = "{\"";
+  for (const char c : *text) {
+    if (c == '"' || c == '\\') array += '\\';
+    array += c;
   }
-  return std::nullopt;
+  return array + "\"}";
 }
 
 Result<PlanPtr> within_time_range(const PlanPtr& plan, size_t column, const DashboardSelection& selection) {
@@ -66,14 +70,16 @@ std::vector<VariableBinding> time_range_variables(columnar::TimestampUs from_us,
           {"time_to", type, columnar::text_of({{TypeKind::kTimestamptz}, to_us})}};
 }
 
-Result<PreparedPanel> bind_panel_query(const StatementContext& context, const SelectStatement& statement, std::string_view kind,
-                                       const DashboardSelection& selection) {
+Result<PreparedPanel> bind_panel_query(const StatementContext& context, const SelectStatement& statement,
+                                       const Dashboard::Query& query, const DashboardSelection& selection) {
   FunctionScope functions(context.catalog, FunctionScope::Use::kDashboard);
   QueryPlanner planner(context.text, context.catalog);
   WEIR_TRY(QueryPlanner::AdHocQuery planned, planner.plan_ad_hoc(statement));
   PreparedPanel panel;
-  const PanelTime use = kind.empty() ? PanelTime::kIgnored : find_panel_kind(kind)->time;
-  const std::optional<size_t> time = use != PanelTime::kIgnored ? first_time_column(planned.query) : std::nullopt;
+  const PanelTime use = query.kind.empty() ? PanelTime::kIgnored : find_panel_kind(query.kind)->time;
+  const std::optional<size_t> time =
+      use != PanelTime::kIgnored ? panel_time_column(panel_columns(*planned.query.plan, planned.query.names), query.options)
+                                 : std::nullopt;
   panel.is_filtered = time && use == PanelTime::kFiltered;
   if (panel.is_filtered && selection.from_us) {
     WEIR_TRY(planned.query.plan, within_time_range(planned.query.plan, *time, selection));
@@ -82,6 +88,7 @@ Result<PreparedPanel> bind_panel_query(const StatementContext& context, const Se
   planned.limit = std::min<uint64_t>(planned.limit.value_or(UINT64_MAX), kDashboardRowsMax + 1);
   WEIR_TRY(SelectRows rows, select_rows_of(context, statement, std::move(planned)));
   rows.is_ordered = rows.is_ordered || panel.is_reversed;
+  panel.description = describe_panel(*rows.plan, rows.names, context.catalog, query.kind, query.options);
   panel.statement = {"SELECT", std::move(rows), false, planner.reads()};
   functions.share_calls().add_names_to(panel.statement.reads);
   return panel;
@@ -100,7 +107,7 @@ Result<PreparedPanel> prepare_panel(const Dashboard& dashboard, const Dashboard:
   for (const Dashboard::Variable& variable : dashboard.variables) {
     VariableBinding& binding = variables.emplace_back(variable.binding);
     for (const auto& [name, value] : selection.variables) {
-      if (name == binding.name) binding.value = value;
+      if (name == binding.name) binding.value = variable_value(variable, value);
     }
   }
   const columnar::ZoneContext zone = zone_of_setting(dashboard.time_zone);
@@ -110,7 +117,7 @@ Result<PreparedPanel> prepare_panel(const Dashboard& dashboard, const Dashboard:
   TokenStream in(text);
   std::vector<std::string> topics;
   WEIR_TRY(const SelectStatement statement, parse_dashboard_query(in, variables, &topics));
-  return bind_panel_query({text, catalog, statement.query.at}, statement, query.kind, zoned);
+  return bind_panel_query({text, catalog, statement.query.at}, statement, query, zoned);
 }
 
 }  // namespace weir::sql

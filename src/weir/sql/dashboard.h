@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/sql/panel_description.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/prepare.h"
 
@@ -24,7 +25,7 @@ inline constexpr size_t kDashboardRowsMax = 10'000;  // per query
 inline constexpr columnar::TimestampUs kDashboardCheckTimeUs = 86'400'000'000;
 
 struct Dashboard {
-  using Options = std::vector<std::pair<std::string, std::string>>;
+  using Options = PanelOptions;
   // The query of a panel or of a variable.
   struct Query {
     std::string id;    // the index of the panel, or ":name"
@@ -37,6 +38,7 @@ struct Dashboard {
     bool reads_clock = false;             // or a system table: the result changes without a change of `views`
     bool reads_topics = false;
     bool uses_time_range = false;
+    Options options = {};  // of the panel
   };
   struct Variable {
     VariableBinding binding;  // with the default value
@@ -72,14 +74,15 @@ struct PreparedPanel {
   Prepared statement;        // SelectRows, which returns at most kDashboardRowsMax + 1 rows
   bool is_reversed = false;  // the rows arrive in reverse order, so that the limit keeps the newest
   bool is_filtered = false;  // by the time range
+  PanelDescription description = {};
 };
 
 // :time_from and :time_to
 std::vector<VariableBinding> time_range_variables(columnar::TimestampUs from_us, columnar::TimestampUs to_us);
 
-// Plans the query of a panel of `kind`, or of a variable if `kind` is empty.
-Result<PreparedPanel> bind_panel_query(const StatementContext& context, const SelectStatement& statement, std::string_view kind,
-                                       const DashboardSelection& selection);
+// Plans the query of a panel or of a variable, which `statement` is parsed from.
+Result<PreparedPanel> bind_panel_query(const StatementContext& context, const SelectStatement& statement,
+                                       const Dashboard::Query& query, const DashboardSelection& selection);
 // Errors: those of prepare(), positioned in `query.sql`.
 Result<PreparedPanel> prepare_panel(const Dashboard& dashboard, const Dashboard::Query& query,
                                     const DashboardSelection& selection, const Catalog& catalog, columnar::TimestampUs now);

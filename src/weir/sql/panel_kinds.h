@@ -11,7 +11,7 @@ namespace weir::sql {
 
 // The query must return any columns, a number, or a number and a time or a label.
 enum class PanelColumns : uint8_t { kAny, kNumber, kSeries };
-// The use of the first time column. With kOrdered, the row limit keeps the newest rows. kFiltered also applies the time range.
+// The use of the time column. With kOrdered, the row limit keeps the newest rows. kFiltered also applies the time range.
 enum class PanelTime : uint8_t { kIgnored, kOrdered, kFiltered };
 enum class PanelQuery : uint8_t { kRequired, kOptional, kNone };
 
@@ -24,22 +24,32 @@ struct PanelKind {
 };
 
 inline constexpr PanelKind kPanelKinds[] = {
-    {"number", PanelColumns::kAny, PanelTime::kOrdered, {"unit", "decimals", "thresholds"}},
+    {"number",
+     PanelColumns::kAny,
+     PanelTime::kOrdered,
+     {"unit", "decimals", "thresholds", "time", "series", "values", "previous", "link"}},
     {"line",
      PanelColumns::kSeries,
      PanelTime::kFiltered,
-     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "colors", "separate"}},
+     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "colors", "separate", "axis", "series", "values", "link"}},
     {"area",
      PanelColumns::kSeries,
      PanelTime::kFiltered,
-     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "colors", "separate", "stacked"}},
+     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "colors", "separate", "stacked", "axis", "series", "values",
+      "link"}},
     {"bar",
      PanelColumns::kNumber,
      PanelTime::kOrdered,
-     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "colors", "stacked"}},
-    {"funnel", PanelColumns::kNumber, PanelTime::kIgnored, {"unit", "decimals"}},
-    {"heatmap", PanelColumns::kSeries, PanelTime::kFiltered, {"unit", "decimals", "thresholds", "min", "max", "log_scale"}},
-    {"table", PanelColumns::kAny, PanelTime::kIgnored, {"unit", "decimals", "units", "thresholds", "bars"}},
+     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "colors", "stacked", "axis", "series", "values", "link"}},
+    {"funnel", PanelColumns::kNumber, PanelTime::kIgnored, {"unit", "decimals", "axis", "values", "link"}},
+    {"heatmap",
+     PanelColumns::kSeries,
+     PanelTime::kFiltered,
+     {"unit", "decimals", "thresholds", "min", "max", "log_scale", "axis", "series", "values", "link"}},
+    {"table",
+     PanelColumns::kAny,
+     PanelTime::kIgnored,
+     {"unit", "decimals", "units", "thresholds", "bars", "series", "values", "link"}},
     {"text", PanelColumns::kAny, PanelTime::kIgnored, {"template", "headline", "units", "decimals"}, PanelQuery::kOptional},
     {"firings", PanelColumns::kAny, PanelTime::kIgnored, {"alert", "limit", "template"}, PanelQuery::kNone},
 };

@@ -21,7 +21,7 @@ export interface Dashboard {
   name: string;
   unit: string | null;
   sql: string;
-  options: Options; // title, time_range, time_zone
+  options: Options; // title, time_range, time_zone, links
   time_range_ms?: number | null; // the option time_range; null is all time
   variables: Variable[];
   panels: Panel[];
@@ -59,7 +59,7 @@ export const kRowHeight = 40; // px
 export const kMaxHeight = 30; // rows
 
 export interface OptionSpec {
-  type: 'text' | 'integer' | 'number' | 'boolean' | 'thresholds';
+  type: 'text' | 'integer' | 'number' | 'boolean' | 'thresholds' | 'columns';
   label: string;
   help: string;
   min?: number;
@@ -80,6 +80,12 @@ export const kOptions = {
   colors: { type: 'text', label: 'Colors', help: 'For example: errors: red, ok: #2e7d32' },
   stacked: { type: 'boolean', label: 'Stacked', help: 'Draws the series on top of each other.' },
   separate: { type: 'boolean', label: 'Separate axes', help: 'Draws one chart per series, each with its own scale.' },
+  time: { type: 'columns', label: 'Time column', help: 'The time of the trend.' },
+  axis: { type: 'columns', label: 'Axis column', help: 'The time, number or label of each point.' },
+  series: { type: 'columns', label: 'Series columns', help: 'They name the series. Separate them by commas.' },
+  values: { type: 'columns', label: 'Value columns', help: 'Separate them by commas.' },
+  previous: { type: 'columns', label: 'Previous value', help: 'The column that the value is compared with.' },
+  link: { type: 'text', label: 'Linked dashboard', help: 'A click on a value sets its variables that are named like a column.' },
   bars: { type: 'text', label: 'Bars', help: 'The columns that show a bar next to their value, separated by commas.' },
   template: { type: 'text', label: 'Template', help: 'Text in which {{column}} stands for a value.' },
   headline: { type: 'boolean', label: 'Headline', help: 'Shows the text as the sentence at the top of the page.' },
@@ -107,14 +113,27 @@ const kKindRows = {
     label: 'Number',
     component: 'NumberPanel',
     size: [3, 4],
-    options: ['unit', 'decimals', 'thresholds'],
+    options: ['unit', 'decimals', 'thresholds', 'time', 'series', 'values', 'previous', 'link'],
     columns: 'A value. With a time column, the latest value and its trend; with a second value, the change from it.',
   },
   line: {
     label: 'Line',
     component: 'SeriesPanel',
     size: [6, 8],
-    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'log_scale', 'colors', 'separate'],
+    options: [
+      'unit',
+      'decimals',
+      'thresholds',
+      'min',
+      'max',
+      'log_scale',
+      'colors',
+      'separate',
+      'axis',
+      'series',
+      'values',
+      'link',
+    ],
     columns: kSeries,
     is_filtered: true,
   },
@@ -122,7 +141,21 @@ const kKindRows = {
     label: 'Area',
     component: 'SeriesPanel',
     size: [6, 8],
-    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'log_scale', 'colors', 'separate', 'stacked'],
+    options: [
+      'unit',
+      'decimals',
+      'thresholds',
+      'min',
+      'max',
+      'log_scale',
+      'colors',
+      'separate',
+      'stacked',
+      'axis',
+      'series',
+      'values',
+      'link',
+    ],
     columns: kSeries,
     is_filtered: true,
   },
@@ -131,21 +164,34 @@ const kKindRows = {
     component: 'BarPanel',
     time_component: 'SeriesPanel',
     size: [6, 8],
-    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'log_scale', 'colors', 'stacked'],
+    options: [
+      'unit',
+      'decimals',
+      'thresholds',
+      'min',
+      'max',
+      'log_scale',
+      'colors',
+      'stacked',
+      'axis',
+      'series',
+      'values',
+      'link',
+    ],
     columns: 'A label or a time, then either one numeric column per series, or a series name and a value.',
   },
   funnel: {
     label: 'Funnel',
     component: 'FunnelPanel',
     size: [6, 6],
-    options: ['unit', 'decimals'],
+    options: ['unit', 'decimals', 'axis', 'values', 'link'],
     columns: 'One row with a numeric column per step, or one row per step with its name and value.',
   },
   heatmap: {
     label: 'Heatmap',
     component: 'HeatmapPanel',
     size: [6, 8],
-    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'log_scale'],
+    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'log_scale', 'axis', 'series', 'values', 'link'],
     columns: 'A time or a label for the columns, a label for the rows, and a value; or one numeric column per row.',
     is_filtered: true,
   },
@@ -153,7 +199,7 @@ const kKindRows = {
     label: 'Table',
     component: 'TablePanel',
     size: [6, 8],
-    options: ['unit', 'decimals', 'units', 'thresholds', 'bars'],
+    options: ['unit', 'decimals', 'units', 'thresholds', 'bars', 'series', 'values', 'link'],
     columns: 'Any columns.',
   },
   text: {

@@ -73,6 +73,25 @@ std::string columns_json(const columnar::Schema& schema) {
   return json.end_array().take();
 }
 
+std::string columns_json(const columnar::Schema& schema, const sql::PanelDescription& description) {
+  codec::JsonWriter json;
+  json.begin_array();
+  for (size_t i = 0; i < description.size(); ++i) {
+    const columnar::Field& field = schema.fields[i];
+    const sql::ColumnDescription& column = description[i];
+    json.begin_object().field("name", field.name).field("type", name_of(field.type)).field("role", sql::role_name(column.role));
+    if (column.is_key) json.field("is_key", true);
+    if (field.type.kind == columnar::TypeKind::kNumeric && field.type.precision > 0)
+      json.field("scale", int64_t{field.type.scale});
+    if (column.bins && (column.bins->months > 0 || column.bins->us >= 1000)) {
+      json.key("interval").begin_object().field("months", column.bins->months).field("ms", column.bins->us / 1000).end_object();
+      if (!column.bins->time_zone.empty()) json.field("time_zone", column.bins->time_zone);
+    }
+    json.end_object();
+  }
+  return json.end_array().take();
+}
+
 void append_json_cell(std::string& out, const columnar::Value& value) {
   const std::string json = columnar::json_of(value);
   const bool is_json = value.type.kind == columnar::TypeKind::kJsonb || value.type.kind == columnar::TypeKind::kArray;

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "weir/columnar/batch.h"
 
 namespace weir::sql {
 class Catalog;
+struct ColumnDescription;
 struct Object;
 }  // namespace weir::sql
 
@@ -21,6 +23,7 @@ std::string dashboard_list_json(const Objects& objects, const sql::Catalog& visi
 
 // Formats a schema as [{"name":"user_id","type":"bigint"}].
 std::string columns_json(const columnar::Schema& schema);
+std::string columns_json(const columnar::Schema& schema, const std::vector<sql::ColumnDescription>& description);
 // Appends a value as a JSON string, or null. Numbers are strings too, so that they keep their precision.
 void append_json_cell(std::string& out, const columnar::Value& value);
 

@@ -36,7 +36,6 @@ sql::DashboardSelection selection_of(const DashboardQuery& query, const sql::Das
 }
 
 void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) {
-  result.columns = columns_json(found.schema);
   result.warning = found.warning;
   size_t bytes = 0;
   for (const std::vector<columnar::Value>& values : found.rows) {
@@ -74,6 +73,7 @@ struct DashboardReader::Run {
   PanelRows result;
   PreparedQueries queries = {};
   bool is_reversed = false;
+  sql::PanelDescription description = {};
 };
 
 Task<Result<void>> DashboardReader::find(Reading* reading) {
@@ -159,15 +159,26 @@ Task<Result<void>> DashboardReader::prepare(Reading* reading, Run* run) {
               sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,
                                  reading->now_ms * 1000));
   run->is_reversed = panel.is_reversed;
+  run->description = panel.description;
   queries.statements.push_back(std::move(panel.statement));
   if (!privileges_.is_restricted(reading->caller)) co_return Result<void>();
   co_return co_await privileges_.require(&reading->caller, required_privileges(queries.statements, store_.objects().catalog));
 }
 
 Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run* run) {
+  if (reading->query.omits_rows) {
+    const auto& select = std::get<sql::SelectRows>(run->queries.statements.front().what);
+    run->result.columns = columns_json(sql::panel_columns(*select.plan, select.names), run->description);
+    if (std::ranges::none_of(run->description, &sql::ColumnDescription::depends_on_rows)) co_return;
+  }
   const auto results = co_await self->queries_.execute_all(&run->queries, reading->stop.token());
   if (results) {
-    const auto format = [&] { set_panel_rows(*results->front().rows, run->is_reversed, run->result); };
+    const auto format = [&] {
+      const ViewRows& found = *results->front().rows;
+      sql::refine_description(run->description, found.rows);
+      run->result.columns = columns_json(found.schema, run->description);
+      if (!reading->query.omits_rows) set_panel_rows(found, run->is_reversed, run->result);
+    };
     (void)co_await self->context_.query_pool.submit(QueryPool::Priority::kShort, format, {});
   } else {
     run->result.is_timed_out = reading->stop.stop_requested();

@@ -57,13 +57,13 @@ bool has_source_leaf(const streams::PlanNode& plan) {
 }
 
 // Checks the query with the defaults of the variables, and adds it to `dashboard`.
-Result<SelectRows> add_dashboard_query(const StatementContext& context, const SelectStatement& statement, Dashboard::Query query,
-                                       Dashboard& dashboard) {
+Result<PreparedPanel> add_dashboard_query(const StatementContext& context, const SelectStatement& statement,
+                                          Dashboard::Query query, Dashboard& dashboard) {
   query.sql = context.text.at(statement.query.at);
   SourceText text(context.text.all(), nullptr, kDashboardCheckTimeUs, context.text.user());
   text.set_budget(context.text.budget());
-  WEIR_TRY(PreparedPanel panel, bind_panel_query({text, context.catalog, context.at}, statement, query.kind, {}));
-  auto& rows = std::get<SelectRows>(panel.statement.what);
+  WEIR_TRY(PreparedPanel panel, bind_panel_query({text, context.catalog, context.at}, statement, query, {}));
+  const auto& rows = std::get<SelectRows>(panel.statement.what);
   for (const std::string& name : panel.statement.reads) {
     const ObjectPtr read = context.catalog.find(name);
     if (read == nullptr || read->kind != ObjectKind::kSystemTable || is_system_view(name)) query.reads.push_back(name);
@@ -72,7 +72,7 @@ Result<SelectRows> add_dashboard_query(const StatementContext& context, const Se
   query.reads_topics = has_source_leaf(*rows.plan);
   note_query_inputs(context.catalog, panel.statement.reads, query);
   dashboard.queries.push_back(std::move(query));
-  return std::move(rows);
+  return panel;
 }
 
 Result<void> check_panel_columns(const SourceText& text, const PanelDeclaration& panel, const SelectRows& rows) {
@@ -124,15 +124,21 @@ Result<void> add_dashboard_panel(const StatementContext& context, const PanelDec
   if (!declared.query && kind.query == PanelQuery::kRequired)
     return context.text.error_at(declared.title.at, SqlState::kSyntaxError, fmt::format("{} panels need a query", panel.kind),
                                  "add AS SELECT ...");
-  std::vector<std::string> columns;
+  PreparedPanel prepared;
   if (declared.query) {
     panel.query = dashboard.queries.size();
     Dashboard::Query query{.id = std::to_string(dashboard.panels.size()), .kind = panel.kind, .sql = ""};
-    WEIR_TRY(SelectRows rows, add_dashboard_query(context, *declared.query, std::move(query), dashboard));
-    WEIR_CHECK(check_panel_columns(context.text, declared, rows));
-    columns = std::move(rows.names);
+    for (const Option& option : declared.options) query.options.emplace_back(option.name.text, option.value.text);
+    WEIR_TRY(prepared, add_dashboard_query(context, *declared.query, std::move(query), dashboard));
   }
-  WEIR_TRY(panel.options, bind_panel_options(context.text, panel.kind, declared.options, columns));
+  const auto& rows = std::get<SelectRows>(prepared.statement.what);
+  if (declared.query) WEIR_CHECK(check_panel_columns(context.text, declared, rows));
+  WEIR_TRY(panel.options, bind_panel_options(context.text, panel.kind, declared.options, rows.names));
+  const columnar::Schema columns = declared.query ? panel_columns(*rows.plan, rows.names) : columnar::Schema();
+  for (const Option& option : declared.options) {
+    const std::string error = role_option_error(option.name.text, panel.options, panel.kind, columns, prepared.description);
+    if (!error.empty()) return context.text.error_at(option.value.at, SqlState::kInvalidParameterValue, error);
+  }
   dashboard.panels.push_back(std::move(panel));
   return {};
 }

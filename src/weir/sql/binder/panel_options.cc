@@ -30,6 +30,7 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
     {"title"},
     {"time_range"},
     {"time_zone", PanelValue::kZone},
+    {"links"},
     {"width", PanelValue::kInteger, 1, 12},
     {"height", PanelValue::kInteger, 2, 30},
     {"description"},
@@ -43,6 +44,12 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
     {"colors", PanelValue::kColors},
     {"stacked", PanelValue::kBoolean},
     {"separate", PanelValue::kBoolean},
+    {"time", PanelValue::kColumns},
+    {"axis", PanelValue::kColumns},
+    {"series", PanelValue::kColumns},
+    {"values", PanelValue::kColumns},
+    {"previous", PanelValue::kColumns},
+    {"link"},
     {"bars", PanelValue::kColumns},
     {"template", PanelValue::kTemplate},
     {"headline", PanelValue::kBoolean},
@@ -52,7 +59,7 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
 
 // `panel` is null for the dashboard itself.
 bool has_panel_option(const PanelKind* panel, std::string_view name) {
-  if (panel == nullptr) return name == "title" || name == "time_range" || name == "time_zone";
+  if (panel == nullptr) return name == "title" || name == "links" || name == "time_range" || name == "time_zone";
   return name == "width" || name == "height" || name == "description" || is_among(panel->options, name);
 }
 
@@ -62,17 +69,6 @@ std::optional<double> panel_number(std::string_view text) {
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && end == text.data() + text.size() && std::isfinite(number) ? std::optional(number) : std::nullopt;
-}
-
-std::vector<std::string_view> panel_list_items(std::string_view text) {
-  std::vector<std::string_view> items;
-  if (trim(text).empty()) return items;
-  for (size_t begin = 0; begin <= text.size();) {
-    const size_t end = std::min(text.find(',', begin), text.size());
-    items.push_back(trim(text.substr(begin, end - begin)));
-    begin = end + 1;
-  }
-  return items;
 }
 
 // [operator] number [level]
@@ -147,6 +143,8 @@ std::string expected_panel_value(const PanelOptionRule& rule, std::string_view v
   if (rule.value == PanelValue::kInteger &&
       (!number || *number != std::floor(*number) || *number < rule.min || *number > rule.max))
     return fmt::format("an integer from {} to {}", rule.min, rule.max);
+  if (rule.name == "link" && items.empty()) return "the name of a dashboard";
+  if (rule.name == "links" && is_among(items, "")) return "a list of dashboards, such as 'rooms, sensors'";
   if (rule.value == PanelValue::kNumber && !number) return "a number";
   if (rule.value == PanelValue::kBoolean && !is_among(kBooleans, ascii_lower(value))) return "true or false";
   if (rule.value == PanelValue::kThresholds && !std::ranges::all_of(items, is_panel_threshold))
@@ -161,6 +159,17 @@ std::string expected_panel_value(const PanelOptionRule& rule, std::string_view v
 }
 
 }  // namespace
+
+std::vector<std::string_view> panel_list_items(std::string_view text) {
+  std::vector<std::string_view> items;
+  if (trim(text).empty()) return items;
+  for (size_t begin = 0; begin <= text.size();) {
+    const size_t end = std::min(text.find(',', begin), text.size());
+    items.push_back(trim(text.substr(begin, end - begin)));
+    begin = end + 1;
+  }
+  return items;
+}
 
 Result<Dashboard::Options> bind_panel_options(const SourceText& text, std::string_view kind, const std::vector<Option>& options,
                                               const std::vector<std::string>& columns) {

@@ -1,0 +1,41 @@
+// How a plan computes each of its columns, also through materialized views. No I/O.
+//
+// Invariants: no plan depends on the result, so it may become more precise without a new planner version.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weir::streams {
+struct PlanNode;
+}
+
+namespace weir::sql {
+
+class Catalog;
+
+// The width of the intervals to whose bounds a time is rounded.
+struct TimeBins {
+  int64_t months = 0;
+  int64_t us = 0;              // a day counts as 24 hours
+  std::string time_zone = {};  // empty if it is unknown, or the time has none
+  friend bool operator==(const TimeBins&, const TimeBins&) = default;
+};
+
+struct ColumnOrigin {
+  // An expression has the greatest kind of the columns that it reads.
+  enum class Kind : uint8_t {
+    kKey,  // of GROUP BY, PARTITION BY or a table
+    kUnknown,
+    kSelected,  // an aggregate that may return one of its inputs, such as max
+    kComputed,  // another aggregate
+  };
+  Kind kind = Kind::kUnknown;
+  std::optional<TimeBins> bins = {};
+};
+
+std::vector<ColumnOrigin> column_origins(const streams::PlanNode& plan, const Catalog& catalog);
+
+}  // namespace weir::sql
