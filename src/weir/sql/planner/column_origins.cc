@@ -32,15 +32,27 @@ std::optional<TimeBins> bins_of_width(const columnar::Interval* width, std::stri
   return TimeBins{width->months, width->days * kBinDayUs + width->microseconds, std::move(zone)};
 }
 
+// The function and the session zone of a call. Outside UTC, a call reveals them only in its text: (f(...) IN ZONE 'name').
+std::pair<std::string_view, std::string> function_and_zone(const columnar::Expression& call) {
+  if (!call.function().empty()) return {call.function(), "UTC"};
+  constexpr std::string_view kMarker = " IN ZONE '";
+  const std::string text = call.text();
+  const size_t marker = text.rfind(kMarker);
+  if (marker == std::string::npos || !text.ends_with("')")) return {};
+  std::string zone = text.substr(marker + kMarker.size(), text.size() - marker - kMarker.size() - 2);
+  if (call.operands().size() == 1) return {"::", std::move(zone)};
+  return {text.starts_with("(date_trunc(") ? "date_trunc" : "", std::move(zone)};
+}
+
 std::optional<TimeBins> bins_of_expression(const columnar::Expression& time, const ColumnOrigins& input) {
   using enum columnar::TypeKind;
   const columnar::TypeKind type = time.type().kind;
   if (type != kTimestamptz && type != kTimestamp && type != kDate) return std::nullopt;
   if (const std::optional<size_t> column = as_column(time)) return input[*column].bins;
   if (time.operands().empty()) return std::nullopt;
-  const std::string_view function = time.function();
+  const auto [function, session_zone] = function_and_zone(time);
   const auto* const last = constant_operand<std::string>(time, time.operands().size() - 1);
-  const std::string zone = last != nullptr ? *last : "UTC";
+  const std::string zone = last != nullptr ? *last : session_zone;
   const std::string result_zone = type == kTimestamptz ? zone : "";
   if (function == "date_bin") {
     const auto* const origin = constant_operand<int64_t>(time, 2);
