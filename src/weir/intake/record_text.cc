@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/intake/json_scan.h"
 
@@ -35,6 +36,15 @@ Result<void> read_headers(std::string_view raw, ParsedRecord& record) {
   return {};
 }
 
+// Reads NAME_base64, which excludes NAME.
+Result<std::string> read_base64_member(std::string_view name, std::string_view raw, const std::vector<RawMember>& members) {
+  if (std::ranges::any_of(members, [&](const RawMember& member) { return text_of_string(member.name) == name; }))
+    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{0}\" and \"{0}_base64\" cannot both be specified", name));
+  const std::optional<Bytes> bytes = raw.starts_with('"') ? base64_decode(text_of_string(raw)) : std::nullopt;
+  if (!bytes) return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}_base64\" must be a string in base64", name));
+  return std::string(as_text(*bytes));
+}
+
 Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawMember>& members) {
   if (!text.starts_with('{')) return fail(ErrorCode::kInvalidArgument, "an envelope must be an object with a \"value\"");
   ParsedRecord record;
@@ -49,6 +59,13 @@ Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawM
         record.value = member.value;
     } else if (name == "key") {
       record.key = plain_text(member.value);
+    } else if (name == "value_base64") {
+      if (has_value) return fail(ErrorCode::kInvalidArgument, "the envelope has more than one value");
+      has_value = true;
+      WEIR_TRY(record.decoded_value, read_base64_member("value", member.value, members));
+    } else if (name == "key_base64") {
+      if (record.key) return fail(ErrorCode::kInvalidArgument, "the envelope has more than one key");
+      WEIR_TRY(record.key, read_base64_member("key", member.value, members));
     } else if (name == "headers") {
       WEIR_CHECK(read_headers(member.value, record));
     } else if (name == "partition") {
@@ -60,9 +77,11 @@ Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawM
       WEIR_TRY(const int64_t timestamp, parse_integer(name, member.value, INT64_MAX));
       record.timestamp = TimestampMs(timestamp);
     } else {
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("unknown envelope field {}; supported fields: key, value, headers, partition, timestamp",
-                              codec::json_string(name)));
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format(
+              "unknown envelope field {}; supported fields: key, value, headers, partition, timestamp, key_base64, value_base64",
+              codec::json_string(name)));
     }
   }
   if (!has_value) return fail(ErrorCode::kInvalidArgument, "the envelope has no \"value\"; use null for a tombstone");
