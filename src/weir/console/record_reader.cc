@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <deque>
+#include <map>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -16,6 +18,37 @@ namespace {
 
 constexpr int32_t kRecordFetchBytes = 256 << 10;  // the first batch is returned whatever its size
 constexpr size_t kInlineBytesMax = 64 << 10;      // of a batch or record that is processed on the event loop
+constexpr Duration kVisitSliceTime = 50ms;
+constexpr size_t kVisitSliceRecordsMax = 1024;
+
+// The outcomes of the transactions in one Fetch response.
+class TransactionOutcomes {
+ public:
+  explicit TransactionOutcomes(bool is_stable) : is_stable_(is_stable) {}
+  void add_aborted(Offset first, ProducerId producer) { later_.emplace(first, producer); }
+
+  // Must be called for every batch, in order.
+  std::string_view next(const record::BatchView& batch) {
+    if (!batch.is_transactional()) return {};
+    if (!is_stable_) return "pending";
+    for (; !later_.empty() && later_.begin()->first <= batch.last_offset(); later_.erase(later_.begin()))
+      aborting_.insert(later_.begin()->second);
+    if (batch.is_control()) aborting_.erase(batch.producer_id());
+    return aborting_.contains(batch.producer_id()) ? "aborted" : "committed";
+  }
+
+ private:
+  bool is_stable_;
+  std::multimap<Offset, ProducerId> later_;
+  std::set<ProducerId> aborting_;
+};
+
+// Whether a read_committed Fetch has withheld the record at `offset`.
+bool is_unstable_offset(const protocol::FetchResponse& response, Offset offset) {
+  if (response.responses.empty() || response.responses.front().partitions.empty()) return false;
+  const auto& data = response.responses.front().partitions.front();
+  return data.last_stable_offset != kNoOffset && data.last_stable_offset <= offset && offset < data.high_watermark;
+}
 
 size_t stored_bytes_of(const record::Record& record) {
   return record.key.value_or(ByteView()).size() + record.value.value_or(ByteView()).size() + record.headers.bytes().size();
@@ -52,8 +85,9 @@ std::vector<record::Record> select_placeholders(const record::BatchView& batch, 
   return records;
 }
 
-protocol::FetchRequest record_fetch_request(const std::string& topic, const RecordSelection& selection) {
+protocol::FetchRequest record_fetch_request(const std::string& topic, const RecordSelection& selection, bool is_committed) {
   protocol::FetchRequest request;
+  request.isolation_level = is_committed ? 1 : 0;
   request.topics.emplace_back().topic = topic;
   auto& partition = request.topics.back().partitions.emplace_back();
   partition.partition = selection.partition;
@@ -63,6 +97,18 @@ protocol::FetchRequest record_fetch_request(const std::string& topic, const Reco
 }
 
 }  // namespace
+
+// The selected records of consecutive batches.
+struct RecordReader::Unvisited {
+  struct Origin {
+    std::string_view transaction;
+    bool is_too_large = false;
+  };
+  std::vector<record::Record> records;
+  std::vector<Origin> origins;  // one for each record
+  std::vector<Bytes> buffers;   // the decompressed batches
+  size_t buffer_bytes = 0;
+};
 
 std::optional<registry::DecodedData> VisitedRecord::decode(std::optional<ByteView> data) const {
   if (!data || data->size() <= kRecordDecodedBytesMax) return schemas.decode(data);
@@ -89,7 +135,9 @@ runtime::Task<Result<void>> RecordReader::read(RecordSelection selection, Visito
     const Result<void> fetched = co_await fetch(selection, visit);
     if (fetched) continue;
     const ErrorCode code = fetched.error().code();
-    const bool is_final = code == ErrorCode::kCorruptMessage || code == ErrorCode::kUnknownTopicOrPartition;
+    const bool is_final = code == ErrorCode::kCorruptMessage ||
+                          (code == ErrorCode::kDeadlineExceeded && selection.is_offloaded) ||
+                          code == ErrorCode::kUnknownTopicOrPartition;
     if (is_final || client::reaction_to(code) == client::Reaction::kFail) co_return fetched;
     source_.cluster.forget(topic_);
     const Error timeout(code, fmt::format("timed out reading partition {} of topic \"{}\"; try again later, or use weir consume",
@@ -107,8 +155,14 @@ runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Vis
   WEIR_CO_TRY(const auto connection, co_await source_.cluster.broker(partition->leader, lane_, patience_));
   WEIR_CO_CHECK(co_await source_.budget.batches().acquire(environment_.executor, 1, patience_.deadline));
   const runtime::HeldPermit held(source_.budget.batches());
-  WEIR_CO_TRY(protocol::FetchResponse response, co_await connection->call(record_fetch_request(topic_, left), patience_,
-                                                                          client::FetchSession::kTopicIdVersion - 1));
+  constexpr auto kVersion = client::FetchSession::kTopicIdVersion - 1;
+  // Only a read_committed response lists the aborted transactions.
+  WEIR_CO_TRY(protocol::FetchResponse response,
+              co_await connection->call(record_fetch_request(topic_, left, true), patience_, kVersion));
+  const bool is_stable = !is_unstable_offset(response, left.range.begin);
+  if (!is_stable) {
+    WEIR_CO_TRY(response, co_await connection->call(record_fetch_request(topic_, left, false), patience_, kVersion));
+  }
   if (response.error_code != ErrorCode::kNone) co_return fail(response.error_code);
   // The response to a throttled client is empty.
   if (response.responses.empty() || response.responses.front().partitions.empty()) co_return fail(ErrorCode::kRequestTimedOut);
@@ -123,23 +177,34 @@ runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Vis
   }
   if (data.error_code != ErrorCode::kNone) co_return fail(data.error_code);
   const SharedBytes bytes = data.records.joined();
+  TransactionOutcomes outcomes(is_stable);
+  if (data.aborted_transactions) {
+    for (const auto& aborted : *data.aborted_transactions) outcomes.add_aborted(aborted.first_offset, aborted.producer_id);
+  }
+  Unvisited unvisited;
   for (record::Batches batches(bytes.view()); left.range.begin < left.range.end && left.count > 0;) {
     WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, batches.next());
     if (!batch) break;
     if (batch->v2() == nullptr)
       co_return fail(ErrorCode::kUnsupportedForMessageFormat, "message formats older than Kafka 0.11 are not supported");
-    if (!batch->v2()->is_control()) WEIR_CO_CHECK(co_await read_batch(*batch->v2(), left, visit));
+    const std::string_view transaction = outcomes.next(*batch->v2());
+    if (!batch->v2()->is_control()) WEIR_CO_CHECK(co_await read_batch(*batch->v2(), transaction, left, unvisited));
+    // Small batches are offloaded together.
+    if (!left.is_offloaded || unvisited.buffer_bytes > kInlineBytesMax)
+      WEIR_CO_CHECK(co_await visit_all(std::exchange(unvisited, {}), left.is_offloaded, visit));
     left.range.begin = std::max(left.range.begin, batch->next_offset());
   }
+  WEIR_CO_CHECK(co_await visit_all(std::move(unvisited), left.is_offloaded, visit));
   if (data.high_watermark == from) left.range.begin = left.range.end;
   if (left.range.begin == from) co_return fail(ErrorCode::kRequestTimedOut);
   co_return Result<void>();
 }
 
-runtime::Task<Result<void>> RecordReader::read_batch(record::BatchView batch, RecordSelection& left, const Visitor& visit) {
+runtime::Task<Result<void>> RecordReader::read_batch(record::BatchView batch, std::string_view transaction, RecordSelection& left,
+                                                     Unvisited& into) {
   co_await runtime::yield(environment_.executor);
   WEIR_CO_CHECK(check_deadline());
-  Bytes scratch;
+  Bytes& scratch = into.buffers.emplace_back();
   Result<std::vector<record::Record>> records = select_records(batch, left, kInlineBytesMax, scratch);
   const auto is_too_large = [&] { return !records && records.error().code() == ErrorCode::kOutputTooLarge; };
   const auto select = [&] {
@@ -147,23 +212,40 @@ runtime::Task<Result<void>> RecordReader::read_batch(record::BatchView batch, Re
     return Result<void>();
   };
   if (is_too_large()) WEIR_CO_CHECK(co_await source_.budget.offload(environment_, select));
-  std::optional<Error> error;
-  if (is_too_large()) {
-    error = record_limit_error("the uncompressed size of the record's batch", kRecordBatchBytesMax);
-    records = select_placeholders(batch, left);
-  }
+  const Unvisited::Origin origin{transaction, is_too_large()};
+  if (origin.is_too_large) records = select_placeholders(batch, left);
   if (!records) co_return fail(records.error());
-  const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&source_.schemas, *records, schema_patience_);
-  for (const record::Record& record : *records) {
+  into.records.insert(into.records.end(), records->begin(), records->end());
+  into.origins.resize(into.records.size(), origin);
+  into.buffer_bytes += scratch.capacity();
+  if (!left.takes_last) left.count -= records->size();
+  co_return Result<void>();
+}
+
+runtime::Task<Result<void>> RecordReader::visit_all(Unvisited unvisited, bool is_offloaded, const Visitor& visit) {
+  const std::vector<record::Record>& records = unvisited.records;
+  const Error too_large = record_limit_error("the uncompressed size of the record's batch", kRecordBatchBytesMax);
+  const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&source_.schemas, records, schema_patience_);
+  for (size_t next = 0; next < records.size();) {
     WEIR_CO_CHECK(check_deadline());
-    const auto run = [&] { return visit({record, schemas, error ? &*error : nullptr}); };
-    if (schemas.empty() && stored_bytes_of(record) <= kInlineBytesMax) {
+    const size_t end = std::min(records.size(), next + (is_offloaded ? slice_records_ : 1));
+    const auto run = [&]() -> Result<void> {
+      for (size_t i = next; i < end; ++i) {
+        const Unvisited::Origin& origin = unvisited.origins[i];
+        WEIR_CHECK(visit({records[i], schemas, origin.is_too_large ? &too_large : nullptr, origin.transaction}));
+      }
+      return {};
+    };
+    if (!is_offloaded && schemas.empty() && stored_bytes_of(records[next]) <= kInlineBytesMax) {
       WEIR_CO_CHECK(run());
     } else {  // with a schema, even a small record can expand
+      const MonoTime slow_at = environment_.executor.now() + kVisitSliceTime;
       WEIR_CO_CHECK(co_await source_.budget.offload(environment_, run));
+      const bool is_slow = environment_.executor.now() > slow_at;
+      slice_records_ = std::clamp<size_t>(is_slow ? slice_records_ / 2 : slice_records_ * 2, 1, kVisitSliceRecordsMax);
     }
+    next = end;
   }
-  if (!left.takes_last) left.count -= records->size();
   co_return Result<void>();
 }
 

@@ -33,6 +33,8 @@ struct VisitedRecord {
   const record::Record& record;
   const registry::RecordSchemas& schemas;
   const Error* error;  // if set, the batch is too large, and `record` has only an offset and the timestamp of the batch
+  // "committed", "aborted", or "pending" from the last stable offset on. Empty outside a transaction. A constant.
+  std::string_view transaction = {};
 
   // RecordSchemas::decode, up to kRecordDecodedBytesMax.
   std::optional<registry::DecodedData> decode(std::optional<ByteView> data) const;
@@ -43,6 +45,7 @@ struct RecordSelection {
   OffsetRange range;
   size_t count = 1;  // records other than the first or last `count` of the range may be skipped
   bool takes_last = false;
+  bool is_offloaded = false;  // the visitor can be slow even for small records
 };
 
 class RecordReader {
@@ -60,9 +63,13 @@ class RecordReader {
   runtime::Task<Result<void>> read(RecordSelection selection, Visitor visit);
 
  private:
+  struct Unvisited;
+
   // These remove what they have read from `left`.
   runtime::Task<Result<void>> fetch(RecordSelection& left, const Visitor& visit);
-  runtime::Task<Result<void>> read_batch(record::BatchView batch, RecordSelection& left, const Visitor& visit);
+  runtime::Task<Result<void>> read_batch(record::BatchView batch, std::string_view transaction, RecordSelection& left,
+                                         Unvisited& into);
+  runtime::Task<Result<void>> visit_all(Unvisited unvisited, bool is_offloaded, const Visitor& visit);
   Result<void> check_deadline() const;
 
   RecordSource source_;
@@ -71,6 +78,7 @@ class RecordReader {
   client::Patience patience_;
   client::Patience schema_patience_;
   rpc::Lane lane_;
+  size_t slice_records_ = 1;  // visited in one turn on the offload thread
 };
 
 }  // namespace weir::console

@@ -4,19 +4,29 @@
 #include <deque>
 #include <tuple>
 
+#include "weir/console/topic/record_filter.h"
+#include "weir/schema/value_text.h"
+
 namespace weir::console {
 namespace {
 
 constexpr Duration kWalkTimeMax = 10s;
-constexpr int64_t kStepMin = 8;  // the fewest offsets read from a partition at once
+constexpr int64_t kStepMin = 8;           // the fewest offsets read from a partition at once
+constexpr Duration kSearchPageTime = 1s;  // once every partition has been read
+constexpr Duration kSearchStepTime = 250ms;
+constexpr int64_t kSearchStepFirst = 64;
+constexpr int64_t kSearchStepMax = 1 << 16;
 
 // The buffered records of a partition, and the range that remains to be read.
 struct PartitionBuffer {
   std::deque<RecordPreview> records;  // in scan order
   OffsetRange left;
   int64_t step = 0;
-
-  bool is_known() const { return !records.empty() || left.begin >= left.end; }
+  // With a filter:
+  std::optional<TimestampMs> reached = {};  // the time of the last searched record in scan order
+  std::vector<Offset> searched = {};
+  std::vector<Offset> skipped = {};
+  std::optional<SkippedRecord> first_skipped = {};  // in scan order
 };
 using PartitionBuffers = std::map<PartitionIndex, PartitionBuffer>;
 
@@ -34,95 +44,147 @@ DataPreview preview_of(std::optional<ByteView> bytes, const VisitedRecord& visit
   return preview;
 }
 
+// A name with periods is a path, unless a field has that name.
+std::optional<std::string> preview_field(RecordFields& record, const std::string& name, size_t bytes_max) {
+  std::optional<FieldValue> value = record.find({&name, 1});
+  if (!value && name.contains('.')) {
+    std::vector<std::string> path(1);
+    for (const char c : name) {
+      if (c == '.')
+        path.emplace_back();
+      else
+        path.back() += c;
+    }
+    value = record.find(path);
+  }
+  if (!value || value->kind == FieldValue::Kind::kNull) return std::nullopt;
+  return schema::shortened(value->text, bytes_max);
+}
+
 class RecordScan {
  public:
   // The last read may start just before kWalkTimeMax. Records are listed even if their schemas are unavailable.
-  RecordScan(RecordSource source, std::string topic, bool is_backward, size_t bytes_max)
-      : cluster_(source.cluster),
+  RecordScan(RecordSource source, std::string topic, ScanOptions options)
+      : executor_(source.cluster.environment().executor),
         reader_(source, std::move(topic), 2 * kWalkTimeMax, kWalkTimeMax / 2),
-        is_backward_(is_backward),
-        bytes_max_(bytes_max) {}
+        options_(std::move(options)) {}
 
-  Task<Result<ScannedRecords>> run(OffsetRanges spans, size_t limit) {
-    const auto share = static_cast<int64_t>(limit / std::max<size_t>(spans.size(), 1));
-    for (const auto& [partition, span] : spans) buffers_[partition] = {{}, span, std::max(kStepMin, share + share / 4)};
-    WEIR_CO_CHECK(co_await fill_up(limit));
-    for (const auto& [partition, buffer] : buffers_) {
-      const bool has_more = !buffer.records.empty();
-      const int64_t first = has_more ? buffer.records.front().offset.value() : 0;
-      if (is_backward_)
-        found_.next[partition] = has_more ? Offset(first + 1) : buffer.left.end;
-      else
-        found_.next[partition] = has_more ? Offset(first) : buffer.left.begin;
-      if (has_more || buffer.left.begin < buffer.left.end) found_.is_exhausted = false;
-    }
+  Task<Result<ScannedRecords>> run(OffsetRanges spans) {
+    const auto share = static_cast<int64_t>(options_.limit / std::max<size_t>(spans.size(), 1));
+    const int64_t step = is_search() ? kSearchStepFirst : std::max(kStepMin, share + share / 4);
+    for (const auto& [partition, span] : spans) buffers_[partition] = {{}, span, step};
+    WEIR_CO_CHECK(co_await fill_up());
+    for (const auto& [partition, buffer] : buffers_) add_cursor(partition, buffer);
     co_return std::move(found_);
   }
 
  private:
-  Task<Result<void>> fill_up(size_t limit) {
-    const MonoTime until = cluster_.environment().executor.now() + kWalkTimeMax;
-    while (found_.records.size() < limit) {
-      if (cluster_.environment().executor.now() >= until) break;  // return a partial page
-      WEIR_CO_CHECK(co_await read_missing(limit - found_.records.size() + 1));
-      if (!std::ranges::all_of(buffers_, [](const auto& one) { return one.second.is_known(); })) continue;
-      PartitionBuffer* const next = next_buffer();
-      if (next == nullptr) break;
-      found_.records.push_back(std::move(next->records.front()));
-      next->records.pop_front();
+  bool is_search() const { return options_.filter != nullptr; }
+
+  Task<Result<void>> fill_up() {
+    const MonoTime began = executor_.now();
+    bool can_read = true;
+    while (found_.records.size() < options_.limit) {
+      const auto next = next_buffer(can_read);
+      if (next == buffers_.end()) break;
+      PartitionBuffer& buffer = next->second;
+      if (!buffer.records.empty()) {
+        found_.records.push_back(std::move(buffer.records.front()));
+        buffer.records.pop_front();
+      } else if (executor_.now() < began + (buffer.reached ? kSearchPageTime : kWalkTimeMax)) {
+        WEIR_CO_CHECK(co_await read_step(next->first, buffer));
+      } else if (is_search()) {
+        can_read = false;  // the buffered matches are returned, so that the cursor passes them
+      } else {
+        break;  // return a partial page
+      }
     }
     co_return Result<void>();
   }
 
-  PartitionBuffer* next_buffer() {
-    const auto place = [](const RecordPreview& record) { return std::tuple(record.time, record.partition, record.offset); };
-    PartitionBuffer* best = nullptr;
-    for (auto& [partition, buffer] : buffers_) {
-      if (buffer.records.empty()) continue;
-      const bool is_first = best == nullptr || (is_backward_ ? place(buffer.records.front()) > place(best->records.front())
-                                                             : place(buffer.records.front()) < place(best->records.front()));
-      if (is_first) best = &buffer;
+  // The partition whose record is next, or that must be read to find out.
+  PartitionBuffers::iterator next_buffer(bool can_read) {
+    const auto place = [](PartitionBuffers::iterator one) {
+      return std::tuple(one->second.records.empty() ? *one->second.reached : one->second.records.front().time, one->first);
+    };
+    auto best = buffers_.end();
+    for (auto one = buffers_.begin(); one != buffers_.end(); ++one) {
+      const PartitionBuffer& buffer = one->second;
+      if (buffer.records.empty() && (!can_read || buffer.left.begin >= buffer.left.end)) continue;
+      if (buffer.records.empty() && !buffer.reached) return one;
+      if (best == buffers_.end() || (place(one) > place(best)) == options_.is_backward) best = one;
     }
     return best;
   }
 
-  // Reads the next range of each partition whose buffer is empty, and keeps `count` of its records. The page takes fewer, so the
-  // cursor never passes a record that was dropped.
-  Task<Result<void>> read_missing(size_t count) {
-    for (auto& [partition, buffer] : buffers_) {
-      if (buffer.is_known()) continue;
-      OffsetRange& left = buffer.left;
-      OffsetRange part = left;
-      if (is_backward_)
-        left.end = part.begin = Offset(std::max(left.begin.value(), left.end.value() - buffer.step));
-      else
-        left.begin = part.end = Offset(std::min(left.end.value(), left.begin.value() + buffer.step));
+  // Reads the next range of a partition. It keeps one record more than the page can take, so the cursor never passes a record
+  // that was dropped.
+  Task<Result<void>> read_step(PartitionIndex partition, PartitionBuffer& buffer) {
+    const size_t count = options_.limit - found_.records.size() + 1;
+    OffsetRange& left = buffer.left;
+    OffsetRange part = left;
+    if (options_.is_backward)
+      left.end = part.begin = Offset(std::max(left.begin.value(), left.end.value() - buffer.step));
+    else
+      left.begin = part.end = Offset(std::min(left.end.value(), left.begin.value() + buffer.step));
+    const RecordSelection selection{partition, part, is_search() ? static_cast<size_t>(buffer.step) : count, options_.is_backward,
+                                    is_search() || !options_.fields.empty()};
+    const size_t searched_before = buffer.searched.size();
+    std::deque<RecordPreview>& records = buffer.records;
+    const auto keep = [&](const VisitedRecord& visited) {
+      if (is_search()) {
+        if (!options_.is_backward || buffer.searched.size() == searched_before) buffer.reached = visited.record.timestamp;
+        if (!matches(partition, visited, buffer)) return Result<void>();
+      }
+      records.insert(options_.is_backward ? records.begin() : records.end(), preview(partition, visited));
+      if (records.size() > count) records.pop_back();
+      return Result<void>();
+    };
+    const MonoTime slow_at = executor_.now() + kSearchStepTime;
+    WEIR_CO_CHECK(co_await reader_.read(selection, keep));
+    if (!is_search())
       buffer.step *= 2;  // compaction may have emptied a range
-      const RecordSelection selection{partition, part, count, is_backward_};
-      std::deque<RecordPreview>& records = buffer.records;
-      const auto keep = [&](const VisitedRecord& visited) {
-        records.insert(is_backward_ ? records.begin() : records.end(), preview_record(selection.partition, visited, bytes_max_));
-        if (records.size() > count) records.pop_back();
-        return Result<void>();
-      };
-      WEIR_CO_CHECK(co_await reader_.read(selection, keep));
-    }
+    else if (executor_.now() < slow_at)
+      buffer.step = std::min(buffer.step * 4, kSearchStepMax);
     co_return Result<void>();
   }
 
-  client::Cluster& cluster_;
+  bool matches(PartitionIndex partition, const VisitedRecord& visited, PartitionBuffer& buffer) const {
+    const Offset offset = visited.record.offset;
+    buffer.searched.push_back(offset);
+    const Result<bool> is_match = options_.filter->matches(partition, visited);
+    if (is_match.has_value()) return *is_match;
+    buffer.skipped.push_back(offset);
+    if (!buffer.first_skipped || (options_.is_backward && offset > buffer.first_skipped->offset))
+      buffer.first_skipped = {partition, offset, schema::shortened(is_match.error().message(), kPreviewBytes)};
+    return false;
+  }
+
+  RecordPreview preview(PartitionIndex partition, const VisitedRecord& visited) const {
+    RecordPreview preview = preview_record(partition, visited, options_.bytes_max);
+    if (visited.record.headers.count() > kRecordHeadersMax) return preview;
+    RecordFields record(partition, visited);
+    for (const std::string& name : options_.fields) preview.fields.push_back(preview_field(record, name, options_.bytes_max));
+    return preview;
+  }
+
+  void add_cursor(PartitionIndex partition, const PartitionBuffer& buffer) {
+    Offset next = options_.is_backward ? buffer.left.end : buffer.left.begin;
+    if (!buffer.records.empty()) next = Offset(buffer.records.front().offset.value() + (options_.is_backward ? 1 : 0));
+    found_.next[partition] = next;
+    if (!buffer.records.empty() || buffer.left.begin < buffer.left.end) found_.is_exhausted = false;
+    const auto is_passed = [&](Offset offset) { return (offset >= next) == options_.is_backward; };
+    found_.searched += static_cast<size_t>(std::ranges::count_if(buffer.searched, is_passed));
+    found_.skipped += static_cast<size_t>(std::ranges::count_if(buffer.skipped, is_passed));
+    if (found_.skipped > 0 && !found_.first_skipped) found_.first_skipped = buffer.first_skipped;
+  }
+
+  runtime::Executor& executor_;
   RecordReader reader_;
-  bool is_backward_;
-  size_t bytes_max_;
+  ScanOptions options_;
   PartitionBuffers buffers_;
   ScannedRecords found_;
 };
-
-Task<Result<ScannedRecords>> scan_records(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
-                                          bool is_backward, size_t bytes_max) {
-  RecordScan scan(source, std::move(topic), is_backward, bytes_max);
-  co_return co_await scan.run(std::move(spans), limit);
-}
 
 }  // namespace
 
@@ -134,16 +196,13 @@ RecordPreview preview_record(PartitionIndex partition, const VisitedRecord& visi
           .key = preview_of(record.key, visited, bytes_max),
           .value = preview_of(record.value, visited, bytes_max),
           .bytes = record.value ? record.value->size() : 0,
-          .error = visited.error != nullptr ? visited.error->message() : ""};
+          .error = visited.error != nullptr ? visited.error->message() : "",
+          .transaction = visited.transaction};
 }
 
-Task<Result<ScannedRecords>> scan_backward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
-                                           size_t bytes_max) {
-  return scan_records(source, std::move(topic), std::move(spans), limit, true, bytes_max);
-}
-
-Task<Result<ScannedRecords>> scan_forward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit) {
-  return scan_records(source, std::move(topic), std::move(spans), limit, false, kPreviewBytes);
+Task<Result<ScannedRecords>> scan_records(RecordSource source, std::string topic, OffsetRanges spans, ScanOptions options) {
+  RecordScan scan(source, std::move(topic), std::move(options));
+  co_return co_await scan.run(std::move(spans));
 }
 
 }  // namespace weir::console

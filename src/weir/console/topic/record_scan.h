@@ -31,8 +31,10 @@ struct RecordPreview {
   TimestampMs time = kNoTimestamp;
   DataPreview key;
   DataPreview value;
-  size_t bytes = 0;   // the size of the stored value
-  std::string error;  // why the key, the value and the size are missing
+  size_t bytes = 0;                                     // the size of the stored value
+  std::string error;                                    // why the key, the value and the size are missing
+  std::string_view transaction = {};                    // see VisitedRecord
+  std::vector<std::optional<std::string>> fields = {};  // those of ScanOptions
 };
 
 // The key and the value are truncated to `bytes_max`.
@@ -42,16 +44,38 @@ using OffsetRanges = std::map<PartitionIndex, OffsetRange>;
 
 using PartitionOffsets = std::map<PartitionIndex, Offset>;
 
+struct SkippedRecord {
+  PartitionIndex partition;
+  Offset offset;
+  std::string reason;
+};
+
 struct ScannedRecords {
   std::vector<RecordPreview> records;
   PartitionOffsets next;  // where to resume: exclusive when scanning backward, inclusive otherwise
   bool is_exhausted = true;
+  // With a filter, of the records up to `next`:
+  size_t searched = 0;
+  size_t skipped = 0;  // it is unknown whether they match
+  std::optional<SkippedRecord> first_skipped;
 };
 
-// The newest `limit` records of `spans`, newest first. Keys and values are truncated to `bytes_max`.
-Task<Result<ScannedRecords>> scan_backward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
-                                           size_t bytes_max = kPreviewBytes);
-// The oldest `limit` records, oldest first.
-Task<Result<ScannedRecords>> scan_forward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit);
+class RecordFilter;
+
+struct ScanOptions {
+  size_t limit = 0;
+  bool is_backward = true;
+  size_t bytes_max = kPreviewBytes;  // of a key, a value or a field
+  RecordFilter* filter = nullptr;
+  std::vector<std::string> fields = {};  // names, or paths such as "address.city"
+};
+
+// The newest `limit` records of `spans`, newest first, or the oldest ones, oldest first. A scan that takes long returns fewer.
+Task<Result<ScannedRecords>> scan_records(RecordSource source, std::string topic, OffsetRanges spans, ScanOptions options);
+
+inline Task<Result<ScannedRecords>> scan_backward(RecordSource source, std::string topic, OffsetRanges spans, size_t limit,
+                                                  size_t bytes_max = kPreviewBytes) {
+  return scan_records(source, std::move(topic), std::move(spans), {.limit = limit, .bytes_max = bytes_max});
+}
 
 }  // namespace weir::console

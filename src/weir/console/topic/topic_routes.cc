@@ -9,6 +9,8 @@
 #include "weir/base/utf8.h"
 #include "weir/client/admin.h"
 #include "weir/codec/json_writer.h"
+#include "weir/console/sql_error.h"
+#include "weir/console/topic/record_filter.h"
 #include "weir/console/view_routes.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
@@ -66,6 +68,64 @@ void add_record_fields(codec::JsonWriter& json, const RecordPreview& record) {
   add_decoding_fields(json, "key", record.key);
   add_decoding_fields(json, "value", record.value);
   if (!record.error.empty()) json.field("error", record.error);
+  if (!record.transaction.empty()) json.field("transaction", record.transaction);
+  if (record.fields.empty()) return;
+  json.key("fields").begin_array();
+  for (const std::optional<std::string>& field : record.fields) json.value(sanitized(field));
+  json.end_array();
+}
+
+void add_search_fields(codec::JsonWriter& json, const ScannedRecords& scanned, const RecordFilter& filter) {
+  json.field("searched", scanned.searched).field("skipped", scanned.skipped);
+  if (const std::optional<SkippedRecord>& first = scanned.first_skipped) {
+    json.key("first_skipped").begin_object().field("partition", first->partition).field("offset", first->offset);
+    json.field("reason", http::sanitize_utf8(first->reason)).end_object();
+  }
+  json.key("missing_fields").begin_object();
+  for (const auto& [name, message] : filter.missing_fields()) json.field(name, http::sanitize_utf8(message));
+  json.end_object();
+}
+
+struct RecordsQuery {
+  ScanOptions scan{.limit = TopicRoutes::kRecordsDefault};
+  std::optional<int64_t> partition, offset, since;
+  PartitionOffsets before, from;
+  std::string text, where;
+};
+
+Result<RecordsQuery> parse_records_query(const http::Request& request) {
+  RecordsQuery query;
+  for (const auto& [parameter, value] : request.parameters) {
+    if (parameter == "limit") {
+      WEIR_TRY(query.scan.limit, parse_limit(value, TopicRoutes::kRecordsMax));
+    } else if (parameter == "partition") {
+      WEIR_TRY(query.partition, parse_number(parameter, value));
+    } else if (parameter == "offset") {
+      WEIR_TRY(query.offset, parse_number(parameter, value));
+    } else if (parameter == "since") {
+      WEIR_TRY(query.since, parse_number(parameter, value));
+    } else if (parameter == "before") {
+      WEIR_TRY(query.before, parse_offsets(parameter, value));
+    } else if (parameter == "from") {
+      WEIR_TRY(query.from, parse_offsets(parameter, value));
+    } else if (parameter == "text") {
+      query.text = value;
+    } else if (parameter == "where") {
+      query.where = value;
+    } else if (parameter == "field") {
+      query.scan.fields.push_back(value);
+    } else {
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format(
+              "unknown parameter \"{}\"; supported parameters: limit, partition, before, from, offset, since, text, where, field",
+              parameter));
+    }
+  }
+  if (!is_utf8(query.where)) return fail(ErrorCode::kInvalidArgument, "where must be valid UTF-8");
+  if (query.scan.fields.size() > TopicRoutes::kFieldsMax)
+    return fail(ErrorCode::kInvalidArgument, fmt::format("at most {} fields can be requested", TopicRoutes::kFieldsMax));
+  return query;
 }
 
 // Whether the text in the response differs from the stored bytes.
@@ -120,6 +180,7 @@ void TopicRoutes::add_routes(http::Router& router) {
   router.add("GET", "/api/topics/{name}", *this, &TopicRoutes::topic);
   router.add("GET", "/api/topics/{name}/records", *this, &TopicRoutes::records);
   router.add("GET", "/api/topics/{name}/records/{partition}/{offset}", *this, &TopicRoutes::record);
+  encoding_.add_routes(router);
 }
 
 client::Patience TopicRoutes::patience() const {
@@ -206,7 +267,7 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
   std::vector<int64_t> counts;
   int64_t before = 0;
   for (size_t bucket = 0; bucket <= buckets; ++bucket) {
-    const TimestampMs edge = since + (until - since) * static_cast<int64_t>(bucket) / static_cast<int64_t>(buckets);
+    const TimestampMs edge = since + static_cast<int64_t>(__int128{until - since} * bucket / buckets);
     WEIR_CO_TRY(const PartitionOffsets offsets, co_await offsets_at(topic, edge, spans));
     int64_t passed = 0;
     for (const auto& [partition, offset] : offsets) passed += offset.value() - spans->at(partition).begin.value();
@@ -239,32 +300,9 @@ Task<http::Response> TopicRoutes::topic(http::Request request) {
 // Newest first, unless the request gives a starting point.
 Task<http::Response> TopicRoutes::records(http::Request request) {
   const std::string& name = request.path_value("name");
-  size_t limit = kRecordsDefault;
-  std::optional<int64_t> only, offset, since;
-  PartitionOffsets before, from;
-  const auto read = [&]() -> Result<void> {
-    for (const auto& [parameter, value] : request.parameters) {
-      if (parameter == "limit") {
-        WEIR_TRY(limit, parse_limit(value, kRecordsMax));
-      } else if (parameter == "partition") {
-        WEIR_TRY(only, parse_number(parameter, value));
-      } else if (parameter == "offset") {
-        WEIR_TRY(offset, parse_number(parameter, value));
-      } else if (parameter == "since") {
-        WEIR_TRY(since, parse_number(parameter, value));
-      } else if (parameter == "before") {
-        WEIR_TRY(before, parse_offsets(parameter, value));
-      } else if (parameter == "from") {
-        WEIR_TRY(from, parse_offsets(parameter, value));
-      } else {
-        return fail(ErrorCode::kInvalidArgument,
-                    fmt::format("unknown parameter \"{}\"; supported parameters: limit, partition, before, from, offset, since",
-                                parameter));
-      }
-    }
-    return {};
-  };
-  if (const Result<void> parameters = read(); !parameters) co_return http::json_error(parameters.error());
+  Result<RecordsQuery> query = parse_records_query(request);
+  if (!query) co_return http::json_error(query.error());
+  auto& [scan, only, offset, since, before, from, text, where] = *query;
 
   Result<OffsetRanges> found = co_await spans(name);
   if (!found) co_return http::json_error(found.error());
@@ -287,8 +325,15 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     (is_backward ? span.end : span.begin) = at;
   }
   const RecordSource source{cluster_, schemas_, budget_};
-  const Result<ScannedRecords> scanned = is_backward ? co_await scan_backward(source, name, std::move(*found), limit)
-                                                     : co_await scan_forward(source, name, std::move(*found), limit);
+  RecordFilter filter(text, where, cluster_.environment().clock.wall_ms());
+  if (!text.empty() || !where.empty()) {
+    const auto prepare = [&] { return filter.prepare(); };
+    const Result<void> prepared = co_await budget_.offload(cluster_.environment(), prepare);
+    if (!prepared) co_return sql_error(prepared.error());
+    scan.filter = &filter;
+  }
+  scan.is_backward = is_backward;
+  const Result<ScannedRecords> scanned = co_await scan_records(source, name, std::move(*found), scan);
   if (!scanned) co_return http::json_error(scanned.error());
   codec::JsonWriter json;
   json.begin_object().key("records").begin_array();
@@ -299,6 +344,7 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     co_await runtime::yield(cluster_.environment().executor);
   }
   json.end_array();
+  if (scan.filter != nullptr) add_search_fields(json, *scanned, filter);
   const std::string next = format_offsets(scanned->next);
   if (is_backward) {
     json.field("before", scanned->is_exhausted ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));

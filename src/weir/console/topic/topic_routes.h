@@ -4,6 +4,7 @@
 #pragma once
 
 #include "weir/client/cluster.h"
+#include "weir/console/topic/encoding_routes.h"
 #include "weir/console/topic/record_scan.h"
 #include "weir/http/router.h"
 
@@ -14,6 +15,7 @@ class TopicRoutes {
   static constexpr size_t kRecordsDefault = 100;
   static constexpr size_t kRecordsMax = 1000;
   static constexpr size_t kBucketsMax = 200;
+  static constexpr size_t kFieldsMax = 50;
 
   TopicRoutes(client::Cluster& cluster, RecordBudget& budget) : cluster_(cluster), schemas_(cluster), budget_(budget) {}
   void add_routes(http::Router& router);
@@ -35,6 +37,7 @@ class TopicRoutes {
   client::Cluster& cluster_;
   registry::SchemaReader schemas_;
   RecordBudget& budget_;
+  EncodingRoutes encoding_{{cluster_, schemas_, budget_}};
 };
 
 }  // namespace weir::console

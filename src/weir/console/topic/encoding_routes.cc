@@ -1,0 +1,76 @@
+#include "weir/console/topic/encoding_routes.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include "weir/base/text.h"
+#include "weir/codec/json_writer.h"
+#include "weir/http/json_response.h"
+#include "weir/registry/encode/encode.h"
+
+namespace weir::console {
+namespace {
+
+constexpr Duration kEncodingSchemaTimeout = 10s;
+constexpr size_t kEncodingBodyBytesMax = 2 << 20;
+
+Result<int32_t> parse_encoding_schema_id(std::string_view text) {
+  int32_t id = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
+  if (error == std::errc() && end == text.data() + text.size() && id > 0) return id;
+  return fail(ErrorCode::kInvalidArgument, "the schema ID must be a positive integer");
+}
+
+bool is_encoding_argument(const codec::JsonField& field) {
+  return field.name == "schema_id" ||
+         ((field.name == "json" || field.name == "message") && field.value.kind == codec::JsonValue::Kind::kText);
+}
+
+}  // namespace
+
+void EncodingRoutes::add_routes(http::Router& router) {
+  router.add("GET", "/api/schemas/{id}", *this, &EncodingRoutes::describe);
+  router.add("POST", "/api/encode", *this, &EncodingRoutes::encode, {.body_bytes_max = kEncodingBodyBytesMax});
+}
+
+client::Patience EncodingRoutes::patience() const {
+  return {Deadline::at(source_.cluster.environment().executor.now() + kEncodingSchemaTimeout), {}};
+}
+
+runtime::Task<http::Response> EncodingRoutes::describe(http::Request request) {
+  const Result<int32_t> id = parse_encoding_schema_id(request.path_value("id"));
+  if (!id) co_return http::json_error(id.error());
+  const auto found = co_await source_.schemas.by_id(*id, patience());
+  if (!found) co_return http::json_error(found.error());
+  codec::JsonWriter json;
+  json.begin_object().field("id", *id).field("type", name_of_type((*found)->type())).key("messages").begin_array();
+  for (const registry::MessageType& message : registry::message_types(**found))
+    json.begin_object()
+        .field("name", message.name)
+        .field("indexes_base64", base64_encode(as_bytes(message.indexes)))
+        .end_object();
+  co_return source_.budget.respond(json.end_array().end_object().take());
+}
+
+runtime::Task<http::Response> EncodingRoutes::encode(http::Request request) {
+  const Result<codec::JsonValue> body = codec::parse_json(request.body);
+  if (!body || body->field("schema_id") == nullptr || body->field("json") == nullptr ||
+      !std::ranges::all_of(body->fields, is_encoding_argument))
+    co_return http::json_error(400,
+                               "the body must be an object with schema_id, the string json, and optionally the string message");
+  const Result<int32_t> id = parse_encoding_schema_id(body->field("schema_id")->text);
+  if (!id) co_return http::json_error(id.error());
+  const auto found = co_await source_.schemas.by_id(*id, patience());
+  if (!found) co_return http::json_error(found.error());
+  const std::string message = body->field("message") != nullptr ? body->field("message")->text : "";
+  codec::JsonWriter json;
+  const auto work = [&]() -> Result<void> {
+    WEIR_TRY(const std::string data, registry::encode_json(**found, *id, body->field("json")->text, message));
+    json.begin_object().field("base64", base64_encode(as_bytes(data))).end_object();
+    return {};
+  };
+  const Result<void> done = co_await source_.budget.offload(source_.cluster.environment(), work);
+  co_return done ? source_.budget.respond(json.take()) : http::json_error(done.error());
+}
+
+}  // namespace weir::console

@@ -1,0 +1,91 @@
+#include "weir/console/topic/record_filter.h"
+
+#include <fmt/ranges.h>
+
+#include "weir/columnar/functions/characters.h"
+#include "weir/sql/binder/scope.h"
+#include "weir/sql/parser/grammar.h"
+
+namespace weir::console {
+namespace {
+
+constexpr size_t kSuggestionSampleMax = 1000;  // records, and names
+constexpr size_t kSuggestedNameBytesMax = 100;
+
+}  // namespace
+
+RecordFilter::RecordFilter(std::string_view text, std::string_view condition, TimestampMs now)
+    : source_(condition, nullptr, now * 1000) {
+  columnar::append_lower(text, lowercase_);
+}
+
+Result<void> RecordFilter::prepare() {
+  sql::TokenStream in(source_);
+  if (in.peek().kind == sql::TokenKind::kEnd) return {};
+  sql::ParseState state;
+  state.is_stored_query = false;
+  WEIR_TRY(condition_, sql::parse_expression(in, state));
+  if (in.peek().kind != sql::TokenKind::kEnd) return in.unexpected("AND, OR or the end of the condition");
+  return add_predicates(*condition_);
+}
+
+Result<void> RecordFilter::add_predicates(sql::Expr& expr) {
+  if (expr.kind == sql::Expr::Kind::kAnd || expr.kind == sql::Expr::Kind::kOr || expr.kind == sql::Expr::Kind::kNot) {
+    for (const sql::ExprPtr& operand : expr.operands) WEIR_CHECK(add_predicates(*operand));
+    return {};
+  }
+  RecordPredicate& predicate = predicates_.try_emplace(&expr, source_, expr).first->second;
+  missing_.insert(missing_.end(), predicate.fields().begin(), predicate.fields().end());
+  return predicate.check();
+}
+
+// An operand that fails does not matter if another one decides the result.
+Result<std::optional<bool>> RecordFilter::evaluate(const sql::Expr& expr, RecordFields& record) {
+  if (const auto predicate = predicates_.find(&expr); predicate != predicates_.end()) return predicate->second.evaluate(record);
+  if (expr.kind == sql::Expr::Kind::kNot) {
+    WEIR_TRY(const std::optional<bool> operand, evaluate(*expr.operands.front(), record));
+    return operand ? std::optional(!*operand) : std::nullopt;
+  }
+  const bool decisive = expr.kind == sql::Expr::Kind::kOr;
+  Result<std::optional<bool>> result = std::optional(!decisive);
+  for (const sql::ExprPtr& operand : expr.operands) {
+    Result<std::optional<bool>> one = evaluate(*operand, record);
+    if (one && *one == decisive) return one;
+    if (result && (!one || !one->has_value())) result = std::move(one);
+  }
+  return result;
+}
+
+Result<bool> RecordFilter::matches(PartitionIndex partition, const VisitedRecord& visited) {
+  if (visited.error != nullptr) return fail(*visited.error);
+  if (visited.record.headers.count() > kRecordHeadersMax)
+    return fail(record_limit_error("the record", kRecordHeadersMax, "headers"));
+  RecordFields record(partition, visited);
+  std::erase_if(missing_, [&](const FieldReference& field) { return record.find(field.path).has_value(); });
+  if (!missing_.empty() && sampled_++ < kSuggestionSampleMax) {
+    for (std::string& name : record.names()) {
+      if (names_.size() < kSuggestionSampleMax && name.size() <= kSuggestedNameBytesMax) names_.insert(std::move(name));
+    }
+  }
+  std::optional<bool> is_match = lowercase_.empty() || record.contains(lowercase_);
+  if (*is_match && condition_ != nullptr) {
+    WEIR_TRY(is_match, evaluate(*condition_, record));
+  }
+  if (is_match.value_or(false)) return true;
+  if (!record.error().empty()) return fail(ErrorCode::kInvalidArgument, record.error());
+  return false;
+}
+
+std::map<std::string, std::string> RecordFilter::missing_fields() const {
+  std::map<std::string, std::string> messages;
+  for (const FieldReference& field : missing_) {
+    const std::string name = fmt::format("{}", fmt::join(field.path, "."));
+    const auto error =
+        source_.error_at(field.at, SqlState::kUndefinedColumn, fmt::format("no searched record has the field \"{}\"", name),
+                         sql::suggest_names(name, {names_.begin(), names_.end()}));
+    messages.emplace(name, error.error().message());
+  }
+  return messages;
+}
+
+}  // namespace weir::console
