@@ -80,7 +80,8 @@ class PanelDescriber {
       const bool is_key = key != nullptr && is_among(*key, i);
       const bool is_label = !is_measure(i) && !(has_axis && is_time_field(columns_.fields[i]));
       const bool is_series = !sets("series") && is_label && (!is_table || key == nullptr || is_key);
-      description.push_back({roles_[i].value_or(is_series ? kSeries : kOther), is_key, origins_[i].bins, undecided_ == i});
+      description.push_back(
+          {roles_[i].value_or(is_series ? kSeries : kOther), is_key, origins_[i].bins, undecided_ == i, origins_[i].is_sum});
     }
     return description;
   }

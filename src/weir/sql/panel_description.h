@@ -25,6 +25,7 @@ struct ColumnDescription {
   bool is_key = false;  // the columns with this flag together identify a row
   std::optional<TimeBins> bins = {};
   bool depends_on_rows = false;  // the plan does not decide the role; see refine_description()
+  bool is_sum = false;
 };
 using PanelDescription = std::vector<ColumnDescription>;
 using PanelOptions = std::vector<std::pair<std::string, std::string>>;

@@ -12,6 +12,8 @@ export interface Column {
   scale?: number; // of numeric(p,s)
   interval?: { months: number; ms: number }; // of a binned time
   time_zone?: string; // of the bins
+  is_end?: boolean; // the time is the end of its bin
+  is_sum?: boolean; // a count or a sum
 }
 export type Cell = string | null;
 export interface Progress {

@@ -98,7 +98,7 @@ BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const stre
     // Such a query may measure how late the records are.
     if (column.empty() && std::ranges::binary_search(read, first) && std::ranges::binary_search(read, stamp_column_)) return;
     // A time that is computed from another, such as its date or an expiry, is not when the event happened.
-    const bool is_derived = inputs.size() == 1 && candidate->function() != "timezone" && is_candidate_time(*columns[first]);
+    const bool is_derived = inputs.size() == 1 && candidate->function() != "at time zone" && is_candidate_time(*columns[first]);
     time_ = candidate_in_zone(is_derived ? columns[first] : candidate, zone).value_or(nullptr);
     name_ = fields[first].name;
     if (!column.empty()) is_used_ = time_ != nullptr;

@@ -81,11 +81,13 @@ std::string columns_json(const columnar::Schema& schema, const sql::PanelDescrip
     const sql::ColumnDescription& column = description[i];
     json.begin_object().field("name", field.name).field("type", name_of(field.type)).field("role", sql::role_name(column.role));
     if (column.is_key) json.field("is_key", true);
+    if (column.is_sum) json.field("is_sum", true);
     if (field.type.kind == columnar::TypeKind::kNumeric && field.type.precision > 0)
       json.field("scale", int64_t{field.type.scale});
     if (column.bins && (column.bins->months > 0 || column.bins->us >= 1000)) {
       json.key("interval").begin_object().field("months", column.bins->months).field("ms", column.bins->us / 1000).end_object();
       if (!column.bins->time_zone.empty()) json.field("time_zone", column.bins->time_zone);
+      if (column.bins->is_end) json.field("is_end", true);
     }
     json.end_object();
   }

@@ -82,13 +82,15 @@ ColumnOrigin origin_of_expression(const columnar::Expression& expression, const 
   ColumnOrigin origin{read.empty() ? ColumnOrigin::Kind::kUnknown : ColumnOrigin::Kind::kKey,
                       bins_of_expression(expression, input)};
   for (const size_t column : read) origin.kind = std::max(origin.kind, input[column].kind);
+  origin.is_sum = read.size() == 1 && input[read[0]].is_sum;
   return origin;
 }
 
 ColumnOrigin origin_of_aggregate(const columnar::Aggregate& aggregate) {
   using enum columnar::AggregateKind;
   const bool selects = aggregate.kind == kMin || aggregate.kind == kMax || aggregate.kind == kExtended;
-  return {selects ? ColumnOrigin::Kind::kSelected : ColumnOrigin::Kind::kComputed};
+  return {.kind = selects ? ColumnOrigin::Kind::kSelected : ColumnOrigin::Kind::kComputed,
+          .is_sum = aggregate.kind == kCountRows || aggregate.kind == kCount || aggregate.kind == kSum};
 }
 
 // window_start and window_end. Bins of a day or more are named after their start, so other bounds have only shorter ones.
@@ -100,7 +102,7 @@ void append_window_origins(const streams::PlanNode& step, ColumnOrigins& origins
   if (hops ? calendar.has_slide_in_months : calendar.has_size_in_months)
     bins.months = std::exchange(bins.us, 0) / streams::WindowCalendar::kMonthUs;
   if (has_bins_within_day(bins))
-    origins.insert(origins.end(), 2, {.bins = bins});
+    origins.insert(origins.end(), {{.bins = bins}, {.bins = TimeBins{bins.months, bins.us, bins.time_zone, true}}});
   else if (calendar.offset_us == 0 && calendar.offset_months == 0)
     origins.push_back({.bins = bins});
 }

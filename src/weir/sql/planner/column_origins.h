@@ -21,6 +21,7 @@ struct TimeBins {
   int64_t months = 0;
   int64_t us = 0;              // a day counts as 24 hours
   std::string time_zone = {};  // empty if it is unknown, or the time has none
+  bool is_end = false;         // the time is the end of its interval
   friend bool operator==(const TimeBins&, const TimeBins&) = default;
 };
 
@@ -34,6 +35,7 @@ struct ColumnOrigin {
   };
   Kind kind = Kind::kUnknown;
   std::optional<TimeBins> bins = {};
+  bool is_sum = false;  // a count or a sum, or computed from one alone
 };
 
 std::vector<ColumnOrigin> column_origins(const streams::PlanNode& plan, const Catalog& catalog);
