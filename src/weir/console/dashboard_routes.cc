@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/codec/json.h"
 #include "weir/columnar/time/time_zone.h"
 #include "weir/console/live/dashboard_feeds.h"
 #include "weir/console/sql_error.h"
@@ -16,6 +17,11 @@ namespace weir::console {
 namespace {
 
 constexpr int64_t kRangeBoundMaxMs = 60'000'000'000'000;  // 1,900 years
+constexpr int64_t kSourceRecordsDefault = 1000;
+constexpr int64_t kSourceRecordsMax = 100'000;
+constexpr Duration kSourceRecordsTimeMax = 100s;
+constexpr size_t kSelectedRowBytesMax = size_t{5} << 20;
+constexpr std::string_view kSelectedRowTypes[] = {"application/json", "application/x-www-form-urlencoded"};
 
 Result<int64_t> range_milliseconds(const http::Field& parameter) {
   const std::string& text = parameter.value;
@@ -35,6 +41,32 @@ Result<void> check_viewer_zone(const std::string& zone, const std::vector<http::
   const auto is_offset = [](const http::Field& one) { return one.name == "utc_offset"; };
   if (zone.empty() || std::ranges::any_of(parameters, is_offset) || columnar::TimeZone::find_setting(zone)) return {};
   return fail(ErrorCode::kInvalidArgument, fmt::format("time zone \"{}\" not recognized", zone));
+}
+
+Result<engine::DashboardQuery::Records> selected_row_of(const std::string& body) {
+  using Kind = codec::JsonValue::Kind;
+  const auto invalid = [](std::string message) { return fail(ErrorCode::kInvalidArgument, std::move(message)); };
+  const Result<codec::JsonValue> json = codec::parse_json(body);
+  if (!json || json->field("panel") == nullptr || json->field("row") == nullptr || json->field("row")->kind != Kind::kArray)
+    return invalid(R"(expected a JSON object such as {"panel":0,"row":["lab","3"],"column":1})");
+  engine::DashboardQuery::Records records{.limit = kSourceRecordsDefault};
+  for (const codec::JsonValue& cell : json->field("row")->items) {
+    if (!cell.is_null() && (cell.kind != Kind::kText || http::sanitize_utf8(cell.text) != cell.text))
+      return invalid("the cells of row must be UTF-8 strings or null");
+    records.row.push_back(cell.is_null() ? std::nullopt : std::optional(cell.text));
+  }
+  for (const auto& [name, value] : json->fields) {
+    if (name == "row" || (name == "column" && value.is_null())) continue;
+    if (name != "panel" && name != "column" && name != "limit")
+      return invalid(fmt::format("unknown field \"{}\"; expected panel, row, column or limit", name));
+    if (!value.whole || *value.whole < 0 || *value.whole > kSourceRecordsMax)
+      return invalid(fmt::format("{} must be an integer from 0 to {}", name, kSourceRecordsMax));
+    const auto number = static_cast<size_t>(*value.whole);
+    if (name == "panel") records.panel = number;
+    if (name == "column") records.column = number;
+    if (name == "limit") records.limit = number;
+  }
+  return records;
 }
 
 }  // namespace
@@ -73,6 +105,8 @@ Result<engine::DashboardQuery> dashboard_query_of(const std::vector<http::Field>
 void DashboardRoutes::add_routes(http::Router& router) {
   router.add("GET", "/api/dashboards", *this, &DashboardRoutes::get);
   router.add("POST", "/api/dashboards/preview", *this, &DashboardRoutes::preview, sql_body());
+  router.add("POST", "/api/dashboards/records", *this, &DashboardRoutes::records,
+             {.content_types = kSelectedRowTypes, .body_bytes_max = kSelectedRowBytesMax});
   router.add("GET", "/api/dashboards/{name}", *this, &DashboardRoutes::get);
 }
 
@@ -104,6 +138,19 @@ Task<http::Response> DashboardRoutes::preview(http::Request request) {
   if (!found) co_return sql_error(found.error());
   for (engine::PanelRows& result : found->results) state.update(std::move(result), 1);
   co_return http::json_response(state.changes_since(0));
+}
+
+Task<http::Response> DashboardRoutes::records(http::Request request) {
+  Result<engine::DashboardQuery> query = dashboard_query_of(request.parameters);
+  if (!query) co_return http::json_error(query.error());
+  if (query->name.empty()) co_return http::json_error(400, "the parameter name is required");
+  Result<engine::DashboardQuery::Records> row = selected_row_of(request.body);
+  if (!row) co_return http::json_error(row.error());
+  query->records = std::move(*row);
+  query->checks_permissions = true;
+  query->time_max = kSourceRecordsTimeMax;
+  Result<engine::DashboardRows> found = co_await engine_.read_dashboard(std::move(*query));
+  co_return found ? http::json_response(std::move(found->records)) : sql_error(found.error());
 }
 
 }  // namespace weir::console

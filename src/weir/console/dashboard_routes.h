@@ -1,4 +1,4 @@
-// The routes that list dashboards, return their definitions and preview them (docs/http.md, "Dashboards").
+// The routes that list dashboards, return their definitions and source records, and preview them (docs/http.md, "Dashboards").
 //
 // Owner: Console. `engine` must outlive it.
 #pragma once
@@ -22,6 +22,7 @@ class DashboardRoutes {
  private:
   Task<http::Response> get(http::Request request);
   Task<http::Response> preview(http::Request request);
+  Task<http::Response> records(http::Request request);
 
   EngineReader& engine_;
 };

@@ -17,6 +17,13 @@ struct DashboardQuery {
     size_t index = 0;
     uint64_t version = 0;
   };
+  // A row of a panel, whose source records are read instead of any query.
+  struct Records {
+    size_t panel = 0;
+    std::vector<std::optional<std::string>> row = {};
+    std::optional<size_t> column = {};
+    uint64_t limit = 0;
+  };
 
   std::string name = {};   // empty, without `draft`, to list the dashboards
   std::string draft = {};  // a CREATE DASHBOARD statement to use instead of a stored dashboard
@@ -32,6 +39,7 @@ struct DashboardQuery {
   bool checks_permissions = false;  // for the dashboard, even if no query runs
   bool omits_rows = false;          // a query runs only if the description of its columns depends on its rows
   Duration time_max{0};             // the queries that take longer are canceled
+  std::optional<Records> records = {};
 };
 
 struct PanelRows {
@@ -56,6 +64,7 @@ struct DashboardRows {
   std::string definition = {};          // JSON, also for the list; empty if the caller has this version
   std::vector<Query> queries = {};      // set with `definition`
   std::vector<PanelRows> results = {};  // of the queries that ran
+  std::string records = {};             // JSON, for DashboardQuery::records
 };
 
 }  // namespace weir::engine

@@ -86,6 +86,8 @@ Result<PreparedPanel> bind_panel_query(const StatementContext& context, const Se
   }
   panel.is_reversed = time && !planned.limit && planned.offset == 0 && order_newest_first(planned.query, *time);
   planned.limit = std::min<uint64_t>(planned.limit.value_or(UINT64_MAX), kDashboardRowsMax + 1);
+  panel.logical_plan = planned.query.plan;
+  if (planned.query.is_keyed) panel.key = planned.query.key;
   WEIR_TRY(SelectRows rows, select_rows_of(context, statement, std::move(planned)));
   rows.is_ordered = rows.is_ordered || panel.is_reversed;
   panel.description = describe_panel(*rows.plan, rows.names, context.catalog, query.kind, query.options);

@@ -75,6 +75,8 @@ struct PreparedPanel {
   bool is_reversed = false;  // the rows arrive in reverse order, so that the limit keeps the newest
   bool is_filtered = false;  // by the time range
   PanelDescription description = {};
+  streams::PlanPtr logical_plan = {};
+  std::optional<std::vector<size_t>> key = {};  // the columns that identify a row, if the planner knows them
 };
 
 // :time_from and :time_to

@@ -8,6 +8,7 @@
 
 #include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/query/panel_records.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/dashboard.h"
@@ -72,8 +73,7 @@ struct DashboardReader::Reading {
 struct DashboardReader::Run {
   PanelRows result;
   PreparedQueries queries = {};
-  bool is_reversed = false;
-  sql::PanelDescription description = {};
+  sql::PreparedPanel panel = {};
 };
 
 Task<Result<void>> DashboardReader::find(Reading* reading) {
@@ -155,29 +155,41 @@ Task<Result<void>> DashboardReader::prepare(Reading* reading, Run* run) {
   WEIR_CO_TRY(queries.topics, co_await queries_.add_topics(std::move(topics), &catalog, &reading->caller, reading->object.get()));
   if (!dashboard.time_zone.empty()) queries.request->session.settings["timezone"] = dashboard.time_zone;
   catalog.set_session({queries.request, &queries.request->session});
-  WEIR_CO_TRY(sql::PreparedPanel panel,
-              sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,
-                                 reading->now_ms * 1000));
-  run->is_reversed = panel.is_reversed;
-  run->description = panel.description;
-  queries.statements.push_back(std::move(panel.statement));
+  WEIR_CO_TRY(run->panel, sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,
+                                             reading->now_ms * 1000));
+  queries.statements.push_back(run->panel.statement);
   if (!privileges_.is_restricted(reading->caller)) co_return Result<void>();
   co_return co_await privileges_.require(&reading->caller, required_privileges(queries.statements, store_.objects().catalog));
+}
+
+Task<Result<DashboardRows>> DashboardReader::read_records(Reading* reading) {
+  const DashboardQuery::Records& wanted = *reading->query.records;
+  const std::vector<sql::Dashboard::Panel>& panels = reading->object->dashboard->panels;
+  if (wanted.panel >= panels.size() || !panels[wanted.panel].query)
+    co_return fail(ErrorCode::kInvalidArgument, fmt::format("panel {} does not exist or has no query", wanted.panel));
+  reading->now_ms = context_.env.clock.wall_ms();
+  Run run{{.index = *panels[wanted.panel].query}};
+  const Result<void> prepared = co_await prepare(reading, &run);
+  if (!prepared && !reading->shows_sql) co_return fail(ErrorCode::kTopicAuthorizationFailed, "permission denied for this query");
+  WEIR_CO_CHECK(prepared);
+  PanelRecords records(context_, store_, privileges_, deployment_, queries_, std::move(run.queries), std::move(run.panel));
+  WEIR_CO_TRY(std::string json, co_await records.read(wanted, reading->query.time_max));
+  co_return DashboardRows{.records = std::move(json)};
 }
 
 Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run* run) {
   if (reading->query.omits_rows) {
     const auto& select = std::get<sql::SelectRows>(run->queries.statements.front().what);
-    run->result.columns = columns_json(sql::panel_columns(*select.plan, select.names), run->description);
-    if (std::ranges::none_of(run->description, &sql::ColumnDescription::depends_on_rows)) co_return;
+    run->result.columns = columns_json(sql::panel_columns(*select.plan, select.names), run->panel.description);
+    if (std::ranges::none_of(run->panel.description, &sql::ColumnDescription::depends_on_rows)) co_return;
   }
   const auto results = co_await self->queries_.execute_all(&run->queries, reading->stop.token());
   if (results) {
     const auto format = [&] {
       const ViewRows& found = *results->front().rows;
-      sql::refine_description(run->description, found.rows);
-      run->result.columns = columns_json(found.schema, run->description);
-      if (!reading->query.omits_rows) set_panel_rows(found, run->is_reversed, run->result);
+      sql::refine_description(run->panel.description, found.rows);
+      run->result.columns = columns_json(found.schema, run->panel.description);
+      if (!reading->query.omits_rows) set_panel_rows(found, run->panel.is_reversed, run->result);
     };
     (void)co_await self->context_.query_pool.submit(QueryPool::Priority::kShort, format, {});
   } else {
@@ -205,6 +217,7 @@ Task<Result<DashboardRows>> DashboardReader::read(DashboardQuery query, auth::Ca
     co_return DashboardRows{.definition = dashboard_list_json(store_.objects(), visible)};
   reading.catalog = std::make_shared<sql::Catalog>(std::move(visible));
   WEIR_CO_CHECK(co_await find(&reading));
+  if (reading.query.records) co_return co_await read_records(&reading);
   const sql::Dashboard& dashboard = *reading.object->dashboard;
   DashboardRows found{.definition_version = mixed_version(dashboard.text_hash, reading.unit)};
   if (found.definition_version != reading.query.definition_version) {

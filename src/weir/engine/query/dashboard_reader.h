@@ -30,6 +30,7 @@ class DashboardReader {
   // The version of the inputs of each wanted query, and when they last changed.
   std::vector<PanelRows> changed_queries(const DashboardQuery& query, const sql::Dashboard& dashboard) const;
   Task<Result<void>> prepare(Reading* reading, Run* run);
+  Task<Result<DashboardRows>> read_records(Reading* reading);
   static Task<void> execute(DashboardReader* self, Reading* reading, Run* run);
 
   EngineContext& context_;

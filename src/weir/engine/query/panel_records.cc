@@ -1,0 +1,170 @@
+#include "weir/engine/query/panel_records.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include <fmt/format.h>
+
+#include "weir/codec/json_writer.h"
+#include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/query/topic_history.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr size_t kSourceRecordBytesMax = size_t{64} << 20;  // of a response
+
+const columnar::Value& record_summary(const StatementResult& result, sql::RecordColumn column) {
+  return result.rows->rows.front()[static_cast<size_t>(column)];
+}
+
+int64_t record_summary_count(const StatementResult& result, sql::RecordColumn column) {
+  return std::get<int64_t>(record_summary(result, column).datum);
+}
+
+// `names` and everything that they are computed from.
+std::vector<std::string> with_all_inputs(std::vector<std::string> names, const sql::Catalog& catalog) {
+  for (size_t i = 0; i < names.size(); ++i) {
+    const sql::ObjectPtr object = catalog.find(names[i]);
+    if (object == nullptr || !object->topic.empty()) continue;
+    for (const std::string& read : object->reads) {
+      if (std::ranges::find(names, read) == names.end()) names.push_back(read);
+    }
+  }
+  return names;
+}
+
+void add_record_notes(std::set<std::string>& notes, std::string_view lines) {
+  while (!lines.empty()) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    notes.emplace(line);
+    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+  }
+}
+
+void add_source_records(codec::JsonWriter& json, const StatementResult& result, size_t bytes_max) {
+  constexpr auto kFirst = static_cast<size_t>(sql::RecordColumn::kRecord);
+  columnar::Schema schema = result.rows->schema;
+  schema.fields.erase(schema.fields.begin(), schema.fields.begin() + kFirst);
+  json.field("total", record_summary_count(result, sql::RecordColumn::kTotal));
+  json.field("uses", record_summary_count(result, sql::RecordColumn::kUses));
+  json.key("columns").raw(columns_json(schema)).key("rows").begin_array();
+  const size_t end = json.size() + bytes_max;
+  for (const std::vector<columnar::Value>& values : result.rows->rows) {
+    if (values[kFirst].is_null() || json.size() > end) break;
+    json.begin_array();
+    for (size_t i = kFirst; i < values.size(); ++i) {
+      std::string cell;
+      append_json_cell(cell, values[i]);
+      json.raw(cell);
+    }
+    json.end_array();
+  }
+  json.end_array();
+}
+
+std::string source_records_json(const std::vector<StatementResult>& results, const std::vector<std::string>& topics,
+                                const std::set<std::string>& notes, bool has_column) {
+  // Each source has its own query, and so its own end offsets.
+  const auto different = std::ranges::find_if(results, [](const StatementResult& result) {
+    const columnar::Value& is_equal = record_summary(result, sql::RecordColumn::kIsEqual);
+    return is_equal.is_null() || !std::get<bool>(is_equal.datum);
+  });
+  const StatementResult& summary = different == results.end() ? results.front() : *different;
+  const int64_t matches = record_summary_count(summary, sql::RecordColumn::kMatches);
+  std::string value;
+  append_json_cell(value, record_summary(summary, sql::RecordColumn::kValue));
+  codec::JsonWriter json;
+  json.begin_object().key("recomputed").begin_object().field("rows", matches).field("is_equal", different == results.end());
+  if (has_column && matches == 1) json.key("value").raw(value);
+  json.end_object().key("warnings").array(notes).key("sources").begin_array();
+  for (size_t i = 0; i < results.size(); ++i) {
+    add_source_records(json.begin_object().field("topic", topics[i]), results[i], kSourceRecordBytesMax / results.size());
+    json.end_object();
+  }
+  return json.end_array().end_object().take();
+}
+
+}  // namespace
+
+Task<Result<PanelRecords::Found>> PanelRecords::find(const sql::SelectedRow* row) {
+  WEIR_CO_TRY(sql::RecordQueries planned, sql::plan_record_queries(panel_, *row, *queries_.visible_catalog));
+  Found found{std::move(planned)};
+  queries_.statements = found.planned.statements;
+  WEIR_CO_TRY(found.results, co_await service_.execute_all(&queries_, stop_.token()));
+  co_return found;
+}
+
+Task<Result<std::vector<std::string>>> PanelRecords::check_topics(sql::RecordQueries* planned) {
+  constexpr Duration kOffsetsTimeMax = 30s;
+  std::vector<std::string> topics;
+  for (const std::string& name : planned->sources) {
+    const auto direct = std::ranges::find(queries_.topics, name, &streams::SourceDefinition::name);
+    const auto* const known = direct != queries_.topics.end() ? &*direct : store_.objects().definitions.source(name);
+    if (known == nullptr) co_return fail(SqlState::kUndefinedTable, fmt::format("relation \"{}\" no longer exists", name));
+    const streams::SourceDefinition source = *known;
+    topics.push_back(source.topic);
+    const client::Patience patience{Deadline::at(context_.env.executor.now() + kOffsetsTimeMax), stop_.token()};
+    const Result<void> retained = co_await check_log_starts(&context_.cluster, &source, patience);
+    const Result<void> complete = co_await check_not_compacted(&context_.cluster, &source, INT64_MAX, patience);
+    for (const Result<void>* const check : {&retained, &complete}) {
+      if (*check) continue;
+      if (check->error().sql_state() != SqlState::kObjectNotInPrerequisiteState) co_return fail(check->error());
+      planned->notes.insert(fmt::format("{} has removed records of topic \"{}\". If the value includes any, they are not listed.",
+                                        check == &retained ? "Retention or deletion" : "Compaction", source.topic));
+    }
+    if (source.range.starts_at_log_end)
+      planned->notes.insert(fmt::format("Source \"{}\" starts at the latest offset, but older records are listed too.", name));
+  }
+  co_return topics;
+}
+
+Task<Result<std::string>> PanelRecords::read_until_stopped(sql::SelectedRow row) {
+  const sql::Catalog catalog = store_.objects().catalog;
+  // The plan comes from the catalog that the caller saw, which may be older.
+  panel_.statement.reads = with_all_inputs(with_all_inputs(panel_.statement.reads, *queries_.visible_catalog), catalog);
+  queries_.statements = {panel_.statement};
+  const Result<void> allowed = co_await privileges_.require(&queries_.caller, required_privileges(queries_.statements, catalog));
+  if (!allowed) {
+    co_return fail(Error(allowed.error().code(),
+                         "permission denied: source records require READ on everything that the panel is computed from")
+                       .with(SqlState::kInsufficientPrivilege));
+  }
+  WEIR_CO_TRY(Found found, co_await find(&row));
+  if (const int64_t matches = record_summary_count(found.results.front(), sql::RecordColumn::kMatches); matches != 1) {
+    row.compares_all_cells = true;
+    WEIR_CO_TRY(Found exact, co_await find(&row));
+    const int64_t fewer = record_summary_count(exact.results.front(), sql::RecordColumn::kMatches);
+    if (fewer > 0 && (matches == 0 || fewer < matches)) found = std::move(exact);
+  }
+  WEIR_CO_TRY(const std::vector<std::string> topics, co_await check_topics(&found.planned));
+  std::vector<WarningSubject> views;
+  for (const std::string& name : panel_.statement.reads) {
+    const sql::ObjectPtr object = store_.objects().catalog.find(name);
+    if (object != nullptr && object->kind == sql::ObjectKind::kMaterializedView) views.push_back(warnings_.subject(name));
+  }
+  const std::string warning = co_await warnings_.text(std::move(views), &queries_.caller);
+  add_record_notes(found.planned.notes, warning);
+  for (const StatementResult& result : found.results) add_record_notes(found.planned.notes, result.rows->warning);
+  std::string json;
+  const auto format = [&] { json = source_records_json(found.results, topics, found.planned.notes, row.column.has_value()); };
+  WEIR_CO_CHECK(co_await context_.query_pool.submit(QueryPool::Priority::kShort, format, {}));
+  co_return json;
+}
+
+Task<Result<std::string>> PanelRecords::read(DashboardQuery::Records wanted, Duration time_max) {
+  runtime::TaskGroup running(context_.env.executor);
+  Result<std::string> json;
+  const auto run = [](PanelRecords* self, sql::SelectedRow row, Result<std::string>* result) -> Task<void> {
+    *result = co_await self->read_until_stopped(std::move(row));
+  };
+  running.spawn(run, this, sql::SelectedRow{std::move(wanted.row), wanted.column, wanted.limit}, &json);
+  (void)co_await running.join(Deadline::at(context_.env.executor.now() + time_max));
+  if (running.empty()) co_return json;
+  stop_.request_stop();
+  (void)co_await running.join();
+  co_return fail(SqlState::kQueryCanceled, fmt::format("the search for the source records took longer than {} s",
+                                                       std::chrono::ceil<std::chrono::seconds>(time_max).count()));
+}
+
+}  // namespace weir::engine
