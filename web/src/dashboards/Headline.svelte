@@ -6,18 +6,18 @@
   import type { Panel } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
 
-  let { panel, result }: { panel: Panel; result: PanelData | null } = $props();
+  let { panel, result, time_zone }: { panel: Panel; result: PanelData | null; time_zone: string } = $props();
 
   let element = $state<HTMLElement>();
 </script>
 
 <div class="headline">
   <div bind:this={element}>
-    <TextPanel kind="text" title={panel.title} options={panel.options} columns={result?.columns ?? []} rows={result?.rows ?? []} headline />
+    <TextPanel kind="text" title={panel.title} options={panel.options} columns={result?.columns ?? []} rows={result?.rows ?? []} {time_zone} headline />
     {#if result?.error}<p class="bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>{/if}
     <Warning text={result?.warnings.join('\n')} />
   </div>
-  <PanelMenu {panel} {result} {element} />
+  <PanelMenu {panel} {result} {time_zone} {element} />
 </div>
 
 <style>

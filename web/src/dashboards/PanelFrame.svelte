@@ -19,11 +19,12 @@
     panel: Panel;
     result: PanelData | null; // null while it is loading, and if the panel has no query
     range?: Range;
+    time_zone: string;
     choose?: (range: Range) => void;
     create_alert?: () => void;
     tools?: Snippet; // replaces the age and the menu
   }
-  let { panel, result: queried, range = 'all', choose, create_alert, tools }: Props = $props();
+  let { panel, result: queried, range = 'all', time_zone, choose, create_alert, tools }: Props = $props();
 
   const kLowPanel = 2; // rows: there is no room for a warning below the body
 
@@ -59,7 +60,7 @@
       {:else}
         {#if panel.kind === 'firings'}<a class="note" href={href_of('alerts')} data-no-picture>All alerts</a>{/if}
         {#if result?.updated}<span class="age note" class:bad={live.lost != null} data-no-picture>{seconds(now - result.updated)} old</span>{/if}
-        <PanelMenu {panel} {result} {element} {create_alert} />
+        <PanelMenu {panel} {result} {time_zone} {element} {create_alert} />
       {/if}
     </div>
   </header>
@@ -71,7 +72,7 @@
     {:else if !rows.length && axis && panel.sql && choose && panel.kind !== 'text' && panel.kind !== 'table'}
       <p class="muted">No rows in this time range. <button class="l" onclick={() => choose('all')}>Show all time</button></p>
     {:else}
-      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} range={axis} zoom={choose} />
+      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} {time_zone} range={axis} zoom={choose} />
     {/if}
   </div>
   {#if warning && !is_low}{@render warnings()}{/if}

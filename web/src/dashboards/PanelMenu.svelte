@@ -12,20 +12,23 @@
   import type { Panel } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
   import { picture_of } from './picture.js';
+  import { rows_in_zone } from './times.js';
 
   interface Props {
     panel: Panel;
     result: PanelData | null;
+    time_zone: string;
     element: HTMLElement | undefined;
     create_alert?: () => void;
   }
-  let { panel, result, element, create_alert }: Props = $props();
+  let { panel, result, time_zone, element, create_alert }: Props = $props();
 
   const kVariable = /(?<![:\w]):[a-z_"]/i;
 
   let menu: HTMLDetailsElement;
   let shown = $state<'SQL' | 'Rows' | null>(null);
 
+  const rows = $derived(result ? rows_in_zone(result.columns, result.rows, time_zone) : []);
   const file = $derived(panel.title.replace(/[^\p{L}\p{N}]+/gu, '-').replace(/^-|-$/g, '').toLowerCase() || 'panel');
 
   const close = () => {
@@ -54,7 +57,7 @@
     {#if panel.sql}<button onclick={item(() => (shown = 'SQL'))}>Show SQL</button>{/if}
     {#if result && !result.error}
       <button onclick={item(() => (shown = 'Rows'))}>Show rows</button>
-      <button onclick={item(() => save(`${file}.csv`, 'text/csv', to_csv(result.columns, result.rows)))}>Save as CSV</button>
+      <button onclick={item(() => save(`${file}.csv`, 'text/csv', to_csv(result.columns, rows)))}>Save as CSV</button>
     {/if}
     <button onclick={item(save_picture)}>Save as PNG</button>
     {#if panel.sql && create_alert}<button onclick={item(create_alert)}>Create alert</button>{/if}
@@ -73,7 +76,7 @@
       <button class="b push">Close</button>
     </form>
     {#if shown === 'SQL'}<Code text={panel.sql ?? ''} label="SQL" />
-    {:else if result}<Grid columns={result.columns} rows={result.rows} count={result.rows.length} />{/if}
+    {:else if result}<Grid columns={result.columns} {rows} count={rows.length} />{/if}
     {#if result?.error}<SqlError error={result.error} />{/if}
     <Warning text={result?.warnings.join('\n')} />
   </dialog>

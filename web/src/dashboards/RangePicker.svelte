@@ -1,11 +1,12 @@
 <!-- Selects the time range: a period that ends now, all time, or fixed times. -->
 <script lang="ts">
   import Field from '../parts/Field.svelte';
-  import { point_time } from './plot/ticks.js';
   import { kPresets, span_title, type Range } from './selection.js';
+  import { time_text } from './times.js';
+  import { from_local, local_text } from './zone.js';
 
   // `choose(null)` returns to the dashboard's default.
-  let { range, choose }: { range: Range; choose: (range: Range | null) => void } = $props();
+  let { range, zone, choose }: { range: Range; zone: string; choose: (range: Range | null) => void } = $props();
 
   const kHour = 3_600_000; // ms
 
@@ -17,9 +18,15 @@
   const last = $derived(range !== 'all' && 'last' in range ? range.last : null);
   const spans = $derived(last == null || kPresets.includes(last) ? kPresets : [...kPresets, last].sort((a, b) => a - b));
   const selected = $derived(fixed ? 'fixed' : String(last ?? 'all'));
-  const entered = $derived({ from: Date.parse(from), to: Date.parse(to) });
+  // A time that was not edited keeps its moment, which its text does not tell if daylight saving repeats it.
+  const moment_of = (text: string, before: number | undefined): number => {
+    const typed = Date.parse(text + 'Z');
+    return before != null && typed === Date.parse(local(before) + 'Z') ? before - (before % 1000) : from_local(typed, zone);
+  };
+  const entered = $derived({ from: moment_of(from, fixed?.from), to: moment_of(to, fixed?.to) });
 
-  const local = (at: number): string => new Date(at - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+  const local = (at: number): string => local_text(at, zone);
+  const label = (at: number): string => time_text(at - (at % 1000), { zone });
 
   const select = ({ currentTarget }: { currentTarget: HTMLSelectElement }) => {
     const { value } = currentTarget;
@@ -31,7 +38,7 @@
 </script>
 
 <select aria-label="Time range" value={selected} onchange={select}>
-  {#if fixed}<option value="fixed">{point_time(fixed.from - (fixed.from % 1000))} to {point_time(fixed.to - (fixed.to % 1000))}</option>{/if}
+  {#if fixed}<option value="fixed">{label(fixed.from)} to {label(fixed.to)}</option>{/if}
   {#each spans as span (span)}<option value={String(span)}>{span_title(span)}</option>{/each}
   <option value="all">All time</option>
   <option value="custom">Custom range…</option>
@@ -43,7 +50,7 @@
     <h2>Custom range</h2>
     <Field label="From"><input type="datetime-local" step="1" required bind:value={from} /></Field>
     <Field label="To"><input type="datetime-local" step="1" required bind:value={to} /></Field>
-    <p class="note" class:bad={entered.from >= entered.to}>The start must be before the end. Times are in your browser's time zone.</p>
+    <p class="note" class:bad={entered.from >= entered.to}>The start must be before the end. Times are in the time zone {zone}.</p>
     <div class="row">
       <button type="button" class="b push" onclick={() => dialog.close()}>Cancel</button>
       <button type="submit" class="b main" disabled={!(entered.from < entered.to)}>Apply</button>

@@ -13,6 +13,7 @@
   import { flag_option } from './model.js';
   import { DashboardData } from './panel_data.svelte.js';
   import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
+  import { display_zone } from './zone.js';
 
   let { name }: { name: string } = $props();
 
@@ -24,6 +25,8 @@
 
   const dashboard = $derived(data.definition);
   const title = $derived(dashboard?.options.title || name);
+  const named_zone = $derived(dashboard?.options.time_zone);
+  const time_zone = $derived(display_zone(named_zone));
   const range: Range = $derived(chosen ?? (dashboard?.time_range_ms ? { last: dashboard.time_range_ms } : 'all'));
   const panels = $derived(dashboard?.panels.map((panel, index) => ({ ...panel, index })) ?? []);
   const headlines = $derived(panels.filter(({ kind, options }) => kind === 'text' && flag_option(options, 'headline')));
@@ -48,10 +51,11 @@
           choose={(value) => route.set_query({ [kVariablePrefix + variable.name]: value }, false)}
         />
       {/each}
-      <RangePicker {range} {choose} />
+      <RangePicker {range} zone={time_zone} {choose} />
+      {#if named_zone}<span class="note" title="Time zone">{time_zone}</span>{/if}
       <a class="b" href="{href}{href.includes('?') ? '&' : '?'}edit">Edit</a>
     </div>
-    {#each headlines as panel (panel.index)}<Headline {panel} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
+    {#each headlines as panel (panel.index)}<Headline {panel} {time_zone} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
     <Freshness />
   {:else if data.error}
     <p class="say">{data.status === 404 ? 'This dashboard does not exist.' : 'This dashboard could not be loaded.'}</p>
@@ -69,6 +73,7 @@
   </div>
 {:else if dashboard}
   <Stopped />
+  {#if named_zone && named_zone !== time_zone}<p class="note warn problem">Your browser does not know the time zone {named_zone}. Times are shown in {time_zone}.</p>{/if}
   {#if requested === 'invalid'}
     <div class="stop"><p role="alert">The time range in the URL is not valid. The dashboard's default range is shown.</p></div>
   {/if}
@@ -78,7 +83,7 @@
     {#if problem}<p class="note warn problem">Variable <code>{variable.name}</code>: {problem}</p>{/if}
   {/each}
   <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
-    {#snippet cell(panel)}<PanelFrame {panel} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
+    {#snippet cell(panel)}<PanelFrame {panel} {time_zone} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
   </PanelGrid>
   {#if !panels.length}<p class="muted">This dashboard has no panels yet. Select Edit to add one.</p>{/if}
 {/if}

@@ -241,6 +241,7 @@ export const size_of = ({ kind, options }: Pick<Panel, 'kind' | 'options'>): { w
 export interface Threshold {
   operator: '>' | '>=' | '<' | '<=';
   value: number;
+  exact: number | string; // text if `value` may have lost digits
   level: 'warning' | 'critical';
 }
 
@@ -255,6 +256,7 @@ export const parse_thresholds = (text: string | undefined): Threshold[] | null =
   return items.map((item, i) => ({
     operator: (item![1] ?? '>=') as Threshold['operator'],
     value: Number(item![2]),
+    exact: item![2]!.length > 15 ? item![2]!.replace('+', '') : Number(item![2]),
     level: (item![3] ?? (i ? 'critical' : 'warning')) as Threshold['level'],
   }));
 };

@@ -10,6 +10,7 @@ import { live } from '../live/live.svelte.js';
 import { kDashboard } from '../live/panels.js';
 import type { Dashboard, TimeRange } from './model.js';
 import { changed_result, type DashboardChange, type PanelData } from './panel_changes.js';
+import { browser_zone } from './zone.js';
 
 export type { PanelData };
 
@@ -25,7 +26,7 @@ const parameters_of = ({ range, variables }: Selection): string[] => {
   else if (range) parts.push(`from=${Math.floor(range.from)}`, `to=${Math.ceil(range.to)}`);
   const utc_offset =
     -new Date(range && range !== 'all' && 'from' in range ? range.from : Date.now()).getTimezoneOffset() * 60_000;
-  if (utc_offset) parts.push(`utc_offset=${Math.round(utc_offset)}`);
+  parts.push(`time_zone=${encodeURIComponent(browser_zone)}`, `utc_offset=${Math.round(utc_offset)}`);
   for (const [name, value] of Object.entries(variables ?? {})) {
     const escaped = encodeURIComponent(name);
     parts.push(value === null ? `null=${escaped}` : `var.${escaped}=${encodeURIComponent(value)}`);

@@ -2,16 +2,26 @@
 // recognized; see docs/dashboards.md, "Result columns".
 import { count, plural } from '../lib/format.js';
 import type { Cell, Column } from '../lib/query.js';
+import { format_number, type Figure } from './figures.js';
 import type { TimeRange } from './model.js';
-import { is_identifier, is_numeric, is_time, number_in, time_in } from './values.js';
+import type { Origin } from './selectable.js';
+import { calendar_of, time_in, time_text, type Calendar } from './times.js';
+import { is_identifier, is_numeric, is_time, figure_in, number_in } from './values.js';
+import { browser_zone } from './zone.js';
 
+export interface Point {
+  figure: Figure | null; // also if it cannot be drawn
+  origin: Origin | null; // null for a sum
+}
 export interface Series {
   name: string;
   x: number[]; // ascending
   y: (number | null)[];
+  points: (Point | null)[];
 }
 export interface ChartData {
   axis: 'time' | 'number' | 'label';
+  calendar: Calendar; // of a time axis
   labels: string[]; // on an axis of labels, x is an index of this list
   x: number[]; // of all series, ascending
   series: Series[];
@@ -50,6 +60,8 @@ const roles_of = (columns: Column[], rows: Cell[][]): Roles => {
   return { x, values, names: rest.filter((i) => !values.includes(i)) };
 };
 
+const unpivoted = new WeakMap<Cell[], Point>(); // the value of each row that unpivot() has made
+
 // Turns one row of numbers into a row per column, as bars and funnels need.
 export const unpivot = (columns: Column[], rows: Cell[][]): [Column[], Cell[][]] => {
   if (rows.length !== 1 || !columns.every((column) => is_numeric(column) && !is_identifier(column))) return [columns, rows];
@@ -57,11 +69,22 @@ export const unpivot = (columns: Column[], rows: Cell[][]): [Column[], Cell[][]]
     { name: 'name', type: 'text' },
     { name: 'value', type: 'numeric' },
   ];
-  return [pair, columns.map(({ name }, i) => [name, rows[0]![i] ?? null])];
+  const row = rows[0]!;
+  const made = columns.map(({ name }, i) => [name, row[i] ?? null]);
+  made.forEach((one, column) =>
+    unpivoted.set(one, { figure: figure_in(row[column], columns[column]!), origin: { row, column } }),
+  );
+  return [pair, made];
 };
 
 // With `as_labels`, a numeric first column is read as labels. `range` applies to a time axis only.
-export const to_series = (columns: Column[], rows: Cell[][], range: TimeRange | null = null, as_labels = false): ChartData => {
+export const to_series = (
+  columns: Column[],
+  rows: Cell[][],
+  range: TimeRange | null = null,
+  as_labels = false,
+  zone = browser_zone,
+): ChartData => {
   const roles = roles_of(columns, rows);
   const first = columns[roles.x];
   const axis = first && is_time(first) ? 'time' : as_labels || (first && !is_numeric(first)) ? 'label' : 'number';
@@ -70,12 +93,12 @@ export const to_series = (columns: Column[], rows: Cell[][], range: TimeRange | 
   const x_of = (row: Cell[], i: number): number | null => {
     const cell = first ? row[roles.x] : String(i + 1);
     if (axis === 'number') return number_in(cell);
-    if (axis === 'time') return (times.has(cell) ? times : times.set(cell, time_in(cell))).get(cell)!;
+    if (axis === 'time') return (times.has(cell) ? times : times.set(cell, time_in(cell, zone))).get(cell)!;
     const label = cell ?? 'null';
     return (labels.has(label) ? labels : labels.set(label, labels.size)).get(label)!;
   };
 
-  const points = new Map<string, Map<number, number | null>>();
+  const points = new Map<string, Map<number, Point & { y: number | null }>>();
   const extent = { from: Infinity, to: -Infinity };
   let [unplaced, repeated, not_finite] = [0, 0, 0];
   const value_names = roles.values.map((i, n) => {
@@ -94,7 +117,7 @@ export const to_series = (columns: Column[], rows: Cell[][], range: TimeRange | 
       const y = number_in(row[column]);
       if (y == null && row[column] != null) ++not_finite;
       if (!n && own.has(x)) ++repeated;
-      own.set(x, y);
+      own.set(x, { y, ...(unpivoted.get(row) ?? { figure: figure_in(row[column], columns[column]!), origin: { row, column } }) });
     });
   });
 
@@ -102,7 +125,7 @@ export const to_series = (columns: Column[], rows: Cell[][], range: TimeRange | 
   const series = names.slice(0, kMaxSeries).map((name) => {
     const own = points.get(name)!;
     const x = [...own.keys()].sort((a, b) => a - b);
-    return { name, x, y: x.map((at) => own.get(at) ?? null) };
+    return { name, x, y: x.map((at) => own.get(at)!.y), points: x.map((at) => own.get(at)!) };
   });
   const notes = [
     !roles.values.length && columns.length > 0 && 'The result has no numeric column to draw.',
@@ -113,7 +136,32 @@ export const to_series = (columns: Column[], rows: Cell[][], range: TimeRange | 
   ].filter((note) => note !== false);
   const x = [...new Set(series.flatMap((one) => one.x))].sort((a, b) => a - b);
   const outside = !x.length && roles.values.length && extent.from <= extent.to ? extent : null;
-  return { axis, labels: [...labels.keys()], x, series, outside, notes };
+  const calendar =
+    axis === 'time'
+      ? calendar_of(
+          first!,
+          [...times.values()].filter((at) => at != null),
+          zone,
+        )
+      : { zone };
+  return { axis, calendar, labels: [...labels.keys()], x, series, outside, notes };
+};
+
+// Removes the values that a log scale has no position for.
+export const on_scale = (data: ChartData, is_log: boolean): ChartData => {
+  const hidden = is_log ? data.series.flatMap(known_values).filter((value) => value <= 0).length : 0;
+  if (!hidden) return data;
+  return {
+    ...data,
+    series: data.series.map((one) => ({ ...one, y: one.y.map((value) => (value != null && value > 0 ? value : null)) })),
+    notes: [...data.notes, `Not drawn on the log scale: ${plural(hidden, 'value')} of zero or less.`],
+  };
+};
+
+// Whole numbers have no separators, because they may be years or identifiers.
+export const label_at = ({ axis, calendar, labels }: ChartData, x: number): string => {
+  if (axis === 'time') return time_text(x, calendar);
+  return labels[x] ?? (Number.isInteger(x) ? String(x) : format_number(x, { unit: '', decimals: null }));
 };
 
 // The index of the element of an ascending list that is nearest to `value`, or -1 if the list is empty.
@@ -132,6 +180,11 @@ export const value_at = ({ x, y }: Series, at: number): number | null => {
   return x[i] === at ? y[i]! : null;
 };
 
+export const point_at = ({ x, points }: Series, at: number): Point | null => {
+  const i = nearest(x, at);
+  return x[i] === at ? points[i]! : null;
+};
+
 export const known_values = ({ y }: Series): number[] => y.filter((value) => value != null);
 
 export const extent_of = (values: Iterable<number | null>): [number, number] => {
@@ -139,6 +192,8 @@ export const extent_of = (values: Iterable<number | null>): [number, number] => 
   for (const value of values) if (value != null) [least, most] = [Math.min(least, value), Math.max(most, value)];
   return [least, most];
 };
+
+export const value_extent = ({ series }: ChartData): [number, number] => extent_of(series.flatMap(({ y }) => y));
 
 // The median distance between neighbouring points, and whether most points are that far apart.
 export const spacing_of = (x: number[]): { step: number; regular: boolean } => {
@@ -150,10 +205,19 @@ export const spacing_of = (x: number[]): { step: number; regular: boolean } => {
 // Gives all series the same x, as stacking needs. The series beyond the limit are summed.
 export const aligned = (series: Series[], x: number[]): Series[] => {
   const kept = series.length > kMaxStacked ? series.slice(0, kMaxStacked - 1) : series;
-  const result = kept.map((one) => ({ name: one.name, x, y: x.map((at) => value_at(one, at)) }));
+  const result = kept.map((one) => ({
+    name: one.name,
+    x,
+    y: x.map((at) => value_at(one, at)),
+    points: x.map((at) => point_at(one, at)),
+  }));
   if (kept === series) return result;
   const sums = new Map<number, number>();
   for (const one of series.slice(kept.length))
     one.y.forEach((y, i) => y != null && sums.set(one.x[i]!, (sums.get(one.x[i]!) ?? 0) + y));
-  return [...result, { name: `${series.length - kept.length} others`, x, y: x.map((at) => sums.get(at) ?? null) }];
+  const y = x.map((at) => sums.get(at) ?? null);
+  return [
+    ...result,
+    { name: `${series.length - kept.length} others`, x, y, points: y.map((figure) => ({ figure, origin: null })) },
+  ];
 };

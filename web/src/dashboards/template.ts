@@ -2,7 +2,7 @@
 
 export interface Part {
   text: string;
-  is_value: boolean;
+  column: string | null; // whose value it is
 }
 
 const kPlaceholder = /\{\{\s*(.*?)\s*\}\}/;
@@ -15,4 +15,6 @@ export const fill = (template: string, value_of: (column: string) => string): Pa
     .split('\n')
     .map((line) => line.trim())
     .filter(Boolean)
-    .map((line) => line.split(kPlaceholder).map((text, i) => ({ text: i % 2 ? value_of(text) : text, is_value: i % 2 === 1 })));
+    .map((line) =>
+      line.split(kPlaceholder).map((text, i) => ({ text: i % 2 ? value_of(text) : text, column: i % 2 ? text : null })),
+    );

@@ -35,13 +35,13 @@ class Theme {
     this.#set(!this.dark);
   }
 
-  // Resolves a CSS variable to a canvas color. Reads `dark`, so that a drawing effect reruns when the theme changes.
+  // Resolves a CSS variable or #rrggbb to a canvas color. Reads `dark`, so that a drawing reruns when the theme changes.
   color(name: string, alpha = 1): string {
     void this.dark;
     let color = this.#colors.get(name);
     if (!color) {
       if (!this.#probe.isConnected) document.body.append(this.#probe);
-      this.#probe.style.color = `var(${name})`;
+      this.#probe.style.color = name.startsWith('#') ? name : `var(${name})`;
       color = getComputedStyle(this.#probe).color;
       this.#colors.set(name, color);
     }

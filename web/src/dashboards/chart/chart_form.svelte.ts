@@ -2,7 +2,7 @@
 import { untrack } from 'svelte';
 import { count, plural, short } from '../../lib/format.js';
 import { live } from '../../live/live.svelte.js';
-import { time_in } from '../values.js';
+import { time_in } from '../times.js';
 import { bad_values_query, default_interval, kRetentions, order_of, span_ms, survey_query, view_query } from './chart_sql.js';
 import type { Aggregate, Choice } from './chart_sql.js';
 import { distinct_count, is_key, is_partly_numeric, is_value, type Field, type TimeField } from './fields.js';
@@ -53,7 +53,7 @@ export const chart_form = (input: TopicInput) => {
   const survey: Survey | null = $derived.by(() => {
     const row = surveying.result?.rows[0];
     if (!row) return null;
-    const [first = null, last = null, oldest_record = null] = row.slice(3).map(time_in);
+    const [first = null, last = null, oldest_record = null] = row.slice(3).map((cell) => time_in(cell));
     return { records: Number(row[0]), readable: Number(row[1]), times: Number(row[2]), first, last, oldest_record };
   });
   const span = $derived((survey?.last ?? 0) - (survey?.first ?? 0));

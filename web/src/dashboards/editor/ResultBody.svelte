@@ -4,18 +4,20 @@
   import Warning from '../../parts/Warning.svelte';
   import type { Panel } from '../model.js';
   import PanelBody from '../PanelBody.svelte';
+  import { display_zone } from '../zone.js';
 
   interface Props {
     panel: Pick<Panel, 'kind' | 'title' | 'options'>;
     columns?: Column[];
     rows?: Cell[][];
+    time_zone?: string; // the dashboard's option
     warning?: string | null;
   }
-  let { panel, columns = [], rows = [], warning = null }: Props = $props();
+  let { panel, columns = [], rows = [], time_zone, warning = null }: Props = $props();
 </script>
 
 <div class="result">
-  <div class="drawing"><PanelBody kind={panel.kind} title={panel.title || 'Preview'} options={panel.options} {columns} {rows} /></div>
+  <div class="drawing"><PanelBody kind={panel.kind} title={panel.title || 'Preview'} options={panel.options} {columns} {rows} time_zone={display_zone(time_zone)} /></div>
   <Warning text={warning} />
 </div>
 

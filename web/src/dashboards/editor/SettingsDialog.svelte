@@ -1,4 +1,4 @@
-<!-- Edits the title, the default time range and the variables of a dashboard. -->
+<!-- Edits the title, the default time range, the time zone and the variables of a dashboard. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import Field from '../../parts/Field.svelte';
@@ -13,10 +13,11 @@
   const start = untrack(() => dashboard);
   let title = $state(start.options.title ?? '');
   let time_range = $state(start.options.time_range ?? '');
+  let time_zone = $state(start.options.time_zone ?? '');
   let variables = $state(start.variables.map((variable) => ({ ...variable })));
 
   const settings: Settings = $derived({
-    options: with_option(with_option(start.options, 'title', title), 'time_range', time_range.trim()),
+    options: with_option(with_option(with_option(start.options, 'title', title), 'time_range', time_range.trim()), 'time_zone', time_zone.trim()),
     variables: variables.map(({ name, type, default: value, sql }) => ({
       name,
       type: type?.trim() || null,
@@ -43,6 +44,10 @@
   <div class="fields">
     <Field label="Title" hint="Shown instead of the name."><input type="text" bind:value={title} /></Field>
     <Field label="Default time range" hint="For example: 30 minutes, 7 days. Empty means all time."><input type="text" bind:value={time_range} /></Field>
+    <Field label="Time zone" hint="Of the queries and the times shown. If empty, queries run in UTC and times are shown in the browser's zone.">
+      <input type="text" list="dashboard-zones" spellcheck="false" bind:value={time_zone} />
+    </Field>
+    <datalist id="dashboard-zones">{#each ['UTC', ...Intl.supportedValuesOf('timeZone')] as zone, i (i)}<option value={zone}></option>{/each}</datalist>
   </div>
   <p class="note">
     A variable is a filter that viewers can set. A panel reads the variable <code>room</code> as in <code>WHERE :room IS NULL OR room = :room</code>.

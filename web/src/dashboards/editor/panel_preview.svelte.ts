@@ -2,7 +2,7 @@
 import { parse_error_position, place_of } from '../../lib/error_position.js';
 import type { Panel } from '../model.js';
 import { DashboardData, type PanelData } from '../panel_data.svelte.js';
-import { print_dashboard, type Definition } from './statement.js';
+import { print_dashboard, with_option, type Definition } from './statement.js';
 import { trim_query } from './tokens.js';
 
 // A dashboard with only this panel. It does not depend on the panel's title and size, which need no new result.
@@ -10,7 +10,7 @@ export const preview_statement = ({ options, variables }: Definition, panel: Pan
   print_dashboard(
     {
       name: 'preview',
-      options: options.time_range ? { time_range: options.time_range } : {},
+      options: with_option(options, 'title', ''),
       variables,
       panels: [{ kind: panel.kind, title: 'Preview', options: {}, sql: panel.sql }],
     },
@@ -28,6 +28,9 @@ export class PanelPreview {
 
   get result(): PanelData | null {
     return this.#data.panel(0);
+  }
+  get time_zone(): string | undefined {
+    return this.#data.definition?.options.time_zone;
   }
   get error(): string | null {
     return this.#data.error ?? this.result?.error ?? null;

@@ -1,13 +1,13 @@
 <!-- A funnel, drawn to scale as a row of pools. The flow over each wall is the share that reached the next step. -->
 <script lang="ts">
-  import { percent } from '../../lib/format.js';
+  import { format_number, format_share } from '../figures.js';
   import type { PanelBodyProps } from '../model.js';
-  import { to_series, unpivot, value_at } from '../series.js';
-  import { point_time } from '../plot/ticks.js';
-  import { format_number, format_of } from '../values.js';
+  import { selectable } from '../selectable.js';
+  import { label_at, point_at, to_series, unpivot, value_at } from '../series.js';
+  import { format_of } from '../values.js';
   import Notes from './Notes.svelte';
 
-  let { options, columns, rows }: PanelBodyProps = $props();
+  let { options, columns, rows, time_zone, select }: PanelBodyProps = $props();
 
   const kBend = 14; // px: the maximum width of the curve between two steps
   const kMaxSteps = 12;
@@ -15,8 +15,9 @@
   let width = $state(0);
   let height = $state(0);
 
-  const data = $derived(to_series(...unpivot(columns, rows), null, true));
-  const steps = $derived(data.x.slice(0, kMaxSteps).map((x) => ({ name: data.labels[x] ?? point_time(x), value: value_at(data.series[0]!, x) })));
+  const data = $derived(to_series(...unpivot(columns, rows), null, true, time_zone));
+  const steps = $derived(data.x.slice(0, kMaxSteps).map((x) => ({ name: label_at(data, x), value: value_at(data.series[0]!, x), point: point_at(data.series[0]!, x) })));
+  const format = $derived(format_of(options));
   const bed = $derived(height - 2); // px: the baseline
 
   const drawing = $derived.by(() => {
@@ -47,21 +48,25 @@
 </script>
 
 {#if steps.length}
-  <p class="conversion" class:inset={drawing.is_shallow}><span class="fig live">{percent(steps.at(-1)!.value, steps[0]!.value)}</span> conversion</p>
+  <p class="conversion" class:inset={drawing.is_shallow}><span class="fig live">{format_share(steps.at(-1)!.value, steps[0]!.value)}</span> conversion</p>
   <div class="pools" bind:clientWidth={width} bind:clientHeight={height}>
     <svg {width} {height} aria-hidden="true">
       <path d={drawing.water} fill="var(--water-2)" />
       <path d={drawing.surface} fill="none" stroke="var(--water)" stroke-width="1.6" />
       <path d={drawing.walls} fill="none" stroke="var(--plate)" stroke-width="2.5" />
       <path d="M0 {bed + 0.75}H{width}" stroke="var(--plate)" stroke-width="1.5" />
+      {#each steps as { point }, i (i)}
+        {@const { onclick } = selectable(select, point?.origin, false)}
+        {#if onclick}<rect x={(i * width) / steps.length} width={width / steps.length} {height} fill="transparent" cursor="pointer" role="presentation" {onclick} />{/if}
+      {/each}
     </svg>
   </div>
   <ol class="steps">
-    {#each steps as { name, value }, i (i)}
+    {#each steps as { name, value, point }, i (i)}
       <li>
         <h3 title={name}>{name}</h3>
-        <p class="fig">{format_number(value, format_of(options), true)}</p>
-        <p class="note">{i ? `${percent(value, steps[i - 1]!.value)} of previous` : percent(value, value)}</p>
+        <p class="fig" title="{name}: {format_number(point?.figure, format)}" {...selectable(select, point?.origin, !i)}>{format_number(point?.figure, format, true)}</p>
+        <p class="note">{i ? `${format_share(value, steps[i - 1]!.value)} of previous` : format_share(value, value)}</p>
       </li>
     {/each}
   </ol>

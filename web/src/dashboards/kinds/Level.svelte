@@ -1,8 +1,9 @@
 <!-- The threshold that a value exceeds, as a shape and in words. With `brief`, the words are a tooltip. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
+  import type { Format } from '../figures.js';
   import type { Threshold } from '../model.js';
-  import { threshold_text, tone_of, type Format } from '../values.js';
+  import { threshold_text, tone_of } from '../values.js';
 
   let { threshold, format, brief = false }: { threshold: Threshold | null; format: Format; brief?: boolean } = $props();
 </script>

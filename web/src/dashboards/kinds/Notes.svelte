@@ -2,8 +2,7 @@
 <script lang="ts">
   import Warning from '../../parts/Warning.svelte';
   import type { TimeRange } from '../model.js';
-  import { point_time } from '../plot/ticks.js';
-  import type { ChartData } from '../series.js';
+  import { label_at, type ChartData } from '../series.js';
 
   let { data, zoom }: { data: ChartData; zoom?: (range: TimeRange) => void } = $props();
 </script>
@@ -11,7 +10,7 @@
 {#if data.outside}
   {@const { from, to } = data.outside}
   <p class="muted">
-    No rows in this time range. The rows are from {point_time(from)} to {point_time(to)}.
+    No rows in this time range. The rows are from {label_at(data, from)} to {label_at(data, to)}.
     {#if zoom}<button class="l" onclick={() => zoom({ from: from - 1000, to: to + 1000 })}>Show them</button>{/if}
   </p>
 {/if}

@@ -1,68 +1,74 @@
 <!-- A single figure. With a time column, it is the latest value, shown with its change and a sparkline. With a second numeric column,
      the change is from that value. Several labelled rows or series give one figure each. -->
 <script lang="ts">
-  import { percent } from '../../lib/format.js';
+  import { format_number, format_share } from '../figures.js';
   import { parse_thresholds, type PanelBodyProps } from '../model.js';
-  import { point_time } from '../plot/ticks.js';
-  import { extent_of, to_series, type Series } from '../series.js';
-  import { exceeded, format_cell, format_number, format_of, is_identifier, is_numeric, is_time, number_in, tone_of } from '../values.js';
+  import { difference } from '../order.js';
+  import { selectable } from '../selectable.js';
+  import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
+  import { exceeded, figure_in, format_cell, format_of, is_identifier, is_numeric, is_time, number_in, tone_of } from '../values.js';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
   import Scroller from './Scroller.svelte';
 
-  let { title, options, columns, rows, range = null, zoom }: PanelBodyProps = $props();
+  let { title, options, columns, rows, range = null, zoom, time_zone, select }: PanelBodyProps = $props();
 
-  interface Figure {
+  interface Figure extends Point {
     name: string;
     text: string;
-    value: number | null;
-    before: number | null;
+    before: Point['figure'];
     since: string;
     trend: string; // a path in a box of 100 by 100
   }
 
-  const format = $derived(format_of(options));
+  const kLong = 9; // characters; a longer figure is smaller
+
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
   const numbers = $derived(columns.flatMap((column, i) => (is_numeric(column) && !is_identifier(column) ? [i] : [])));
-  const data = $derived(numbers.length && columns.some(is_time) ? to_series(columns, rows, range) : null);
+  const data = $derived(numbers.length && columns.some(is_time) ? to_series(columns, rows, range, false, time_zone) : null);
+  const format = $derived(format_of(options, data ? value_extent(data) : extent_of(rows.map((row) => number_in(row[numbers[0] ?? -1])))));
 
-  const of_series = ({ name, x, y }: Series): Figure => {
+  const of_series = ({ name, x, y, points }: Series): Figure => {
     const [least, most] = extent_of(y);
     const first = y.findIndex((value) => value != null);
-    const value = y.at(-1) ?? null;
+    const { figure, origin } = points.at(-1)!;
     const point = (i: number) => `${((x[i]! - x[0]!) / (x.at(-1)! - x[0]!)) * 100} ${most > least ? ((most - y[i]!) / (most - least)) * 90 + 5 : 50}`;
     const trend = x.length > 1 ? y.map((own, i) => (own == null ? '' : (y[i - 1] == null ? 'M' : 'L') + point(i))).join('') : '';
-    const before = first >= 0 && first < y.length - 1 ? y[first]! : null;
-    return { name, value, text: format_number(value, format, true), before, since: `since ${point_time(x[first] ?? 0)}`, trend };
+    const before = first >= 0 && first < y.length - 1 ? points[first]!.figure : null;
+    return { name, figure, origin, text: format_number(figure, format), before, since: `since ${label_at(data!, x[first] ?? 0)}`, trend };
   };
   const of_row = (row: (string | null)[]): Figure => {
     const [main = columns.length - 1, other = -1] = numbers;
-    const value = numbers.length ? number_in(row[main]) : null;
-    const text = value == null ? format_cell(row[main], columns[main]!, format, Date.now()) : format_number(value, format, true);
+    const figure = numbers.length ? figure_in(row[main], columns[main]!) : null;
+    const text = format_cell(row[main], columns[main]!, format, Date.now(), time_zone);
     const name = row.filter((_, i) => i !== main && !numbers.includes(i)).map((cell) => cell ?? 'null').join(' · ');
-    return { name, value, text, before: number_in(row[other]), since: `from ${columns[other]?.name}`, trend: '' };
+    const before = other < 0 ? null : figure_in(row[other], columns[other]!);
+    return { name, figure, origin: { row, column: main }, text, before, since: `from ${columns[other]?.name}`, trend: '' };
   };
   const figures = $derived(data ? data.series.map(of_series) : rows.map(of_row));
 
-  const change_of = (value: number, before: number): string => {
-    if (value === before) return 'No change';
-    const size = Math.abs(value - before);
-    return `${value > before ? 'Up' : 'Down'} ${format_number(size, format, true)}${before > 0 ? ` (${percent(size, before)})` : ''}`;
+  const change_of = (value: Point['figure'], before: Point['figure']): string | null => {
+    const change = value == null || before == null ? NaN : difference(value, before);
+    if (!Number.isFinite(change)) return null;
+    if (!change) return 'No change';
+    const share = Number(before) > 0 ? ` (${format_share(Math.abs(change), Number(before))})` : '';
+    return `${change > 0 ? 'Up' : 'Down'} ${format_number(Math.abs(change), { ...format, limits: [0] }, true)}${share}`;
   };
 </script>
 
 <Scroller label={title}>
   {#snippet children(count)}
     <ul class="figures">
-      {#each figures.slice(0, count) as { name, text, value, before, since, trend }, i (i)}
-        {@const threshold = exceeded(value, thresholds)}
+      {#each figures.slice(0, count) as { name, text, figure, origin, before, since, trend }, i (i)}
+        {@const threshold = exceeded(figure, thresholds)}
+        {@const change = change_of(figure, before)}
         <li>
           {#if name && (figures.length > 1 || !data)}<h3 title={name}>{name}</h3>{/if}
           <p class="figure">
-            <span class="fig {threshold ? tone_of(threshold) : ''}" title={value == null ? undefined : format_number(value, format)}>{text}</span>
+            <span class="fig {threshold ? tone_of(threshold) : ''}" class:long={text.length > kLong} title={origin?.row[origin.column!]} {...selectable(select, origin, !i)}>{text}</span>
             <Level {threshold} {format} />
           </p>
-          {#if value != null && before != null}<p class="note">{change_of(value, before)} {since}</p>{/if}
+          {#if change}<p class="note">{change} {since}</p>{/if}
           {#if trend}
             <div class="trend">
               <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
@@ -79,10 +85,11 @@
 
 <style>
   .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 132px), 1fr)); gap: var(--s2) var(--s4); min-height: 100%; }
-  li { display: flex; flex-direction: column; min-width: 0; }
+  li { display: flex; flex-direction: column; min-width: 0; container-type: inline-size; }
   h3 { overflow: hidden; font-weight: 400; text-overflow: ellipsis; white-space: nowrap; }
   .figure { display: flex; flex-wrap: wrap; align-items: center; gap: 0 var(--s2); }
   .fig { font-size: var(--t5); line-height: 34px; overflow-wrap: anywhere; }
+  .long { font-size: clamp(var(--t3), 10cqi, var(--t5)); }
   .trend { position: relative; flex: 1; min-height: 20px; margin-top: var(--s1); }
   svg { position: absolute; width: 100%; height: 100%; }
 </style>

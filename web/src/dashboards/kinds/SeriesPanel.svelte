@@ -1,15 +1,17 @@
 <!-- Line and area panels, and bar panels over time. With the option `separate`, each series has its own chart and scale. -->
 <script lang="ts">
+  import { format_number } from '../figures.js';
   import { flag_option, number_option, parse_thresholds, type PanelBodyProps } from '../model.js';
   import Plot from '../plot/Plot.svelte';
+  import { with_styles } from '../plot/colors.js';
   import { draw_series, type SeriesChart } from '../plot/draw_series.js';
-  import { aligned, known_values, to_series } from '../series.js';
-  import { exceeded, format_number, format_of } from '../values.js';
+  import { aligned, extent_of, known_values, on_scale, to_series, value_extent } from '../series.js';
+  import { exceeded, format_of } from '../values.js';
   import Legend from './Legend.svelte';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
 
-  let { kind, title, options, columns, rows, range = null, zoom }: PanelBodyProps = $props();
+  let { kind, title, options, columns, rows, range = null, zoom, time_zone, annotations, select }: PanelBodyProps = $props();
 
   const kMaxSeparate = 24;
   const kSeparateGutter = 58; // px
@@ -17,17 +19,20 @@
   let only = $state<string | null>(null);
   let cursor = $state<number | null>(null);
 
-  const data = $derived(to_series(columns, rows, range));
+  const is_log = $derived(flag_option(options, 'log_scale'));
+  const read = $derived(to_series(columns, rows, range, false, time_zone));
+  const data = $derived(on_scale(read, is_log));
   const separate = $derived(flag_option(options, 'separate'));
   const stacked = $derived(flag_option(options, 'stacked') && !separate);
-  const all = $derived((stacked ? aligned(data.series, data.x) : data.series).map((one, style) => ({ ...one, style })));
+  const all = $derived(with_styles(stacked ? aligned(data.series, data.x) : data.series, separate ? null : title, options.colors));
   const chart: SeriesChart = $derived({
     data,
     series: all.some(({ name }) => name === only) ? all.filter(({ name }) => name === only) : all,
     mark: kind as SeriesChart['mark'],
     stacked,
+    is_log,
     range,
-    format: format_of(options),
+    format: format_of(options, value_extent(data)),
     thresholds: parse_thresholds(options.thresholds) ?? [],
     min: number_option(options, 'min'),
     max: number_option(options, 'max'),
@@ -45,19 +50,25 @@
 {#if separate}
   <div class="lanes">
     {#each lanes as one, i (one.name)}
-      {@const values = known_values(one)}
+      {@const values = known_values(read.series[i] ?? one)}
+      {@const latest = one.points.filter((point) => point?.figure != null).at(-1)?.figure}
+      {@const format = format_of(options, extent_of(values))}
       {@const axis = i === lanes.length - 1}
       <div class="lane" class:axis>
         <div class="summary">
           <h3 title={one.name}>{one.name}</h3>
-          <p class="fig">{format_number(values.at(-1), chart.format, true)}</p>
-          {#if values.length > 1}<p class="note">{format_number(mean(values), chart.format, true)} on average</p>{/if}
-          <Level threshold={exceeded(values.at(-1), chart.thresholds)} format={chart.format} />
+          <p class="fig">{format_number(latest, format, true)}</p>
+          {#if values.length > 1}<p class="note">{format_number(mean(values), format, true)} on average</p>{/if}
+          <Level threshold={exceeded(latest, chart.thresholds)} {format} />
         </div>
         <Plot
           label="{title}: {one.name}"
-          draw={(surface) => draw_series(surface, { ...chart, series: [{ ...one, style: 0 }], axis, gutter: kSeparateGutter })}
+          draw={(surface) => draw_series(surface, { ...chart, format, series: [one], axis, gutter: kSeparateGutter })}
           {zoom}
+          {select}
+          {annotations}
+          {time_zone}
+          has_markers={i === 0}
           bind:cursor
         />
       </div>
@@ -65,8 +76,8 @@
   </div>
   {#if all.length > lanes.length}<p class="note warn">Only {lanes.length} of {all.length} series are drawn with separate axes.</p>{/if}
 {:else if all.length}
-  <Plot label={title} draw={(surface) => draw_series(surface, chart)} {zoom} />
-  {#if all.length > 1}<Legend names={all.map(({ name }) => name)} filled={kind === 'bar'} bind:only />{/if}
+  <Plot label={title} draw={(surface) => draw_series(surface, chart)} {zoom} {select} {annotations} {time_zone} />
+  {#if all.length > 1}<Legend series={all} filled={kind === 'bar' || stacked} bind:only />{/if}
 {/if}
 <Notes {data} {zoom} />
 

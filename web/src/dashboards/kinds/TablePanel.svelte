@@ -5,12 +5,14 @@
   import Gauge from '../../parts/Gauge.svelte';
   import Warning from '../../parts/Warning.svelte';
   import { parse_thresholds, type PanelBodyProps } from '../model.js';
+  import { sorted_rows } from '../order.js';
+  import { selectable } from '../selectable.js';
   import { extent_of } from '../series.js';
-  import { column_format, exceeded, format_cell, is_identifier, is_numeric, is_time, number_in, time_in, tone_of } from '../values.js';
+  import { column_format, exceeded, figure_in, format_cell, is_identifier, is_numeric, is_time, number_in, tone_of } from '../values.js';
   import Level from './Level.svelte';
   import Scroller from './Scroller.svelte';
 
-  let { title, options, columns, rows }: PanelBodyProps = $props();
+  let { title, options, columns, rows, time_zone, select }: PanelBodyProps = $props();
 
   let sort = $state.raw<{ column: number; sign: number } | null>(null);
   let held = $state.raw<Map<Cell | undefined, number> | null>(null); // the position of each row, by its first cell
@@ -19,8 +21,8 @@
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
   const last_measure = $derived(columns.filter((column) => is_numeric(column) && !is_identifier(column)).at(-1));
   const styles = $derived(columns.map((column, i) => ({
-    format: column_format(options, column.name),
-    is_right: (is_numeric(column) && !is_identifier(column)) || (i > 0 && is_time(column)),
+    format: column_format(options, column.name, is_numeric(column) ? extent_of(rows.map((row) => number_in(row[i]))) : undefined),
+    is_right: (is_numeric(column) && !is_identifier(column)) || (i > 0 && (is_time(column) || column.type === 'interval')),
     bar_end: bars.includes(column.name) ? extent_of(rows.map((row) => number_in(row[i])))[1] : null,
     thresholds: (bars.length ? bars.includes(column.name) : column === last_measure) ? thresholds : [],
   })));
@@ -28,11 +30,7 @@
 
   const sorted = $derived.by(() => {
     const column = sort && columns[sort.column];
-    if (!sort || !column) return rows;
-    const { column: i, sign } = sort;
-    const keyed = rows.map((row) => ({ row, key: is_numeric(column) ? number_in(row[i]) : is_time(column) ? time_in(row[i]) : row[i] }));
-    keyed.sort(({ key: a }, { key: b }) => (a == null || b == null ? Number(a == null) - Number(b == null) : a === b ? 0 : a < b ? -sign : sign));
-    return keyed.map(({ row }) => row);
+    return sort && column ? sorted_rows(rows, column, sort.column, sort.sign) : rows;
   });
   const shown = $derived.by(() => {
     const order = held;
@@ -63,10 +61,10 @@
         {#each shown.slice(0, count) as row, r (r)}
           <tr>
             {#each styles as { format, is_right, bar_end, thresholds }, i (i)}
-              {@const threshold = exceeded(thresholds.length ? number_in(row[i]) : null, thresholds)}
-              <td class={threshold ? tone_of(threshold) : ''} class:n={is_right} class:muted={row[i] == null} title={row[i]}>
+              {@const threshold = exceeded(thresholds.length ? figure_in(row[i], columns[i]!) : null, thresholds)}
+              <td class={threshold ? tone_of(threshold) : ''} class:n={is_right} class:muted={row[i] == null} title={row[i]} {...selectable(select, { row, column: i }, !r && !i)} role={undefined}>
                 <Level {threshold} {format} brief />
-                {format_cell(row[i], columns[i]!, format, is_time(columns[i]!) ? live.now : 0)}
+                {format_cell(row[i], columns[i]!, thresholds.length ? format : { ...format, limits: [] }, is_time(columns[i]!) ? live.now : 0, time_zone)}
                 {#if bar_end != null}<span class="share"><Gauge part={number_in(row[i])} of={bar_end} tone={threshold ? tone_of(threshold) : ''} /></span>{/if}
               </td>
             {/each}

@@ -1,13 +1,16 @@
 // Draws a heatmap with a row per series, and its color scale. A cell without a value is empty.
 import { theme } from '../../lib/theme.svelte.js';
+import { format_number, type Format } from '../figures.js';
 import type { Threshold, TimeRange } from '../model.js';
-import { extent_of, value_at, type ChartData } from '../series.js';
-import { exceeded, format_number, threshold_text, tone_of, type Format } from '../values.js';
-import { horizontal_axis, kAxisHeight, set_font, shortened, type Drawing, type Surface } from './drawing.js';
+import { extent_of, point_at, type ChartData } from '../series.js';
+import { exceeded, threshold_text, tone_of } from '../values.js';
+import { horizontal_axis, kAxisHeight, point_text, set_font, shortened, type Drawing, type Surface } from './drawing.js';
+import { share_of } from './ticks.js';
 
 export interface Heatmap {
   data: ChartData;
   range: TimeRange | null;
+  is_log: boolean;
   format: Format;
   thresholds: Threshold[];
   min: number | null;
@@ -40,7 +43,7 @@ const draw_cell = (
   );
 };
 
-const draw_key = ({ context, width, height }: Surface, { format, thresholds }: Heatmap, least: number, most: number) => {
+const draw_key = ({ context, width, height }: Surface, { format, thresholds, is_log }: Heatmap, least: number, most: number) => {
   const y = height - kLine / 2;
   let x = 0;
   const write = (text: string) => {
@@ -51,7 +54,7 @@ const draw_key = ({ context, width, height }: Surface, { format, thresholds }: H
   write(format_number(least, format, true));
   for (let i = 0; i < kKeyWidth; i += 8) draw_cell(context, Math.round(x) + i + 4, y, 8, 8, shade(i / (kKeyWidth - 8)));
   x += kKeyWidth + 6;
-  write(format_number(most, format, true));
+  write(format_number(most, format, true) + (is_log ? ' (log scale)' : ''));
   for (const threshold of thresholds) {
     draw_cell(context, x + 14, y, 12, 12, threshold);
     x += 24;
@@ -74,12 +77,14 @@ export const draw_heatmap = (surface: Surface, heatmap: Heatmap): Drawing => {
   const inner = (size: number) => Math.max(1, size > 5 ? size - 1 : size);
 
   const every = Math.ceil(kLine / lane_height);
-  series.forEach(({ name, x, y }, lane) => {
+  series.forEach(({ name, x, y, points }, lane) => {
     context.fillStyle = theme.color('--muted');
     if (lane % every === every >> 1) context.fillText(shortened(context, name, gutter - 7), 0, middle(lane));
     y.forEach((value, i) => {
       if (value == null) return;
-      const color = exceeded(value, thresholds) ?? shade(most > least ? (value - least) / (most - least) : 0.5);
+      const color =
+        exceeded(points[i]?.figure, thresholds) ??
+        shade(most > least ? share_of(value, { min: least, max: most }, heatmap.is_log) : 0.5);
       draw_cell(context, axis.px(x[i]!), middle(lane), inner(axis.band), inner(lane_height), color);
     });
   });
@@ -90,13 +95,13 @@ export const draw_heatmap = (surface: Surface, heatmap: Heatmap): Drawing => {
     box,
     stops: data.x.map(axis.px),
     lanes: series.length,
-    time_at: axis.time_at,
+    axis,
     y_of: (_stop, lane) => middle(lane),
-    describe: (stop, lane) => {
-      const value = value_at(series[lane]!, data.x[stop]!);
-      const level = exceeded(value, thresholds)?.level;
-      const line = `${series[lane]!.name}: ${format_number(value, format)}${level ? ` (${level})` : ''}`;
-      return { heading: axis.name(data.x[stop]!), lines: [line], current: 0 };
-    },
+    origin_of: (stop, lane) => point_at(series[lane]!, data.x[stop]!)?.origin ?? null,
+    describe: (stop, lane) => ({
+      heading: axis.name(data.x[stop]!),
+      lines: [{ text: point_text(series[lane]!, data.x[stop]!, format, thresholds) }],
+      current: 0,
+    }),
   };
 };

@@ -1,25 +1,28 @@
 // Draws series as lines, areas or vertical bars, with their axes and thresholds.
 import { theme } from '../../lib/theme.svelte.js';
+import { format_number, is_scaled_unit, type Format } from '../figures.js';
 import type { Threshold, TimeRange } from '../model.js';
-import { extent_of, nearest, spacing_of, value_at, type ChartData, type Series } from '../series.js';
-import { exceeded, format_number, is_scaled_unit, threshold_text, tone_of, type Format } from '../values.js';
+import { extent_of, nearest, point_at, spacing_of, type ChartData, type Series } from '../series.js';
+import { threshold_text, tone_of } from '../values.js';
+import type { Style } from './colors.js';
 import {
   horizontal_axis,
   kAxisHeight,
-  series_style,
+  point_text,
   set_font,
   type Axis,
   type Box,
   type Drawing,
   type Surface,
 } from './drawing.js';
-import { number_scale, type Scale } from './ticks.js';
+import { log_scale, number_scale, share_of, type Scale } from './ticks.js';
 
 export interface SeriesChart {
   data: ChartData;
-  series: (Series & { style: number })[]; // those to draw; aligned if they are stacked
+  series: (Series & Style)[]; // those to draw; aligned if they are stacked
   mark: 'line' | 'area' | 'bar';
   stacked: boolean;
+  is_log: boolean;
   range: TimeRange | null;
   format: Format;
   thresholds: Threshold[];
@@ -58,11 +61,11 @@ const runs_of = (x: number[], y: (number | null)[]): [number, number][] => {
   return runs;
 };
 
-const tick_labels = ({ ticks, step }: Scale, format: Format, with_unit: boolean): string[] => {
+const tick_labels = ({ ticks }: Scale, format: Format, with_unit: boolean): string[] => {
   const unit = is_scaled_unit(format.unit) || (with_unit && format.unit.length <= 4) ? format.unit : '';
-  const decimals = step < 1e-6 ? null : Math.max(0, -Math.floor(Math.log10(step)));
-  const labels = ticks.map((tick) => format_number(tick, { unit, decimals }, true));
-  return new Set(labels).size === labels.length ? labels : ticks.map((tick) => format_number(tick, { unit: '', decimals }));
+  const labels = (is_exact: boolean) =>
+    ticks.map((tick) => format_number(tick, { unit, decimals: null, limits: is_exact ? [tick] : [] }, true));
+  return labels(!is_scaled_unit(unit) || new Set(labels(false)).size < ticks.length);
 };
 
 interface Frame {
@@ -74,11 +77,10 @@ interface Frame {
 
 const draw_line = (
   { context, axis, py }: Frame,
-  { x, style }: SeriesChart['series'][number],
+  { x, color, dash }: SeriesChart['series'][number],
   { base, top }: Band,
   fill: string | null,
 ) => {
-  const { color, dash } = series_style(style);
   const dot = (i: number, radius: number) => {
     context.beginPath();
     context.arc(axis.px(x[i]!), py(top[i]!), radius, 0, 7);
@@ -103,15 +105,18 @@ const draw_line = (
   if (runs.length) dot(runs.at(-1)![1], 2.6);
 };
 
+// px: the width of the bars of one point
+const group_width = (axis: Axis, slots: number): number => Math.min(64 * slots, axis.band * 0.8);
+
 const draw_bars = (
   { context, axis, py }: Frame,
-  { x, style }: SeriesChart['series'][number],
+  { x, color }: SeriesChart['series'][number],
   { base, top }: Band,
   slot: number,
   slots: number,
 ) => {
-  const whole = Math.min(64 * slots, axis.band * 0.8);
-  context.fillStyle = theme.color(series_style(style).color);
+  const whole = group_width(axis, slots);
+  context.fillStyle = theme.color(color);
   top.forEach((value, i) => {
     if (value == null) return;
     const [from, to] = [py(base[i] ?? 0), py(value)];
@@ -134,17 +139,52 @@ const draw_threshold = ({ context, box, py }: Frame, threshold: Threshold, forma
   context.stroke(new Path2D(`M${box.left} ${y}H${box.right}`));
 };
 
+const drawing_of = (
+  { box, axis, py }: Frame,
+  { data, series, mark, stacked, format, thresholds }: SeriesChart,
+  bands: Band[],
+): Drawing => ({
+  box,
+  axis,
+  stops: data.x.map(axis.px),
+  lanes: series.length,
+  y_of: (stop, lane) => {
+    const { x } = series[lane]!;
+    const i = nearest(x, data.x[stop]!);
+    const top = x[i] === data.x[stop] ? bands[lane]!.top[i] : null;
+    return top == null ? null : Math.min(box.bottom, Math.max(box.top, py(top)));
+  },
+  lane_at: (stop, x, y) => {
+    if (stacked)
+      return bands.findIndex(({ base, top }) => top[stop] != null && (y - py(base[stop]!)) * (y - py(top[stop]!)) <= 0);
+    const whole = group_width(axis, series.length);
+    if (mark !== 'bar' || whole < series.length) return -1;
+    return Math.max(0, Math.min(series.length - 1, Math.floor(((x - axis.px(data.x[stop]!)) / whole + 0.5) * series.length)));
+  },
+  origin_of: (stop, lane) => point_at(series[lane]!, data.x[stop]!)?.origin ?? null,
+  describe: (stop, lane) => {
+    const first = Math.max(0, Math.min(lane - kMaxTipLines / 2, series.length - kMaxTipLines));
+    const lines = series.slice(first, first + kMaxTipLines).map((one) => ({
+      text: point_text(one, data.x[stop]!, format, thresholds),
+      swatch: { of: one, filled: mark === 'bar' || stacked },
+    }));
+    const more = series.length > kMaxTipLines ? [{ text: `and ${series.length - kMaxTipLines} more` }] : [];
+    return { heading: axis.name(data.x[stop]!), lines: [...lines, ...more], current: lane - first };
+  },
+});
+
 export const draw_series = ({ context, width, height }: Surface, chart: SeriesChart): Drawing => {
-  const { data, series, mark, format, thresholds } = chart;
+  const { data, series, mark, format, is_log } = chart;
+  const thresholds = chart.thresholds.filter(({ value }) => !is_log || value > 0);
   const bands = bands_of(chart);
   const ends = [...bands.flatMap(({ top }) => extent_of(top).filter(Number.isFinite)), ...thresholds.map(({ value }) => value)];
-  const [least, most] = extent_of(mark === 'line' ? ends : [...ends, 0]);
+  const [least, most] = extent_of(mark === 'line' || is_log ? ends : [...ends, 0]);
   const box = { left: 0, top: 8, right: width, bottom: height - (chart.axis ? kAxisHeight : 1) };
-  const scale = number_scale(least, most, Math.max(2, (box.bottom - box.top) / 44), chart.min, chart.max);
+  const scale = (is_log ? log_scale : number_scale)(least, most, Math.max(2, (box.bottom - box.top) / 44), chart.min, chart.max);
   const labels = tick_labels(scale, format, chart.gutter == null);
   set_font(context);
   box.right -= chart.gutter ?? Math.max(0, ...labels.map((label) => context.measureText(label).width)) + 10;
-  const py = (y: number) => box.bottom - ((y - scale.min) / (scale.max - scale.min)) * (box.bottom - box.top);
+  const py = (y: number) => box.bottom - share_of(y, scale, is_log) * (box.bottom - box.top);
   const axis = horizontal_axis(data, chart.range, box, mark === 'bar');
   const frame = { context, box, axis, py };
 
@@ -152,7 +192,7 @@ export const draw_series = ({ context, width, height }: Surface, chart: SeriesCh
     context.fillStyle = theme.color(tick ? '--line' : '--edge');
     context.fillRect(box.left, Math.round(py(tick)), box.right - box.left, 1);
     context.fillStyle = theme.color('--muted');
-    if (tick || scale.min < 0) context.fillText(labels[i]!, box.right + 8, Math.min(py(tick), height - 6));
+    if (tick || scale.min < 0) context.fillText(labels[i]!, box.right + 8, Math.min(py(tick), height - 6), width - box.right - 8);
   });
   context.fillStyle = theme.color('--edge');
   context.fillRect(box.left, box.bottom, box.right - box.left, 1);
@@ -164,33 +204,11 @@ export const draw_series = ({ context, width, height }: Surface, chart: SeriesCh
   context.lineJoin = 'round';
   series.forEach((one, i) => {
     if (mark === 'bar') return draw_bars(frame, one, bands[i]!, chart.stacked ? 0 : i, chart.stacked ? 1 : series.length);
-    const tint = theme.color(series_style(one.style).color, chart.stacked ? 0.3 : 0.4 / Math.max(3, series.length));
+    const tint = theme.color(one.color, chart.stacked ? 0.55 : 0.4 / Math.max(3, series.length));
     draw_line(frame, one, bands[i]!, mark === 'area' ? tint : null);
   });
   for (const threshold of thresholds) draw_threshold(frame, threshold, format);
   context.restore();
 
-  const line_of = (one: Series, x: number) => {
-    const value = value_at(one, x);
-    const level = exceeded(value, thresholds)?.level;
-    return `${one.name}: ${format_number(value, format)}${level ? ` (${level})` : ''}`;
-  };
-  return {
-    box,
-    stops: data.x.map(axis.px),
-    lanes: series.length,
-    time_at: axis.time_at,
-    y_of: (stop, lane) => {
-      const { x } = series[lane]!;
-      const i = nearest(x, data.x[stop]!);
-      const top = x[i] === data.x[stop] ? bands[lane]!.top[i] : null;
-      return top == null ? null : Math.min(box.bottom, Math.max(box.top, py(top)));
-    },
-    describe: (stop, lane) => {
-      const first = Math.max(0, Math.min(lane - kMaxTipLines / 2, series.length - kMaxTipLines));
-      const lines = series.slice(first, first + kMaxTipLines).map((one) => line_of(one, data.x[stop]!));
-      if (series.length > kMaxTipLines) lines.push(`and ${series.length - kMaxTipLines} more`);
-      return { heading: axis.name(data.x[stop]!), lines, current: lane - first };
-    },
-  };
+  return drawing_of(frame, chart, bands);
 };
