@@ -152,6 +152,23 @@ class DashboardsTest(NodeTest):
         viewer = Viewer(self, node, "d", {"from": 4 * hour, "to": 5 * hour, "utc_offset": -2 * hour})
         self.assertEqual([[row[1] for row in viewer.result(key)["rows"]] for key in "01"], [["2", "3"], ["4", "5"]])
 
+    def test_time_zone(self):
+        """Property: queries run in the dashboard's zone, or else in UTC. Fails if the viewer's zone changes a figure,
+        or if both ends of a range have the same offset across a change to daylight saving time."""
+        node = self.start_node()
+        panels = """(table 'Day' AS SELECT timestamptz '2024-03-30 23:30Z'::date, current_setting('timezone'),
+          line 'Local' AS SELECT timestamp '2024-03-31' + i * INTERVAL '1 hour', i FROM generate_series(0, 9) AS i)"""
+        node.sql(f"CREATE DASHBOARD berlin WITH (time_zone = 'europe/berlin') {panels}; CREATE DASHBOARD d {panels}")
+        midnight, hour = 1_711_843_200_000, 3_600_000
+        for name, selection, day, hours in [
+            ("berlin", {"time_zone": "Asia/Tokyo"}, ["2024-03-31", "Europe/Berlin"], "1234"),
+            ("d", {"time_zone": "Europe/Berlin"}, ["2024-03-30", "UTC"], "1234"),
+            ("d", {"time_zone": "Mars", "utc_offset": hour}, ["2024-03-30", "UTC"], "123"),
+        ]:
+            viewer = Viewer(self, node, name, {"from": midnight, "to": midnight + 2 * hour, **selection})
+            self.assertEqual(viewer.result("0")["rows"], [day])
+            self.assertEqual("".join(row[1] for row in viewer.result("1")["rows"]), hours)
+
     def test_slow_query(self):
         """Property: a slow query runs apart from the others. Fails if they wait until it has reached its time limit."""
         node = self.start(VIEWS)

@@ -19,6 +19,7 @@ const kGroups = [
   [22, 'cluster'],
   [5, 'jobs'],
   [40, 'dashboards'],
+  [12, 'charts'],
   [23, 'alerts'],
   [27, 'topics'],
   [10, 'schemas'],

@@ -57,6 +57,9 @@ TEST(SqlDashboard, mistakes_are_reported_with_a_position) {
       {"text 'A' WITH (template = '{{m}}') AS SELECT n FROM t", "\"m\" in option template is not a column"},
       {"bar 'A' WITH (thresholds = '> hot') AS SELECT 1", "thresholds must be a list"},
       {"bar 'A' WITH (min = -1, max = -2) AS SELECT 1", "max must be greater than min"},
+      {"bar 'A' WITH (log_scale = true, min = 0) AS SELECT 1", "min must be greater than 0 on a log scale"},
+      {"bar 'A' WITH (log_scale = true, stacked = true) AS SELECT 1", "cannot be stacked on a log scale"},
+      {"bar 'A' WITH (colors = 'a: red, b: #12345g') AS SELECT 1", "colors must be a list"},
   };
   for (const auto& [items, message] : kMistakes) {
     const auto prepared = prepare_dashboard_items(items);
