@@ -108,6 +108,7 @@ void AlertDataflow::inherit(const AlertDataflow& predecessor) {
                         .clock_offset_us = predecessor.clock_offset_for(*this)},
                        !has_event_time_);
   notifier_.inherit(predecessor.notifier_);
+  periods_.inherit(predecessor.periods_, predecessor.until_);
   outbox_.on_restored();
 }
 
@@ -137,6 +138,13 @@ std::vector<streams::Table*> AlertDataflow::tables() {
   add(tracker_.tables());
   add(firings_.tables());
   add({&view_rows_.table(), &inheritance_.table(), &cut_rows_.table()});
+  add(periods_.tables());
+  return all;
+}
+
+std::vector<streams::Table*> AlertDataflow::result_tables() {
+  std::vector<streams::Table*> all = firings_.tables();
+  std::ranges::copy(periods_.tables(), std::back_inserter(all));
   return all;
 }
 
@@ -161,7 +169,7 @@ void AlertDataflow::update_progress(bool is_held) {
 
 bool AlertDataflow::needs_epoch(TimestampUs now) const {
   const bool waits_for_time = rows_.has_deferred() || !cut_rows_.is_empty() || !view_rows_.is_empty() || tracker_.next_timer() ||
-                              graph_.next_event_timer() || notifier_.next_timer();
+                              graph_.next_event_timer() || notifier_.next_timer() || !periods_.is_known();
   return outbox_.has_changed() || notifier_.needs_review(now) || (waits_for_time && now >= last_epoch_at_ + kTickUs);
 }
 
@@ -226,6 +234,7 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
   rows_.end();
   view_rows_.end();
   if (!has_event_time_) inheritance_.end_replay(until_);
+  if (until_ >= inheritance_.replay_end() && !periods_.is_known()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
   inheritance_.expire(until_);
   outbox_.mark_stored();
   last_epoch_at_ = at.now;
@@ -298,6 +307,7 @@ bool AlertDataflow::begin_tick() {
   const TimestampUs next = std::min({with_rows, with_timers, notifier_tick()});
   if (next > until_) return false;
   WEIR_ASSERT(next >= tick_, next, tick_);
+  if (next > inheritance_.replay_end()) periods_.reconcile(std::max(tick_, inheritance_.replay_end()));
   tick_ = next;
   put_metadata(metadata_, kTickKey, tick_);
   stage_ = with_rows == next ? Stage::kRows : Stage::kTimers;
@@ -348,10 +358,12 @@ void AlertDataflow::finish_graph_epoch(const Frontier& at) {
 
 void AlertDataflow::apply_key_changes(const Frontier& at) {
   const auto history_of = [&](std::string_view key, std::string_view row) { return inheritance_.history_of(key, row, tick_); };
-  const auto on_removed = [&](const std::string& key) {
-    if (tick_ > inheritance_.replay_end()) notifier_.check(key, moment(at));
+  const auto on_changed = [&](const std::string& key, const std::string& row) {
+    const bool is_replay = tick_ <= inheritance_.replay_end();
+    if (row.empty() && !is_replay) notifier_.check(key, moment(at));
+    if (tracker_.stores_rows() && !notifier_.is_observed()) periods_.on_changed(key, row, tick_, is_replay);
   };
-  for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of, on_removed))
+  for (KeyTracker::Transition& transition : tracker_.transitions(tick_, kTransitionsMax, history_of, on_changed))
     apply_transition(std::move(transition), at);
   if (!tracker_.has_changes()) stage_ = Stage::kTimers;
 }
@@ -392,6 +404,10 @@ void AlertDataflow::apply_transition(KeyTracker::Transition transition, const Fr
     if (!transition.row.empty()) record->row = std::move(transition.row);
     firing.evidence = evidence_.find(transition.key, record->row);
     firing.topics = evidence_.topics();
+    // Without a delay, a key that waits for the end of its cooldown is firing already.
+    const bool is_immediate = definition_.delay_us == 0 && tracker_.stores_rows() && tick_ > inheritance_.replay_end();
+    if ((transition.action == KeyAction::kFire || is_immediate) && !notifier_.is_observed())
+      periods_.on_firing(transition.key, *record);
   }
   if (!missed.empty()) {
     firing.state = Firing::State::kMissed;

@@ -30,6 +30,7 @@
 #include "weir/alert/key_tracker.h"
 #include "weir/alert/notifier.h"
 #include "weir/alert/outbox.h"
+#include "weir/alert/period_store.h"
 #include "weir/alert/row_filter.h"
 #include "weir/alert/tick_rows.h"
 #include "weir/alert/view_rows.h"
@@ -55,6 +56,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   // Returns the firings, newest first. Evidence and message bodies are omitted; use firing() to get them.
   std::vector<Firing> firings(size_t limit, const FiringFilter& filter = {}) const { return firings_.newest(limit, filter); }
   std::optional<Firing> firing(uint64_t id) const;
+  const PeriodStore& periods() const { return periods_; }
   size_t unsent() const { return firings_.pending_count(); }
   // As of the last published epoch.
   const streams::AlertProgress& progress() const { return progress_; }
@@ -82,7 +84,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   }
   void enable_cuts() override { has_cuts_ = true; }
   void on_restored() override;
-  std::vector<streams::Table*> result_tables() override { return firings_.tables(); }
+  std::vector<streams::Table*> result_tables() override;
   size_t pending_bytes() const override { return graph_.pending_bytes(); }
   void release_state() override { graph_.release_state(); }
   size_t releasable_bytes() const override { return graph_.table_bytes(); }
@@ -134,6 +136,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   FiringStore firings_;
   Outbox outbox_;
   Notifier notifier_;
+  PeriodStore periods_{definition_, has_event_time_, tracker_, firings_, metadata_};
   const std::vector<streams::Batch> no_changes_;
 
   Stage stage_ = Stage::kBegin;

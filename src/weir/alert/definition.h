@@ -19,12 +19,13 @@ struct Notification {
   std::vector<Argument> arguments;
 };
 
-// When the notifications are sent. It is not part of the plan, so an alert keeps its state when the policy changes.
+// When and how the notifications are sent. It is not part of the plan, so an alert keeps its state when the policy changes.
 struct NotificationPolicy {
   bool sends_resolved = false;
   std::vector<size_t> group_by;  // columns of the plan
   int64_t group_wait_us = 0;     // 0 without grouping
   int64_t hourly_limit = 0;      // 0 for no limit
+  std::string time_zone = {};    // of the times in texts for people; empty for UTC
 };
 
 struct Definition {

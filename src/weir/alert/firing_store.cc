@@ -83,6 +83,21 @@ std::vector<FiringKey> FiringStore::pending_keys() const {
   return keys;
 }
 
+bool FiringStore::is_empty() const {
+  return waiting_.size() + pending_.size() + history_.table(0).size() + history_.table(1).size() == 0;
+}
+
+size_t FiringStore::visit_waiting(size_t limit, FunctionRef<void(const Firing&)> visit) const {
+  const FiringFilter filter{.states = 1U << std::to_underlying(Firing::State::kWaiting)};
+  size_t count = 0;
+  waiting_.scan({}, [&](std::string_view storage_key, std::string_view bytes) {
+    if (record_matches(storage_key, bytes, filter) && ++count <= limit)
+      visit(to_firing(parse_record(key_at(storage_key), bytes, false)));
+    return true;
+  });
+  return count;
+}
+
 std::vector<const Table*> FiringStore::all_tables() const {
   return {&waiting_, &pending_, &history_.table(0), &history_.table(1), &cancelled_.table(0), &cancelled_.table(1)};
 }

@@ -38,6 +38,9 @@ class FiringStore {
   // Returns the firings with a pending message, oldest first.
   std::vector<FiringKey> pending_keys() const;
   size_t pending_count() const { return pending_.size(); }
+  bool is_empty() const;
+  // Visits the newest `limit` firings in the state kWaiting, and returns the number of all.
+  size_t visit_waiting(size_t limit, FunctionRef<void(const Firing&)> visit) const;
 
   // Returns the newest firings. Evidence and message bodies are omitted, because lists are read often.
   std::vector<Firing> newest(size_t limit, const FiringFilter& filter = {}) const;

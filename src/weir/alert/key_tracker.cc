@@ -60,20 +60,23 @@ void KeyTracker::change(const columnar::Batch& delta) {
 }
 
 std::vector<KeyTracker::Transition> KeyTracker::transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of,
-                                                            OnRemoved on_removed) {
+                                                            OnChanged on_changed) {
   std::vector<Transition> transitions;
   for (size_t i = 0; i < keys_max && !changes_.empty(); ++i) {
     const auto node = changes_.extract(changes_.begin());
-    std::string row = stores_rows_ ? row_of(node.key()) : node.mapped().first_row;
+    const std::string row = stores_rows_ ? row_of(node.key()) : node.mapped().first_row;
     const bool is_present = !row.empty();
-    if (is_present && node.mapped().rows <= 0) continue;
-    if (!is_present) on_removed(node.key());
+    if (is_present && node.mapped().rows <= 0) {
+      on_changed(node.key(), row);
+      continue;
+    }
     const KeyState before = state_of(node.key());
     KeyStep next = step(before, is_present ? KeyEvent::kRowAdded : KeyEvent::kRowsRemoved, tick, times_);
     if (next.action == KeyAction::kWait) {
       if (const std::optional<KeyHistory> history = history_of(node.key(), row)) next = with_history(next, *history, times_);
     }
-    if (auto transition = apply_step(node.key(), before, next, std::move(row))) transitions.push_back(*std::move(transition));
+    if (auto transition = apply_step(node.key(), before, next, row)) transitions.push_back(*std::move(transition));
+    on_changed(node.key(), row);
   }
   return transitions;
 }

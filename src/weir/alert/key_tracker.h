@@ -35,8 +35,8 @@ class KeyTracker {
   void change(const columnar::Batch& delta);
   // Processes the changes of at most `keys_max` keys. Call it until has_changes() is false.
   using HistoryOf = FunctionRef<std::optional<KeyHistory>(std::string_view key, std::string_view row)>;
-  using OnRemoved = FunctionRef<void(const std::string& key)>;  // the key has no more rows
-  std::vector<Transition> transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of, OnRemoved on_removed);
+  using OnChanged = FunctionRef<void(const std::string& key, const std::string& row)>;  // `row` is empty if the key has none
+  std::vector<Transition> transitions(TimestampUs tick, size_t keys_max, HistoryOf history_of, OnChanged on_changed);
   bool has_changes() const { return !changes_.empty(); }
 
   // The tick of the earliest timer.

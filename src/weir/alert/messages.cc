@@ -60,6 +60,7 @@ bool can_fill_address(const Notification& notification, const Row& row) {
 struct TemplateValues {
   Row builtins;
   Row all;  // the columns, which take precedence, then `builtins`
+  columnar::ZoneContext zone = {};
 };
 
 std::string row_as_lines(const Row& row) {
@@ -104,7 +105,9 @@ std::string mail_subject(const Notification& notification, const Firing& firing,
   return std::string(truncate_text(subject, kSubjectBytesMax - more.size())) + more;
 }
 
-Message mail_content(const Notification& notification, const Firing& firing, const Row& row) {
+Message mail_content(const Notification& notification, const Firing& firing, const TemplateValues& values) {
+  const columnar::TimeZoneScope scope(values.zone);
+  const Row& row = values.all;
   Message mail{.subject = mail_subject(notification, firing, row), .skips_on_doubt = skips_on_doubt(notification)};
   const bool is_resolved = firing.resolved_at != 0;
   const bool is_summary = firing.kind == Firing::Kind::kSummary;
@@ -123,7 +126,7 @@ Message mail_content(const Notification& notification, const Firing& firing, con
 
 void add_emails(const Notification& notification, size_t number, const Firing& firing, const TemplateValues& values,
                 std::vector<Draft>& drafts) {
-  const Message mail = mail_content(notification, firing, values.all);
+  const Message mail = mail_content(notification, firing, values);
   const std::vector<std::string_view> recipients = split_recipients(argument_of(notification, "to").value_or(""));
   for (size_t i = 0; i < recipients.size(); ++i) {
     if (firing.kind == Firing::Kind::kSummary && !can_fill(recipients[i], values.builtins)) continue;
@@ -207,7 +210,10 @@ Draft webhook_draft(const Notification& notification, size_t number, const Firin
     return draft;
   }
   const std::string_view type = content_type_of(message);
-  message.body = fill(*body, argument_of(notification, "escape") ? slack_escaped(values.all) : values.all,
+  const bool is_chat = argument_of(notification, "escape").has_value();
+  const columnar::ZoneContext zone = is_chat ? values.zone : columnar::ZoneContext();
+  const columnar::TimeZoneScope scope(zone);
+  message.body = fill(*body, is_chat ? slack_escaped(values.all) : values.all,
                       looks_like_json(*body) ? EscapeMode::kJson : escape_mode_for(type), kBodyBytesMax);
   if (adds_a_part(type, *body, message.body)) draft.failure = "a value contains the boundary of the multipart body";
   return draft;
@@ -321,7 +327,7 @@ std::vector<Draft> messages_of(const Definition& definition, const Firing& firin
   for (size_t i = 0; i < definition.notifications.size(); ++i) {
     const Notification& notification = definition.notifications[i];
     const bool is_email = notification.kind == Notification::Kind::kEmail;
-    TemplateValues values{{}, firing.row};
+    TemplateValues values{{}, firing.row, message_zone(definition)};
     if (!is_plain || std::ranges::any_of(notification.arguments, may_use_builtins))
       values.builtins = builtin_values(definition, firing, report, is_email ? kMailTextBytesMax : kWebhookTextBytesMax);
     values.all.insert(values.all.end(), values.builtins.begin(), values.builtins.end());

@@ -11,7 +11,8 @@ namespace {
 
 std::string notifier_key(NotifierState::Kind kind, std::string_view name) { return static_cast<char>(kind) + std::string(name); }
 
-// A column that was only renamed counts as the same.
+}  // namespace
+
 bool has_same_key_encoding(const Definition& before, const Definition& now) {
   return std::ranges::equal(before.key, now.key, [&](size_t old_column, size_t column) {
     const columnar::Field& was = before.plan->schema->fields[old_column];
@@ -20,7 +21,6 @@ bool has_same_key_encoding(const Definition& before, const Definition& now) {
   });
 }
 
-// The key that the row of an earlier firing has under `now`, or nullopt if it lacks a column.
 std::optional<std::string> converted_key(const Row& row, const Definition& now) {
   std::string key;
   for (const size_t column : now.key) {
@@ -35,8 +35,6 @@ std::optional<std::string> converted_key(const Row& row, const Definition& now) 
   }
   return key;
 }
-
-}  // namespace
 
 std::optional<NotifierState::Entry> NotifierState::find(Kind kind, std::string_view name) const {
   const std::optional<std::string_view> bytes = metadata_.find(notifier_key(kind, name));

@@ -15,6 +15,11 @@
 
 namespace weir::alert {
 
+// A column that was only renamed counts as the same.
+bool has_same_key_encoding(const Definition& before, const Definition& now);
+// The key that the row of an earlier firing has under `now`, or nullopt if it lacks a column.
+std::optional<std::string> converted_key(const Row& row, const Definition& now);
+
 class NotifierState {
  public:
   // The first byte of a key. The other keys of the table begin with a lowercase letter.

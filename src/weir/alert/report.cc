@@ -49,7 +49,8 @@ std::string report_title(const Definition& definition, const Firing& firing) {
 std::string report_text(const Definition& definition, const Firing& firing, std::span<const Row> rows, size_t bytes_max) {
   std::string text = firing.kind == Firing::Kind::kTest ? "This is a test message.\n" : "";
   if (firing.resolved_at != 0) {
-    const std::string time = columnar::iso_text(firing.resolved_at);
+    const std::string time = definition.policy.time_zone.empty() ? columnar::iso_text(firing.resolved_at)
+                                                                 : columnar::timestamptz_text(firing.resolved_at);
     text += firing.count == 1 ? fmt::format("Resolved at {}:\n", time)
                               : fmt::format("All {} firings were resolved at {}:\n", firing.count, time);
   } else if (firing.kind == Firing::Kind::kSummary) {
@@ -97,6 +98,11 @@ std::string dedup_key_of(const Definition& definition, const Row& row) {
   return fmt::format("{:016x}", firing_id(definition.name, 0, key, 0));
 }
 
+columnar::ZoneContext message_zone(const Definition& definition) {
+  if (definition.policy.time_zone.empty()) return {};
+  return {columnar::TimeZone::find_setting(definition.policy.time_zone).value_or(columnar::TimeZone())};
+}
+
 Row builtin_values(const Definition& definition, const Firing& firing, const Report& report, size_t text_bytes_max) {
   using enum columnar::TypeKind;
   const std::span<const Row> rows = report.rows.empty() ? std::span<const Row>(&firing.row, 1) : std::span(report.rows);
@@ -111,9 +117,11 @@ Row builtin_values(const Definition& definition, const Firing& firing, const Rep
   add_text("alert.id", fmt::format("{:016x}", origin.id));
   add_text("alert.dedup_key",
            (is_test ? "test-" : "") + (report.dedup_key.empty() ? dedup_key_of(definition, firing.row) : report.dedup_key));
+  values.push_back({"alert.rows", {{kJsonb}, report_rows(rows)}});
+  const columnar::ZoneContext zone = message_zone(definition);
+  const columnar::TimeZoneScope scope(zone);
   add_text("alert.title", report_title(definition, firing));
   add_text("alert.text", report_text(definition, firing, rows, text_bytes_max));
-  values.push_back({"alert.rows", {{kJsonb}, report_rows(rows)}});
   values.push_back({"alert.count", {{kBigint}, static_cast<int64_t>(firing.count)}});
   values.push_back({"alert.is_test", {{kBoolean}, is_test}});
   values.push_back({"alert.triggered_at", {{kTimestamptz}, origin.appeared}});

@@ -7,6 +7,7 @@
 
 #include "weir/alert/definition.h"
 #include "weir/alert/firing.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::alert {
 
@@ -24,6 +25,8 @@ struct Report {
 
 // Identifies the group of `row`, or its key if the alert has no groups. `row` has the columns of the plan.
 std::string dedup_key_of(const Definition& definition, const Row& row);
+// The zone in which texts for people show their times.
+columnar::ZoneContext message_zone(const Definition& definition);
 // {{alert.name}}, {{alert.text}} and the others.
 Row builtin_values(const Definition& definition, const Firing& firing, const Report& report, size_t text_bytes_max);
 

@@ -7,7 +7,9 @@
 #include <fmt/core.h>
 
 #include "weir/codec/json_writer.h"
+#include "weir/console/alert_periods.h"
 #include "weir/console/json.h"
+#include "weir/engine/definition_version.h"
 #include "weir/http/json_response.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
@@ -69,6 +71,7 @@ void write_alert(const engine::ObjectStatus& object, codec::JsonWriter& json) {
   const auto* const statement = parsed && *parsed ? std::get_if<sql::CreateAlertStatement>(&(*parsed)->what) : nullptr;
   const auto if_visible = [&](std::string_view value) { return statement != nullptr ? null_if_empty(value) : std::nullopt; };
   json.begin_object().field("name", object.name).field("unit", object.unit).field("sql", if_visible(object.sql));
+  json.field("version", if_visible(engine::definition_version_of(object.sql)));
   json.field("paused", object.is_paused).field("error", null_if_empty(object.is_paused ? "" : reason_of(object)));
   json.key("silences").begin_array();
   for (const alert::Silence& silence : object.silences) {
@@ -90,6 +93,20 @@ void write_alert(const engine::ObjectStatus& object, codec::JsonWriter& json) {
 void AlertRoutes::add_routes(http::Router& router) {
   router.add("GET", "/api/alerts", *this, &AlertRoutes::list);
   router.add("GET", "/api/alerts/{name}", *this, &AlertRoutes::get);
+  router.add("GET", "/api/active-firings", *this, &AlertRoutes::periods);
+  router.add("GET", "/api/dashboards/{name}/annotations", *this, &AlertRoutes::periods);
+}
+
+Task<http::Response> AlertRoutes::periods(http::Request request) {
+  const Result<engine::PeriodQuery> query = period_query_of(request);
+  if (!query) co_return http::json_error(query.error());
+  // The states are read first, so that an alert that has just caught up is not reported with its earlier periods.
+  const auto objects = co_await engine_.objects();
+  if (!objects) co_return http::json_error(objects.error());
+  engine::PeriodQuery one_more = *query;
+  ++one_more.limit;
+  const auto alerts = co_await engine_.periods(std::move(one_more));
+  co_return alerts ? http::json_response(periods_json(*query, *objects, *alerts)) : http::json_error(alerts.error());
 }
 
 Task<http::Response> AlertRoutes::list(http::Request /*request*/) {

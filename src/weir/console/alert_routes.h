@@ -1,4 +1,4 @@
-// GET /api/alerts and /api/alerts/NAME: docs/http.md, "Alerts".
+// GET /api/alerts, /api/alerts/NAME, /api/active-firings and /api/dashboards/NAME/annotations: docs/http.md, "Alerts".
 //
 // Owner: Console. The engine must outlive it.
 #pragma once
@@ -16,6 +16,7 @@ class AlertRoutes {
  private:
   Task<http::Response> list(http::Request request);
   Task<http::Response> get(http::Request request);
+  Task<http::Response> periods(http::Request request);
 
   EngineReader& engine_;
 };

@@ -37,6 +37,7 @@ class EngineReader {
   // Returns firings, newest first. An empty `alert` selects all alerts. Message bodies may be omitted.
   virtual Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) = 0;
   virtual Task<Result<alert::Firing>> firing(uint64_t id) = 0;
+  virtual Task<Result<std::vector<engine::AlertPeriods>>> periods(engine::PeriodQuery query) = 0;
 };
 
 }  // namespace weir::console

@@ -130,6 +130,9 @@ class FakeEngine final : public EngineAccess {
     }
     co_return found;
   }
+  Task<Result<std::vector<engine::AlertPeriods>>> periods(engine::PeriodQuery /*query*/) override {
+    co_return std::vector<engine::AlertPeriods>();
+  }
   Task<Result<alert::Firing>> firing(uint64_t id) override {
     for (const alert::Firing& firing : fired) {
       if (firing.id == id) co_return firing;

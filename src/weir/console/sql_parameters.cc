@@ -28,6 +28,10 @@ Result<engine::ExecuteOptions> execute_options_of(const http::Request& request) 
   WEIR_TRY(options.dry_run, boolean_parameter(request, "dry_run"));
   if (const std::string* const unit = request.parameter("unit")) options.unit = *unit;
   if (const std::string* const file = request.parameter("file")) options.origin = http::sanitize_utf8(*file);
+  if (const std::string* const version = request.parameter("if_version")) {
+    if (version->empty()) return fail(SqlState::kInvalidParameterValue, "if_version must not be empty");
+    options.if_version = *version;
+  }
   if (options.origin.size() > kFilePathBytesMax)
     return fail(SqlState::kInvalidParameterValue, fmt::format("file must be a path of at most {} bytes", kFilePathBytesMax));
   return options;

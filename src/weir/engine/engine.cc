@@ -17,6 +17,7 @@
 #include "weir/engine/query/dashboard_reader.h"
 #include "weir/engine/query/generic_planner.h"
 #include "weir/engine/query/query_service.h"
+#include "weir/engine/status/alert_periods.h"
 #include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/status/object_flow.h"
@@ -117,6 +118,8 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   WEIR_CO_TRY(const PreparedQueries queries, co_await state_->queries.prepare_queries(sql, &caller, std::move(options.request)));
   if (queries.request->stop.stop_requested()) co_return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (queries.request->is_read_only) WEIR_CO_CHECK(co_await state_->queries.check_read_only(sql, &queries));
+  if (!queries.statements.empty() && !options.if_version.empty())
+    co_return fail(SqlState::kInvalidParameterValue, "if_version requires a text that ends with CREATE OR REPLACE");
   if (!queries.statements.empty() && options.dry_run)
     co_return fail(SqlState::kFeatureNotSupported, "a dry run applies only to statements that create, alter or drop objects");
   for (const sql::Prepared& one : queries.statements) {
@@ -304,6 +307,10 @@ Task<Result<std::vector<alert::Firing>>> Engine::firings(std::string alert, size
     for (alert::Firing& firing : found) redact(firing, visible);
   }
   co_return found;
+}
+
+Task<Result<std::vector<AlertPeriods>>> Engine::periods(PeriodQuery query, auth::Caller caller) {
+  return read_alert_periods(state_->deployment, &state_->privileges, std::move(query), std::move(caller));
 }
 
 Task<Result<alert::Firing>> Engine::firing(uint64_t id, auth::Caller caller) {

@@ -27,6 +27,7 @@
 #include "weir/alert/firing_filter.h"
 #include "weir/client/cluster.h"
 #include "weir/engine/engine_options.h"
+#include "weir/engine/period_query.h"
 #include "weir/engine/result_chunk.h"
 #include "weir/engine/statement_result.h"
 #include "weir/streams/memory_budget.h"
@@ -112,6 +113,8 @@ class Engine {
                                                    alert::FiringFilter filter = {});
   // Errors: kNotFound, kUnavailable.
   Task<Result<alert::Firing>> firing(uint64_t id, auth::Caller caller = internal_caller());
+  // See status/alert_periods.h.
+  Task<Result<std::vector<AlertPeriods>>> periods(PeriodQuery query, auth::Caller caller);
 
  private:
   struct State;

@@ -29,6 +29,7 @@ struct ExecuteOptions {
   bool dry_run = false;                   // report what DDL would change, and change nothing
   std::shared_ptr<Request> request = {};  // null if the statement has no session, as in Engine's methods
   bool skips_known_version = false;       // do nothing if the shared catalog has, or has had, this text as a unit
+  std::string if_version = {};            // the last statement must replace this version of its object (definition_version.h)
 };
 
 struct StatementResult {

@@ -49,6 +49,7 @@ struct CreateAlert {
   int64_t group_wait_us = 0;          // 0 without grouping
   int64_t hourly_limit = 0;           // 0 for no limit
   bool skips_history = false;
+  std::string time_zone = {};  // of its messages; empty for UTC
 };
 // ALTER ALERT ... SILENCE; or UNSILENCE, which has neither `duration_us` nor `until_us`.
 struct SetSilence {

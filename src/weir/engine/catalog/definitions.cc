@@ -117,7 +117,7 @@ alert::Definition alert_of(const sql::CreateAlert& made) {
       .delay_us = made.delay_us,
       .cooldown_us = made.cooldown_us,
       .text = made.object->text,
-      .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit},
+      .policy = {made.sends_resolved, made.group_by, made.group_wait_us, made.hourly_limit, made.time_zone},
       .skips_history = made.skips_history,
   };
   for (const sql::CreateAlert::Notification& notification : made.notifications) {

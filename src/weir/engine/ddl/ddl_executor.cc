@@ -22,6 +22,7 @@
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/table_changes.h"
 #include "weir/engine/ddl/unit_name.h"
+#include "weir/engine/definition_version.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/table/table_topic.h"
@@ -77,6 +78,21 @@ Result<void> check_new_alerts(const ChangePlan& plan, const Objects& before) {
     WEIR_CHECK(alert::check_notifications(std::get<alert::Definition>(dataflow->definition)));
   }
   return {};
+}
+
+// The caller has been authorized to replace the object, so the error reveals nothing.
+Result<void> check_replaced_version(const std::string& version, const std::vector<sql::Prepared>& prepared,
+                                    const Objects& before) {
+  if (version.empty()) return {};
+  const sql::ObjectPtr made = prepared.empty() || prepared.back().is_skipped ? nullptr : sql::object_of(prepared.back());
+  if (made == nullptr || std::ranges::any_of(prepared, is_rename))
+    return fail(SqlState::kInvalidParameterValue,
+                "if_version requires a text that ends with CREATE OR REPLACE and renames nothing");
+  const ObjectEntry* const old = before.entry(made->name);
+  if (old != nullptr && definition_version_of(old->sql) == version) return {};
+  const Error conflict(ErrorCode::kAlreadyExists, fmt::format("{} \"{}\" was {} by another session", name_of(made->kind),
+                                                              made->name, old == nullptr ? "dropped" : "changed"));
+  return fail(conflict.with(SqlState::kObjectNotInPrerequisiteState));
 }
 
 // The warning for a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
@@ -281,6 +297,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
   WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
+  WEIR_CO_CHECK(check_replaced_version(options.if_version, text.prepared, store_.objects()));
   if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
   if (co_await default_topics_.keep_missing_values(&text.prepared, &chosen)) {
     rest = without_unit(store_.objects(), options.unit, owner, creates);

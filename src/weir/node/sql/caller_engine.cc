@@ -132,6 +132,11 @@ Task<Result<std::vector<alert::Firing>>> CallerEngine::firings(std::string alert
   co_return co_await host_.call([&] { return engine->firings(alert, limit, caller_, filter); });
 }
 
+Task<Result<std::vector<engine::AlertPeriods>>> CallerEngine::periods(engine::PeriodQuery query) {
+  WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
+  co_return co_await host_.call([&] { return engine->periods(std::move(query), caller_); });
+}
+
 Task<Result<alert::Firing>> CallerEngine::firing(uint64_t id) {
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   co_return co_await host_.call([&] { return engine->firing(id, caller_); });

@@ -47,6 +47,7 @@ class CallerEngine final : public console::EngineAccess {
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override;
   Task<Result<alert::Firing>> firing(uint64_t id) override;
+  Task<Result<std::vector<engine::AlertPeriods>>> periods(engine::PeriodQuery query) override;
 
   // As in engine::Engine.
   Task<Result<std::shared_ptr<const engine::GenericPlan>>> plan(std::string sql, size_t parameters, engine::RequestPtr request);

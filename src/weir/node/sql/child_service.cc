@@ -155,6 +155,18 @@ Task<Result<ListFirings::Response>> ChildService::handle(ListFirings call) {
   co_return firings;
 }
 
+Task<Result<ListPeriods::Response>> ChildService::handle(ListPeriods call) {
+  CallerEngine engine = engine_for(std::move(call.caller));
+  WEIR_CO_TRY(ListPeriods::Response alerts, co_await engine.periods(std::move(call.query)));
+  for (const engine::AlertPeriods& one : alerts) {
+    for (const auto* const periods : {&one.list.periods, &one.list.waiting}) {
+      for (const alert::FiringPeriod& period : *periods) check_formatting(alert::Firing{.alert = one.alert, .row = period.row});
+    }
+    if (one.list.last_event) check_formatting(alert::Firing{.alert = one.alert, .row = one.list.last_event->row});
+  }
+  co_return alerts;
+}
+
 Task<Result<GetFiring::Response>> ChildService::handle(GetFiring call) {
   CallerEngine engine = engine_for(std::move(call.caller));
   WEIR_CO_TRY(alert::Firing firing, co_await engine.firing(call.id));

@@ -48,6 +48,7 @@ class ChildService {
   Task<Result<WaitForChange::Response>> handle(WaitForChange call);
   Task<Result<ListFirings::Response>> handle(ListFirings call);
   Task<Result<GetFiring::Response>> handle(GetFiring call);
+  Task<Result<ListPeriods::Response>> handle(ListPeriods call);
   Task<Result<void>> handle(CancelSession call);
   CallerEngine engine_for(auth::Caller caller) { return {host_, &guard_, std::move(caller)}; }
 

@@ -90,6 +90,11 @@ struct GetFiring {
   auth::Caller caller;
   uint64_t id = 0;
 };
+struct ListPeriods {
+  using Response = std::vector<engine::AlertPeriods>;
+  auth::Caller caller;
+  engine::PeriodQuery query;
+};
 struct CancelSession {
   using Response = void;
   int32_t pid = 0;
@@ -119,7 +124,7 @@ struct OpenSession {
 };
 
 using ChildRequest = std::variant<WaitForEngine, ListObjects, GetMetrics, ReadViews, WaitForChange, ListFirings, GetFiring,
-                                  CancelSession, RelayHttp, OpenSession, ReadDashboard, ListJobs>;
+                                  CancelSession, RelayHttp, OpenSession, ReadDashboard, ListJobs, ListPeriods>;
 
 // --- from the SQL process to the broker ---
 

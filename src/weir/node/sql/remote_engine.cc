@@ -58,6 +58,12 @@ Task<Result<std::vector<alert::Firing>>> RemoteEngine::firings(std::string alert
   co_return co_await call(ListFirings{caller_, std::move(alert), limit, filter});
 }
 
+Task<Result<std::vector<engine::AlertPeriods>>> RemoteEngine::periods(engine::PeriodQuery query) {
+  if (!supervisor_.is_unused()) co_return co_await call(ListPeriods{caller_, std::move(query)});
+  if (query.dashboard.empty()) co_return std::vector<engine::AlertPeriods>();
+  co_return fail(ErrorCode::kNotFound, fmt::format("dashboard \"{}\" does not exist", query.dashboard));
+}
+
 Task<Result<alert::Firing>> RemoteEngine::firing(uint64_t id) {
   if (supervisor_.is_unused()) co_return fail(ErrorCode::kNotFound, fmt::format("firing {:016x} does not exist", id));
   co_return co_await call(GetFiring{caller_, id});

@@ -30,6 +30,7 @@ class RemoteEngine final : public console::EngineReader {
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override;
   Task<Result<alert::Firing>> firing(uint64_t id) override;
+  Task<Result<std::vector<engine::AlertPeriods>>> periods(engine::PeriodQuery query) override;
 
  private:
   template <typename Call>

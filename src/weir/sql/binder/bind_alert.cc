@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/columnar/time/time_zone.h"
 #include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/planner/columns.h"
@@ -163,6 +164,31 @@ Result<void> bind_notification_policy(const SourceText& text, const CreateAlertS
                        fmt::format("the hourly limit must be an integer between 1 and {}", kHourlyLimitMax));
 }
 
+// Sets the time zone, and returns the other options.
+Result<std::vector<Option>> bind_alert_time_zone(const SourceText& text, const std::vector<Option>& options, CreateAlert& alert) {
+  std::vector<Option> others;
+  for (const Option& option : options) {
+    const std::string& name = option.name.text;
+    if (is_state_option(option)) {
+      others.push_back(option);
+      continue;
+    }
+    if (name != "time_zone")
+      return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
+                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone"}));
+    if (!alert.time_zone.empty())
+      return text.error_at(option.name.at, SqlState::kSyntaxError, "parameter \"time_zone\" specified more than once");
+    // A POSIX offset is rejected, because 'UTC+2' would be two hours behind UTC.
+    const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(option.value.text);
+    if (!zone || (!zone->is_utc() && std::ranges::count(columnar::TimeZone::names(), zone->name()) == 0))
+      return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                           fmt::format("time zone \"{}\" not recognized", option.value.text),
+                           "use a name such as 'Europe/Berlin' or 'UTC'");
+    alert.time_zone = zone->name();
+  }
+  return others;
+}
+
 }  // namespace
 
 Result<size_t> bind_alert_column(const SourceText& text, const Identifier& name, const columnar::Schema& schema) {
@@ -193,7 +219,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
     WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));
     alert.notifications.push_back(std::move(notification));
   }
-  WEIR_TRY(const StateOptions options, bind_state_options(text, statement.options, statement.emit_on_window_close.has_value()));
+  WEIR_TRY(const std::vector<Option> state_options, bind_alert_time_zone(text, statement.options, alert));
+  WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kAlert;
   object->name = statement.name.text;
