@@ -186,6 +186,7 @@ Task<void> add_lags(client::Cluster* cluster, RecordTimes* times, GroupsSnapshot
       if (!partition.committed || !partition.end || partition.lag_ms) continue;
       const Offset next = std::max(*partition.committed, *partition.start);
       partition.lag_ms = times->age_ms(*find_topic(topics, key.topic), key.index, next, *partition.end, now);
+      partition.has_nothing_to_read = times->has_no_records(key, next, *partition.end);
     }
   }
 }

@@ -21,9 +21,10 @@ struct GroupPartition {
   std::optional<Offset> committed;  // of a share group: its start offset
   std::optional<Offset> start;
   std::optional<Offset> end;
-  std::optional<int64_t> lag;     // in records, excluding deleted ones
-  std::optional<int64_t> lag_ms;  // the age of the first unread record; 0 if there is none
-  std::optional<size_t> member;   // an index into Group::members; of a share group, the first of several
+  std::optional<int64_t> lag;        // in records, excluding deleted ones
+  std::optional<int64_t> lag_ms;     // the age of the first unread record; 0 if there is none
+  std::optional<size_t> member;      // an index into Group::members; of a share group, the first of several
+  bool has_nothing_to_read = false;  // the lag consists of transaction markers, aborted records and compacted offsets
 };
 
 struct Group {

@@ -72,7 +72,7 @@ void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {
     int64_t lag = 0;
     for (const auto& [key, partition] : group.partitions) {
       age_ms = std::max(age_ms, partition.lag_ms.value_or(0));
-      lag += partition.lag.value_or(0);
+      if (!partition.has_nothing_to_read) lag += partition.lag.value_or(0);
     }
     const bool is_empty = group.has_members && group.members.empty();
     if (age_ms < (is_empty ? kEmptyGroupStalledMs : kActiveGroupStalledMs)) {

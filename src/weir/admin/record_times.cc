@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "weir/protocol/fetch.h"
 #include "weir/record/batches.h"
 #include "weir/runtime/task_group.h"
 
@@ -52,6 +51,7 @@ std::optional<int64_t> RecordTimes::age_ms(const client::Topic& topic, Partition
   if (const auto found = times->second.records.find(offset); found != times->second.records.end()) {
     if (found->second.timestamp >= 0) return std::max<int64_t>(0, now - found->second.timestamp);
     if (found->second.offset >= end) return 0;
+    offset = found->second.offset;
   }
   const auto& ends = times->second.ends;
   const auto first = std::ranges::upper_bound(ends, offset, {}, &std::pair<TimestampMs, Offset>::second);
@@ -59,14 +59,34 @@ std::optional<int64_t> RecordTimes::age_ms(const client::Topic& topic, Partition
   return std::max<int64_t>(0, now - first->first);
 }
 
-bool RecordTimes::add_batches(PartitionTimes& times, Offset offset, ByteView bytes, codec::Codecs& codecs) {
+bool RecordTimes::has_no_records(const PartitionKey& key, Offset offset, Offset end) const {
+  const auto times = partitions_.find(key);
+  if (times == partitions_.end()) return false;
+  const auto found = times->second.records.find(offset);
+  return found != times->second.records.end() && found->second.offset >= end;
+}
+
+bool RecordTimes::advance(Found& found, const protocol::FetchResponse::PartitionData& row, ByteView bytes,
+                          codec::Codecs& codecs) {
+  std::map<Offset, ProducerId> aborted;  // by first offset
+  if (row.aborted_transactions) {
+    for (const auto& transaction : *row.aborted_transactions) aborted[transaction.first_offset] = transaction.producer_id;
+  }
+  std::set<ProducerId> aborting;
   record::Batches batches(bytes);
   for (auto batch = batches.next(); batch && *batch; batch = batches.next()) {
     const record::AnyBatch& one = **batch;
-    if (one.last_offset() < offset) continue;
-    const bool is_data = one.v2() == nullptr || (!one.v2()->is_control() && one.v2()->record_count() > 0);
-    times.records[offset] = is_data ? Found{offset, timestamp_in_batch(one, offset, codecs)} : Found{one.next_offset()};
-    if (is_data) return true;
+    for (; !aborted.empty() && aborted.begin()->first <= one.last_offset(); aborted.erase(aborted.begin()))
+      aborting.insert(aborted.begin()->second);
+    const record::BatchView* const view = one.v2();
+    if (view != nullptr && view->is_control()) aborting.erase(view->producer_id());
+    if (one.last_offset() < found.offset) continue;
+    if (view == nullptr || (!view->is_control() && view->record_count() > 0 &&
+                            !(view->is_transactional() && aborting.contains(view->producer_id())))) {
+      found.timestamp = timestamp_in_batch(one, found.offset, codecs);
+      return true;
+    }
+    found = {one.next_offset()};
   }
   return false;
 }
@@ -85,7 +105,7 @@ Task<void> RecordTimes::look_up(client::Cluster* cluster, const std::vector<clie
     }
     std::erase_if(offsets, [&](Offset offset) {
       const auto found = times.records.find(offset);
-      if (found == times.records.end()) return false;
+      if (found == times.records.end() || !found->second.is_stable) return false;
       return found->second.timestamp >= 0 || (!times.ends.empty() && found->second.offset >= times.ends.back().second);
     });
     if (!offsets.empty() && now >= times.denied_until) by_leader[partition->leader][key] = std::move(offsets);
@@ -95,8 +115,17 @@ Task<void> RecordTimes::look_up(client::Cluster* cluster, const std::vector<clie
   (void)co_await tasks.join();
 }
 
-// A request can name a partition only once, so each one asks for the lowest remaining offset of every partition.
+// Only a read_committed fetch lists the aborted transactions, but it ends at the first open one.
 Task<void> RecordTimes::fetch_from(RecordTimes* self, client::Cluster* cluster, BrokerId leader, Positions positions) {
+  Positions unstable = co_await self->fetch(cluster, leader, std::move(positions), client::Isolation::kReadCommitted);
+  (void)co_await self->fetch(cluster, leader, std::move(unstable), client::Isolation::kReadUncommitted);
+}
+
+// A request can name a partition only once, so each one asks for the lowest remaining offset of every partition.
+Task<RecordTimes::Positions> RecordTimes::fetch(client::Cluster* cluster, BrokerId leader, Positions positions,
+                                                client::Isolation isolation) {
+  const bool is_committed = isolation == client::Isolation::kReadCommitted;
+  Positions unstable;
   runtime::Executor& executor = cluster->environment().executor;
   const MonoTime until = executor.now() + kLookupTimeMax;
   codec::Codecs codecs;
@@ -104,40 +133,47 @@ Task<void> RecordTimes::fetch_from(RecordTimes* self, client::Cluster* cluster, 
   while (!positions.empty() && fetched < kFetchedBytesMax && executor.now() < until) {
     protocol::FetchRequest request;
     request.max_bytes = kLookupResponseBytes;
+    request.isolation_level = static_cast<int8_t>(isolation);
     for (const auto& [key, offsets] : positions) {
       if (request.topics.empty() || request.topics.back().topic != key.topic) request.topics.emplace_back().topic = key.topic;
-      const auto& records = self->partitions_[key].records;
-      const auto markers = records.find(*offsets.begin());
+      const auto& records = partitions_[key].records;
+      const auto known = records.find(*offsets.begin());
       auto& asked = request.topics.back().partitions.emplace_back();
       asked.partition = key.index;
-      asked.fetch_offset = markers == records.end() ? *offsets.begin() : markers->second.offset;
+      asked.fetch_offset = known == records.end() ? *offsets.begin() : known->second.offset;
       asked.partition_max_bytes = kLookupPartitionBytes;
     }
     protocol::FetchResponse response;
     const Result<void> done = co_await call_broker(cluster, leader, {request, response}, within(*cluster), kFetchByNameVersion);
-    if (!done) co_return;
+    if (!done) break;
     const size_t fetched_before = fetched;
     for (auto& topic : response.responses) {
       for (auto& row : topic.partitions) {
         const auto wanted = positions.find({topic.topic, row.partition_index});
         if (wanted == positions.end()) continue;
-        PartitionTimes& times = self->partitions_[wanted->first];
+        PartitionTimes& times = partitions_[wanted->first];
         if (row.error_code == ErrorCode::kTopicAuthorizationFailed) times.denied_until = executor.now() + kDeniedLookupPause;
         std::set<Offset>& offsets = wanted->second;
         if (row.error_code != ErrorCode::kNone) offsets.clear();
-        if (!offsets.empty() && !row.records.empty()) {
-          const SharedBytes bytes = row.records.joined();
-          fetched += bytes.size();
-          // The batches may also contain the next offsets.
-          while (!offsets.empty() && add_batches(times, *offsets.begin(), bytes.view(), codecs)) offsets.erase(offsets.begin());
-          const auto markers = offsets.empty() ? times.records.end() : times.records.find(*offsets.begin());
-          if (markers != times.records.end() && markers->second.offset >= row.high_watermark) offsets.erase(offsets.begin());
+        const SharedBytes bytes = row.records.joined();
+        fetched += bytes.size();
+        const Offset end = is_committed && row.last_stable_offset >= Offset(0) ? row.last_stable_offset : row.high_watermark;
+        // The batches may also contain the next offsets.
+        for (; !offsets.empty(); offsets.erase(offsets.begin())) {
+          Found& found = times.records.try_emplace(*offsets.begin(), Found{*offsets.begin()}).first->second;
+          if (advance(found, row, bytes.view(), codecs))
+            found.is_stable = is_committed;
+          else if (found.offset < end)
+            break;
+          else if (found.offset < row.high_watermark)
+            unstable[wanted->first].insert(*offsets.begin());
         }
         if (offsets.empty()) positions.erase(wanted);
       }
     }
-    if (fetched == fetched_before) co_return;
+    if (fetched == fetched_before) break;
   }
+  co_return unstable;
 }
 
 }  // namespace weir::admin

@@ -118,6 +118,7 @@ Task<Findings> check_cluster_retention(client::Cluster* cluster, const GroupsSna
     const std::string about = "group " + group.name;
     for (const auto& [key, partition] : group.partitions) {
       if (!partition.committed || !partition.end || *partition.committed >= *partition.end) continue;
+      if (partition.has_nothing_to_read && partition.committed >= partition.start) continue;
       if (readers.empty() || readers.back().about != about || readers.back().topic != key.topic)
         readers.push_back({.is_group = true, .about = about, .topic = key.topic, .next = {}});
       readers.back().next[key.index] = *partition.committed;

@@ -15,7 +15,6 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
       job_routes_(engine),
       topic_routes_(cluster, record_budget),
       dashboard_routes_(engine),
-      cluster_routes_(cluster, engine),
       live_(env, engine, lists_, user_),
       tasks_(env.executor) {
   tasks_.spawn(&Console::publish_samples, this);
@@ -28,7 +27,6 @@ void Console::add_routes(http::Router& router) {
   job_routes_.add_routes(router);
   topic_routes_.add_routes(router);
   dashboard_routes_.add_routes(router);
-  cluster_routes_.add_routes(router);
   live_.add_routes(router);
   router.add("GET", "/api/about", *this, &Console::get_node_info);
 }

@@ -12,7 +12,6 @@
 #pragma once
 
 #include "weir/console/alert_routes.h"
-#include "weir/console/cluster/cluster_routes.h"
 #include "weir/console/console_user.h"
 #include "weir/console/dashboard_routes.h"
 #include "weir/console/firing_routes.h"
@@ -45,7 +44,6 @@ class Console {
   JobRoutes job_routes_;
   TopicRoutes topic_routes_;
   DashboardRoutes dashboard_routes_;
-  ClusterRoutes cluster_routes_;
   Live live_;
   runtime::StopSource stop_;
   runtime::TaskGroup tasks_;

@@ -10,11 +10,15 @@ UserContext::UserContext(const SharedServices& services, auth::Caller caller)
       node_pages_(services.plain, {services.access_control, caller}),
       console_(services.environment, cluster_, *backends_.engine, *backends_.sql, services.sampler, *services.record_budget,
                {services.access_control, caller}),
+      cluster_routes_(cluster_, *backends_.engine, services.state, {services.access_control, caller}),
+      history_routes_(cluster_, services.history, {services.access_control, caller}),
       intake_(cluster_),
       router_(http::CsrfGuard(services.names), &node_pages_),
       management_routes_(cluster_, router_),
       audit_(services.environment, services.access_control, std::move(caller), router_) {
   console_.add_routes(router_);
+  cluster_routes_.add_routes(router_);
+  history_routes_.add_routes(router_);
   intake_.add_routes(router_);
 }
 

@@ -12,7 +12,9 @@
 #include "weir/client/cluster.h"
 #include "weir/console/admin/action_audit.h"
 #include "weir/console/admin/management_routes.h"
+#include "weir/console/cluster/cluster_routes.h"
 #include "weir/console/console.h"
+#include "weir/console/history/history_routes.h"
 #include "weir/intake/intake.h"
 
 namespace weir::console {
@@ -50,6 +52,8 @@ struct SharedServices {
   NodeSampler& sampler;
   http::Handler& plain;  // the node's status pages
   HostNames names;
+  StoredState& state;
+  History& history;
   std::shared_ptr<RecordBudget> record_budget = std::make_shared<RecordBudget>();
 };
 
@@ -75,6 +79,8 @@ class UserContext final : public http::Handler {
   client::Cluster cluster_;
   NodePages node_pages_;
   Console console_;
+  ClusterRoutes cluster_routes_;
+  HistoryRoutes history_routes_;
   intake::Intake intake_;
   http::Router router_;
   ManagementRoutes management_routes_;

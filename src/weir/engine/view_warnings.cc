@@ -66,6 +66,21 @@ std::string failure_text(const Error& failure, const WarningSubject& subject, bo
   return subject.failure_mentions_pause ? "is " + reason : fmt::format("is {}: {}", state, reason);
 }
 
+WarningCause cause_of_issue(const RowIssue& issue, const WarningSubject& subject, size_t warning) {
+  WarningCause cause{.warning = warning, .count = issue.count, .is_inherited = !issue.view.empty()};
+  // A location is stored with the state as text, in the format of streams::location_of().
+  const size_t quote = issue.location.find('"');
+  if (issue.kind == RowIssue::Kind::kInputGap) {
+    cause.key = issue.reason + issue.location;
+  } else if (issue.kind == RowIssue::Kind::kOutputGap || quote == std::string::npos) {
+    cause.key = fmt::format("{}\n{}", cause.is_inherited ? issue.view : subject.name, issue.reason);
+  } else {
+    cause.key = issue.location.substr(quote + 1);
+    cause.topic = cause.key.substr(0, cause.key.find('"'));
+  }
+  return cause;
+}
+
 }  // namespace
 
 std::string skipped_records_remedy(const WarningSubject& subject) {
@@ -91,7 +106,7 @@ std::string warning_line(std::string_view text) {
   return line;
 }
 
-std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details) {
+std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details, std::vector<WarningCause>* causes) {
   const streams::JobStatus& status = subject.status;
   std::vector<std::string> warnings;
   const auto add = [&](std::string_view text) {
@@ -103,6 +118,7 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
       status.failure && (subject.kind != sql::ObjectKind::kSink || std::ranges::none_of(subject.connectors, [&](const auto& one) {
                            return one.first == subject.name && one.second.state == connect::State::kRetrying;
                          }));
+  if (has_stopped && !subject.is_paused && causes != nullptr) causes->push_back({warnings.size(), status.failure->describe()});
   if (has_stopped)
     add(failure_text(*status.failure, subject, shows_details));
   else if (status.is_catching_up && status.records_lag > 0)
@@ -114,7 +130,10 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   if (!subject.import_problem.empty()) add("is not in the shared catalog" + (shows_details ? ": " + subject.import_problem : ""));
   if (!subject.outdated_plan.empty()) add(subject.outdated_plan);
   for (const std::string& input : subject.stale_inputs) add(input);
-  for (const RowIssue& issue : status.issues) add(issue_text(issue, subject, shows_details));
+  for (const RowIssue& issue : status.issues) {
+    if (causes != nullptr) causes->push_back(cause_of_issue(issue, subject, warnings.size()));
+    add(issue_text(issue, subject, shows_details));
+  }
   for (const auto& [name, connector] : subject.connectors) {
     const bool is_own = name == subject.name;
     const std::string state = connector_state_text(connector, shows_details);

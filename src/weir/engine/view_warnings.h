@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "weir/connect/status.h"
+#include "weir/engine/status/warning_cause.h"
 #include "weir/sql/object_kind.h"
 #include "weir/streams/job/job.h"
 
@@ -27,8 +28,10 @@ struct WarningSubject {
 };
 
 // Returns one line per warning, in valid UTF-8 without control characters, or none if the result is complete. Without
-// `shows_details` they contain only counts: no record text, offsets, topics or names of other objects.
-std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details);
+// `shows_details` they contain only counts: no record text, offsets, topics or names of other objects. `causes` does not
+// depend on it.
+std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows_details,
+                                       std::vector<WarningCause>* causes = nullptr);
 
 // Continues a warning about records that `subject` has skipped. Empty unless it reads a PostgreSQL source.
 std::string skipped_records_remedy(const WarningSubject& subject);

@@ -6,7 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/metadata/dynamic_options.h"
-#include "weir/metadata/revoked_logins.h"
+#include "weir/metadata/console_state.h"
 
 namespace weir::metadata {
 namespace {
@@ -149,7 +149,7 @@ std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& conte
   std::vector<DescribedConfig> rows;
   for (const auto& [name, value] : context.image.config({ConfigResourceType::kBroker, ""})) {
     const ConfigOption* option = find_option(ConfigScope::kBroker, name);
-    if (name.starts_with(kRevokedLoginPrefix)) continue;
+    if (is_console_state(name)) continue;
     if (option == nullptr) {
       rows.push_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
       continue;

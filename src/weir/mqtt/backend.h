@@ -40,6 +40,8 @@ class Backend {
   // False once the user is deleted or the password has changed.
   virtual bool is_valid(const Login& login) const = 0;
   virtual std::unique_ptr<BrokerAccess> access_for(const auth::Caller& caller) = 0;
+  // Called for every message that has been stored in the Kafka topic `topic`.
+  virtual void on_stored(std::string_view topic) = 0;
 };
 
 }  // namespace weir::mqtt

@@ -286,6 +286,7 @@ Task<void> Connection::await_deliveries(Connection* self) {
     self->in_flight_bytes_ -= oldest.bytes;
     server.pending_bytes_.release(static_cast<int64_t>(oldest.bytes));
     Status outcome = stored ? Status() : status_of(stored.error());
+    if (stored) server.backend_.on_stored(server.mapping_.target_of(oldest.topic).topic);
     server.reporter_.report_message(stored ? "" : self->describe(), oldest.topic, outcome);
     self->session_->complete_oldest(std::move(outcome));
     self->notify();
@@ -333,6 +334,7 @@ Task<void> Connection::store_will() {
   } else {
     stored = fail(delivery.error());
   }
+  if (stored) server_.backend_.on_stored(server_.mapping_.target_of(will.topic).topic);
   server_.reporter_.report_message(describe(), will.topic, stored ? Status() : status_of(stored.error()));
 }
 

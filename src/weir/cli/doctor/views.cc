@@ -55,7 +55,11 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
   if (topics == nullptr) co_return id;
   const Result<codec::JsonValue> list = co_await command::get_from_node(plain, where, "/views", kViewsTimeout);
   if (list) {
-    check_views(name, *list, report->findings);
+    const Result<codec::JsonValue> merged = co_await command::get_from_node(plain, where, "/api/findings", kViewsTimeout);
+    if (merged)
+      check_object_findings(name, *merged, report->findings);
+    else
+      check_views(name, *list, report->findings);
     for (TopicReader& reader : view_readers(*list, *topics)) report->readers.push_back(std::move(reader));
   } else {
     report->findings.push_back(
@@ -89,6 +93,21 @@ std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Opt
   const std::optional<runtime::Endpoint> bound = runtime::Endpoint::parse(address);
   if (!bound || (is_loopback_address(bound->host) && !is_local)) return {};
   return {url(scheme, bound->port)};
+}
+
+void check_object_findings(const std::string& subject, const codec::JsonValue& report, Findings& findings) {
+  const size_t before = findings.size();
+  if (const codec::JsonValue* const open = report.field("findings")) {
+    for (const codec::JsonValue& one : open->items) {
+      const std::string hint = text_field_of(one, "id").empty() ? "" : "; you can acknowledge it in the web console";
+      findings.push_back({Severity::kWarning, subject, text_field_of(one, "what"), text_field_of(one, "advice") + hint});
+    }
+  }
+  if (const codec::JsonValue* const acknowledged = report.field("acknowledged")) {
+    for (const codec::JsonValue& one : acknowledged->items)
+      findings.push_back({Severity::kOk, subject, "acknowledged: " + text_field_of(one, "what")});
+  }
+  if (findings.size() == before) findings.push_back({Severity::kOk, subject, "no view, sink or alert has a warning"});
 }
 
 void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings) {

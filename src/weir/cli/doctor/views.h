@@ -21,7 +21,9 @@ using admin::TopicReader;
 // A broker reports the default of weir.http.listener even if --port overrides it. Performs no I/O.
 std::vector<std::string> http_urls_of(const runtime::Endpoint& broker, const Options& options);
 
-// `list` is the response of GET /views. Performs no I/O.
+// `report` is the response of GET /api/findings. Performs no I/O.
+void check_object_findings(const std::string& subject, const codec::JsonValue& report, Findings& findings);
+// For a node without that route. `list` is the response of GET /views. Performs no I/O.
 void check_views(const std::string& subject, const codec::JsonValue& list, Findings& findings);
 
 // Returns the position of each object of `list` in each of `topics` that it reads. Performs no I/O.

@@ -55,15 +55,23 @@ void add_group_summary(JsonWriter& json, const admin::Group& group) {
 
 }  // namespace
 
-std::string json_of_health(const admin::ClusterSnapshot& snapshot, const admin::Findings& findings) {
+std::string json_of_health(const admin::ClusterSnapshot* snapshot, const HealthReport& report) {
   JsonWriter json;
-  add_node_list(json.begin_object(), snapshot);
+  json.begin_object();
+  if (snapshot != nullptr) add_node_list(json, *snapshot);
   json.key("findings").begin_array();
-  for (const admin::Finding& one : findings) {
+  for (const admin::Finding& one : report.findings) {
     if (one.severity == admin::Severity::kOk) continue;
     const std::string_view severity = one.is_unknown ? "unknown" : one.severity == admin::Severity::kError ? "error" : "warning";
     json.begin_object().field("severity", severity).field("about", http::sanitize_utf8(one.about));
     json.field("what", http::sanitize_utf8(one.what)).field("advice", one.advice).field("check", one.check).end_object();
+  }
+  for (const ObjectFinding& one : report.of_objects) {
+    if (!one.acknowledged_at) add_object_finding(json, one, report.may_acknowledge);
+  }
+  json.end_array().key("acknowledged").begin_array();
+  for (const ObjectFinding& one : report.of_objects) {
+    if (one.acknowledged_at) add_object_finding(json, one, report.may_acknowledge);
   }
   return json.end_array().end_object().take_line();
 }
@@ -138,6 +146,7 @@ std::string json_of_group(const admin::Group& group) {
   for (const auto& [key, one] : group.partitions) {
     json.begin_object().field("topic", key.topic).field("partition", key.index).field("committed", offset_string(one.committed));
     json.field("start", offset_string(one.start)).field("end", offset_string(one.end)).field("lag", one.lag);
+    json.field("caught_up", one.lag == 0 || one.has_nothing_to_read);
     json.field("lag_ms", one.lag_ms).field("member", one.member).end_object();
   }
   return json.end_array().end_object().take_line();

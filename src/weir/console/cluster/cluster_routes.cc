@@ -18,8 +18,9 @@ namespace weir::console {
 namespace {
 
 constexpr std::string_view kGroupBodyTypes[] = {"application/json"};
-constexpr std::string_view kGroupDeletionTypes[] = {"", "application/json"};
+constexpr std::string_view kNoBodyTypes[] = {"", "application/json"};
 constexpr uint64_t kGroupBodyBytesMax = 8 << 20;
+constexpr int64_t kMqttTopicShownMs = int64_t{30} * 24 * 3'600'000;
 
 http::Response group_error_response(const Error& error) {
   const std::string reason = admin::reason_of(error);
@@ -65,6 +66,12 @@ Task<bool> check_sql_failover(client::Cluster* cluster, EngineReader* engine, co
 
 void ClusterRoutes::add_routes(http::Router& router) {
   router.add("GET", "/api/health", *this, &ClusterRoutes::get_health);
+  router.add("GET", "/api/findings", *this, &ClusterRoutes::get_findings);
+  for (const std::string_view method : {"PUT", "DELETE"}) {
+    router.add(method, "/api/findings/{id}/acknowledgement", *this, &ClusterRoutes::handle_acknowledgement,
+               {.content_types = kNoBodyTypes});
+  }
+  router.add("GET", "/api/mqtt", *this, &ClusterRoutes::get_mqtt);
   router.add("GET", "/api/nodes", *this, &ClusterRoutes::get_nodes);
   router.add("GET", "/api/groups", *this, &ClusterRoutes::get_groups);
   router.add("GET", "/api/groups/{name}", *this, &ClusterRoutes::handle_group);
@@ -72,7 +79,7 @@ void ClusterRoutes::add_routes(http::Router& router) {
   router.add("POST", "/api/groups/{name}/reset-preview", *this, &ClusterRoutes::handle_group, with_body);
   router.add("PUT", "/api/groups/{name}/offsets", *this, &ClusterRoutes::handle_group, with_body);
   for (const std::string_view path : {"/api/groups/{name}", "/api/groups/{name}/offsets/{topic}"})
-    router.add("DELETE", path, *this, &ClusterRoutes::handle_group, {.content_types = kGroupDeletionTypes});
+    router.add("DELETE", path, *this, &ClusterRoutes::handle_group, {.content_types = kNoBodyTypes});
 }
 
 Task<http::Response> ClusterRoutes::respond(Summary summary) {
@@ -97,7 +104,8 @@ Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
   }
   WEIR_CO_TRY(const admin::ClusterSnapshot snapshot, co_await admin::read_cluster(&cluster_, {.configs = summary == kHealth}));
   if (summary == kNodes) co_return json_of_nodes(snapshot);
-  admin::Findings findings;
+  HealthReport report;
+  admin::Findings& findings = report.findings;
   admin::check_cluster(snapshot, findings);
   if (!snapshot.has_lost_quorum()) {
     const Result<admin::GroupsSnapshot> groups = co_await admin::read_groups(&cluster_, &record_times_);
@@ -108,22 +116,79 @@ Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
       findings.insert(findings.end(), more.begin(), more.end());
     }
   }
-  const Result<std::vector<engine::ObjectStatus>> objects = co_await engine_.objects();
-  if (!objects)
-    findings.push_back(
-        admin::not_checked("SQL", "cannot check views, connectors and alerts: " + admin::reason_of(objects.error())));
-  for (size_t i = 0; objects && i < objects->size(); ++i) {
-    const engine::ObjectStatus& object = (*objects)[i];
-    for (const std::string& warning : object.warnings)
-      findings.push_back(
-          {admin::Severity::kWarning, object.name, warning, "see \"Incomplete results\" in docs/sql.md", "sql_object"});
-  }
+  co_await check_objects(&snapshot.topics, &report);
   const bool is_shared = co_await check_sql_failover(&cluster_, &engine_, &snapshot, &findings);
   if (!is_shared && snapshot.nodes.size() > 1 && admin::find_topic(snapshot.topics, kSqlObjectsTopic) != nullptr) {
     findings.push_back(admin::not_checked("SQL", "the views, connectors and alerts of other nodes are not checked here",
                                           "open the console of each node, or run weir doctor"));
   }
-  co_return json_of_health(snapshot, findings);
+  co_return json_of_health(&snapshot, report);
+}
+
+bool ClusterRoutes::may_acknowledge() const {
+  return user_.access_control.is_allowed_on_cluster(user_.caller, auth::Permission::kAlterConfigs);
+}
+
+Task<void> ClusterRoutes::check_objects(const std::vector<client::TopicPtr>* topics, HealthReport* report) {
+  const auto add_failure = [report](const std::string& what, const Error& error) {
+    report->findings.push_back(admin::not_checked("SQL", what + admin::reason_of(error)));
+  };
+  const Result<std::vector<engine::ObjectStatus>> objects = co_await engine_.objects();
+  if (!objects) co_return add_failure("cannot check views, connectors and alerts: ", objects.error());
+  Result<StoredState::Entries> acknowledged = co_await state_.read(kAcknowledgedSection);
+  if (!acknowledged) {
+    add_failure("cannot read the acknowledgements: ", acknowledged.error());
+    acknowledged = StoredState::Entries();
+  }
+  report->of_objects = object_findings(*objects, *topics, *acknowledged);
+  report->may_acknowledge = may_acknowledge();
+}
+
+Task<http::Response> ClusterRoutes::get_findings(http::Request /*request*/) {
+  const Result<std::vector<client::TopicPtr>> topics = co_await admin::read_topics(&cluster_);
+  if (!topics) co_return http::json_error(topics.error());
+  HealthReport report;
+  co_await check_objects(&*topics, &report);
+  co_return http::json_response(json_of_health(nullptr, report));
+}
+
+Task<http::Response> ClusterRoutes::handle_acknowledgement(http::Request request) {
+  if (!may_acknowledge())
+    co_return http::json_error(403, "permission denied: acknowledging a finding requires ALTER_CONFIGS on the cluster");
+  const Result<std::vector<client::TopicPtr>> topics = co_await admin::read_topics(&cluster_);
+  if (!topics) co_return http::json_error(topics.error());
+  HealthReport report;
+  co_await check_objects(&*topics, &report);
+  if (!report.findings.empty()) co_return http::json_error(503, report.findings.front().what);
+  const auto finding = std::ranges::find(report.of_objects, request.path_value("id"), &ObjectFinding::id);
+  if (finding == report.of_objects.end())
+    co_return http::json_error(404, "the finding does not exist, or a newer record has replaced it");
+  Result<void> stored;
+  if (request.method == "DELETE") {
+    stored = co_await state_.remove(kAcknowledgedSection, finding->key);
+  } else {
+    const std::string user = user_.has_revocable_permissions() ? user_.caller.principal.name : "";
+    const StoredState::Entries entry{{finding->key, {cluster_.environment().clock.wall_ms(), finding->acknowledgement(user)}}};
+    stored = co_await state_.put(kAcknowledgedSection, entry);
+  }
+  cache_[kHealth].expires = MonoTime();
+  co_return stored ? http::json_response("{}\n") : http::json_error(stored.error());
+}
+
+Task<http::Response> ClusterRoutes::get_mqtt(http::Request /*request*/) {
+  const Result<StoredState::Entries> published = co_await state_.read(kMqttSection);
+  if (!published) co_return http::json_error(published.error());
+  Result<std::vector<client::TopicPtr>> topics;
+  if (!published->empty()) topics = co_await admin::read_topics(&cluster_);
+  if (!topics) co_return http::json_error(topics.error());
+  const TimestampMs since = cluster_.environment().clock.wall_ms() - kMqttTopicShownMs;
+  codec::JsonWriter json;
+  json.begin_object().key("topics").begin_array();
+  for (const client::TopicPtr& topic : *topics) {
+    const auto entry = published->find(topic->id.text());
+    if (entry != published->end() && entry->second.time >= since) json.value(topic->name);
+  }
+  co_return http::json_response(json.end_array().end_object().take_line());
 }
 
 Task<http::Response> ClusterRoutes::handle_group(http::Request request) {

@@ -7,7 +7,7 @@
 
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
-#include "weir/metadata/revoked_logins.h"
+#include "weir/metadata/console_state.h"
 
 namespace weir::metadata {
 namespace {
@@ -90,7 +90,7 @@ void add_differences(const ConfigResource& resource, const ConfigMap& before, co
 ConfigMap kept_in_any_case(const ConfigMap& before) {
   ConfigMap kept;
   for (const auto& [key, value] : before) {
-    if (key.starts_with(kRevokedLoginPrefix)) kept.set(key, value);
+    if (is_console_state(key)) kept.set(key, value);
   }
   return kept;
 }

@@ -28,7 +28,11 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
     : environment_(environment),
       listener_environment_(listening_environment(environment, options.tls_network)),
       sampler_(environment_, options.node_info),
-      users_({environment_, options.access_control, options.backends, sampler_, options.fallback, allowed_host_names(options)}),
+      backends_(options.backends),
+      ready_(options.ready),
+      history_(environment_, options.history_dir),
+      users_({environment_, options.access_control, options.backends, sampler_, options.fallback, allowed_host_names(options),
+              options.state, history_}),
       registry_routes_(options.registry, http::CsrfGuard(allowed_host_names(options)), authenticated_handler(options.quotas)),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)), registry_routes_,
                     options.fallback, options.provider, options.revoked_logins, console::built_assets(), options.sign_on),
@@ -63,13 +67,29 @@ Task<Result<void>> HttpService::listen_for_registry(runtime::Endpoint at, runtim
   co_return listening;
 }
 
+Task<void> HttpService::record_history(HttpService* self) {
+  const runtime::StopToken stop = self->history_stop_.token();
+  runtime::Executor& executor = self->environment_.executor;
+  while (self->ready_ != nullptr && !self->ready_->is_set()) {
+    if (!co_await runtime::sleep_until(executor, executor.now() + 1s, stop)) co_return;
+  }
+  const console::UserBackends backends = self->backends_.backends_for({.principal = {}, .host = {}, .is_owner = true});
+  co_await backends.sql->close();
+  client::Cluster cluster(self->environment_, backends.client);
+  co_await self->history_.record(&cluster, stop);
+  co_await cluster.shut_down();
+  if (backends.transport) co_await backends.transport->close();
+}
+
 void HttpService::serve() {
+  if (history_.is_enabled()) serving_.spawn(&HttpService::record_history, this);
   serving_.spawn(&HttpService::run, &server_);
   if (owner_server_) serving_.spawn(&HttpService::run, &*owner_server_);
   if (registry_server_) serving_.spawn(&HttpService::run, &*registry_server_);
 }
 
 Task<void> HttpService::stop() {
+  history_stop_.request_stop();
   server_.request_stop();
   if (owner_server_) owner_server_->request_stop();
   if (registry_server_) registry_server_->request_stop();

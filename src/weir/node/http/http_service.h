@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "weir/console/history/history.h"
 #include "weir/console/login/auth_handler.h"
 #include "weir/console/user_context_cache.h"
 #include "weir/http/proxied_handler.h"
@@ -24,6 +25,8 @@ struct HttpServiceOptions {
   console::UserBackendFactory& backends;
   const console::NodeInfoSource& node_info;
   http::Handler& fallback;  // serves paths that the console does not, and / for non-browser clients
+  console::StoredState& state;
+  std::string history_dir = {};  // empty: no history is recorded
   console::HostNames names = {};
   const runtime::Event* ready = nullptr;             // until it is set, only health checks and metrics are served
   bool has_console = true;                           // false: only health checks and metrics are ever served
@@ -61,12 +64,17 @@ class HttpService {
     console::UserContextCache& users;
   };
   static Task<void> run(http::Server* server) { co_await server->serve(); }
+  static Task<void> record_history(HttpService* self);
 
   console::AuthenticatedHandler& authenticated_handler(server::Services* quotas);
 
   runtime::Environment environment_;
   runtime::Environment listener_environment_;
   console::NodeSampler sampler_;
+  console::UserBackendFactory& backends_;
+  const runtime::Event* ready_;
+  console::History history_;
+  runtime::StopSource history_stop_;
   console::UserContextCache users_;
   std::optional<HttpQuotas> quotas_;
   RegistryRoutes registry_routes_;

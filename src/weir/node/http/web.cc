@@ -43,6 +43,9 @@ Task<Result<void>> Web::open() {
                                                .telemetry = broker_.services().telemetry,
                                                .sql = sql_});
   logouts_ = std::make_unique<SharedLogouts>(context_.named("http"), controller_.metadata());
+  state_.emplace(context_.environment.executor, controller_.metadata(), context_.stop);
+  const bool has_history = options.is_broker && options.process != nullptr;  // a simulated node has no process
+  const std::string history_dir = has_history ? runtime::parent_directory(options.state_dir) + "/history" : "";
   registry_transport_.emplace(context_.environment.executor, broker_.services(), inter_broker_address(options), "weir-registry");
   client::ClientOptions registry_client = registry_transport_->client();
   registry_client.identity = options.to_brokers.identity;
@@ -57,6 +60,8 @@ Task<Result<void>> Web::open() {
                                                                    .backends = *this,
                                                                    .node_info = *this,
                                                                    .fallback = *pages_,
+                                                                   .state = *state_,
+                                                                   .history_dir = history_dir,
                                                                    .names = names(),
                                                                    .ready = &context_.ready,
                                                                    .has_console = options.is_broker,

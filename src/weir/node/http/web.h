@@ -9,6 +9,7 @@
 #include "weir/node/broker.h"
 #include "weir/node/component.h"
 #include "weir/node/http/http_service.h"
+#include "weir/node/http/metadata_state.h"
 #include "weir/node/http/shared_logouts.h"
 #include "weir/node/loopback_transport.h"
 #include "weir/node/pages.h"
@@ -47,6 +48,7 @@ class Web final : public Component, public console::NodeInfoSource, console::Use
   const ServiceSecurity& security_;
   std::unique_ptr<Pages> pages_;
   std::unique_ptr<SharedLogouts> logouts_;
+  std::optional<MetadataState> state_;
   std::unique_ptr<console::SingleSignOn> sign_on_;
   std::optional<LoopbackTransport> registry_transport_;
   std::optional<client::Cluster> registry_cluster_;

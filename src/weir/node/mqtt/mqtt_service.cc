@@ -14,6 +14,7 @@
 #include "weir/node/http/caller_transport.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/node/listeners.h"
+#include "weir/node/mqtt/mqtt_topics.h"
 #include "weir/node/node_context.h"
 #include "weir/server/context.h"
 #include "weir/tls/network.h"
@@ -90,6 +91,7 @@ class MqttService final : public Component, mqtt::Backend {
     WEIR_CO_TRY(std::unique_ptr<runtime::Listener> listener, co_await network.listen(options_.bind));
     options_.bind.port = listener->local().port;
     passwords_.emplace(environment_, access_control_.credentials());
+    topics_.emplace(environment_, broker_.services().metadata);
     mqtt::Backend& backend = *this;
     server_.emplace(context_.named("mqtt", context_.to_brokers), backend, context_.metrics, limits(), mapping_,
                     std::move(listener));
@@ -106,6 +108,7 @@ class MqttService final : public Component, mqtt::Backend {
     if (!server_) co_return Result<void>();
     passwords_->request_stop();
     co_await server_->stop(context_.options.drain);
+    co_await topics_->close();
     co_return Result<void>();
   }
 
@@ -158,6 +161,8 @@ class MqttService final : public Component, mqtt::Backend {
     return std::make_unique<MqttBrokerAccess>(context_, broker_.services(), caller);
   }
 
+  void on_stored(std::string_view topic) override { topics_->add(topic); }
+
   NodeContext& context_;
   runtime::Environment environment_;
   HttpOptions options_;
@@ -166,6 +171,7 @@ class MqttService final : public Component, mqtt::Backend {
   const Encryption& encryption_;
   const auth::AccessControl& access_control_;
   std::optional<console::PasswordVerifier> passwords_;
+  std::optional<MqttTopics> topics_;
   std::optional<mqtt::Server> server_;
 };
 

@@ -5,6 +5,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/console/local_sql_routes.h"
+#include "weir/console/stored_state.h"
 #include "weir/node/auth/allow_all.h"
 #include "weir/node/http/http_service.h"
 #include "weir/node/http/metric_aliases.h"
@@ -152,9 +153,10 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   CallerEngine engine(host);
   SqlPages pages(environment_, options_, ready, host);
   const AllowAll access_control;
-  HttpService http_service(
-      environment_,
-      {.access_control = access_control, .backends = pages, .node_info = pages, .fallback = pages, .proxy = options_.http.proxy});
+  console::FileState state(environment_, options_.engine.dir + "/console.json");
+  HttpServiceOptions http_options{access_control, pages, pages, pages, state, options_.engine.dir + "/history"};
+  http_options.proxy = options_.http.proxy;
+  HttpService http_service(environment_, http_options);
   LocalSessions sessions(environment_, host, nullptr);
   PgService pg_service(environment_, options_.postgres, sessions);
   Result<void> outcome = co_await http_service.listen(options_.http);

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/console/history/history.h"
+#include "weir/console/stored_state.h"
 #include "weir/node/auth/allow_all.h"
 #include "weir/node/sql/http_relay.h"
 #include "weir/node/sql/remote_engine.h"
@@ -70,7 +72,9 @@ class UserContextCacheTest : public testing::Test {
   AuthenticatingAccessControl access_control_;
   StubServices services_{environment_};
   console::NodeSampler watch_{environment_, services_};
-  console::UserContextCache contexts_{{environment_, access_control_, services_, watch_, services_, {}}};
+  console::FileState state_{environment_, "console.json"};
+  console::History history_{environment_, ""};
+  console::UserContextCache contexts_{{environment_, access_control_, services_, watch_, services_, {}, state_, history_}};
 };
 
 // Property: each user gets a separate context, which later requests reuse. Fails if two users share one.

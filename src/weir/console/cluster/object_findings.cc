@@ -1,0 +1,92 @@
+#include "weir/console/cluster/object_findings.h"
+
+#include <algorithm>
+#include <map>
+
+#include <fmt/core.h>
+
+#include "weir/admin/findings.h"
+#include "weir/admin/partitions.h"
+#include "weir/auth/digest.h"
+#include "weir/base/is_among.h"
+#include "weir/base/text.h"
+#include "weir/codec/json.h"
+#include "weir/console/json.h"
+#include "weir/http/text.h"
+
+namespace weir::console {
+namespace {
+
+constexpr size_t kFindingKeyBytes = 12;
+
+void set_finding_cause(ObjectFinding& finding, const engine::WarningCause& cause, const std::vector<client::TopicPtr>& topics) {
+  if (cause.count == 0) return;
+  const Bytes hash = auth::digest(auth::Hash::kSha256, as_bytes(cause.key));
+  finding.key = base64url_encode(ByteView(hash).first(kFindingKeyBytes));
+  finding.count = std::max(finding.count, cause.count);
+  if (const client::Topic* const topic = admin::find_topic(topics, cause.topic)) finding.topic_id = topic->id;
+}
+
+// An acknowledgement covers neither additional rows, nor the same offset of a topic that has been created again.
+void apply_acknowledgement(ObjectFinding& finding, const StoredState::Entry& entry) {
+  const Result<codec::JsonValue> json = codec::parse_json(entry.text);
+  if (!json || json->items.size() < 3 || finding.count > json->items[0].whole.value_or(0)) return;
+  const std::string& topic_id = json->items[1].text;
+  if (finding.topic_id != Uuid() && topic_id != Uuid().text() && topic_id != finding.topic_id.text()) return;
+  finding.acknowledged_at = entry.time;
+  finding.acknowledged_by = json->items[2].text;
+}
+
+}  // namespace
+
+std::string ObjectFinding::id() const { return key.empty() ? "" : fmt::format("{}.{}", key, count); }
+
+std::string ObjectFinding::acknowledgement(std::string_view user) const {
+  return codec::JsonWriter()
+      .begin_array()
+      .value(count)
+      .value(topic_id.text())
+      .value(http::sanitize_utf8(user))
+      .end_array()
+      .take();
+}
+
+std::vector<ObjectFinding> object_findings(const std::vector<engine::ObjectStatus>& objects,
+                                           const std::vector<client::TopicPtr>& topics,
+                                           const StoredState::Entries& acknowledged) {
+  std::vector<ObjectFinding> findings;
+  std::map<std::string_view, size_t> by_cause;
+  for (const bool is_inherited : {false, true}) {
+    for (const engine::ObjectStatus& object : objects) {
+      for (size_t i = 0; i < object.warnings.size(); ++i) {
+        const auto cause = std::ranges::find(object.causes, i, &engine::WarningCause::warning);
+        const bool has_cause = cause != object.causes.end();
+        if (is_inherited != (has_cause && cause->is_inherited)) continue;
+        const size_t index = has_cause ? by_cause.try_emplace(cause->key, findings.size()).first->second : findings.size();
+        ObjectFinding& finding = index == findings.size() ? findings.emplace_back() : findings[index];
+        if (!is_among(finding.objects, object.name)) finding.objects.push_back(object.name);
+        finding.warnings.push_back(object.warnings[i]);
+        if (has_cause) set_finding_cause(finding, *cause, topics);
+      }
+    }
+  }
+  for (ObjectFinding& finding : findings) {
+    const auto entry = acknowledged.find(finding.key);
+    if (!finding.key.empty() && entry != acknowledged.end()) apply_acknowledgement(finding, entry->second);
+  }
+  return findings;
+}
+
+void add_object_finding(codec::JsonWriter& json, const ObjectFinding& finding, bool may_acknowledge) {
+  std::string what = finding.warnings.front();
+  if (finding.objects.size() > 1)
+    what += "; this also affects " + admin::some_names({finding.objects.begin() + 1, finding.objects.end()});
+  json.begin_object().field("severity", "warning").field("about", http::sanitize_utf8(finding.objects.front()));
+  json.field("what", http::sanitize_utf8(what)).field("advice", "see \"Incomplete results\" in docs/sql.md");
+  json.field("check", "sql_object").key("objects").array(finding.objects).key("warnings").array(finding.warnings);
+  json.field("acknowledgeable", !finding.key.empty()).field("id", null_if_empty(may_acknowledge ? finding.id() : ""));
+  json.field("acknowledged_at", finding.acknowledged_at).field("acknowledged_by", null_if_empty(finding.acknowledged_by));
+  json.end_object();
+}
+
+}  // namespace weir::console

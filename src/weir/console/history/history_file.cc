@@ -1,0 +1,99 @@
+#include "weir/console/history/history_file.h"
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+
+#include <fmt/core.h>
+
+#include "weir/base/crc32c.h"
+#include "weir/base/text.h"
+
+namespace weir::console {
+namespace {
+
+std::string history_line(const std::string& text) { return fmt::format("{},{}\n", crc32c(as_bytes(text)), text); }
+
+std::string_view take_history_field(std::string_view& text, char separator = ',') {
+  const std::string_view field = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(field.size() + 1, text.size()));
+  return field;
+}
+
+int64_t take_history_number(std::string_view& line, int64_t otherwise) {
+  const std::string_view field = take_history_field(line);
+  std::from_chars(field.data(), field.data() + field.size(), otherwise);
+  return otherwise;
+}
+
+// Returns the fields of the next line of this type.
+std::optional<std::string_view> take_history_line(std::string_view& file, std::string_view type) {
+  while (!file.empty()) {
+    std::string_view line = take_history_field(file, '\n');
+    const int64_t checksum = take_history_number(line, -1);
+    if (checksum != crc32c(as_bytes(line))) break;
+    if (take_history_field(line) == type) return line;
+  }
+  return std::nullopt;
+}
+
+int64_t combine_history_values(const HistoryColumn& column, int64_t total, int64_t value) {
+  if (value == HistorySeries::kAbsent) return total;
+  if (value < 0 || column.is_hidden || total == HistorySeries::kUnknown) return HistorySeries::kUnknown;
+  if (total < 0 || column.measure == HistorySeries::kLagMs) return std::max(total, value);
+  return total + std::min(value, INT64_MAX - total);
+}
+
+}  // namespace
+
+std::string HistoryEncoder::encode(TimestampMs time, int64_t span_ms, const HistoryValues& values) {
+  std::string lines;
+  std::vector<int64_t> current(columns_.size(), HistorySeries::kAbsent);
+  for (const auto& [series, value] : values) {
+    const auto [column, is_new] = columns_.try_emplace(series, columns_.size());
+    current.resize(columns_.size());
+    current[column->second] = value;
+    if (!is_new) continue;
+    const int measure = series.measure;
+    lines += history_line(fmt::format("series,{},{},{}", measure, series.topic, base64_encode(as_bytes(series.group))));
+  }
+  previous_.resize(current.size(), HistorySeries::kAbsent);
+  std::string sample = fmt::format("sample,{},{}", time, span_ms);
+  for (size_t i = 0; i < current.size(); ++i) {
+    sample += ',';
+    if (current[i] != previous_[i]) sample += std::to_string(current[i]);
+  }
+  sample.erase(sample.find_last_not_of(',') + 1);
+  previous_ = std::move(current);
+  return lines + history_line(sample);
+}
+
+std::vector<HistorySeries> history_series(std::string_view file) {
+  std::vector<HistorySeries> found;
+  while (std::optional<std::string_view> line = take_history_line(file, "series")) {
+    const int64_t measure = take_history_number(*line, -1);
+    const std::string_view topic = take_history_field(*line);
+    const std::optional<Bytes> group = base64_decode(take_history_field(*line));
+    if (measure < 0 || measure >= HistorySeries::kMeasures || !group) break;
+    found.push_back({static_cast<HistorySeries::Measure>(measure), std::string(topic), std::string(as_text(*group))});
+  }
+  return found;
+}
+
+std::vector<HistoryPoint> history_points(std::string_view file, const std::vector<HistoryColumn>& columns) {
+  std::vector<HistoryPoint> points;
+  std::vector<int64_t> values;
+  for (const HistoryColumn& column : columns) values.resize(std::max(values.size(), column.index + 1), HistorySeries::kAbsent);
+  while (std::optional<std::string_view> line = take_history_line(file, "sample")) {
+    HistoryPoint& point = points.emplace_back();
+    point.time = take_history_number(*line, 0);
+    point.span_ms = take_history_number(*line, 0);
+    for (size_t i = 0; i < values.size() && !line->empty(); ++i) values[i] = take_history_number(*line, values[i]);
+    point.values.fill(HistorySeries::kAbsent);
+    for (const HistoryColumn& column : columns)
+      point.values[column.measure] = combine_history_values(column, point.values[column.measure], values[column.index]);
+  }
+  return points;
+}
+
+}  // namespace weir::console
