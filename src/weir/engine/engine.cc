@@ -210,7 +210,7 @@ std::vector<ObjectStatus> Engine::objects() const {
     ObjectStatus& status = found.emplace_back(
         ObjectStatus{.kind = entry.kind, .name = entry.name, .unit = entry.unit, .sql = entry.sql, .owner = entry.owner});
     WarningSubject subject = state_->warnings.subject(entry.name);
-    status.warnings = view_warnings(subject, true);
+    status.warnings = view_warnings(subject, true, &status.causes);
     set_flow_names(status.flow, *state_->store.objects().catalog.find(entry.name));
     status.flow.is_paused = subject.is_paused;
     status.job = std::move(subject.status);
