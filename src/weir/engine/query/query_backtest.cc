@@ -41,7 +41,9 @@ struct BacktestState {
     alert.observe(report);
     for (const std::string& input : alert.inputs())
       sources.push_back(*std::ranges::find(dataflow.sources, input, &streams::SourceDefinition::name));
-    for (const streams::SourceDefinition& source : sources) times.emplace_back(source, *dataflow.plan(), statement.order_by, "");
+    const std::string& zone = std::get<alert::Definition>(dataflow.definition).policy.time_zone;
+    for (const streams::SourceDefinition& source : sources)
+      times.emplace_back(source, *dataflow.plan(), statement.order_by, zone);
   }
 
   // The columns whose times replace the timestamps of the records.

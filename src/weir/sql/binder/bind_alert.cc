@@ -1,10 +1,12 @@
 // Binds CREATE ALERT: its query, key, delay, cooldown and notifications.
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_zone.h"
 #include "weir/sql/binder/dataflow_plan.h"
 #include "weir/sql/binder/statements.h"
@@ -164,27 +166,40 @@ Result<void> bind_notification_policy(const SourceText& text, const CreateAlertS
                        fmt::format("the hourly limit must be an integer between 1 and {}", kHourlyLimitMax));
 }
 
-// Sets the time zone, and returns the other options.
-Result<std::vector<Option>> bind_alert_time_zone(const SourceText& text, const std::vector<Option>& options, CreateAlert& alert) {
+Result<columnar::TimeZone> bind_alert_time_zone(const SourceText& text, const Identifier& value) {
+  // A POSIX offset is rejected, because 'UTC+2' would be two hours behind UTC.
+  const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(value.text);
+  if (zone && (zone->is_utc() || std::ranges::count(columnar::TimeZone::names(), zone->name()) > 0)) return *zone;
+  return text.error_at(value.at, SqlState::kInvalidParameterValue, fmt::format("time zone \"{}\" not recognized", value.text),
+                       "use a name such as 'Europe/Berlin' or 'UTC'");
+}
+
+// Applies the options that only alerts have, and returns the others.
+Result<std::vector<Option>> bind_alert_options(const SourceText& text, const std::vector<Option>& options, CreateAlert& alert,
+                                               columnar::TimeZone& query_zone) {
   std::vector<Option> others;
+  std::set<std::string_view> seen;
   for (const Option& option : options) {
     const std::string& name = option.name.text;
+    if (!seen.insert(name).second)
+      return text.error_at(option.name.at, SqlState::kSyntaxError,
+                           fmt::format("parameter \"{}\" specified more than once", name));
     if (is_state_option(option)) {
       others.push_back(option);
-      continue;
-    }
-    if (name != "time_zone")
+    } else if (name == "time_zone") {
+      WEIR_TRY(const columnar::TimeZone zone, bind_alert_time_zone(text, option.value));
+      alert.time_zone = zone.name();
+    } else if (name == "query_time_zone") {
+      WEIR_TRY(query_zone, bind_alert_time_zone(text, option.value));
+    } else if (name == "history") {
+      alert.skips_history = option.value.text == "skip";
+      if (!alert.skips_history && option.value.text != "fire")
+        return text.error_at(option.value.at, SqlState::kInvalidParameterValue, "invalid value for parameter \"history\"",
+                             "supported values: 'fire', 'skip'");
+    } else {
       return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
-                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone"}));
-    if (!alert.time_zone.empty())
-      return text.error_at(option.name.at, SqlState::kSyntaxError, "parameter \"time_zone\" specified more than once");
-    // A POSIX offset is rejected, because 'UTC+2' would be two hours behind UTC.
-    const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(option.value.text);
-    if (!zone || (!zone->is_utc() && std::ranges::count(columnar::TimeZone::names(), zone->name()) == 0))
-      return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
-                           fmt::format("time zone \"{}\" not recognized", option.value.text),
-                           "use a name such as 'Europe/Berlin' or 'UTC'");
-    alert.time_zone = zone->name();
+                           suggest_names(name, {"ttl", "allowed_lateness", "time_zone", "query_time_zone", "history"}));
+    }
   }
   return others;
 }
@@ -205,6 +220,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
     alert.object = context.catalog.find(statement.name.text);
     return Prepared{"CREATE ALERT", std::move(alert), true};
   }
+  columnar::ZoneContext zone = columnar::TimeZoneScope::current();
+  WEIR_TRY(const std::vector<Option> state_options, bind_alert_options(text, statement.options, alert, zone.zone));
+  std::optional<columnar::TimeZoneScope> zone_scope;
+  if (!zone.zone.is_utc()) zone_scope.emplace(zone);
   QueryPlanner planner(text, context.catalog);
   WEIR_TRY(Query query, planner.plan(statement.query));
   WEIR_TRY(alert.key, bind_key(text, statement, query));
@@ -219,7 +238,6 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
     WEIR_TRY(Notification notification, bind_notification(text, call, *query.plan->schema));
     alert.notifications.push_back(std::move(notification));
   }
-  WEIR_TRY(const std::vector<Option> state_options, bind_alert_time_zone(text, statement.options, alert));
   WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kAlert;
