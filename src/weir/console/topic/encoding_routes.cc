@@ -12,6 +12,7 @@ namespace weir::console {
 namespace {
 
 constexpr Duration kEncodingSchemaTimeout = 10s;
+constexpr std::string_view kEncodingBodyTypes[] = {"application/json"};
 constexpr size_t kEncodingBodyBytesMax = 2 << 20;
 
 Result<int32_t> parse_encoding_schema_id(std::string_view text) {
@@ -30,7 +31,8 @@ bool is_encoding_argument(const codec::JsonField& field) {
 
 void EncodingRoutes::add_routes(http::Router& router) {
   router.add("GET", "/api/schemas/{id}", *this, &EncodingRoutes::describe);
-  router.add("POST", "/api/encode", *this, &EncodingRoutes::encode, {.body_bytes_max = kEncodingBodyBytesMax});
+  router.add("POST", "/api/encode", *this, &EncodingRoutes::encode,
+             {.content_types = kEncodingBodyTypes, .body_bytes_max = kEncodingBodyBytesMax});
 }
 
 client::Patience EncodingRoutes::patience() const {
