@@ -21,6 +21,7 @@ export interface Dashboard {
   name: string;
   unit: string | null;
   sql: string;
+  version: string | null; // null if the user may not see the SQL
   options: Options; // title, time_range, time_zone, links
   time_range_ms?: number | null; // the option time_range; null is all time
   variables: Variable[];
@@ -89,7 +90,12 @@ export const kOptions = {
   bars: { type: 'text', label: 'Bars', help: 'The columns that show a bar next to their value, separated by commas.' },
   template: { type: 'text', label: 'Template', help: 'Text in which {{column}} stands for a value.' },
   headline: { type: 'boolean', label: 'Headline', help: 'Shows the text as the sentence at the top of the page.' },
-  alert: { type: 'text', label: 'Alert', help: 'The alert whose firings are listed. By default, all alerts.' },
+  alert: {
+    type: 'text',
+    label: 'Alert',
+    help: 'The alert whose firings are shown. By default, a list has all alerts, and a chart those that read its data.',
+  },
+  hide_annotations: { type: 'boolean', label: 'Hide annotations', help: 'Does not mark the firings of alerts.' },
   limit: { type: 'integer', label: 'Limit', help: 'The number of firings.', min: 1, max: 100 },
 } as const satisfies Record<string, OptionSpec>;
 export type OptionName = keyof typeof kOptions;
@@ -133,6 +139,8 @@ const kKindRows = {
       'series',
       'values',
       'link',
+      'alert',
+      'hide_annotations',
     ],
     columns: kSeries,
     is_filtered: true,
@@ -155,6 +163,8 @@ const kKindRows = {
       'series',
       'values',
       'link',
+      'alert',
+      'hide_annotations',
     ],
     columns: kSeries,
     is_filtered: true,
@@ -177,6 +187,8 @@ const kKindRows = {
       'series',
       'values',
       'link',
+      'alert',
+      'hide_annotations',
     ],
     columns: 'A label or a time, then either one numeric column per series, or a series name and a value.',
   },
@@ -191,7 +203,20 @@ const kKindRows = {
     label: 'Heatmap',
     component: 'HeatmapPanel',
     size: [6, 8],
-    options: ['unit', 'decimals', 'thresholds', 'min', 'max', 'log_scale', 'axis', 'series', 'values', 'link'],
+    options: [
+      'unit',
+      'decimals',
+      'thresholds',
+      'min',
+      'max',
+      'log_scale',
+      'axis',
+      'series',
+      'values',
+      'link',
+      'alert',
+      'hide_annotations',
+    ],
     columns: 'A time or a label for the columns, a label for the rows, and a value; or one numeric column per row.',
     is_filtered: true,
   },

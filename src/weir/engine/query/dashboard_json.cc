@@ -5,6 +5,7 @@
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/engine/catalog/objects.h"
+#include "weir/engine/definition_version.h"
 #include "weir/sql/dashboard.h"
 
 namespace weir::engine {
@@ -30,6 +31,7 @@ std::string dashboard_json(const sql::Object& object, const std::string& unit, b
   };
   codec::JsonWriter json;
   json.begin_object().field("name", object.name).field("unit", text_or_null(unit)).field("sql", shown(object.text));
+  json.field("version", text_or_null(shows_sql ? definition_version_of(object.text) : ""));
   add_dashboard_options(json, dashboard.options);
   json.field("time_range_ms", dashboard.time_range_us == 0 ? std::nullopt : std::optional(dashboard.time_range_us / 1000));
   json.key("variables").begin_array();

@@ -54,6 +54,7 @@ constexpr PanelOptionRule kPanelOptionRules[] = {
     {"template", PanelValue::kTemplate},
     {"headline", PanelValue::kBoolean},
     {"alert"},
+    {"hide_annotations", PanelValue::kBoolean},
     {"limit", PanelValue::kInteger, 1, 100},
 };
 
