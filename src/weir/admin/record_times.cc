@@ -155,7 +155,7 @@ Task<RecordTimes::Positions> RecordTimes::fetch(client::Cluster* cluster, Broker
         if (row.error_code == ErrorCode::kTopicAuthorizationFailed) times.denied_until = executor.now() + kDeniedLookupPause;
         std::set<Offset>& offsets = wanted->second;
         if (row.error_code != ErrorCode::kNone) offsets.clear();
-        const SharedBytes bytes = row.records.joined();
+        const SharedBytes bytes = row.records.empty() ? SharedBytes() : row.records.joined();
         fetched += bytes.size();
         const Offset end = is_committed && row.last_stable_offset >= Offset(0) ? row.last_stable_offset : row.high_watermark;
         // The batches may also contain the next offsets.

@@ -33,11 +33,19 @@ export interface Finding {
   what: string;
   advice: string;
   check: string;
+  // Only if `check` is "sql_object":
+  objects?: string[];
+  warnings?: string[];
+  acknowledgeable?: boolean;
+  id?: string | null; // null unless this user may acknowledge it
+  acknowledged_at?: number | null;
+  acknowledged_by?: string | null;
 }
 
 export interface Health {
   nodes: ClusterNode[];
   findings: Finding[];
+  acknowledged: Finding[];
 }
 
 export interface GroupSummary {
@@ -65,6 +73,7 @@ export interface Group extends GroupSummary {
     end: string | null;
     lag: number | null;
     lag_ms: number | null;
+    caught_up: boolean;
     member: number | null;
   })[];
 }

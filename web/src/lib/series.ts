@@ -3,7 +3,7 @@ import { number_of } from './format.js';
 
 export interface Series {
   at: number[];
-  value: number[];
+  value: (number | null)[]; // null is a gap
 }
 
 // Parses a timestamp from a view or the node: either milliseconds or a string with a time zone.

@@ -2,6 +2,7 @@
 <script lang="ts">
   import Command from '../parts/Command.svelte';
   import Freshness from '../parts/Freshness.svelte';
+  import Lazy from '../parts/Lazy.svelte';
   import ResourceError from '../parts/ResourceError.svelte';
   import type { Health } from '../lib/cluster.js';
   import { poll } from '../lib/resource.svelte.js';
@@ -31,7 +32,7 @@
   const objects = $derived(live.rows(kObjects) ?? []);
   const is_empty = $derived(topics && !topics.length && !objects.length);
   const health = poll<Health>(() => '/api/health');
-  const issues = $derived(issues_of({ findings: health.value?.findings ?? [], objects, alerts: live.rows(kAlerts) ?? [] }));
+  const issues = $derived(issues_of({ health: health.value, objects, alerts: live.rows(kAlerts) ?? [] }));
   const problems = $derived(issues.filter(({ is_unknown }) => !is_unknown));
   const kHealthAgeMax = 30_000; // ms
   const is_stale = $derived(live.lost != null || health.error != null || live.now - (health.received ?? live.now) > kHealthAgeMax);
@@ -48,6 +49,7 @@
       <span class={problems[0]!.tone}>{plural(problems.length, 'issue')}</span> {problems.length === 1 ? 'needs' : 'need'} attention.
     {:else if is_empty && !login.creates}You do not have access to any topics or views.
     {:else if is_empty}The cluster has no topics yet.
+    {:else if is_complete && health.value?.acknowledged.length}No new issues.
     {:else if is_complete}No issues detected.
     {:else if health.value && (issues.length || live.panel_errors.length)}<span class="warn">Some checks</span> could not be made.
     {:else}Checking the cluster.{/if}
@@ -55,7 +57,7 @@
   <Freshness />
 </div>
 <ResourceError resource={health} what="The state of the cluster" />
-{#if (is_empty || !topics) && issues.length}<Findings {issues} {is_complete} />{/if}
+{#if (is_empty || !topics) && issues.length}<Findings {issues} {is_complete} {health} />{/if}
 
 {#if is_empty && !login.creates}
   <div class="blank">
@@ -84,7 +86,7 @@
   </div>
 {:else if topics}
   <div class="over">
-    <Findings {issues} {is_complete} />
+    <Findings {issues} {is_complete} {health} />
     <RecentFirings />
 
     <div class="river">
@@ -93,6 +95,7 @@
       <Consumers {groups} />
     </div>
 
+    <Lazy load={() => import('../parts/History.svelte')} props={{}} />
     <Connectors {objects} />
     <Objects {objects} />
     {#if health.value}

@@ -20,6 +20,7 @@
 
   const resource = poll<{ objects: SqlObject[] }>(() => '/views?flow=true', kInterval);
   const jobs = poll<Jobs>(() => '/api/jobs', kInterval);
+  const mqtt = poll<{ topics: string[] }>(() => '/api/mqtt');
   $effect(() => live.subscribe([kTopicNames]));
   // An object may be selected far down in the table.
   $effect(() => {
@@ -28,7 +29,7 @@
   });
 
   const objects = $derived(resource.value?.objects);
-  const all = $derived(lineage_of(objects ?? []));
+  const all = $derived(lineage_of(objects ?? [], mqtt.value?.topics ?? []));
   const selected = $derived(all.find(({ object }) => object?.name === route.id));
   const shown = $derived.by(() => {
     if (!selected) return all;
@@ -76,6 +77,7 @@
   {/if}
 </div>
 <ResourceError {resource} what="The pipelines" />
+{#if !resource.error}<ResourceError resource={mqtt} what="The topics of MQTT clients" />{/if}
 
 {#if objects && selected?.object}
   {#key selected.id}
@@ -102,7 +104,7 @@
   </section>
 {:else if objects}
   <div class="blank">
-    <p>This page shows how data flows from connectors and topics through views to sinks, alerts and dashboards.</p>
+    <p>This page shows how data flows from connectors, MQTT clients and topics through views to sinks, alerts and dashboards.</p>
     <p>To start, open a <a href={href_of('topics')}>topic</a> and chart it, or create a source and a view in the <a href={href_of('sql')}>SQL editor</a>.</p>
   </div>
 {/if}

@@ -39,8 +39,10 @@
     until: number;
     group?: string;
     axis?: boolean; // whether to show the time axis
+    format?: (value: number) => string;
+    tick?: (value: number) => string; // formats the labels of the value axis
   }
-  let { series, label, span, until, group = label, axis = true }: Props = $props();
+  let { series, label, span, until, group = label, axis = true, format = short, tick = short }: Props = $props();
 
   let box: HTMLElement;
   let hair: HTMLElement;
@@ -52,20 +54,26 @@
     while (best > 0 && Math.abs(series.at[best - 1]! - at) <= Math.abs(series.at[best]! - at)) --best;
     return best;
   };
-  const text = (i: number) => `${minute(series.at[i]!)}  ${short(series.value[i])}`;
+  const text = (i: number) => {
+    const value = series.value[i];
+    return `${minute(series.at[i]!)}  ${value == null ? 'no data' : format(value)}`;
+  };
 
   const draw_ground = ({ ctx, bbox }: uPlot) => {
     ctx.fillStyle = theme.color('--edge');
     ctx.fillRect(bbox.left, bbox.top + bbox.height - devicePixelRatio, bbox.width, devicePixelRatio);
   };
-  const draw_end = (plot: uPlot) => {
-    const last = series.at.length - 1;
-    if (last < 0 || until - series.at[last]! > 60_000) return; // the dot marks the value shown next to the chart
+  // Marks the current value, and those between two gaps, which have no line.
+  const draw_dots = (plot: uPlot) => {
     const { ctx } = plot;
-    ctx.beginPath();
-    ctx.arc(plot.valToPos(series.at[last]!, 'x', true), plot.valToPos(series.value[last]!, 'y', true), 2.6 * devicePixelRatio, 0, 7);
     ctx.fillStyle = theme.color('--water');
-    ctx.fill();
+    for (const [i, value] of series.value.entries()) {
+      const is_current = i === series.at.length - 1 && until - series.at[i]! <= 60_000;
+      if (value == null || !(is_current || (series.value[i - 1] == null && series.value[i + 1] == null))) continue;
+      ctx.beginPath();
+      ctx.arc(plot.valToPos(series.at[i]!, 'x', true), plot.valToPos(value, 'y', true), (is_current ? 2.6 : 1.5) * devicePixelRatio, 0, 7);
+      ctx.fill();
+    }
   };
 
   const make = (): uPlot => {
@@ -103,10 +111,10 @@
             grid: { stroke: line('--line'), width: 1 },
             ticks: { show: false },
             splits: (_plot, _axis, _from, to) => [to / 2, to],
-            values: (_plot, values) => values.map(short),
+            values: (_plot, values) => values.map(tick),
           },
         ],
-        hooks: { draw: [draw_ground, draw_end] },
+        hooks: { draw: [draw_ground, draw_dots] },
       },
       [series.at, series.value],
       box,

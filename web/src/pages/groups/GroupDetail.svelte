@@ -3,6 +3,7 @@
   import ActionDialog from '../../parts/ActionDialog.svelte';
   import Field from '../../parts/Field.svelte';
   import Gauge from '../../parts/Gauge.svelte';
+  import History from '../../parts/History.svelte';
   import ListTable from '../../parts/ListTable.svelte';
   import ResourceError from '../../parts/ResourceError.svelte';
   import { error_of, send_json } from '../../lib/api.js';
@@ -19,6 +20,7 @@
   const resource = poll<Group>(() => group_path(name));
   const group = $derived(resource.value);
   const most = $derived(group?.partitions.reduce((lag, one) => Math.max(lag, one.lag ?? 0), 0) ?? 0);
+  const is_caught_up = $derived(group?.partitions.every((one) => one.committed == null || one.caught_up));
   let dialog = $state<'reset' | 'delete' | null>(null);
   let topic = $state(''); // whose offsets are deleted; empty for the whole group
 
@@ -41,7 +43,7 @@
     {:else if resource.error || (group && group.lag == null)}The lag is <span class="warn">unknown</span>.
     {:else if !group}Loading the group.
     {:else if !group.partitions.some(({ committed }) => committed != null)}The group has no committed offsets.
-    {:else if !group.lag}The group is <b>caught up</b>.
+    {:else if is_caught_up}The group is <b>caught up</b>.
     {:else}The group is <b>{plural(group.lag, 'record')}</b>{#if group.lag_ms}&nbsp;and <b>{lag_time(group.lag_ms)}</b>{/if} behind.{/if}
   </p>
 </div>
@@ -58,6 +60,9 @@
       <button class="b" onclick={() => ((topic = ''), (dialog = 'delete'))}>Delete</button>
     </div>
     {#if group.error}<p class="warn">A part of the group could not be read: {group.error}</p>{/if}
+    {#if group.lag && is_caught_up}<p class="muted">Its lag consists only of transaction markers, aborted records or compacted offsets.</p>{/if}
+
+    <History group={name} />
 
     {#if group.partitions.length}
       <section class="s" aria-labelledby="partitions">

@@ -1,5 +1,5 @@
 // The issues that need attention, most severe first. Each states the problem, its effect and the remedy.
-import type { Finding } from '../../lib/cluster.js';
+import type { Finding, Health } from '../../lib/cluster.js';
 import { count, number_of } from '../../lib/format.js';
 import { path_of } from '../../lib/route.svelte.js';
 import type { Row } from '../../live/panels.js';
@@ -11,6 +11,7 @@ export interface Issue {
   problem: string;
   remedy: string;
   link?: { to: string; text: string } | undefined;
+  finding?: Finding;
 }
 
 const of_object = (object: Row): Issue[] =>
@@ -24,16 +25,17 @@ const of_object = (object: Row): Issue[] =>
       ]
     : [];
 
-// Null unless the object's connector has an error, or a warning while it runs.
-const of_connector = (object: Row): Issue[] | null => {
+// Null unless the object's connector has an error, or a warning while it runs. `omissions` are reported as findings.
+const of_connector = (object: Row, omissions: Set<string>): Issue[] | null => {
   const status = connector_of(object);
   if (!status) return null;
   const subject = `The ${String(object.kind)} ${String(object.name)}`;
   const remedy = status.last_error ?? 'The reason is visible to its owner.';
   if (status.state === 'failed') return [{ tone: 'bad', problem: `${subject} has stopped.`, remedy }];
   if (status.state === 'retrying') return [{ tone: 'warn', problem: `${subject} is retrying.`, remedy }];
-  if (object.state === 'stopped' || !status.warnings.length) return null;
-  return [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: status.warnings.join(' ') }];
+  const warnings = status.warnings.filter((warning) => !omissions.has(warning));
+  if (object.state === 'stopped' || !warnings.length) return null;
+  return [{ tone: 'warn', problem: `${subject} has a warning.`, remedy: warnings.join(' ') }];
 };
 
 const of_alert = (alert: Row): Issue[] =>
@@ -61,25 +63,40 @@ const link_of = ({ about, check }: Finding): Issue['link'] => {
   return about === 'cluster' ? { to: path_of('nodes'), text: 'Open nodes' } : undefined;
 };
 
-const of_finding = (finding: Finding): Issue => ({
+export const of_finding = (finding: Finding): Issue => ({
   tone: finding.severity === 'error' ? 'bad' : 'warn',
   is_unknown: finding.severity === 'unknown',
   problem: sentence(finding.check === 'sql_object' ? finding.what : `${finding.about}: ${finding.what}`),
   remedy: sentence(finding.advice),
   link: link_of(finding),
+  finding,
 });
 
 const rank = (issue: Issue): number => (issue.is_unknown ? 2 : issue.tone === 'bad' ? 0 : 1);
 
-export const issues_of = (seen: { findings: Finding[]; objects: Row[]; alerts: Row[] }): Issue[] => {
-  const of_objects = seen.objects.flatMap((object) =>
-    (of_connector(object) ?? of_object(object)).map((issue) => ({
-      ...issue,
-      name: object.name,
-      link: { to: path_of('pipelines', String(object.name)), text: 'Open pipeline' },
-    })),
+export const issues_of = (seen: { health: Health | null; objects: Row[]; alerts: Row[] }): Issue[] => {
+  const { findings: open = [], acknowledged = [] } = seen.health ?? {};
+  const omissions = new Set([...open, ...acknowledged].flatMap((one) => (one.acknowledgeable ? (one.warnings ?? []) : [])));
+  // The objects that have stopped for the same reason are reported with the first of them.
+  const failures = open.filter(({ acknowledgeable, objects = [] }) => !acknowledgeable && objects.length > 1);
+  const merged = new Set(failures.flatMap(({ objects = [] }) => objects.slice(1)));
+  const also_stopped = (name: unknown): string => {
+    const others = failures.find(({ about }) => about === name)?.objects?.slice(1);
+    return others ? ` This also affects ${others.join(', ')}.` : '';
+  };
+  const of_objects = seen.objects
+    .filter(({ name }) => !merged.has(String(name)))
+    .flatMap((object) =>
+      (of_connector(object, omissions) ?? of_object(object)).map((issue) => ({
+        ...issue,
+        problem: issue.problem + also_stopped(object.name),
+        name: object.name,
+        link: { to: path_of('pipelines', String(object.name)), text: 'Open pipeline' },
+      })),
+    );
+  const reported = new Set([...merged, ...of_objects.map(({ name }) => name)]);
+  const findings = open.filter(
+    ({ about, check, acknowledgeable = false }) => check !== 'sql_object' || acknowledgeable || !reported.has(about),
   );
-  const reported = new Set(of_objects.map(({ name }) => name));
-  const findings = seen.findings.filter(({ about, check }) => check !== 'sql_object' || !reported.has(about));
   return [...findings.map(of_finding), ...of_objects, ...seen.alerts.flatMap(of_alert)].sort((a, b) => rank(a) - rank(b));
 };

@@ -1,4 +1,4 @@
-// The flow of data between external systems, topics and SQL objects, derived from GET /views?flow=true.
+// The flow of data between external systems, topics and SQL objects, derived from GET /views?flow=true and /api/mqtt.
 import { href_of } from '../../lib/route.svelte.js';
 
 export interface SourceWatermark {
@@ -58,7 +58,7 @@ export const href_of_vertex = ({ name, kind, object }: Vertex): string | undefin
 const kTopicsSchema = 'topics.';
 const kSystems: Record<string, string> = { postgres: 'PostgreSQL', file: 'File', lake: 'Data lake' };
 
-export const lineage_of = (all: SqlObject[]): Vertex[] => {
+export const lineage_of = (all: SqlObject[], mqtt_topics: string[]): Vertex[] => {
   const objects = new Map(all.filter(({ kind }) => kind !== 'index').map((object) => [object.name, object]));
   const vertices = new Map<string, Vertex>();
   const vertex = (id: string, name: string, kind: string, object?: SqlObject): Vertex => {
@@ -95,6 +95,7 @@ export const lineage_of = (all: SqlObject[]): Vertex[] => {
     if (object.dead_letter_topic != null) connect(self, of_topic(object.dead_letter_topic));
     if (object.late_topic != null) connect(self, of_topic(object.late_topic));
   }
+  for (const name of mqtt_topics) connect(vertex('mqtt', 'MQTT', 'external system'), of_topic(name));
   return [...vertices.values()];
 };
 

@@ -1,4 +1,4 @@
-<!-- The page of one topic: its actions, and tabs for its records, partitions, groups and configuration. -->
+<!-- The page of one topic: its actions, and tabs for its records, partitions, groups, history and configuration. -->
 <script lang="ts">
   import ActionDialog from '../../parts/ActionDialog.svelte';
   import Lazy from '../../parts/Lazy.svelte';
@@ -19,7 +19,7 @@
   let { name, now }: { name: string; now: Row | undefined } = $props();
 
   const tabs = $derived(
-    ['Records', 'Partitions', 'Groups', 'Configuration'].map((title, i) => {
+    ['Records', 'Partitions', 'Groups', 'History', 'Configuration'].map((title, i) => {
       const id = title.toLowerCase();
       return { id, title, href: href_of('topics', name) + (i ? `?tab=${id}` : '') };
     }),
@@ -51,6 +51,7 @@
 <Tabs label="Parts of the topic" {tabs} current={tab} />
 {#if tab === 'partitions'}<Partitions {name} />
 {:else if tab === 'groups'}<Groups {name} />
+{:else if tab === 'history'}<Lazy load={() => import('../../parts/History.svelte')} props={{ topic: name }} />
 {:else if tab === 'configuration'}<Configuration {name} />
 {:else}<Records {name} {now} {revision} />{/if}
 
