@@ -2,13 +2,13 @@
 <script lang="ts">
   import type { Component } from 'svelte';
   import { kKindSpecs, needs_query, type PanelBodyProps } from './model.js';
-  import { is_time } from './values.js';
+  import { has_time_axis } from './values.js';
 
   let props: PanelBodyProps = $props();
 
   const kComponents = import.meta.glob<Component<PanelBodyProps>>('./kinds/*Panel.svelte', { eager: true, import: 'default' });
   const { component, time_component } = $derived(kKindSpecs[props.kind]);
-  const Renderer = $derived(kComponents[`./kinds/${time_component && props.columns.some(is_time) ? time_component : component}.svelte`]!);
+  const Renderer = $derived(kComponents[`./kinds/${time_component && has_time_axis(props.columns) ? time_component : component}.svelte`]!);
 </script>
 
 <div class="body">

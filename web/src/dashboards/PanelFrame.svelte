@@ -13,7 +13,7 @@
   import { size_of, type Panel } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
   import type { Range } from './selection.js';
-  import { is_time } from './values.js';
+  import { has_time_axis } from './values.js';
 
   interface Props {
     panel: Panel;
@@ -37,7 +37,7 @@
   const rows = $derived(result?.rows ?? []);
   const warning = $derived(result?.warnings.join('\n'));
   const is_low = $derived(size_of(panel).height <= kLowPanel);
-  const has_time = $derived(columns.some(is_time));
+  const has_time = $derived(has_time_axis(columns));
 
   // `live.now` advances once per second, and a result can be newer.
   const now = $derived(Math.max(live.now, result?.updated ?? 0));

@@ -4,7 +4,9 @@
   import { live } from '../live/live.svelte.js';
   import Freshness from '../parts/Freshness.svelte';
   import Stopped from '../parts/Stopped.svelte';
+  import DashboardLink from './DashboardLink.svelte';
   import Headline from './Headline.svelte';
+  import ListPicker from './ListPicker.svelte';
   import PanelFrame from './PanelFrame.svelte';
   import PanelGrid from './PanelGrid.svelte';
   import RangePicker from './RangePicker.svelte';
@@ -13,6 +15,7 @@
   import { flag_option } from './model.js';
   import { DashboardData } from './panel_data.svelte.js';
   import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
+  import { has_several, selected_values } from './variables.js';
   import { display_zone } from './zone.js';
 
   let { name }: { name: string } = $props();
@@ -30,6 +33,8 @@
   const range: Range = $derived(chosen ?? (dashboard?.time_range_ms ? { last: dashboard.time_range_ms } : 'all'));
   const panels = $derived(dashboard?.panels.map((panel, index) => ({ ...panel, index })) ?? []);
   const headlines = $derived(panels.filter(({ kind, options }) => kind === 'text' && flag_option(options, 'headline')));
+  const links = $derived([...new Set(dashboard?.options.links?.split(',').map((one) => one.trim()).filter(Boolean))]);
+  const values = $derived(dashboard?.variables.map((one) => [one.name, selected_values(one, route.query.get(kVariablePrefix + one.name))] as const) ?? []);
   const href = $derived(href_of('dashboards', name));
 
   const choose = (next: Range | null) => route.set_query(range_parameters(next), false);
@@ -44,7 +49,8 @@
   {#if dashboard}
     <div class="controls">
       {#each dashboard.variables as variable (variable.name)}
-        <VariablePicker
+        {@const Picker = has_several(variable) ? ListPicker : VariablePicker}
+        <Picker
           {variable}
           value={route.query.get(kVariablePrefix + variable.name)}
           choices={data.choices(variable.name)}
@@ -72,6 +78,9 @@
     </p>
   </div>
 {:else if dashboard}
+  {#if links.length}
+    <nav class="links" aria-label="Linked dashboards">{#each links as link (link)}<DashboardLink name={link} {range} {values} />{/each}</nav>
+  {/if}
   <Stopped />
   {#if named_zone && named_zone !== time_zone}<p class="note warn problem">Your browser does not know the time zone {named_zone}. Times are shown in {time_zone}.</p>{/if}
   {#if requested === 'invalid'}
@@ -90,6 +99,7 @@
 
 <style>
   .head { grid-template-columns: minmax(0, 1fr) fit-content(65%); }
+  .links { display: flex; flex-wrap: wrap; gap: var(--s2) var(--s4); margin-bottom: var(--s3); font-size: var(--t2); }
   .problem { margin-bottom: var(--s3); }
   h1, .say, .problem { overflow-wrap: anywhere; }
   .controls { display: flex; flex-wrap: wrap; align-items: center; justify-content: flex-end; gap: var(--s2); }

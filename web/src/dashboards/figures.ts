@@ -10,6 +10,7 @@ export type Figure = number | string;
 export interface Format {
   unit: string;
   decimals: number | null;
+  has_own_unit?: boolean; // the unit is that of one column, not of the panel
   limits?: Figure[]; // the thresholds
   spread?: number; // between the least and the greatest of the values that are shown together
 }

@@ -1,6 +1,6 @@
 // The definition of a dashboard as GET /api/dashboards/NAME returns it, and the options of each kind of panel; see
 // docs/dashboards.md.
-import type { Cell, Column } from '../lib/query.js';
+import type { Cell, Column, Role } from '../lib/query.js';
 
 // Values are text, as in a WITH clause: "6", "true", "°C". Use the functions below to read them.
 export type Options = Record<string, string>;
@@ -99,6 +99,15 @@ export const kOptions = {
   limit: { type: 'integer', label: 'Limit', help: 'The number of firings.', min: 1, max: 100 },
 } as const satisfies Record<string, OptionSpec>;
 export type OptionName = keyof typeof kOptions;
+
+// The roles that each of these options assigns.
+export const kRoleOptions: Partial<Record<string, Role[]>> = {
+  time: ['time'],
+  axis: ['time', 'axis'],
+  series: ['series'],
+  values: ['value'],
+  previous: ['previous'],
+};
 
 export interface KindSpec {
   label: string;

@@ -17,10 +17,11 @@ export type { PanelData };
 export interface Selection {
   range?: TimeRange | { last: number } | 'all' | null; // ms; by default, the dashboard's time_range
   variables?: Record<string, string | null>; // null is SQL's NULL; an absent variable has its default
+  omits_rows?: boolean; // a preview returns only the columns
 }
 
-const parameters_of = ({ range, variables }: Selection): string[] => {
-  const parts: string[] = [];
+const parameters_of = ({ range, variables, omits_rows }: Selection): string[] => {
+  const parts = omits_rows ? ['rows=false'] : [];
   if (range === 'all') parts.push('last=all');
   else if (range && 'last' in range) parts.push(`last=${Math.round(range.last)}`);
   else if (range) parts.push(`from=${Math.floor(range.from)}`, `to=${Math.ceil(range.to)}`);

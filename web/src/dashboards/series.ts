@@ -1,12 +1,11 @@
-// Maps the columns of a result to the series of a chart. Both the long form (time, name, value) and the wide form (time, a, b) are
-// recognized; see docs/dashboards.md, "Result columns".
+// Maps a result to the series of a chart, by the roles of its columns; see docs/dashboards.md, "Result columns".
 import { count, plural } from '../lib/format.js';
 import type { Cell, Column } from '../lib/query.js';
 import { format_number, type Figure } from './figures.js';
 import type { TimeRange } from './model.js';
 import type { Origin } from './selectable.js';
 import { calendar_of, time_in, time_text, type Calendar } from './times.js';
-import { is_identifier, is_numeric, is_time, figure_in, number_in } from './values.js';
+import { columns_with, is_numeric, is_time, figure_in, number_in } from './values.js';
 import { browser_zone } from './zone.js';
 
 export interface Point {
@@ -34,50 +33,33 @@ const kMaxStacked = 25;
 
 const by_name = new Intl.Collator('en', { numeric: true }).compare;
 
-interface Roles {
-  x: number; // -1: the row number
-  names: number[];
-  values: number[];
-}
-
-const distinct = (rows: Cell[][], key: (row: Cell[]) => unknown): number => new Set(rows.map(key)).size;
-
-const roles_of = (columns: Column[], rows: Cell[][]): Roles => {
-  const all = columns.map((_, i) => i);
-  const time = columns.findIndex(is_time);
-  const x = time >= 0 ? time : columns.length > 1 ? 0 : -1;
-  const rest = all.filter((i) => i !== x && !is_time(columns[i]!));
-  const numbers = rest.filter((i) => is_numeric(columns[i]!));
-  let values = numbers.filter((i) => !is_identifier(columns[i]!));
-  if (!values.length) values = rest.filter((i) => columns[i]!.type === 'boolean');
-  if (!values.length) values = numbers.slice(-1);
-  // An integer column names the series if it is what distinguishes the rows that have the same x.
-  const [first = 0] = values;
-  if (x >= 0 && values.length === 2 && rest.length === 2 && /int/.test(columns[first]!.type)) {
-    const repeats = distinct(rows, (row) => row[x]) <= rows.length / 2;
-    if (repeats && distinct(rows, (row) => `${row[x]} ${row[first]}`) === rows.length) values = values.slice(1);
-  }
-  return { x, values, names: rest.filter((i) => !values.includes(i)) };
-};
+// Without an axis, x is -1, and the rows are numbered.
+const roles_of = (columns: Column[]) => ({
+  x: columns_with(columns, 'time', 'axis')[0] ?? -1,
+  names: columns_with(columns, 'series'),
+  values: columns_with(columns, 'value'),
+});
 
 const unpivoted = new WeakMap<Cell[], Point>(); // the value of each row that unpivot() has made
 
 // Turns one row of numbers into a row per column, as bars and funnels need.
 export const unpivot = (columns: Column[], rows: Cell[][]): [Column[], Cell[][]] => {
-  if (rows.length !== 1 || !columns.every((column) => is_numeric(column) && !is_identifier(column))) return [columns, rows];
-  const pair = [
-    { name: 'name', type: 'text' },
-    { name: 'value', type: 'numeric' },
+  const { x, names, values } = roles_of(columns);
+  if (rows.length !== 1 || x >= 0 || names.length) return [columns, rows];
+  const pair: Column[] = [
+    { name: 'name', type: 'text', role: 'axis' },
+    { name: 'value', type: 'numeric', role: 'value' },
   ];
   const row = rows[0]!;
-  const made = columns.map(({ name }, i) => [name, row[i] ?? null]);
-  made.forEach((one, column) =>
-    unpivoted.set(one, { figure: figure_in(row[column], columns[column]!), origin: { row, column } }),
-  );
+  const made = values.map((column) => {
+    const one = [columns[column]!.name, row[column] ?? null];
+    unpivoted.set(one, { figure: figure_in(row[column], columns[column]!), origin: { row, column } });
+    return one;
+  });
   return [pair, made];
 };
 
-// With `as_labels`, a numeric first column is read as labels. `range` applies to a time axis only.
+// With `as_labels`, a numeric axis is read as labels. `range` applies to a time axis only.
 export const to_series = (
   columns: Column[],
   rows: Cell[][],
@@ -85,7 +67,7 @@ export const to_series = (
   as_labels = false,
   zone = browser_zone,
 ): ChartData => {
-  const roles = roles_of(columns, rows);
+  const roles = roles_of(columns);
   const first = columns[roles.x];
   const axis = first && is_time(first) ? 'time' : as_labels || (first && !is_numeric(first)) ? 'label' : 'number';
   const labels = new Map<string, number>();

@@ -1,6 +1,6 @@
 // Reads the cells of a result as numbers, and formats them with a panel's unit and thresholds.
 import { seconds } from '../lib/format.js';
-import { is_number, type Cell, type Column } from '../lib/query.js';
+import { is_number, type Cell, type Column, type Role } from '../lib/query.js';
 import { format_number, type Figure, type Format } from './figures.js';
 import { number_option, parse_thresholds, type Options, type Threshold } from './model.js';
 import { compare_numbers } from './order.js';
@@ -11,8 +11,13 @@ export { format_number, time_in };
 
 export const is_time = ({ type }: Column): boolean => /^(timestamp|date)/.test(type) && !type.endsWith(']');
 export const is_numeric = (column: Column): boolean => is_number(column) && !column.type.endsWith(']');
-// A numeric column that names something instead of measuring it.
-export const is_identifier = ({ name }: Column): boolean => /(^|_)(id|partition|node|year)$/i.test(name);
+// Whether the numbers of a column are written as they are: an ID or a year has no unit and no separators.
+export const is_identifier = ({ role = 'value', type, scale }: Column): boolean =>
+  role !== 'value' && !scale && !/^(real|double)/.test(type);
+// The indexes of the columns that have one of the roles.
+export const columns_with = (columns: Column[], ...roles: Role[]): number[] =>
+  columns.flatMap(({ role }, i) => (role && roles.includes(role) ? [i] : []));
+export const has_time_axis = (columns: Column[]): boolean => columns.some(({ role }) => role === 'time');
 
 // NaN and the infinities have no position on a scale, and count as missing.
 export const number_in = (cell: Cell | undefined): number | null => {
@@ -41,13 +46,18 @@ export const format_of = (options: Options, [least, most]: [number, number] = [0
 // The format of one column: its entry in the option `units`, or else the panel's unit.
 export const column_format = (options: Options, column: string, extent?: [number, number]): Format => {
   const entry = options.units?.split(',').find((item) => item.slice(0, item.lastIndexOf(':')).trim() === column);
-  return { ...format_of(options, extent), ...(entry ? { unit: entry.slice(entry.lastIndexOf(':') + 1).trim() } : {}) };
+  return {
+    ...format_of(options, extent),
+    ...(entry ? { unit: entry.slice(entry.lastIndexOf(':') + 1).trim(), has_own_unit: true } : {}),
+  };
 };
 
 export const format_cell = (cell: Cell | undefined, column: Column, format: Format, now: number, zone = browser_zone): string => {
   if (cell == null) return '-';
   if (!is_time(column))
-    return is_numeric(column) && !is_identifier(column) ? format_number(figure_in(cell, column), format) : cell;
+    return is_numeric(column) && (!is_identifier(column) || format.has_own_unit || cell.includes('.'))
+      ? format_number(figure_in(cell, column), format)
+      : cell;
   const at = format.unit === 'ago' ? time_in(cell, zone) : null;
   if (at == null) return time_cell_text(cell, column, zone, now);
   return at > now + 5000 ? `in ${seconds(at - now)}` : `${seconds(now - at)} ago`;

@@ -11,10 +11,11 @@
   import { embedded, embedding_error, split_order, trim_query } from '../editor/tokens.js';
   import { kKindSpecs, type Kind } from '../model.js';
   import { extent_of } from '../series.js';
-  import { is_time, time_in } from '../values.js';
+  import { columns_with, time_in } from '../values.js';
   import Added from './Added.svelte';
   import { alert_path } from './alert_link.js';
   import { view_statement } from './chart_sql.js';
+  import { DescribedResult } from './described.svelte.js';
   import { Destination, type Outcome } from './destination.svelte.js';
   import DestinationFields from './DestinationFields.svelte';
   import { guess_kind, kResultKinds, order_on_view } from './guess.js';
@@ -34,15 +35,19 @@
   const stop = new AbortController();
   onDestroy(() => stop.abort());
 
-  let kind = $state(untrack(() => props.kind) ?? guess_kind(columns, rows));
+  let chosen = $state(untrack(() => props.kind));
+  const table = new DescribedResult(() => (chosen ? null : { kind: 'table', sql, columns }));
+  const kind = $derived(chosen ?? guess_kind(table.columns ?? [], rows));
+  const described = new DescribedResult(() => (chosen || table.columns ? { kind, sql, columns } : null));
+  const error = $derived(table.error ?? described.error);
   let title = $state(columns.at(-1)!.name);
   let outcome = $state.raw<Outcome | null>(null);
 
   const unusable = embedding_error(sql);
   const { query, order } = split_order(sql);
   const view_order = order_on_view(order, columns);
-  const time = columns.findIndex(is_time);
-  const last = extent_of(rows.map((row) => time_in(row[time])))[1];
+  const time = $derived(columns_with(described.columns ?? [], 'time')[0] ?? -1);
+  const last = $derived(extent_of(rows.map((row) => time_in(row[time])))[1]);
   const newest = $derived(Number.isFinite(last) && kKindSpecs[kind].is_filtered ? last : null);
 
   // For a query that scans a topic: why it cannot be a view, or what the node says about the view's state.
@@ -70,7 +75,7 @@
     (makes_view ? view_statement(view, embedded(query), '') + '\n' : '') + destination.statement({ kind, title, options: {}, sql: panel_sql }, newest),
   );
   const run = async () => {
-    const next = { dashboard: destination.name, alert_path: alert_path(panel_sql, { columns, rows }) };
+    const next = { dashboard: destination.name, alert_path: alert_path(panel_sql, { columns: described.columns!, rows }) };
     const stored = await destination.store(script);
     if ('error' in stored) return stored.error;
     outcome = { ...next, response: stored.value };
@@ -85,7 +90,7 @@
     title="Add to dashboard"
     verb="Add"
     command={unusable == null ? script : ''}
-    disabled={!is_inspected || !destination.is_ready}
+    disabled={!is_inspected || !described.columns || !destination.is_ready}
     {run}
     close={() => outcome || props.close()}
     wide
@@ -93,8 +98,9 @@
     {#if unusable != null}<p class="bad" role="alert">A panel has one query. Select it in the editor and run it again.</p>{/if}
     <DestinationFields {destination} bind:title {newest} />
     <Field label="Kind">
-      <select bind:value={kind}>{#each kResultKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}</select>
+      <select bind:value={() => kind, (next) => (chosen = next)}>{#each kResultKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}</select>
     </Field>
+    {#if error != null}<p class="bad" role="alert">{error}</p>{/if}
     {#if scan?.error != null}
       <Warning text="The panel will scan the topic each time it refreshes. Its query cannot be a materialized view: {scan.error}" />
     {:else if scan}

@@ -8,8 +8,9 @@
   import { free_name } from '../editor/statement.js';
   import { alert_path } from './alert_link.js';
   import { chart_form } from './chart_form.svelte.js';
-  import { panel_of, title_of, view_name, view_query, view_statement } from './chart_sql.js';
+  import { kind_of, panel_of, title_of, view_name, view_query, view_statement } from './chart_sql.js';
   import ChartFields from './ChartFields.svelte';
+  import { DescribedResult } from './described.svelte.js';
   import type { Destination, Outcome } from './destination.svelte.js';
   import DestinationFields from './DestinationFields.svelte';
   import { source_statement, type TopicInput } from './topic_input.js';
@@ -24,7 +25,12 @@
 
   const form = chart_form(untrack(() => input));
   const { choice, retention, growth, is_surveyed, warning, newest } = $derived(form.current);
-  const result = $derived(form.preview.result);
+  const read = $derived(form.preview.is_running ? null : form.preview.result);
+  const described = new DescribedResult(() =>
+    read && read.error == null ? { kind: kind_of(choice), sql: view_query(input.relation, choice, true), columns: read.columns } : null,
+  );
+  const error = $derived(read?.error ?? described.error);
+  const result = $derived(read && (described.columns || error != null) ? { ...read, columns: described.columns ?? [], error } : null);
 
   let typed_title = $state<string | null>(null);
   const taken = $derived(new Set([...destination.taken, destination.name]));
@@ -51,8 +57,8 @@
 
 <ActionDialog title="Chart {input.topic}" verb="Create chart" command={sql} disabled={!is_surveyed || !destination.is_ready} {run} {close} wide>
   <ChartFields {form} {input} />
-  <section class="preview" aria-label="Preview" aria-busy={!is_surveyed || form.preview.is_running}>
-    {#if !result || form.preview.is_running}<p class="muted">Reading the topic…{records_read ? ` ${short(records_read)} records` : ''}</p>
+  <section class="preview" aria-label="Preview" aria-busy={!is_surveyed || !result}>
+    {#if !result}<p class="muted">Reading the topic…{records_read ? ` ${short(records_read)} records` : ''}</p>
     {:else if result.error != null}<SqlError error={result.error.split('\n')[0]!} />
     {:else}<ResultBody {panel} columns={result.columns} rows={result.rows} {warning} />{/if}
   </section>

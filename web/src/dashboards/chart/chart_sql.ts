@@ -110,7 +110,7 @@ export const view_query = (relation: string, choice: Choice, is_preview: boolean
   ].join('\n  ');
 };
 
-// A number would be drawn as a value.
+// A time would be taken for the axis.
 const series_sql = ({ sql, type }: Field, name: string): string =>
   type !== 'text' ? `${sql}::text AS ${name}` : sql === name ? sql : `${sql} AS ${name}`;
 

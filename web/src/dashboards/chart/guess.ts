@@ -2,16 +2,17 @@
 import type { Cell, Column } from '../../lib/query.js';
 import { quoted } from '../../lib/names.js';
 import { kKinds, needs_query, type Kind } from '../model.js';
-import { is_identifier, is_numeric, is_time } from '../values.js';
+import { columns_with, is_numeric, is_time } from '../values.js';
 
 const kBarsMax = 100;
 
 export const kResultKinds = kKinds.filter(needs_query);
 
+// `columns` are described as those of a table.
 export const guess_kind = (columns: Column[], rows: Cell[][]): Kind => {
-  const values = columns.filter((column) => is_numeric(column) && !is_identifier(column));
+  const values = columns_with(columns, 'value');
   if (!values.length) return 'table';
-  if (columns.some(is_time)) return 'line';
+  if (columns.some(is_time) || (rows.length > kBarsMax && columns.every(is_numeric))) return 'line';
   if (values.length === columns.length) return rows.length > 1 ? 'line' : values.length > 1 ? 'table' : 'number';
   return rows.length <= kBarsMax && columns.length - values.length <= 2 ? 'bar' : 'table';
 };

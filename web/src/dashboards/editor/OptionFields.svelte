@@ -1,12 +1,19 @@
 <!-- The form fields for the options of one kind of panel. -->
 <script lang="ts">
+  import type { Column } from '../../lib/query.js';
   import Field from '../../parts/Field.svelte';
-  import { flag_option, kOptions, options_of, size_of, type Kind, type Options, type OptionSpec } from '../model.js';
+  import { flag_option, kOptions, kRoleOptions, options_of, size_of, type Kind, type Options, type OptionSpec } from '../model.js';
+  import { columns_with } from '../values.js';
   import { with_option } from './statement.js';
 
-  let { kind, options = $bindable() }: { kind: Kind; options: Options } = $props();
+  let { kind, columns, options = $bindable() }: { kind: Kind; columns: Column[]; options: Options } = $props();
 
+  const id = $props.id();
   const default_size = $derived(size_of({ kind, options: {} }));
+  const default_of = (name: string): string =>
+    name === 'width' || name === 'height'
+      ? String(default_size[name])
+      : columns_with(columns, ...(kRoleOptions[name] ?? [])).map((i) => columns[i]!.name).join(', ');
   const set = (name: string, value: string) => (options = with_option(options, name, value));
 </script>
 
@@ -27,7 +34,8 @@
             type={type === 'integer' ? 'number' : 'text'}
             {min}
             {max}
-            placeholder={name === 'width' || name === 'height' ? String(default_size[name]) : undefined}
+            list={type === 'columns' ? id : undefined}
+            placeholder={default_of(name) || undefined}
             value={options[name] ?? ''}
             oninput={(event) => set(name, event.currentTarget.value)}
           />
@@ -35,6 +43,7 @@
       </Field>
     {/if}
   {/each}
+  <datalist {id}>{#each columns as { name }, i (i)}<option value={name}></option>{/each}</datalist>
 </div>
 
 <style>

@@ -94,7 +94,7 @@
           </p>
         {/if}
       {/if}
-      <OptionFields {kind} bind:options />
+      <OptionFields {kind} columns={shown?.result?.columns ?? []} bind:options />
     </div>
     <section class="preview" aria-label="Preview" aria-busy={statement != null && !is_current}>
       {#if unusable != null}<p class="muted">{unusable}</p>

@@ -1,7 +1,9 @@
-<!-- Edits the title, the default time range, the time zone and the variables of a dashboard. -->
+<!-- Edits the title, the default time range, the time zone, the links and the variables of a dashboard. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import Field from '../../parts/Field.svelte';
+  import type { Variable } from '../model.js';
+  import { array_literal, has_several, parse_list } from '../variables.js';
   import FormDialog from './FormDialog.svelte';
   import { with_option, type Definition } from './statement.js';
   import { check_definition } from './storage.js';
@@ -14,20 +16,27 @@
   let title = $state(start.options.title ?? '');
   let time_range = $state(start.options.time_range ?? '');
   let time_zone = $state(start.options.time_zone ?? '');
+  let links = $state(start.options.links ?? '');
   let variables = $state(start.variables.map((variable) => ({ ...variable })));
 
   const settings: Settings = $derived({
-    options: with_option(with_option(with_option(start.options, 'title', title), 'time_range', time_range.trim()), 'time_zone', time_zone.trim()),
+    options: Object.entries({ title, time_range: time_range.trim(), time_zone: time_zone.trim(), links: links.trim() })
+      .reduce((options, [name, value]) => with_option(options, name, value), start.options),
     variables: variables.map(({ name, type, default: value, sql }) => ({
       name,
       type: type?.trim() || null,
-      default: value,
+      default: value && has_several({ type }) && !value.startsWith('{') ? array_literal(parse_list(value)) : value,
       sql: trim_query(sql ?? '') || null,
     })),
   });
   const initial = untrack(() => JSON.stringify(settings));
   const is_changed = $derived(JSON.stringify(settings) !== initial);
 
+  const allow_several = (variable: Variable, allows: boolean) => {
+    const type = variable.type?.trim() || 'text';
+    variable.type = allows ? type + '[]' : type.slice(0, -2);
+    variable.default &&= allows ? array_literal([variable.default]) : (parse_list(variable.default)[0] ?? null);
+  };
   const check = async () => {
     for (const { name, type, sql } of settings.variables) {
       const is_type = type == null || (embedding_error(type) == null && !tokens_of(type).some(({ kind }) => kind === 'comment'));
@@ -47,6 +56,7 @@
     <Field label="Time zone" hint="Of the queries and the times shown. If empty, queries run in UTC and times are shown in the browser's zone.">
       <input type="text" list="dashboard-zones" spellcheck="false" bind:value={time_zone} />
     </Field>
+    <Field label="Links" hint="The names of other dashboards, separated by commas."><input type="text" spellcheck="false" bind:value={links} /></Field>
     <datalist id="dashboard-zones">{#each ['UTC', ...Intl.supportedValuesOf('timeZone')] as zone, i (i)}<option value={zone}></option>{/each}</datalist>
   </div>
   <p class="note">
@@ -62,6 +72,8 @@
           <input type="text" bind:value={() => variable.default ?? '', (text) => (variable.default = text || null)} />
         </Field>
       </div>
+      <label><input type="checkbox" bind:checked={() => has_several(variable), (allows) => allow_several(variable, allows)} /> Several values</label>
+      {#if has_several(variable)}<p class="note">Read it as in <code>WHERE :{variable.name} IS NULL OR {variable.name} = ANY(:{variable.name})</code>.</p>{/if}
       <Field label="Query for the choices" hint="Optional, such as SELECT DISTINCT room FROM latest.">
         <textarea rows="2" spellcheck="false" bind:value={variable.sql}></textarea>
       </Field>

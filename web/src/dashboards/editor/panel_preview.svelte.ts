@@ -1,6 +1,6 @@
 // Runs the query of an unsaved panel, with the variables and the time range of its dashboard.
 import { parse_error_position, place_of } from '../../lib/error_position.js';
-import type { Panel } from '../model.js';
+import { kRoleOptions, type Panel } from '../model.js';
 import { DashboardData, type PanelData } from '../panel_data.svelte.js';
 import { print_dashboard, with_option, type Definition } from './statement.js';
 import { trim_query } from './tokens.js';
@@ -12,7 +12,14 @@ export const preview_statement = ({ options, variables }: Definition, panel: Pan
       name: 'preview',
       options: with_option(options, 'title', ''),
       variables,
-      panels: [{ kind: panel.kind, title: 'Preview', options: {}, sql: panel.sql }],
+      panels: [
+        {
+          kind: panel.kind,
+          title: 'Preview',
+          options: Object.fromEntries(Object.entries(panel.options).filter(([name]) => kRoleOptions[name])),
+          sql: panel.sql,
+        },
+      ],
     },
     true,
   );

@@ -6,7 +6,7 @@
   import { difference } from '../order.js';
   import { selectable } from '../selectable.js';
   import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
-  import { exceeded, figure_in, format_cell, format_of, is_identifier, is_numeric, is_time, number_in, tone_of } from '../values.js';
+  import { columns_with, exceeded, figure_in, format_cell, format_of, has_time_axis, is_numeric, number_in, tone_of } from '../values.js';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
   import Scroller from './Scroller.svelte';
@@ -24,9 +24,9 @@
   const kLong = 9; // characters; a longer figure is smaller
 
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
-  const numbers = $derived(columns.flatMap((column, i) => (is_numeric(column) && !is_identifier(column) ? [i] : [])));
-  const data = $derived(numbers.length && columns.some(is_time) ? to_series(columns, rows, range, false, time_zone) : null);
-  const format = $derived(format_of(options, data ? value_extent(data) : extent_of(rows.map((row) => number_in(row[numbers[0] ?? -1])))));
+  const values = $derived(columns_with(columns, 'value'));
+  const data = $derived(has_time_axis(columns) ? to_series(columns, rows, range, false, time_zone) : null);
+  const format = $derived(format_of(options, data ? value_extent(data) : extent_of(rows.map((row) => number_in(row[values[0] ?? -1])))));
 
   const of_series = ({ name, x, y, points }: Series): Figure => {
     const [least, most] = extent_of(y);
@@ -37,15 +37,15 @@
     const before = first >= 0 && first < y.length - 1 ? points[first]!.figure : null;
     return { name, figure, origin, text: format_number(figure, format), before, since: `since ${label_at(data!, x[first] ?? 0)}`, trend };
   };
-  const of_row = (row: (string | null)[]): Figure => {
-    const [main = columns.length - 1, other = -1] = numbers;
-    const figure = numbers.length ? figure_in(row[main], columns[main]!) : null;
+  const of_row = (row: (string | null)[], main: number): Figure => {
+    const [other = -1] = columns_with(columns, 'previous');
+    const figure = is_numeric(columns[main]!) ? figure_in(row[main], columns[main]!) : null;
     const text = format_cell(row[main], columns[main]!, format, Date.now(), time_zone);
-    const name = row.filter((_, i) => i !== main && !numbers.includes(i)).map((cell) => cell ?? 'null').join(' · ');
+    const name = [...columns_with(columns, 'series').map((i) => row[i] ?? 'null'), ...(values.length > 1 ? [columns[main]!.name] : [])].join(' · ');
     const before = other < 0 ? null : figure_in(row[other], columns[other]!);
     return { name, figure, origin: { row, column: main }, text, before, since: `from ${columns[other]?.name}`, trend: '' };
   };
-  const figures = $derived(data ? data.series.map(of_series) : rows.map(of_row));
+  const figures = $derived(data ? data.series.map(of_series) : rows.flatMap((row) => values.map((i) => of_row(row, i))));
 
   const change_of = (value: Point['figure'], before: Point['figure']): string | null => {
     const change = value == null || before == null ? NaN : difference(value, before);

@@ -19,7 +19,7 @@
 
   const bars = $derived(options.bars?.split(',').map((name) => name.trim()) ?? []);
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
-  const last_measure = $derived(columns.filter((column) => is_numeric(column) && !is_identifier(column)).at(-1));
+  const last_measure = $derived(columns.filter(({ role }) => role === 'value').at(-1));
   const styles = $derived(columns.map((column, i) => ({
     format: column_format(options, column.name, is_numeric(column) ? extent_of(rows.map((row) => number_in(row[i]))) : undefined),
     is_right: (is_numeric(column) && !is_identifier(column)) || (i > 0 && (is_time(column) || column.type === 'interval')),

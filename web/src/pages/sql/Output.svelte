@@ -115,7 +115,7 @@
     {#if tab === 'chart' && result && !session.running}
       <Lazy
         load={() => import('../../dashboards/chart/ResultChart.svelte')}
-        props={{ columns: result.columns, rows: result.rows, kind, choose: (next: Kind) => (kind = next) }}
+        props={{ sql: session.executed, columns: result.columns, rows: result.rows, kind, choose: (next: Kind) => (kind = next) }}
       />
       <Warning text={result.end?.warning} />
     {:else}<p class="muted">{session.running ? 'The chart is drawn when the query has ended.' : 'Run a query that returns rows.'}</p>{/if}
