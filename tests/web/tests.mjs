@@ -9,6 +9,7 @@ const kGroups = [
   [90, 'browser', 'facts', 'access', 'sql'],
   [7, 'login'],
   [9, 'proxy'],
+  [10, 'sign_on'],
   [17, 'links'],
   [3, 'connectors'],
   [21, 'faults'],

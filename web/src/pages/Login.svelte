@@ -2,25 +2,40 @@
 <script lang="ts">
   import { login } from '../lib/login.svelte.js';
 
+  const kRetryInterval = 3000; // ms
+
   let user = $state('');
   let password = $state('');
-  let error = $state<string | null>(null);
   const sentence_of = (text: string): string => text[0]!.toUpperCase() + text.slice(1).replace(/[^.]$/, '$&.');
-  const sentence = $derived(error && sentence_of(error));
+  const sentence = $derived(login.error && sentence_of(login.error));
   let is_busy = $state(false);
+  let has_sign_on = $state<boolean | null>(null);
+  let is_redirecting = $state(false);
   let first: HTMLInputElement;
   let second: HTMLInputElement;
 
   $effect(() => first.focus());
+  $effect(() => {
+    if (has_sign_on != null) return;
+    const ask = async () => (has_sign_on = (await login.offers_sign_on()) ?? has_sign_on);
+    void ask();
+    const timer = setInterval(() => void ask(), kRetryInterval);
+    return () => clearInterval(timer);
+  });
+
+  const sign_on = async () => {
+    is_redirecting = true;
+    await login.start_sign_on();
+    is_redirecting = false;
+  };
 
   const log_in = async (event: SubmitEvent) => {
     event.preventDefault();
     if (is_busy) return;
     is_busy = true;
-    error = null;
-    error = await login.log_in(user, password);
+    await login.log_in(user, password);
     is_busy = false;
-    if (error) second?.select();
+    if (login.error) second?.select();
   };
 </script>
 
@@ -31,15 +46,26 @@
       {login.logout_message ? sentence_of(login.logout_message) : login.has_ended ? 'Your session has ended.' : 'This node requires authentication.'}
     </p>
   </div>
-  {#if error}
+  {#if sentence}
     <div class="stop" role="alert">
       <p><strong class="bad">Login failed.</strong> {sentence}</p>
+    </div>
+  {/if}
+  {#if has_sign_on}
+    <div class="login sign-on">
+      <button class="b main" disabled={is_redirecting} onclick={sign_on}>Log in with single sign-on</button>
+      <p>Or log in with a password:</p>
     </div>
   {/if}
   <form class="login" onsubmit={log_in}>
     <label>User <input type="text" bind:this={first} bind:value={user} autocomplete="username" autocapitalize="none" spellcheck="false" required /></label>
     <label>Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required /></label>
-    <button class="b main" disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
+    <button class="b" class:main={!has_sign_on} disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
   </form>
   <p class="note">Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code> on the node.</p>
 </main>
+
+<style>
+  .sign-on { gap: var(--s6); padding-bottom: 0; }
+  .stop { overflow-wrap: anywhere; }
+</style>
