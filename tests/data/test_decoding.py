@@ -14,6 +14,7 @@ import subprocess
 import unittest
 import uuid
 
+from record_support import encode
 from registry_support import Client, RegistryTest
 from support.node import NodeTest
 from support.pins import require_pinned
@@ -137,7 +138,7 @@ class DecodingTest(NodeTest):
                 output += part
         return output.decode().splitlines()
 
-    # Property: Avro records decode to the values that fastavro reads. Fails if a type or logical type is misread.
+    # Property: Avro records decode to the values that fastavro reads, and encode to its bytes. Fails if a type is misread.
     def test_avro(self):
         require_pinned("fastavro")
         import fastavro
@@ -151,6 +152,8 @@ class DecodingTest(NodeTest):
         self.produce([prefixed(schema_id, payload) for payload in payloads])
         decoded = [json.loads(line, parse_float=decimal.Decimal) for line in self.consume("--decode").splitlines()]
         self.assertEqual(decoded, [expected_json(fastavro.schemaless_reader(io.BytesIO(one), AVRO)) for one in payloads])
+        encoded = [encode(self.node, schema_id, line.decode()) for line in self.consume("--decode").splitlines()[::7]]
+        self.assertEqual(encoded, [prefixed(schema_id, payload) for payload in payloads[::7]])
 
     # Property: a schema is the same as text and as a descriptor, and its messages decode as in Protobuf's JSON mapping.
     # Fails if a field is misread, or a nested message changes its index.
@@ -170,6 +173,8 @@ class DecodingTest(NodeTest):
         options = {"preserving_proto_field_name": True, "always_print_fields_with_no_presence": True}
         decoded = [json.loads(one) for one in self.consume("--decode").splitlines()]
         self.assertEqual(decoded, [json_format.MessageToDict(one, **options) for one in messages])
+        encoded = [encode(self.node, schema_id, json.dumps(one), message="shop.Order.Line") for one in decoded]
+        self.assertEqual(encoded, [prefixed(schema_id, b"\4\2\2" + one.SerializeToString()) for one in messages])
 
     # Property: a pipe gets the stored bytes unless --decode is given, and a terminal gets JSON unless --no-decode is given.
     # Fails if a script's input changes, or a way of consuming does not decode.

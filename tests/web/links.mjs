@@ -57,7 +57,7 @@ describe('links and CSV', () => {
     const page = await fixture.page(
       '/topics/items#' + new URLSearchParams({ start: 'oldest', where: 'true); DELETE FROM items WHERE (true' }),
     );
-    await until(page, () => /read-only/.test(document.querySelector('.err').innerText), 'the search is rejected');
+    await until(page, () => /syntax error/.test(document.querySelector('.err').innerText), 'the search is rejected');
     assert.deepEqual(await state(), kUntouched);
   });
 

@@ -9,13 +9,16 @@ export interface Message {
   value: string | null; // truncated in lists
   bytes?: number;
   error?: string; // why the key and the value are missing
+  key_schema_id?: number;
+  value_schema_id?: number;
+  transaction?: 'committed' | 'aborted' | 'pending';
+  fields?: (string | null)[]; // the requested fields
 }
 export interface FullMessage extends Message {
   headers: [name: string, value: string | null, base64?: string][];
   // The stored bytes, if they are not valid UTF-8 or were decoded with a schema.
   key_base64?: string;
   value_base64?: string;
-  value_schema_id?: number;
   key_decode_error?: string;
   value_decode_error?: string;
 }
@@ -25,6 +28,11 @@ export interface Messages {
   before?: string | null; // newest first: the cursor for older records, or null if none exist
   from: string; // the cursor for newer records
   end_reached?: boolean; // oldest first: the end of the topic was reached
+  // With a text or a condition:
+  searched?: number;
+  skipped?: number; // records that could not be checked
+  first_skipped?: { partition: number; offset: number; reason: string };
+  missing_fields?: Record<string, string>; // a message for each field that no record of this request has
 }
 export interface Histogram {
   since: number;
@@ -41,18 +49,9 @@ export const topic_path = (topic: string) => '/api/topics/' + encodeURIComponent
 // `partition` restricts the histogram to one partition; "" counts all of them.
 export const fetch_topic = (topic: string, buckets: number, partition = ''): Promise<ApiResult<Topic>> =>
   get_json(`${topic_path(topic)}?buckets=${buckets}${partition && '&partition=' + partition}`);
-export const fetch_messages = (topic: string, options: Record<string, string>): Promise<ApiResult<Messages>> =>
+export const fetch_messages = (topic: string, options: Record<string, string> | string[][]): Promise<ApiResult<Messages>> =>
   get_json(`${topic_path(topic)}/records?${new URLSearchParams(options).toString()}`);
 export const fetch_message = (topic: string, place: string): Promise<ApiResult<FullMessage>> =>
   get_json(`${topic_path(topic)}/records/${place.replace(':', '/')}`);
 
-export const place_of = ({ partition, offset }: Message): string => `${partition}:${offset}`;
-
-// Filters out records that were already shown, by partition and offset.
-export class SeenRecords {
-  #places = new Set<string>();
-
-  fresh(some: Message[]): Message[] {
-    return some.filter((message) => !this.#places.has(place_of(message)) && this.#places.add(place_of(message)));
-  }
-}
+export const place_of = ({ partition, offset }: Pick<Message, 'partition' | 'offset'>): string => `${partition}:${offset}`;

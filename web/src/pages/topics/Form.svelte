@@ -1,4 +1,4 @@
-<!-- The search form of a topic: an SQL condition, a partition and a start position. -->
+<!-- The search form of a topic: a text, an SQL condition, a partition and a start position. -->
 <script lang="ts">
   import type { SearchParams, Start } from './search_params.js';
 
@@ -13,6 +13,7 @@
 
   const names: [Start, string][] = [['newest', 'Newest first'], ['oldest', 'Oldest first'], ['offset', 'From an offset'], ['time', 'From a time']];
 
+  let text = $state('');
   let where = $state('');
   let partition = $state('');
   let start = $state<Start>('newest');
@@ -22,9 +23,9 @@
   // Includes the partition from the URL even before the partition count is known.
   const all = $derived(Array.from({ length: Math.max(partitions, Number(params.partition || -1) + 1) }, (_, i) => String(i)));
 
-  const local = (ms: number) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 19);
+  const local = (ms: number) => new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toJSON()?.slice(0, 19) ?? '';
   $effect(() => {
-    [where, partition, start] = [params.where, params.partition, params.start];
+    [text, where, partition, start] = [params.text, params.where, params.partition, params.start];
     offset = params.start === 'offset' ? params.at : '';
     moment = params.start === 'time' && params.at ? local(Number(params.at)) : '';
   });
@@ -32,11 +33,12 @@
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     const at = start === 'offset' ? offset : start === 'time' && moment ? String(new Date(moment).getTime()) : '';
-    submit({ where: where.trim(), partition, start, at });
+    submit({ text, where: where.trim(), partition, start, at, columns: params.columns });
   };
 </script>
 
 <form class="ask-log" onsubmit={send}>
+  <input type="search" class="text" aria-label="Text to find" placeholder="Text in key, value or headers" spellcheck="false" bind:value={text} />
   <label class="where">
     <span class="sr">Show records where</span><span class="m muted" aria-hidden="true">where</span>
     <input type="text" data-filter bind:value={where} placeholder="status = 'ok' AND value > 10" spellcheck="false" autocomplete="off" autocapitalize="off" />
@@ -53,3 +55,8 @@
   <button class="b main">Search</button>
   <button class="b" type="button" aria-pressed={following} onclick={follow}>Follow</button>
 </form>
+
+<style>
+  input.text { flex: 0 1 240px; height: calc(var(--tap) + 6px); font-size: var(--t2); }
+  @media (max-width: 760px) { input.text { flex: 1 1 100%; } }
+</style>

@@ -2,20 +2,22 @@
 <script lang="ts">
   import type { ApiResult } from '../../lib/api.js';
   import { base_path } from '../../lib/base_path.js';
-  import { bytes, count, time, utc } from '../../lib/format.js';
+  import { bytes, count } from '../../lib/format.js';
   import { pieces_of_json } from '../../lib/json.js';
   import { copy } from '../../lib/save.js';
   import { announcer } from '../../lib/announcer.svelte.js';
   import { fetch_message, type FullMessage } from '../../lib/topic.js';
-  import { as_format, type Format } from './record_format.js';
+  import { as_format, record_time, record_utc, type Format } from './record_format.js';
 
-  let { topic, place }: { topic: string; place: string } = $props();
+  // The record is read again when `transaction`, its state in the list, changes.
+  let { topic, place, transaction }: { topic: string; place: string; transaction?: string } = $props();
 
   const kShown = 200_000; // characters; browsers are slow with more in one element
 
   let result = $state.raw<ApiResult<FullMessage>>();
   $effect(() => {
     const requested = place;
+    void transaction;
     void fetch_message(topic, requested).then((got) => {
       if (requested === place) result = got;
     });
@@ -45,6 +47,10 @@
     {/if}
   </header>
   {#if record}
+    {#if record.transaction === 'aborted'}<p class="note warn">Its transaction was aborted. SQL and read_committed consumers skip this record.</p>
+    {:else if record.transaction === 'pending'}
+      <p class="note warn">Its transaction, or an earlier one, is still open. SQL and read_committed consumers do not see this record yet.</p>
+    {/if}
     <div class="row formats" role="group" aria-label="Format">
       {#each formats as [format, title] (format)}
         <button class="b" aria-pressed={chosen === format} onclick={() => (chosen = format)}>{title}</button>
@@ -64,7 +70,7 @@
       <dl class="kv m">{#each record.headers as [name, text, base64], i (i)}<dt>{name}</dt><dd class:muted={text == null}>{short(text, base64)}</dd>{/each}</dl>
     {:else}<p class="muted">None</p>{/if}
     <p class="note">
-      {#if record.time != null}<time title={utc(record.time)}>{new Date(record.time).toLocaleDateString('en-GB')} {time(record.time, 3)}</time>,{/if}
+      <time title={record_utc(record.time)}>{record_time(record.time, true, 3)}</time>,
       {bytes(record.bytes)}
     </p>
   {:else if result && 'error' in result}<p class="muted">{result.error}</p>{/if}

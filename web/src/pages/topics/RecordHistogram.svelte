@@ -5,6 +5,7 @@
   import { minute } from '../../lib/format.js';
   import { theme } from '../../lib/theme.svelte.js';
   import type { Search } from './search.svelte.js';
+  import { has_filter } from './search_params.js';
 
   let { search, choose }: { search: Search; choose: (time: number) => void } = $props();
 
@@ -26,7 +27,7 @@
       if (part >= 0 && part < found.length) ++found[part]!;
     }
     const is_seen = (part: number) => search.reached == null || over.since + (part * span) / over.records.length >= search.reached;
-    const finds = search.params.where.trim() !== '';
+    const finds = has_filter(search.params);
     const bars = (color: string, height: (part: number) => number) => {
       context.fillStyle = theme.color(color);
       over.records.forEach((_, part) => context.fillRect(part * bar, high - height(part), Math.max(bar - 1, 0.5), height(part)));
@@ -44,8 +45,12 @@
     const labels = Math.max(2, Math.floor(width / 170));
     for (let i = 0; i < labels; ++i) {
       const at = over.since + (span * i) / labels;
-      const day = new Date(at).toLocaleDateString('en-GB', { weekday: 'short', day: 'numeric', month: 'short' });
-      context.fillText(span > labels * kDay ? day : span > kDay ? `${day} ${minute(at)}` : minute(at), (width * i) / labels, high + 5);
+      const [date, today] = [new Date(at), new Date()];
+      if (Number.isNaN(date.getTime())) break;
+      const has_year = date.getFullYear() !== today.getFullYear();
+      const day = date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', ...(has_year ? { year: 'numeric' } : { weekday: 'short' }) });
+      const has_day = span > kDay || date.toDateString() !== today.toDateString();
+      context.fillText(span > labels * kDay ? day : has_day ? `${day} ${minute(at)}` : minute(at), (width * i) / labels, high + 5);
     }
   };
   $effect(() => {

@@ -4,45 +4,48 @@ import { relation_of_topic } from '../../lib/names.js';
 export type Start = 'newest' | 'oldest' | 'offset' | 'time';
 
 export interface SearchParams {
+  text: string;
   where: string;
   partition: string; // "" for all partitions
   start: Start;
   at: string; // an offset, or a time in ms
+  columns: string[]; // fields
 }
-export const kDefaultSearch: SearchParams = { where: '', partition: '', start: 'newest', at: '' };
+export const kDefaultSearch: SearchParams = { text: '', where: '', partition: '', start: 'newest', at: '', columns: [] };
+
+export const has_filter = ({ text, where }: SearchParams): boolean => text !== '' || where.trim() !== '';
 
 const starts: Start[] = ['newest', 'oldest', 'offset', 'time'];
 
 export const parse_search_params = (rest: string): SearchParams => {
   const words = new URLSearchParams(rest);
   const start = starts.find((one) => one === words.get('start')) ?? 'newest';
-  return { where: words.get('where') ?? '', partition: words.get('partition') ?? '', start, at: words.get('at') ?? '' };
+  const word = (name: string) => words.get(name) ?? '';
+  const columns = [...new Set(words.getAll('column'))];
+  return { text: word('text'), where: word('where'), partition: word('partition'), start, at: word('at'), columns };
 };
-export const url_of = (topic: string, params: SearchParams, record = ''): string => {
-  const words = new URLSearchParams(Object.entries({ ...params, record }).filter(([, value]) => value && value !== 'newest'));
+export const url_of = (topic: string, { columns, ...params }: SearchParams, record = ''): string => {
+  const start = params.start === 'newest' ? '' : params.start;
+  const words = new URLSearchParams(Object.entries({ ...params, start, record }).filter(([, value]) => value));
+  for (const name of columns) words.append('column', name);
   return `/topics/${encodeURIComponent(topic)}${words.size ? '#' + words.toString() : ''}`;
 };
 
-const time = (ms: number) => `'${new Date(ms).toISOString()}'`;
-
-// The condition is on its own lines, so that an error shows it as the user typed it.
-export const kLinesBefore = 3;
-export const sql_of = (topic: string, params: SearchParams, since?: number, until?: number): string => {
+// A query with the same condition, for the SQL page.
+export const editable_sql_of = (topic: string, { text, where, partition, start, at }: SearchParams): string => {
   const conditions = [
-    params.partition && `_partition = ${params.partition}`,
-    params.start === 'offset' && params.at && `_offset >= ${params.at}`,
-    params.start === 'time' && params.at && `_timestamp >= ${time(Number(params.at))}`,
-    since != null && `_timestamp >= ${time(since)}`,
-    until != null && `_timestamp < ${time(until)}`,
+    where.trim() && `(${where.trim()})`,
+    partition && `_partition = ${partition}`,
+    start === 'offset' && at && `_offset >= ${at}`,
+    start === 'time' && at && `_timestamp >= '${new Date(Number(at)).toJSON()}'`,
   ].filter(Boolean);
-  const where = params.where.trim() && `(\n${params.where}\n)`;
-  const all = [where, ...conditions].filter(Boolean).join(' AND ');
-  return `SELECT _timestamp, _partition, _offset, _key, *\nFROM ${relation_of_topic(topic)}${all && '\nWHERE ' + all}`;
-};
-
-// The same query, formatted for editing on the SQL page.
-export const editable_sql_of = (topic: string, params: SearchParams): string => {
-  const way = params.start === 'newest' ? 'DESC' : 'ASC';
-  const sql = sql_of(topic, { ...params, where: params.where.trim() });
-  return `${sql.replace(/\(\n([^\n]*)\n\)/, '($1)')}\nORDER BY _timestamp ${way}\nLIMIT 100`;
+  const lines = [
+    text && '-- This query does not include the text search.',
+    'SELECT _timestamp, _partition, _offset, _key, *',
+    `FROM ${relation_of_topic(topic)}`,
+    conditions.length && `WHERE ${conditions.join(' AND ')}`,
+    `ORDER BY _timestamp ${start === 'newest' ? 'DESC' : 'ASC'}`,
+    'LIMIT 100',
+  ];
+  return lines.filter(Boolean).join('\n');
 };
