@@ -23,6 +23,7 @@ const kGroups = [
   [12, 'charts'],
   [23, 'alerts'],
   [27, 'topics'],
+  [12, 'record_search'],
   [10, 'schemas'],
   [17, 'security'],
 ];
