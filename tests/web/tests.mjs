@@ -19,6 +19,7 @@ const kGroups = [
   [43, 'editor'],
   [22, 'cluster'],
   [5, 'jobs'],
+  [8, 'operations'],
   [40, 'dashboards'],
   [12, 'charts'],
   [23, 'alerts'],

@@ -21,7 +21,7 @@
   {@const at = finding?.acknowledged_at}
   {@const warnings = finding?.warnings ?? []}
   <div class="ask">
-    {#if at != null}<Icon name="ok" />{:else if is_unknown}<Icon name="wait" />{:else}<Icon name={tone} {tone} />{/if}
+    {#if at != null}<Icon name="tick" />{:else if is_unknown}<Icon name="wait" />{:else}<Icon name={tone} {tone} />{/if}
     <div>
       <p><strong>{problem}</strong></p>
       {#if at != null}<p>Acknowledged{finding?.acknowledged_by ? ` by ${finding.acknowledged_by}` : ''} at {moment(at, live.now)}</p>
