@@ -2,12 +2,14 @@
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { firing_of } from '../lib/firing.js';
+  import type { AnnotatedAlert } from '../lib/firing_periods.js';
   import { seconds } from '../lib/format.js';
   import { href_of } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
   import Icon from '../parts/Icon.svelte';
   import PanelBody from './PanelBody.svelte';
   import PanelMenu from './PanelMenu.svelte';
+  import { annotations_of } from './annotations.js';
   import { firing_cells, firings_panel, kFiringColumns } from './firings.js';
   import Scroller from './kinds/Scroller.svelte';
   import { size_of, type Panel } from './model.js';
@@ -19,12 +21,13 @@
     panel: Panel;
     result: PanelData | null; // null while it is loading, and if the panel has no query
     range?: Range;
+    alerts?: AnnotatedAlert[]; // whose firings are marked
     time_zone: string;
     choose?: (range: Range) => void;
     create_alert?: () => void;
     tools?: Snippet; // replaces the age and the menu
   }
-  let { panel, result: queried, range = 'all', time_zone, choose, create_alert, tools }: Props = $props();
+  let { panel, result: queried, range = 'all', alerts, time_zone, choose, create_alert, tools }: Props = $props();
 
   const kLowPanel = 2; // rows: there is no room for a warning below the body
 
@@ -35,6 +38,7 @@
   const result = $derived(firings ? { columns: kFiringColumns, rows: firings, updated: live.lost ?? live.now, warnings: [], error: null } : queried);
   const columns = $derived(result?.columns ?? []);
   const rows = $derived(result?.rows ?? []);
+  const annotations = $derived(alerts?.length ? annotations_of(alerts, columns, rows, time_zone) : undefined);
   const warning = $derived(result?.warnings.join('\n'));
   const is_low = $derived(size_of(panel).height <= kLowPanel);
   const has_time = $derived(has_time_axis(columns));
@@ -72,7 +76,7 @@
     {:else if !rows.length && axis && panel.sql && choose && panel.kind !== 'text' && panel.kind !== 'table'}
       <p class="muted">No rows in this time range. <button class="l" onclick={() => choose('all')}>Show all time</button></p>
     {:else}
-      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} {time_zone} range={axis} zoom={choose} />
+      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} {annotations} {time_zone} range={axis} zoom={choose} />
     {/if}
   </div>
   {#if warning && !is_low}{@render warnings()}{/if}

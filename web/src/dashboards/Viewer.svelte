@@ -1,5 +1,7 @@
 <!-- One dashboard with its live results. The time range and the variables are in the URL. -->
 <script lang="ts">
+  import type { AnnotatedAlert } from '../lib/firing_periods.js';
+  import { poll } from '../lib/resource.svelte.js';
   import { href_of, route } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
   import Freshness from '../parts/Freshness.svelte';
@@ -11,6 +13,7 @@
   import PanelGrid from './PanelGrid.svelte';
   import RangePicker from './RangePicker.svelte';
   import VariablePicker from './VariablePicker.svelte';
+  import { annotation_notes, annotations_path, is_annotated } from './annotations.js';
   import { alert_path } from './chart/alert_link.js';
   import { flag_option } from './model.js';
   import { DashboardData } from './panel_data.svelte.js';
@@ -37,6 +40,13 @@
   const values = $derived(dashboard?.variables.map((one) => [one.name, selected_values(one, route.query.get(kVariablePrefix + one.name))] as const) ?? []);
   const href = $derived(href_of('dashboards', name));
 
+  const shows_annotations = $derived(route.query.get('annotations') !== 'off');
+  const annotated = $derived(panels.filter((panel) => is_annotated(panel) && data.panel(panel.index)?.columns.some(({ role }) => role === 'time')));
+  const firings = poll<{ alerts: AnnotatedAlert[] }>(() => (panels.some(is_annotated) ? annotations_path(name, range, live.now) : null));
+  const related = $derived(firings.value?.alerts.filter((alert) => annotated.some(({ index }) => alert.panels.includes(index))) ?? []);
+  const alerts_of = (index: number) =>
+    shows_annotations && is_annotated(panels[index]!) ? firings.value?.alerts.filter((alert) => alert.panels.includes(index)) : undefined;
+
   const choose = (next: Range | null) => route.set_query(range_parameters(next), false);
   const create_alert = (index: number) => {
     const last = range !== 'all' && 'last' in range ? range.last : null;
@@ -57,6 +67,11 @@
           choose={(value) => route.set_query({ [kVariablePrefix + variable.name]: value }, false)}
         />
       {/each}
+      {#if related.length || !shows_annotations}
+        <label class="toggle">
+          <input type="checkbox" bind:checked={() => shows_annotations, (on) => route.set_query({ annotations: on ? null : 'off' }, false)} />Annotations
+        </label>
+      {/if}
       <RangePicker {range} zone={time_zone} {choose} />
       {#if named_zone}<span class="note" title="Time zone">{time_zone}</span>{/if}
       <a class="b" href="{href}{href.includes('?') ? '&' : '?'}edit">Edit</a>
@@ -91,8 +106,12 @@
     {@const problem = choices?.error?.split('\n')[0] ?? choices?.warnings.join(' ')}
     {#if problem}<p class="note warn problem">Variable <code>{variable.name}</code>: {problem}</p>{/if}
   {/each}
+  {#if shows_annotations && annotated.length}
+    {#if firings.error && live.lost == null}<p class="note warn problem">The annotations could not be refreshed. {firings.error}</p>{/if}
+    {#each annotation_notes(related, range !== 'all' && 'last' in range ? live.now - range.last : -Infinity) as note (note)}<p class="note warn problem">{note}</p>{/each}
+  {/if}
   <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
-    {#snippet cell(panel)}<PanelFrame {panel} {time_zone} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
+    {#snippet cell(panel)}<PanelFrame {panel} alerts={alerts_of(panel.index)} {time_zone} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
   </PanelGrid>
   {#if !panels.length}<p class="muted">This dashboard has no panels yet. Select Edit to add one.</p>{/if}
 {/if}
@@ -100,6 +119,7 @@
 <style>
   .head { grid-template-columns: minmax(0, 1fr) fit-content(65%); }
   .links { display: flex; flex-wrap: wrap; gap: var(--s2) var(--s4); margin-bottom: var(--s3); font-size: var(--t2); }
+  .toggle { display: flex; align-items: center; gap: 6px; min-height: 24px; font-size: var(--t2); }
   .problem { margin-bottom: var(--s3); }
   h1, .say, .problem { overflow-wrap: anywhere; }
   .controls { display: flex; flex-wrap: wrap; align-items: center; justify-content: flex-end; gap: var(--s2); }

@@ -1,7 +1,8 @@
 // Replaces a stored alert or dashboard without overwriting a change that the user has not seen; see docs/http.md, "Concurrent edits".
-import { error_of, get_json, run_sql } from './api.js';
+import { error_of, get_json, run_sql, type ApiError } from './api.js';
 
-export const kVersionConflict = '40001';
+export const is_version_conflict = ({ status, sqlstate }: ApiError): boolean => status === 409 && sqlstate === '55000';
+const kDuplicateName = '42P07';
 
 interface Stored {
   sql: string | null;
@@ -26,8 +27,7 @@ export class Replacement {
   async save(statement: string, name: string, version: string | null | undefined): Promise<string | null> {
     const accepted = this.overwrites ? this.conflict : null;
     const result = await run_sql(statement, { if_version: accepted === 'deleted' ? null : (accepted?.version ?? version) });
-    const kDuplicateName = '42P07';
-    if (!('error' in result) || result.sqlstate !== (accepted === 'deleted' ? kDuplicateName : kVersionConflict))
+    if (!('error' in result) || !(accepted === 'deleted' ? result.sqlstate === kDuplicateName : is_version_conflict(result)))
       return error_of(result);
     const stored = await get_json<Stored>(`/api/${this.kind}s/${encodeURIComponent(name)}`);
     if ('error' in stored && (stored.status !== 404 || accepted === 'deleted')) return result.error;

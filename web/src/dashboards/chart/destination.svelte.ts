@@ -1,8 +1,9 @@
 // The new or existing dashboard that a panel is added to.
 import { run_sql, type ApiResult, type SqlResponse } from '../../lib/api.js';
+import { is_version_conflict } from '../../lib/replacement.svelte.js';
 import { live } from '../../live/live.svelte.js';
 import { free_name, print_dashboard, with_option } from '../editor/statement.js';
-import { fetch_dashboard, fetch_objects, find_conflict, type StoredObject } from '../editor/storage.js';
+import { fetch_dashboard, fetch_objects, type StoredObject } from '../editor/storage.js';
 import type { Dashboard, Panel } from '../model.js';
 
 // A panel that was added.
@@ -69,17 +70,15 @@ export class Destination {
 
   // Executes `sql`, which ends with `statement`. After a failure, the names and the definition are read again for the next attempt.
   async store(sql: string): Promise<ApiResult<SqlResponse>> {
-    const conflict = this.existing ? await find_conflict(this.existing) : { value: null };
-    if ('error' in conflict) return conflict;
-    const result = conflict.value
-      ? {
-          error: `The dashboard has just been ${conflict.value}. Nothing was created; review the statement and try again.`,
-          status: 409,
-        }
-      : await run_sql(sql);
+    const result = await run_sql(sql, { if_version: this.existing?.version });
     if ('value' in result) return result;
     await this.load();
-    await this.choose(conflict.value === 'deleted' ? '' : this.chosen);
-    return result;
+    await this.choose(this.taken.has(this.chosen) ? this.chosen : '');
+    if (!is_version_conflict(result)) return result;
+    const change = this.chosen ? 'changed' : 'deleted';
+    return {
+      ...result,
+      error: `The dashboard has just been ${change}. Nothing was created; review the statement and try again.`,
+    };
   }
 }

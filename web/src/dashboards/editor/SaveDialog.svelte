@@ -2,11 +2,13 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { error_of, run_sql } from '../../lib/api.js';
+  import { Replacement } from '../../lib/replacement.svelte.js';
   import ActionDialog from '../../parts/ActionDialog.svelte';
+  import EditConflict from '../../parts/EditConflict.svelte';
   import Field from '../../parts/Field.svelte';
   import type { Dashboard } from '../model.js';
   import { print_dashboard, type Definition } from './statement.js';
-  import { file_notice, find_conflict } from './storage.js';
+  import { file_notice } from './storage.js';
 
   interface Props {
     definition: Definition;
@@ -17,20 +19,13 @@
   let { definition, stored, saved, close }: Props = $props();
 
   let name = $state(untrack(() => definition.name));
-  let conflict = $state<'changed' | 'deleted' | null>(null);
-  let overwrites = $state(false);
+  const replacement = new Replacement('dashboard');
 
   const replaces = $derived(name === stored?.name);
-  const statement = $derived(print_dashboard({ ...definition, name }, replaces));
+  const statement = $derived(print_dashboard({ ...definition, name }, replaces && !replacement.recreates));
 
   const run = async () => {
-    if (replaces && !overwrites) {
-      const found = await find_conflict(stored!);
-      if ('error' in found) return found.error;
-      conflict = found.value;
-      if (conflict) return `The dashboard was ${conflict} after you opened the editor. Nothing was saved.`;
-    }
-    const error = error_of(await run_sql(statement));
+    const error = replaces ? await replacement.save(statement, name, stored!.version) : error_of(await run_sql(statement));
     if (error == null) saved(name);
     return error;
   };
@@ -41,7 +36,5 @@
     <input type="text" required spellcheck="false" bind:value={name} />
   </Field>
   {#if replaces && file_notice(stored!)}<p class="warn">{file_notice(stored!)}</p>{/if}
-  {#if replaces && conflict}
-    <label><input type="checkbox" bind:checked={overwrites} /> {conflict === 'changed' ? 'Overwrite the other change' : 'Create the dashboard again'}</label>
-  {/if}
+  {#if replaces}<EditConflict {replacement} />{/if}
 </ActionDialog>

@@ -23,10 +23,3 @@ export const file_notice = ({ unit }: Dashboard): string | null =>
 // The error that storing the definition would cause, or null.
 export const check_definition = async (definition: Definition): Promise<string | null> =>
   error_of(await run_sql(print_dashboard(definition, true), { dry_run: true }));
-
-// Says how the stored dashboard differs from `read`, the version that a change is based on. Null if it is the same.
-export const find_conflict = async (read: Dashboard): Promise<ApiResult<'changed' | 'deleted' | null>> => {
-  const stored = await fetch_dashboard(read.name);
-  if ('error' in stored) return stored.status === 404 ? { value: 'deleted' } : stored;
-  return { value: stored.value.sql === read.sql ? null : 'changed' };
-};

@@ -1,18 +1,20 @@
-<!-- All alerts, and the actions and firings of the selected one. -->
+<!-- What is firing now, all alerts, and the actions and firings of the selected one. -->
 <script lang="ts">
   import Freshness from '../../parts/Freshness.svelte';
   import ResourceError from '../../parts/ResourceError.svelte';
   import Stopped from '../../parts/Stopped.svelte';
   import { sent_today } from '../../lib/firing.js';
-  import { count, number_of, plural } from '../../lib/format.js';
+  import { number_of, plural } from '../../lib/format.js';
   import { login } from '../../lib/login.svelte.js';
   import { poll } from '../../lib/resource.svelte.js';
   import { href_of, route } from '../../lib/route.svelte.js';
   import { live } from '../../live/live.svelte.js';
   import AlertActions from './AlertActions.svelte';
   import FiringDetails from './FiringDetails.svelte';
+  import FiringNow from './FiringNow.svelte';
   import Firings from './Firings.svelte';
   import Rules from './Rules.svelte';
+  import { ActiveFirings } from './active_firings.svelte.js';
   import { alert_path } from './definition.js';
   import { FiringList } from './firing_list.svelte.js';
 
@@ -20,6 +22,7 @@
   const kMostRetried = '~firings;where=state:pending;order=-attempts;limit=1';
   $effect(() => live.subscribe([kAlerts, kMostRetried]));
 
+  const active = new ActiveFirings();
   const rules = $derived(live.rows(kAlerts));
   const sum = (column: string) => (rules ?? []).reduce((total, rule) => total + (number_of(rule[column]) ?? 0), 0);
   const [today, pending, failed] = $derived([sent_today(rules), sum('pending'), sum('failed')]);
@@ -49,14 +52,14 @@
     <div class="row"><a class="b main" href={href_of('alerts', 'new')}>New alert</a></div>
     {#if !rules.length}
       <p class="say">{login.creates ? 'No alerts yet.' : 'You do not have access to any alerts.'}</p>
-    {:else if delivery_error}
-      <p class="say">
-        <span class="bad">{plural(Math.max(1, pending), 'notification is pending', 'notifications are pending')}.</span> Weir retries automatically.
-      </p>
     {:else}
       <p class="say">
-        <b>{count(today)}</b> {today === 1 ? 'firing was' : 'firings were'} sent today.
-        {#if failed}<span class="bad">{count(failed)} failed.</span>{:else}No delivery failures.{/if}
+        <span class:bad={active.firing.length}>{active.headline}</span>
+        {#if delivery_error}
+          <span class="bad">{plural(Math.max(1, pending), 'notification is pending', 'notifications are pending')}.</span> Weir retries automatically.
+        {:else if failed}
+          <span class="bad">{plural(failed, 'notification')} failed.</span>
+        {/if}
       </p>
     {/if}
     <Freshness />
@@ -70,6 +73,7 @@
   </div>
 {:else if rules}
   <Stopped />
+  <ResourceError resource={active.resource} what="The active firings" />
   {#if delivery_error}
     <div class="stop" role="alert">
       <p><strong class="bad">{delivery_error}</strong></p>
@@ -77,6 +81,8 @@
     </div>
   {/if}
   <div class="al" class:stale={live.epoch?.stopped}>
+    <FiringNow {active} />
+    <p class="note">{plural(today ?? 0, 'firing was', 'firings were')} sent today.{failed || delivery_error ? '' : ' No delivery failures.'}</p>
     <Rules {rules} selected={exists ? rule : null} choose={(name) => route.go(alert_path(name), true)} />
     {#if rule != null && exists}
       {#key rule}<AlertActions name={rule} />{/key}

@@ -1,0 +1,39 @@
+// The responses of GET /api/active-firings and /api/dashboards/NAME/annotations; see docs/http.md, "Active firings".
+import type { Cell } from './query.js';
+import { href_of } from './route.svelte.js';
+
+export interface Period {
+  id: string | null;
+  since: number | null;
+  row: Record<string, Cell>;
+}
+interface Evaluation {
+  name: string;
+  state: 'up to date' | 'catching up' | 'paused' | 'stopped' | 'unavailable';
+  reason: string | null;
+  warnings: string[];
+  key: string[];
+  truncated: boolean;
+}
+export interface ActiveAlert extends Evaluation {
+  firings: Period[];
+  count: number;
+  since: number | null;
+  waiting: Period[];
+  waiting_count: number;
+  last_event: Period | null;
+}
+export interface AnnotatedAlert extends Evaluation {
+  firings: (Period & { from: number; to: number | null; local: boolean })[];
+  panels: number[];
+}
+
+// The key columns of a row, or the others.
+export const cells_text = ({ key }: Evaluation, { row }: Period, is_key: boolean): string =>
+  Object.entries(row)
+    .filter(([name]) => key.includes(name) === is_key)
+    .map(([name, value]) => `${name} ${value ?? 'NULL'}`)
+    .join(', ');
+
+export const period_href = ({ name }: Evaluation, period?: Period): string =>
+  `${period?.id ? href_of('alerts', period.id) : href_of('alerts')}?alert=${encodeURIComponent(name)}`;

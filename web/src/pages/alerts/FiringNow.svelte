@@ -1,0 +1,81 @@
+<!-- The keys that are firing or in their delay, the latest events, and the alerts for which that may be out of date. -->
+<script lang="ts">
+  import Icon from '../../parts/Icon.svelte';
+  import { cells_text, period_href, type ActiveAlert, type Period } from '../../lib/firing_periods.js';
+  import { count, duration, moment, seconds } from '../../lib/format.js';
+  import { reveal } from '../../lib/list_navigation.js';
+  import { live } from '../../live/live.svelte.js';
+  import type { ActiveFirings } from './active_firings.svelte.js';
+
+  let { active }: { active: ActiveFirings } = $props();
+
+  const age = (since: number) => (live.now - since < 10_000 ? seconds : duration)(live.now - since);
+</script>
+
+{#snippet row(alert: ActiveAlert, period: Period, status: 'firing' | 'in its delay' | 'fired')}
+  {@const tone = status === 'firing' ? 'bad' : 'warn'}
+  <tr>
+    <td>
+      <span class="out {tone}"><Icon name={status === 'in its delay' ? 'wait' : tone} {tone} />{status}</span>
+      {#if alert.state !== 'up to date'}<div class="note">last known</div>{/if}
+    </td>
+    <td class="subject">
+      <a href={period_href(alert, period)} onclick={() => void reveal()}>{[alert.name, cells_text(alert, period, true)].filter(Boolean).join(': ')}</a>
+      <span class="muted">{cells_text(alert, period, false)}</span>
+    </td>
+    <td class="since">
+      {#if period.since == null}unknown{:else}<time>{moment(period.since, live.now)}</time> <span class="muted">{age(period.since)} ago</span>{/if}
+    </td>
+  </tr>
+{/snippet}
+
+{#snippet rest(alert: ActiveAlert, omitted: number, status: string)}
+  {#if omitted > 0}
+    <tr>
+      <td></td>
+      <td class="subject" colspan="2">
+        {alert.name} has {count(omitted)} more {status}.
+        {#if active.can_show_more}<button class="l" onclick={() => active.show_more()}>Show more</button>{/if}
+      </td>
+    </tr>
+  {/if}
+{/snippet}
+
+{#if active.firing.length || active.waiting.length || active.recent.length || active.uncertain.length}
+  <section class="s firing-now" aria-labelledby="firing-now">
+    <header><h2 id="firing-now">Firing now</h2></header>
+    {#each active.uncertain as alert (alert.name)}
+      <p class="problem">
+        <Icon name="warn" tone="warn" />
+        <span>
+          <a href={period_href(alert)}>{alert.name}</a>
+          {alert.state === 'up to date' ? `has a warning: ${alert.warnings.join('; ')}` : `is ${alert.state}${alert.reason ? `: ${alert.reason}` : '.'}`}
+        </span>
+      </p>
+    {/each}
+    {#if active.firing.length || active.waiting.length || active.recent.length}
+      <table class="t">
+        <thead><tr><th>Status</th><th>Alert and key</th><th>Since</th></tr></thead>
+        <tbody>
+          {#each active.firing as alert (alert.name)}
+            {#each alert.firings as period, i (period.id ?? i)}{@render row(alert, period, 'firing')}{/each}
+            {@render rest(alert, alert.count - alert.firings.length, alert.since == null ? 'firing' : `firing, the oldest since ${moment(alert.since, live.now)}`)}
+          {/each}
+          {#each active.recent as alert (alert.name)}{@render row(alert, alert.last_event!, 'fired')}{/each}
+          {#each active.waiting as alert (alert.name)}
+            {#each alert.waiting as period (period.id)}{@render row(alert, period, 'in its delay')}{/each}
+            {@render rest(alert, alert.waiting_count - alert.waiting.length, 'in its delay')}
+          {/each}
+        </tbody>
+      </table>
+    {/if}
+  </section>
+{/if}
+
+<style>
+  .firing-now .subject { width: 100%; white-space: normal; overflow-wrap: anywhere; }
+  .subject a, time { margin-right: var(--s2); }
+  .problem { display: flex; align-items: baseline; gap: var(--s2); margin-bottom: var(--s2); font-size: var(--t2); overflow-wrap: anywhere; }
+  .problem a { text-decoration: underline; }
+  @media (max-width: 760px) { .muted { display: block; } .firing-now .since { min-width: 96px; white-space: normal; } }
+</style>
