@@ -3,12 +3,13 @@
   import Icon from '../../parts/Icon.svelte';
   import { cells_text, period_href, type ActiveAlert, type Period } from '../../lib/firing_periods.js';
   import { count, duration, moment, seconds } from '../../lib/format.js';
-  import { reveal } from '../../lib/list_navigation.js';
   import { live } from '../../live/live.svelte.js';
   import type { ActiveFirings } from './active_firings.svelte.js';
 
   let { active }: { active: ActiveFirings } = $props();
 
+  // The details are further down the page, and appear after the navigation.
+  const reveal = () => requestAnimationFrame(() => document.querySelector('.duo')?.scrollIntoView());
   const age = (since: number) => (live.now - since < 10_000 ? seconds : duration)(live.now - since);
 </script>
 
@@ -20,7 +21,7 @@
       {#if alert.state !== 'up to date'}<div class="note">last known</div>{/if}
     </td>
     <td class="subject">
-      <a href={period_href(alert, period)} onclick={() => void reveal()}>{[alert.name, cells_text(alert, period, true)].filter(Boolean).join(': ')}</a>
+      <a href={period_href(alert, period)} onclick={reveal}>{[alert.name, cells_text(alert, period, true)].filter(Boolean).join(': ')}</a>
       <span class="muted">{cells_text(alert, period, false)}</span>
     </td>
     <td class="since">
