@@ -25,6 +25,7 @@ const kGroups = [
   [23, 'alerts'],
   [27, 'topics'],
   [12, 'record_search'],
+  [9, 'firing'],
   [10, 'schemas'],
   [17, 'security'],
 ];
