@@ -21,6 +21,7 @@ const kGroups = [
   [5, 'jobs'],
   [8, 'operations'],
   [40, 'dashboards'],
+  [6, 'source_records'],
   [12, 'charts'],
   [23, 'alerts'],
   [27, 'topics'],

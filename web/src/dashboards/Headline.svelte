@@ -3,17 +3,17 @@
   import Warning from '../parts/Warning.svelte';
   import PanelMenu from './PanelMenu.svelte';
   import TextPanel from './kinds/TextPanel.svelte';
-  import type { Panel } from './model.js';
+  import type { Panel, PanelBodyProps } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
 
-  let { panel, result, time_zone }: { panel: Panel; result: PanelData | null; time_zone: string } = $props();
+  let { panel, result, time_zone, select }: { panel: Panel; result: PanelData | null; time_zone: string; select: PanelBodyProps['select'] } = $props();
 
   let element = $state<HTMLElement>();
 </script>
 
 <div class="headline">
   <div bind:this={element}>
-    <TextPanel kind="text" title={panel.title} options={panel.options} columns={result?.columns ?? []} rows={result?.rows ?? []} {time_zone} headline />
+    <TextPanel kind="text" title={panel.title} options={panel.options} columns={result?.columns ?? []} rows={result?.rows ?? []} {time_zone} {select} headline />
     {#if result?.error}<p class="bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>{/if}
     <Warning text={result?.warnings.join('\n')} />
   </div>

@@ -12,7 +12,7 @@
   import { annotations_of } from './annotations.js';
   import { firing_cells, firings_panel, kFiringColumns } from './firings.js';
   import Scroller from './kinds/Scroller.svelte';
-  import { size_of, type Panel } from './model.js';
+  import { size_of, type Panel, type PanelBodyProps } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
   import type { Range } from './selection.js';
   import { has_time_axis } from './values.js';
@@ -24,10 +24,11 @@
     alerts?: AnnotatedAlert[]; // whose firings are marked
     time_zone: string;
     choose?: (range: Range) => void;
+    select?: PanelBodyProps['select'];
     create_alert?: () => void;
     tools?: Snippet; // replaces the age and the menu
   }
-  let { panel, result: queried, range = 'all', alerts, time_zone, choose, create_alert, tools }: Props = $props();
+  let { panel, result: queried, range = 'all', alerts, time_zone, choose, select, create_alert, tools }: Props = $props();
 
   const kLowPanel = 2; // rows: there is no room for a warning below the body
 
@@ -76,7 +77,7 @@
     {:else if !rows.length && axis && panel.sql && choose && panel.kind !== 'text' && panel.kind !== 'table'}
       <p class="muted">No rows in this time range. <button class="l" onclick={() => choose('all')}>Show all time</button></p>
     {:else}
-      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} {annotations} {time_zone} range={axis} zoom={choose} />
+      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} {annotations} {time_zone} range={axis} zoom={choose} {select} />
     {/if}
   </div>
   {#if warning && !is_low}{@render warnings()}{/if}

@@ -2,9 +2,11 @@
 <script lang="ts">
   import type { AnnotatedAlert } from '../lib/firing_periods.js';
   import { poll } from '../lib/resource.svelte.js';
+  import type { Cell } from '../lib/query.js';
   import { href_of, route } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
   import Freshness from '../parts/Freshness.svelte';
+  import Lazy from '../parts/Lazy.svelte';
   import Stopped from '../parts/Stopped.svelte';
   import DashboardLink from './DashboardLink.svelte';
   import Headline from './Headline.svelte';
@@ -16,7 +18,7 @@
   import { annotation_notes, annotations_path, is_annotated } from './annotations.js';
   import { alert_path } from './chart/alert_link.js';
   import { flag_option } from './model.js';
-  import { DashboardData } from './panel_data.svelte.js';
+  import { DashboardData, type SelectedValue } from './panel_data.svelte.js';
   import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
   import { has_several, selected_values } from './variables.js';
   import { display_zone } from './zone.js';
@@ -52,7 +54,24 @@
     const last = range !== 'all' && 'last' in range ? range.last : null;
     route.go(alert_path(panels[index]!.sql!, data.panel(index), { variables: dashboard!.variables, values: variables, last }));
   };
+
+  // A value belongs to the definition and the URL with which it was shown.
+  let selected = $derived.by<SelectedValue | null>(() => {
+    void [dashboard, chosen, variables];
+    return null;
+  });
+  const select_in = (panel: number) => (row: Cell[], column: number | null) =>
+    (selected = { panel, title: panels[panel]!.title, columns: data.panel(panel)!.columns, row, column });
 </script>
+
+{#snippet panel_link()}
+  {@const link = selected && panels[selected.panel]?.options.link}
+  {#if selected && link}
+    {@const { columns, row } = selected}
+    {@const cells = columns.map((column, i) => [column.name, row[i] == null ? null : [row[i]]] as [string, string[] | null])}
+    <DashboardLink name={link} {range} values={[...cells, ...values]} is_button />
+  {/if}
+{/snippet}
 
 <div class="head">
   <h1><a href={href_of('dashboards')}>Dashboards</a> / {headlines.length ? title : name}</h1>
@@ -76,7 +95,7 @@
       {#if named_zone}<span class="note" title="Time zone">{time_zone}</span>{/if}
       <a class="b" href="{href}{href.includes('?') ? '&' : '?'}edit">Edit</a>
     </div>
-    {#each headlines as panel (panel.index)}<Headline {panel} {time_zone} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
+    {#each headlines as panel (panel.index)}<Headline {panel} select={select_in(panel.index)} {time_zone} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
     <Freshness />
   {:else if data.error}
     <p class="say">{data.status === 404 ? 'This dashboard does not exist.' : 'This dashboard could not be loaded.'}</p>
@@ -111,8 +130,14 @@
     {#each annotation_notes(related, range !== 'all' && 'last' in range ? live.now - range.last : -Infinity) as note (note)}<p class="note warn problem">{note}</p>{/each}
   {/if}
   <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
-    {#snippet cell(panel)}<PanelFrame {panel} alerts={alerts_of(panel.index)} {time_zone} result={data.panel(panel.index)} {range} {choose} create_alert={() => create_alert(panel.index)} />{/snippet}
+    {#snippet cell(panel)}<PanelFrame {panel} alerts={alerts_of(panel.index)} {time_zone} result={data.panel(panel.index)} {range} {choose} select={select_in(panel.index)} create_alert={() => create_alert(panel.index)} />{/snippet}
   </PanelGrid>
+  {#if selected}
+    <Lazy
+      load={() => import('./SourceRecords.svelte')}
+      props={{ name, selection: { range: chosen, variables }, selected, time_zone, close: () => (selected = null), children: panel_link }}
+    />
+  {/if}
   {#if !panels.length}<p class="muted">This dashboard has no panels yet. Select Edit to add one.</p>{/if}
 {/if}
 

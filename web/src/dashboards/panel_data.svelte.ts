@@ -6,6 +6,7 @@
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
 import { authorized_fetch } from '../lib/login.svelte.js';
+import type { Cell, Column } from '../lib/query.js';
 import { live } from '../live/live.svelte.js';
 import { kDashboard } from '../live/panels.js';
 import type { Dashboard, TimeRange } from './model.js';
@@ -14,13 +15,22 @@ import { browser_zone } from './zone.js';
 
 export type { PanelData };
 
+// A value of a panel, as it was when the user selected it.
+export interface SelectedValue {
+  panel: number;
+  title: string;
+  columns: Column[];
+  row: Cell[];
+  column: number | null;
+}
+
 export interface Selection {
   range?: TimeRange | { last: number } | 'all' | null; // ms; by default, the dashboard's time_range
   variables?: Record<string, string | null>; // null is SQL's NULL; an absent variable has its default
   omits_rows?: boolean; // a preview returns only the columns
 }
 
-const parameters_of = ({ range, variables, omits_rows }: Selection): string[] => {
+export const parameters_of = ({ range, variables, omits_rows }: Selection): string[] => {
   const parts = omits_rows ? ['rows=false'] : [];
   if (range === 'all') parts.push('last=all');
   else if (range && 'last' in range) parts.push(`last=${Math.round(range.last)}`);

@@ -3,8 +3,13 @@
   import { is_number, type Cell, type Column } from '../lib/query.js';
   import VirtualTable from './VirtualTable.svelte';
 
-  // `count` is the current length of `rows`, which is append-only.
-  let { columns, rows, count }: { columns: Column[]; rows: Cell[][]; count: number } = $props();
+  interface Props {
+    columns: Column[];
+    rows: Cell[][];
+    count: number; // the current length of `rows`, which is append-only
+    href_of?: (row: Cell[], column: number) => string | null; // makes a cell a link
+  }
+  let { columns, rows, count, href_of }: Props = $props();
 
   const kMeasured = 200; // rows sampled to compute column widths
   const kWidest = 44; // characters
@@ -29,7 +34,10 @@
     {#each columns as column, i (i)}<th class:n={is_number(column)} title="{column.name}: {column.type}" scope="col">{column.name}</th>{/each}
   {/snippet}
   {#snippet row(index)}
-    {#each rows[index]! as cell, i (i)}<td class:n={is_number(columns[i]!)} class:muted={cell == null}>{cell ?? 'null'}</td>{/each}
+    {#each rows[index]! as cell, i (i)}
+      {@const href = href_of?.(rows[index]!, i)}
+      <td class:n={is_number(columns[i]!)} class:muted={cell == null}>{#if href}<a {href}>{cell}</a>{:else}{cell ?? 'null'}{/if}</td>
+    {/each}
   {/snippet}
 </VirtualTable>
 {#if whole}
