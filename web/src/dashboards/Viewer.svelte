@@ -50,10 +50,7 @@
     shows_annotations && is_annotated(panels[index]!) ? firings.value?.alerts.filter((alert) => alert.panels.includes(index)) : undefined;
 
   const choose = (next: Range | null) => route.set_query(range_parameters(next), false);
-  const create_alert = (index: number) => {
-    const last = range !== 'all' && 'last' in range ? range.last : null;
-    route.go(alert_path(panels[index]!.sql!, data.panel(index), { variables: dashboard!.variables, values: variables, last }));
-  };
+  const create_alert = (index: number) => route.go(alert_path(name, index, route.query));
 
   // A value belongs to the definition and the URL with which it was shown.
   let selected = $derived.by<SelectedValue | null>(() => {

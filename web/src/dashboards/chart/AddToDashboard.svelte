@@ -75,7 +75,7 @@
     (makes_view ? view_statement(view, embedded(query), '') + '\n' : '') + destination.statement({ kind, title, options: {}, sql: panel_sql }, newest),
   );
   const run = async () => {
-    const next = { dashboard: destination.name, alert_path: alert_path(panel_sql, { columns: described.columns!, rows }) };
+    const next = { dashboard: destination.name, alert_path: alert_path(destination.name, destination.existing?.panels.length ?? 0) };
     const stored = await destination.store(script);
     if ('error' in stored) return stored.error;
     outcome = { ...next, response: stored.value };

@@ -46,7 +46,7 @@
   );
 
   const run = async () => {
-    const next = { dashboard: destination.name, alert_path: alert_path(panel.sql!, result) };
+    const next = { dashboard: destination.name, alert_path: alert_path(destination.name, destination.existing?.panels.length ?? 0) };
     const stored = await destination.store(sql);
     if ('error' in stored) return stored.error;
     added({ ...next, response: stored.value });

@@ -1,9 +1,10 @@
-<!-- The pages /alerts/new#QUERY and /alerts/edit?alert=NAME. -->
+<!-- The pages /alerts/new#QUERY, /alerts/new?dashboard=NAME&panel=INDEX and /alerts/edit?alert=NAME. -->
 <script lang="ts">
   import ResourceError from '../../parts/ResourceError.svelte';
   import { poll } from '../../lib/resource.svelte.js';
   import { href_of, route } from '../../lib/route.svelte.js';
   import AlertForm from './AlertForm.svelte';
+  import PanelAlert from './PanelAlert.svelte';
   import { new_definition, type Alert } from './definition.js';
 
   const name = $derived(route.id === 'edit' ? route.query.get('alert') : null);
@@ -24,7 +25,9 @@
 </div>
 
 <ResourceError resource={alerts} what="The alert" />
-{#if name == null}
+{#if name == null && route.query.has('dashboard')}
+  {#key route.query}<PanelAlert query={route.query} />{/key}
+{:else if name == null}
   {#key query}<AlertForm initial={new_definition(query)} />{/key}
 {:else if stored?.definition}
   {#if stored.unit}

@@ -15,24 +15,31 @@
   import Backtest from './Backtest.svelte';
   import ConditionFields from './ConditionFields.svelte';
   import CurrentMatches from './CurrentMatches.svelte';
+  import PanelFields from './PanelFields.svelte';
   import ReceiverFields from './ReceiverFields.svelte';
   import TestDialog from './TestDialog.svelte';
   import TestResults from './TestResults.svelte';
   import TimeZoneField from './TimeZoneField.svelte';
   import TimingFields from './TimingFields.svelte';
-  import { threshold_in, type Mode, type Query } from './condition.js';
+  import type { Mode, Query } from './condition.js';
   import { alert_path, clauses_of, inputs_of, query_error, type Definition, type TestResult } from './definition.js';
+  import type { WatchedPanel } from './panel_condition.js';
   import { kPresets, missing_argument } from './presets.js';
 
-  let { initial, stored = null, version }: { initial: Definition; stored?: string | null; version?: string | null } = $props();
+  interface Props {
+    initial: Definition;
+    stored?: string | null;
+    version?: string | null;
+    panel?: WatchedPanel; // what a new alert watches
+  }
+  let { initial, stored = null, version, panel }: Props = $props();
 
   const kModes = { threshold: 'A value crosses a threshold', absence: 'Events stop arriving', lag: 'A consumer group lags', sql: 'A SQL query returns a row' };
   const kDescribeDelay = 300; // ms after the last change of the query
 
   let alert = $state(untrack(() => structuredClone(initial)));
   let name = $state(untrack(() => stored ?? ''));
-  const threshold = untrack(() => (stored ? null : threshold_in(initial.query)));
-  let mode = $state<Mode>(untrack(() => (initial.query && !threshold ? 'sql' : 'threshold')));
+  let mode = $state<Mode>(untrack(() => (initial.query ? 'sql' : 'threshold')));
   let columns = $state.raw<string[]>([]);
   let error = $state<string | null>(null);
   let is_saving = $state(false);
@@ -40,6 +47,7 @@
   let tested = $state.raw<TestResult[]>([]);
   const replacement = new Replacement('alert');
 
+  const modes = $derived(Object.entries(kModes).filter(([value]) => !panel || value !== 'lag'));
   const clauses = $derived(clauses_of(alert));
   const sql_name = $derived(quoted((stored ?? name.trim()) || 'new_alert'));
   const statement = $derived(`CREATE ${stored == null || replacement.recreates ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`);
@@ -55,6 +63,7 @@
     const kinds = inputs_of(alert.query).map((input) => (input === 'topics' ? 'source' : object(input)?.kind));
     return query_error(alert.query) == null && kinds.includes('materialized view') && !kinds.includes('source');
   });
+  const starts_now = $derived(reads_only_views || (alert.options.history === 'skip' && query_error(alert.query) == null));
 
   const use = (query: Query | null) => {
     alert.query = query?.query ?? '';
@@ -104,10 +113,10 @@
       <div class="fields">
         <Field label="Name"><input type="text" required pattern=".*\S.*" spellcheck="false" readonly={stored != null} bind:value={name} /></Field>
         <Field label="Fire when">
-          <select bind:value={() => mode, set_mode}>{#each Object.entries(kModes) as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
+          <select bind:value={() => mode, set_mode}>{#each modes as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
         </Field>
       </div>
-      <ConditionFields {mode} initial={threshold} change={use} />
+      {#if panel}<PanelFields {mode} {panel} change={use} />{:else}<ConditionFields {mode} change={use} />{/if}
       {#if mode === 'sql'}
         <Field label="Query" hint="The alert fires for each new row."><textarea rows="6" spellcheck="false" bind:value={alert.query}></textarea></Field>
       {/if}
@@ -129,7 +138,7 @@
       <TimeZoneField bind:options={alert.options} />
     </section>
     <TimingFields bind:alert {columns} has_key={mode === 'sql'} />
-    {#if reads_only_views}<CurrentMatches {alert} is_new={stored == null} />{/if}
+    {#if starts_now}<CurrentMatches {alert} is_new={stored == null} {reads_only_views} />{/if}
     {#if error != null}<SqlError {error} />{/if}
     <EditConflict {replacement} />
     <div class="row">
@@ -145,7 +154,7 @@
       <header><h2 id="form-statement">Statement</h2></header>
       {#if alert.query.trim()}<Code text={statement} label="SQL of the alert" />{:else}<p class="note">It appears once the condition is complete.</p>{/if}
     </section>
-    <Backtest name={stored ?? name.trim()} {clauses} {reads_only_views} disabled={incomplete != null} />
+    <Backtest name={stored ?? name.trim()} {clauses} {starts_now} disabled={incomplete != null} />
   </div>
 </div>
 {#if is_testing}<TestDialog alert="{sql_name} {clauses}" done={(results) => (tested = results)} close={() => (is_testing = false)} />{/if}

@@ -12,15 +12,16 @@
   interface Props {
     name: string;
     clauses?: string;
-    reads_only_views?: boolean;
+    starts_now?: boolean; // the saved alert begins with the current rows
     disabled?: boolean;
   }
-  let { name, clauses = '', reads_only_views = false, disabled = false }: Props = $props();
+  let { name, clauses = '', starts_now = false, disabled = false }: Props = $props();
 
   interface Totals {
     since: string;
     until: string;
     last_event: string | null;
+    order_by?: string;
     records: number;
     firings: number;
     emails: number;
@@ -36,13 +37,15 @@
   const kPeriods = { '': 'All retained records', '1 hour': 'Last hour', '1 day': 'Last day', '7 days': 'Last week', '30 days': 'Last 30 days' };
 
   let period = $state('');
+  let is_by_timestamp = $state(false);
   let running = $state.raw<AbortController | null>(null);
   let read = $state(0);
   let shown = $state(kPage);
   let result = $state.raw<{ statement: string; columns: Column[]; rows: Cell[][]; warning: string | null; error: string | null }>();
 
   const since = $derived(period && `SINCE now() - INTERVAL '${period}'`);
-  const statement = $derived(['BACKTEST ALERT', name && quoted(name), since, `LIMIT ${kRowsMax}`, clauses].filter(Boolean).join(' '));
+  const order = $derived(is_by_timestamp && 'ORDER BY _timestamp');
+  const statement = $derived(['BACKTEST ALERT', name && quoted(name), since, order, `LIMIT ${kRowsMax}`, clauses].filter(Boolean).join(' '));
   const totals = $derived(result?.rows[0] && !result.error ? (JSON.parse(result.rows[0][4]!) as Totals) : null);
   const time_of = (text: Cell | undefined): number => Date.parse((text ?? '').replace(' ', 'T').replace(/([+-]\d\d)$/, '$1:00'));
   const entries = $derived(
@@ -86,6 +89,9 @@
     </button>
     <span class="note">{running ? `${plural(read, 'record')} read` : 'Replays the records and sends nothing.'}</span>
   </div>
+  {#if totals?.order_by || is_by_timestamp}
+    <label class="row note"><input type="checkbox" bind:checked={is_by_timestamp} />Use the times at which the records were written</label>
+  {/if}
   {#if result && result.statement !== statement}<p class="note warn">The alert or the period has changed since this result.</p>{/if}
   {#if result?.error}
     <SqlError error={result.error} />
@@ -97,12 +103,13 @@
     </p>
     <p class="note">
       {plural(totals.firings, 'firing')} in {plural(totals.records, 'record')}.
+      {#if totals.order_by}The records were loaded in bulk, so they are replayed by the times in <code>{totals.order_by}</code>.{/if}
       {#if totals.cancelled}{count(totals.cancelled)} more ended during the delay.{/if}
       {#if totals.suppressed}{count(totals.suppressed)} exceeded the hourly limit.{/if}
       {#if totals.failed}<span class="bad">{plural(totals.failed, 'message')} would have been invalid.</span>{/if}
     </p>
     <Warning text={result.warning} />
-    {#if clauses && !reads_only_views && totals.firings && time_of(totals.last_event) < live.now - kLateMax}
+    {#if clauses && !starts_now && !totals.order_by && totals.firings && time_of(totals.last_event) < live.now - kLateMax}
       <p class="note warn">
         These records are more than an hour old. The saved alert lists their firings as missed and does not send them; it sends for new records.
       </p>

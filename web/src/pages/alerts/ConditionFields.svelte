@@ -7,14 +7,15 @@
   import { live } from '../../live/live.svelte.js';
   import { kObjects, object } from '../../live/objects.svelte.js';
   import { columns_of, kTopicNames, relations } from '../sql/relations.js';
-  import { is_time, kComparisons, query_of, type Condition, type Mode, type Query, type Threshold } from './condition.js';
+  import ColumnChoice from './ColumnChoice.svelte';
+  import { is_time, kComparisons, query_of, type Condition, type Mode, type Query } from './condition.js';
 
-  let { mode, initial, change }: { mode: Mode; initial: Threshold | null; change: (query: Query | null) => void } = $props();
+  let { mode, change }: { mode: Mode; change: (query: Query | null) => void } = $props();
 
   $effect(() => live.subscribe([kObjects, kTopicNames]));
   const choices = $derived(relations().filter(({ kind }) => kind !== 'dashboard'));
   const chosen: Condition = $state({
-    relation: '', column: '', comparison: '>', value: '', key: '', time: '', window: '', is_latest: false, minutes: 10, group: '',
+    relation: '', column: '', comparison: '>', value: '', key: [], time: '', window: '', series: [], is_latest: false, minutes: 10, group: '',
   });
   let columns = $state.raw<Column[] | null>([]); // null while they are loaded
   const has_records = $derived(columns?.some(({ name }) => name === '_offset') ?? false);
@@ -23,31 +24,27 @@
   // The key columns of a materialized view; none for other relations.
   const key_of = async (relation: string): Promise<string[]> => {
     const name = relation.replace(/^"(.*)"$/s, '$1').replaceAll('""', '"');
-    if (object(name)?.kind !== 'materialized view' && relation !== initial?.relation) return [];
+    if (object(name)?.kind !== 'materialized view') return [];
     const view = await get_json<{ key: string[] }>(`/views/${encodeURIComponent(name)}?limit=1`);
     return 'value' in view ? view.value.key : [];
   };
 
-  const choose = async (relation: string, column?: string) => {
+  const choose = async (relation: string) => {
     chosen.relation = relation;
     columns = null;
-    const [found, view_key] = await Promise.all([columns_of(relation), key_of(relation)]);
+    const [found, row_key] = await Promise.all([columns_of(relation), key_of(relation)]);
     if (relation !== chosen.relation) return;
     const own = found.filter(({ name }) => !name.startsWith('_'));
+    const view_key = row_key.length < found.length ? row_key : []; // a view without a key is identified by all its columns
     chosen.window = found.find((one) => (is_time(one) || one.type === 'date') && view_key.includes(one.name))?.name ?? '';
-    chosen.column = column ?? (own.find(is_number) ?? own[0])?.name ?? '';
-    chosen.key = own.find(({ type }) => type === 'text')?.name ?? '';
+    chosen.series = view_key.filter((name) => name !== chosen.window && !/^window_(start|end)$/.test(name));
+    chosen.column = (own.find((one) => is_number(one) && !view_key.includes(one.name)) ?? own.find(is_number) ?? own[0])?.name ?? '';
+    chosen.key = view_key.length ? chosen.series : own.filter(({ type }) => type === 'text').slice(0, 1).map(({ name }) => name);
     // The event time of a topic is the timestamp of its records.
     chosen.time = relation.startsWith('topics.') ? '_timestamp' : (found.find(is_time)?.name ?? '');
     chosen.is_latest = false;
     columns = found;
   };
-
-  untrack(() => {
-    if (!initial) return;
-    chosen.value = initial.value;
-    void choose(initial.relation, initial.column);
-  });
 
   $effect(() => {
     if (mode === 'sql') return;
@@ -75,15 +72,11 @@
         {#each choices as { name, kind } (name)}<option value={name}>{name} ({kind})</option>{/each}
       </select>
     </Field>
-    {#if columns?.length}
-      <Field label="For each">
-        <select bind:value={chosen.key}><option value="">(all rows together)</option>{@render options(columns)}</select>
-      </Field>
-      {#if mode === 'absence' || chosen.is_latest}
-        <Field label="Time column"><select bind:value={chosen.time}>{@render options(times)}</select></Field>
-      {/if}
+    {#if columns?.length && (mode === 'absence' || chosen.is_latest)}
+      <Field label="Time column"><select bind:value={chosen.time}>{@render options(times)}</select></Field>
     {/if}
   </div>
+  {#if columns?.length}<ColumnChoice label="For each" columns={columns.map(({ name }) => name)} bind:chosen={chosen.key} />{/if}
   {#if columns?.length && mode === 'threshold'}
     <div class="fields">
       <Field label="Column"><select bind:value={chosen.column}>{@render options(columns)}</select></Field>
@@ -99,6 +92,8 @@
         <input type="checkbox" bind:checked={chosen.is_latest} />
         Compare only the latest record, so that the condition ends when the value is back to normal
       </label>
+    {:else if chosen.window && !chosen.key.includes(chosen.window)}
+      <p class="note">Only the row with the latest {chosen.window} of each series is compared.</p>
     {/if}
   {:else if columns?.length}
     <div class="fields">

@@ -1,4 +1,4 @@
-<!-- Says how many rows match now. An alert over existing views starts with their current rows, however old the data is. -->
+<!-- Says how many rows match now. An alert over existing views, or one that skips its history, starts with these rows. -->
 <script lang="ts">
   import { WatchedQuery } from '../../dashboards/chart/query_result.svelte.js';
   import { trim_query } from '../../dashboards/editor/tokens.js';
@@ -6,11 +6,13 @@
   import { quoted } from '../../lib/names.js';
   import type { Definition } from './definition.js';
 
-  let { alert, is_new }: { alert: Definition; is_new: boolean } = $props();
+  let { alert, is_new, reads_only_views }: { alert: Definition; is_new: boolean; reads_only_views: boolean } = $props();
 
   const kTypingPause = 300; // ms without a change before the query runs
 
   const sql = $derived.by(() => {
+    // An ad hoc query runs in UTC, and would count other rows.
+    if (alert.options.query_time_zone) return null;
     const rows = `(${trim_query(alert.query)}\n) AS matching`;
     return `SELECT count(*) FROM ${alert.key?.length ? `(SELECT DISTINCT ${alert.key.map(quoted).join(', ')} FROM ${rows}) AS keyed` : rows}`;
   });
@@ -30,7 +32,7 @@
   {#if matches === 0}No row matches now.
   {:else}
     {#if matches != null}<b>{plural(matches, 'row matches', 'rows match')} now.</b>{/if}
-    The alert reads an existing view, so it fires {when} for each matching row{is_new ? '' : ' that has not fired yet'}, however old its data is.
-    To skip old rows, add a condition on their time.
+    Each matching row{is_new ? '' : ' that has not fired yet'} fires {when}, however old its data is.
+    {#if !reads_only_views}If the query only filters records, only new ones fire.{/if}
   {/if}
 </p>

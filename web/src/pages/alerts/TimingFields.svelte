@@ -1,25 +1,17 @@
 <!-- The clauses of an alert that decide when and how often it notifies. `columns` are those of its query. -->
 <script lang="ts">
   import Field from '../../parts/Field.svelte';
+  import ColumnChoice from './ColumnChoice.svelte';
   import type { Definition } from './definition.js';
 
   let { alert = $bindable(), columns, has_key }: { alert: Definition; columns: string[]; has_key: boolean } = $props();
-
-  const toggled = (names: string[], name: string) => (names.includes(name) ? names.filter((other) => other !== name) : [...names, name]);
 </script>
-
-{#snippet column_choice(label: string, chosen: string[], set: (names: string[]) => void)}
-  <div class="row" role="group" aria-label={label}>
-    <span class="note">{label}</span>
-    {#each [...columns, ...chosen].filter((name, i, all) => all.indexOf(name) === i) as name (name)}
-      <label class="check"><input type="checkbox" checked={chosen.includes(name)} onchange={() => set(toggled(chosen, name))} />{name}</label>
-    {/each}
-  </div>
-{/snippet}
 
 <section class="s" aria-labelledby="form-timing">
   <header><h2 id="form-timing">Timing</h2></header>
-  {#if has_key}{@render column_choice('Key (default: the key of the query)', alert.key ?? [], (names) => (alert.key = names))}{/if}
+  {#if has_key}
+    <ColumnChoice label="Key (default: the key of the query)" {columns} bind:chosen={() => alert.key ?? [], (names) => (alert.key = names)} />
+  {/if}
   <div class="fields">
     <Field label="Delay" hint="How long the condition must hold, such as 5 minutes."><input type="text" bind:value={alert.delay} /></Field>
     <Field label="Cooldown" hint="The minimum time between two firings of one key."><input type="text" bind:value={alert.cooldown} /></Field>
@@ -30,6 +22,6 @@
       <input type="number" min="1" step="1" placeholder="No limit" bind:value={alert.limit_per_hour} />
     </Field>
   </div>
-  {#if alert.group_wait}{@render column_choice('One group for each', alert.group_by, (names) => (alert.group_by = names))}{/if}
+  {#if alert.group_wait}<ColumnChoice label="One group for each" {columns} bind:chosen={alert.group_by} />{/if}
   <label class="check"><input type="checkbox" bind:checked={alert.send_resolved} />Notify when the condition has resolved</label>
 </section>

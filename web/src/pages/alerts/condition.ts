@@ -10,9 +10,10 @@ export interface Condition {
   column: string;
   comparison: string;
   value: string;
-  key: string; // empty for the relation as a whole
+  key: string[]; // empty for the relation as a whole
   time: string;
-  window: string; // the time column in the key of a view, whose every value is a separate firing; empty if there is none
+  window: string; // the time column in the key of a view, of which only the latest value is compared; empty if there is none
+  series: string[]; // the rest of that key
   is_latest: boolean; // compare only the latest record of each key
   minutes: number | null;
   group: string; // empty for all consumer groups
@@ -33,39 +34,51 @@ export const kComparisons = {
 
 export const is_time = ({ type }: Column): boolean => type.startsWith('timestamp');
 
-export type Threshold = Pick<Condition, 'relation' | 'column' | 'value'>;
+export const list_of = (names: string[]): string => names.map(quoted).join(', ');
 
-// The choices for a query that only compares one column of a relation, as in the link from a chart. Null for any other query.
-export const threshold_in = (query: string): Threshold | null => {
-  const parts = /^SELECT (?:\*|\w+(?:, \w+)*) FROM ([a-z0-9_]+)\nWHERE ([a-z0-9_]+) > (-?[\d.]+)$/.exec(query);
-  return parts && { relation: parts[1]!, column: parts[2]!, value: parts[3]! };
+export const unused_name = (name: string, taken: string[]): string =>
+  taken.includes(name) ? unused_name(`${name}_`, taken) : name;
+
+// The constant with which a column is compared, or null if `value` is not valid for it. A real would be widened to match a number.
+export const constant_of = (column: Column, value: string): string | null => {
+  if (!is_number(column) || column.type.endsWith(']')) return value ? sql_literal(value) : null;
+  if (!/^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?$/i.test(value.trim())) return null;
+  return column.type === 'real' ? sql_literal(value.trim()) : value.trim();
 };
 
+// The query for the first row of each key in `order`.
+export const latest_rows = (items: string, from: string, key: string[], order: string): string =>
+  key.length
+    ? `SELECT DISTINCT ON (${list_of(key)}) ${items} FROM ${from} ORDER BY ${list_of(key)}, ${order}`
+    : `SELECT ${items} FROM ${from} ORDER BY ${order} LIMIT 1`;
+
 const threshold = (condition: Condition, columns: Column[]): Query | null => {
-  const { relation, column, comparison, value, key, time, window, is_latest } = condition;
+  const { relation, column, comparison, value, key, time, window, series, is_latest } = condition;
   const compared = columns.find(({ name }) => name === column);
   if (!compared || !value) return null;
-  const constant = is_number(compared) && /^-?\d+(\.\d+)?$/.test(value.trim()) ? value.trim() : sql_literal(value);
-  const selected = [...new Set([key, window, column])].filter(Boolean).map(quoted).join(', ');
-  const order = `${quoted(time)} DESC, _offset DESC`;
-  const latest = key
-    ? `SELECT DISTINCT ON (${quoted(key)}) ${selected} FROM ${relation} ORDER BY ${quoted(key)}, ${order}`
-    : `SELECT ${selected} FROM ${relation} ORDER BY ${order} LIMIT 1`;
-  const from = is_latest ? `(${latest}) AS latest` : relation;
+  const constant = constant_of(compared, value) ?? sql_literal(value);
+  const names = [...new Set([...key, window, column])].filter(Boolean);
+  const selected = list_of(names);
+  let from = relation;
+  if (is_latest) from = `(${latest_rows(selected, relation, key, `${quoted(time)} DESC NULLS LAST, _offset DESC`)}) AS latest`;
+  else if (window && !key.includes(window))
+    from = `(${latest_rows(selected, relation, series, `${quoted(window)} DESC NULLS LAST`)}) AS latest`;
   // Without a key, each distinct value would have its own cooldown.
-  const whole = column === 'relation' ? 'relation_name' : 'relation';
-  const items = key ? selected : `${sql_literal(relation)} AS ${whole}, ${selected}`;
-  const query = `SELECT ${items} FROM ${from} WHERE ${quoted(column)} ${comparison} ${constant}`;
-  return { query, key: [...new Set([key || whole, window])].filter(Boolean) };
+  const whole = unused_name('relation', names);
+  const items = key.length ? selected : `${sql_literal(relation)} AS ${whole}, ${selected}`;
+  return {
+    query: `SELECT ${items} FROM ${from} WHERE ${quoted(column)} ${comparison} ${constant}`,
+    key: key.length ? key : [whole],
+  };
 };
 
 const absence = ({ relation, key, time, minutes }: Condition): Query | null => {
   if (!time || !minutes || minutes < 0) return null;
   const last = `max(${quoted(time)})`;
-  const [item, group] = key ? [`${quoted(key)}, `, ` GROUP BY ${quoted(key)}`] : ['', ''];
+  const [item, group] = key.length ? [`${list_of(key)}, `, ` GROUP BY ${list_of(key)}`] : ['', ''];
   return {
     query: `SELECT ${item}${last} AS last_event FROM ${relation}${group}\n  HAVING ${last} < now() - INTERVAL '${minutes} minutes'`,
-    key: key ? [key] : null,
+    key: key.length ? key : null,
   };
 };
 

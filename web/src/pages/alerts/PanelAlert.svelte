@@ -1,0 +1,50 @@
+<!-- The form for a new alert on the panel that `query` names, once its first result has described its columns. -->
+<script lang="ts">
+  import SqlError from '../../parts/SqlError.svelte';
+  import { DashboardData } from '../../dashboards/panel_data.svelte.js';
+  import { range_in, variables_in } from '../../dashboards/selection.js';
+  import { browser_zone } from '../../dashboards/zone.js';
+  import AlertForm from './AlertForm.svelte';
+  import { new_definition, type Definition } from './definition.js';
+  import type { WatchedPanel } from './panel_condition.js';
+  import { uses_variable } from './panel_query.js';
+
+  let { query }: { query: URLSearchParams } = $props();
+
+  const data = new DashboardData();
+  let form = $state.raw<{ panel: WatchedPanel; initial: Definition } | null>(null);
+  const index = $derived(Number(query.get('panel')));
+  const requested = $derived(range_in(query));
+  const range = $derived(requested === 'invalid' ? null : requested);
+  const variables = $derived(variables_in(query));
+  const error = $derived(data.error ?? data.panel(index)?.error);
+
+  $effect(() => (form ? undefined : data.subscribe(query.get('dashboard')!, { range, variables })));
+  $effect(() => {
+    const [dashboard, result] = [data.definition, data.panel(index)];
+    const panel = dashboard?.panels[index];
+    if (form || error || !dashboard || !panel?.sql || !result) return;
+    const { sql } = panel;
+    const bindings = dashboard.variables
+      .filter(({ name }) => uses_variable(sql, name))
+      .map(({ name, type, default: fallback }) => ({ name, type, value: Object.hasOwn(variables, name) ? variables[name]! : fallback }));
+    const last = range === 'all' ? null : !range ? dashboard.time_range_ms || null : 'last' in range ? range.last : range.to - range.from;
+    const is_range_fixed = range != null && range !== 'all' && 'from' in range;
+    const named_zone = dashboard.options.time_zone;
+    const time_zone = named_zone ?? browser_zone;
+    const initial = new_definition('', time_zone);
+    initial.options.history = 'skip';
+    if (named_zone && named_zone !== 'UTC') initial.options.query_time_zone = named_zone;
+    form = { initial, panel: { ...panel, sql, columns: result.columns, rows: result.rows, bindings, last, is_range_fixed, time_zone } };
+  });
+</script>
+
+{#if form}
+  <AlertForm {...form} />
+{:else if error}
+  <SqlError {error} />
+{:else if data.definition && !data.definition.panels[index]?.sql}
+  <p class="blank">This panel does not exist or has no query.</p>
+{:else}
+  <p class="muted">Loading the panel…</p>
+{/if}

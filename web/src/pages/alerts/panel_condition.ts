@@ -1,0 +1,194 @@
+// Turns a panel and the choices of the form into the query and the key of an alert (docs/dashboards.md, "Alerts from panels"). Pure.
+import { split_order } from '../../dashboards/editor/tokens.js';
+import { parse_thresholds, type Panel } from '../../dashboards/model.js';
+import { extent_of } from '../../dashboards/series.js';
+import { is_numeric, number_in } from '../../dashboards/values.js';
+import { sql_literal } from '../../lib/command.js';
+import { quoted } from '../../lib/names.js';
+import type { Cell, Column } from '../../lib/query.js';
+import { constant_of, latest_rows, list_of, unused_name, type Query } from './condition.js';
+import { bound_query, range_start, uses_variable, type Binding } from './panel_query.js';
+
+// A panel as the viewer saw it.
+export interface WatchedPanel extends Panel {
+  sql: string;
+  columns: Column[];
+  rows: Cell[][];
+  bindings: Binding[]; // of the variables that it uses
+  last: number | null; // the length of the time range in ms; null for all time
+  is_range_fixed: boolean;
+  time_zone: string; // of dates, and of timestamps without a zone
+}
+
+export const kPoints = {
+  latest: 'The latest point',
+  early: 'The current or the last complete interval',
+  complete: 'The last complete interval',
+  any: 'Every row',
+};
+export type Point = keyof typeof kPoints;
+
+export interface PanelChoice {
+  column: string; // empty for each value column
+  comparison: string;
+  value: string;
+  point: Point;
+  is_total: boolean; // compare the sum of the stacked series
+  last: number | null;
+  minutes: number | null; // for events that stop arriving
+}
+
+const names_of = (columns: Column[]): string[] => columns.map(({ name }) => name);
+const is_list = ({ kind }: Panel): boolean => kind === 'table' || kind === 'text';
+
+// The columns by their meaning, with unique names.
+export const layout_of = (panel: WatchedPanel) => {
+  const columns: Column[] = [];
+  for (const column of panel.columns) columns.push({ ...column, name: unused_name(column.name, names_of(columns)) });
+  const time = columns.find(({ role }) => role === 'time');
+  const values = columns.filter(({ role }) => role === 'value');
+  const key = columns.filter(({ is_key }) => is_key);
+  // A label that is no part of the key, such as a status, can change while the row stays the same.
+  const labels =
+    key.length && (is_list(panel) || !time) ? key : columns.filter(({ role }) => role === 'axis' || role === 'series');
+  return { columns, time, values, series: labels.filter((column) => column !== time) };
+};
+
+const hides_old_rows = (panel: WatchedPanel): boolean =>
+  !is_list(panel) && panel.kind !== 'funnel' && layout_of(panel).time != null;
+export const has_range = (panel: WatchedPanel): boolean =>
+  hides_old_rows(panel) || uses_variable(panel.sql, 'time_from') || uses_variable(panel.sql, 'time_to');
+
+const compared_columns = (panel: WatchedPanel, column: string): Column[] => {
+  const { columns, values } = layout_of(panel);
+  return column ? columns.filter(({ name }) => name === column) : values;
+};
+
+// The points that can be compared, the default first. A count or a sum starts from zero in each interval, which must neither fire
+// a lower limit nor resolve an upper one.
+export const points_of = (panel: WatchedPanel, { column, comparison }: Pick<PanelChoice, 'column' | 'comparison'>): Point[] => {
+  const { time } = layout_of(panel);
+  if (!time) return ['any'];
+  if (!time.interval) return is_list(panel) ? ['any', 'latest'] : ['latest'];
+  if (!compared_columns(panel, column).some(({ is_sum }) => is_sum)) return ['latest', 'early', 'complete'];
+  return comparison.startsWith('>') ? ['early', 'complete', 'latest'] : ['complete', 'early', 'latest'];
+};
+
+// The panel's most severe threshold, or else the greatest value shown.
+export const default_choice = (panel: WatchedPanel): PanelChoice => {
+  const { columns, values } = layout_of(panel);
+  const bars = panel.options.bars?.split(',').map((name) => name.trim());
+  const single = values.find(({ name }) => bars?.includes(name)) ?? values.at(-1) ?? columns.at(-1)!;
+  const column = values.length > 1 && !is_list(panel) ? '' : single.name;
+  const thresholds = parse_thresholds(panel.options.thresholds) ?? [];
+  const threshold = thresholds.find(({ level }) => level === 'critical') ?? thresholds[0];
+  const indexes = compared_columns(panel, column).map(({ name }) => names_of(columns).indexOf(name));
+  const [, most] = extent_of(panel.rows.flatMap((row) => indexes.map((i) => number_in(row[i]))));
+  const greatest = !Number.isFinite(most) ? 0 : Math.abs(most) < 10 ? Math.ceil(most * 100) / 100 : Math.ceil(most);
+  const [comparison, value] =
+    !column || is_numeric(single) ? [threshold?.operator ?? '>', String(threshold?.value ?? greatest)] : ['=', ''];
+  const point = points_of(panel, { column, comparison })[0]!;
+  return { column, comparison, value, point, is_total: false, last: panel.last, minutes: 10 };
+};
+
+const instant_of = ({ name, type }: Column, zone: string): string =>
+  /with time zone|timestamptz/.test(type) ? quoted(name) : `(${quoted(name)}::timestamp AT TIME ZONE ${sql_literal(zone)})`;
+
+// Days and months follow the calendar of their zone.
+const end_of = (time: Column, zone: string): string => {
+  const start = instant_of(time, zone);
+  if (!time.interval || time.is_end) return start;
+  const { months, ms } = time.interval;
+  const length = `INTERVAL '${months ? `${months} months` : `${ms / 1000} seconds`}'`;
+  const local = `AT TIME ZONE ${sql_literal(start === quoted(time.name) ? (time.time_zone ?? 'UTC') : zone)}`;
+  return months || ms % 86_400_000 === 0 ? `(${start} ${local} + ${length}) ${local}` : `${start} + ${length}`;
+};
+
+const with_panel = (panel: WatchedPanel, last: number | null): string => {
+  const names = names_of(layout_of(panel).columns);
+  const is_renamed = names.some((name, i) => name !== panel.columns[i]!.name);
+  return `WITH panel${is_renamed ? ` (${list_of(names)})` : ''} AS (${bound_query(panel.sql, panel.bindings, last)})`;
+};
+
+// Without a series, the title of the panel is the key.
+const keyed = (panel: WatchedPanel, series: string[], taken: string[]) => {
+  const name = unused_name('panel', taken);
+  return series.length ? { key: series, title: '' } : { key: [name], title: `${sql_literal(panel.title)} AS ${name}, ` };
+};
+
+// A chart applies its range before LIMIT, and the alert after it. The rows are the same only if LIMIT keeps the newest.
+const is_limited_by_value = (panel: WatchedPanel, time: Column): boolean => {
+  const { query, order } = split_order(panel.sql);
+  if (!['line', 'area', 'heatmap'].includes(panel.kind) || !split_order(query).order) return false;
+  const position = panel.columns.findIndex(({ role }) => role === 'time') + 1;
+  return ![time.name, position].some((name) => order.replaceAll('"', '').toLowerCase().startsWith(`${name} desc`.toLowerCase()));
+};
+
+// Returns the reason if a choice cannot apply.
+export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query | string => {
+  const layout = layout_of(panel);
+  const { time, columns } = layout;
+  const compared = compared_columns(panel, choice.column);
+  const times = time ? [time.name] : [];
+  const steps = [with_panel(panel, choice.last)];
+  let from = 'panel';
+  const add_step = (name: string, query: string) => {
+    steps.push(`${name} AS (${query})`);
+    from = name;
+  };
+
+  let value = compared[0]!;
+  let series = names_of(layout.series).filter((name) => name !== value.name);
+  if (compared.length > 1) {
+    const label = unused_name('series', names_of(columns));
+    value = { name: unused_name('value', names_of(columns)), type: 'numeric' };
+    const labels = names_of(compared).map(sql_literal).join(', ');
+    const cells = compared.map(({ name, type }) => quoted(name) + (type === 'boolean' ? '::int' : '')).join(', ');
+    series = [...series, label];
+    const pairs = `unnest(ARRAY[${labels}], ARRAY[${cells}]) AS pair (${label}, ${value.name})`;
+    add_step('points', `SELECT ${list_of([...times, ...series, value.name])} FROM panel, ${pairs}`);
+  }
+  const cell = quoted(value.name);
+  if (choice.is_total) {
+    series = names_of(columns.filter(({ role }) => role === 'axis'));
+    const groups = list_of([...times, ...series]);
+    add_step('totals', `SELECT ${groups && `${groups}, `}sum(${cell}) AS ${cell} FROM ${from}${groups && ` GROUP BY ${groups}`}`);
+  }
+
+  const constant = constant_of(value, choice.value);
+  if (constant == null) return is_numeric(value) ? 'Enter the value as a number, such as 7.5.' : 'Enter a value.';
+  const condition = `${cell} ${choice.comparison} ${constant}`;
+  if (time && choice.point !== 'any') {
+    const [start, end] = [instant_of(time, panel.time_zone), end_of(time, panel.time_zone)];
+    const filters = [`${cell} IS NOT NULL`];
+    if (choice.last != null && hides_old_rows(panel)) {
+      if (is_limited_by_value(panel, time))
+        return `An alert cannot apply the time range before the LIMIT of this query. Select all time, or sort by ${time.name} DESC.`;
+      const length = time.interval ? time.interval.months * 31 * 86_400_000 + time.interval.ms : 0;
+      if (choice.point !== 'latest' && choice.last < 2 * length)
+        return 'The time range does not always contain a complete interval. Select a longer range, or compare the latest point.';
+      filters.push(`${start} >= ${range_start(choice.last)}`);
+    }
+    if (choice.point === 'complete') filters.push(`${end} <= now()`);
+    if (choice.point === 'early') filters.push(`CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${end} END <= now()`);
+    const rows = `${from}\n    WHERE ${filters.join('\n      AND ')}\n   `;
+    add_step('latest', latest_rows('*', rows, series, `${quoted(time.name)} DESC NULLS LAST`));
+  }
+  const { key, title } = keyed(panel, series, names_of(columns));
+  return { query: `${steps.join(',\n  ')}\n  SELECT ${title}* FROM ${from} WHERE ${condition}`, key };
+};
+
+// It ignores the time range, because a series that has left the range is still silent.
+export const panel_absence = (panel: WatchedPanel, { minutes }: PanelChoice): Query | string => {
+  const { time, series, columns } = layout_of(panel);
+  if (!time) return 'The panel has no time column, so it cannot tell when its data stops.';
+  if (!minutes || minutes < 0) return 'Enter a number of minutes.';
+  const groups = list_of(names_of(series));
+  const { key, title } = keyed(panel, names_of(series), []);
+  const items = `${title || `${groups}, `}max(${quoted(time.name)}) AS ${unused_name('last_point', names_of(columns))}`;
+  const having = `max(${end_of(time, panel.time_zone)}) < now() - INTERVAL '${minutes} minutes'`;
+  return {
+    query: `${with_panel(panel, null)}\n  SELECT ${items} FROM panel${groups && ` GROUP BY ${groups}`}\n  HAVING ${having}`,
+    key,
+  };
+};
