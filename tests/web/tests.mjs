@@ -20,6 +20,7 @@ const kGroups = [
   [22, 'cluster'],
   [5, 'jobs'],
   [8, 'operations'],
+  [10, 'variables'],
   [40, 'dashboards'],
   [6, 'source_records'],
   [12, 'charts'],

@@ -1,0 +1,95 @@
+// The roles of columns, variables with several values, and links between dashboards.
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { check_page, click, fill, shows, submit } from './check_page.mjs';
+import { element, until } from './fixture.mjs';
+import { RealNode } from './node.mjs';
+import { panel, panel_shows, read_chart, saved } from './panels.mjs';
+
+const kObjects = `
+CREATE TABLE readings (at timestamptz, fridge int, room text, celsius float8);
+CREATE DASHBOARD site WITH (links = 'detail, gone') (
+  variable room text[] DEFAULT '{lab}' AS SELECT DISTINCT room FROM readings ORDER BY 1,
+  variable skipped int[],
+  table 'Fridges' WITH (link = 'detail') AS SELECT fridge, max(celsius) FROM readings
+    WHERE (:room IS NULL OR room = ANY(:room)) AND (:skipped IS NULL OR fridge <> ALL(:skipped)) GROUP BY 1 ORDER BY 1,
+  line 'Heat' AS SELECT at, fridge, max(celsius) FROM readings WHERE fridge = 1001 GROUP BY 1, 2,
+  number 'Sales' AS SELECT 512.50 AS this_year, 431.25 AS last_year
+);
+CREATE DASHBOARD detail WITH (title = 'One fridge', links = 'site') (
+  variable room, variable fridge int,
+  number 'Chosen' AS SELECT concat(:room, '/', :fridge)
+)`;
+const kRows = `INSERT INTO readings VALUES (now(), 1001, 'lab', 4), (now(), 1002, 'a, "b"', 5), (now(), 1003, 'hall', 6)`;
+
+describe('roles, variables and links', () => {
+  const node = new RealNode();
+  let page;
+  before(async () => {
+    const fixture = await node.start();
+    await node.sql(kObjects);
+    await node.sql(kRows);
+    page = await fixture.page('/dashboards/site?range=6h');
+  });
+  after(() => node.stop());
+
+  const parameter = (name) => page.evaluate((name) => new URLSearchParams(location.search).get(name), name);
+  const apply = async () => {
+    await click(page, 'Apply');
+    await until(page, () => !document.querySelector('dialog[open]'), 'the change is applied');
+  };
+
+  // Fails if an integer key is drawn as a value, or a name hides a value.
+  test('draws columns by their roles', async () => {
+    await panel_shows(page, 'Sales', /512.50 Up 81.25 .* from last_year/);
+    assert.deepEqual((await read_chart(page, 'Heat', 'End')).slice(1), ['1001 4']);
+  });
+
+  // Fails if a value with a comma is split, or All selects the default.
+  test('selects several values', async () => {
+    await panel_shows(page, 'Fridges', /max 1001 4 ?$/);
+    await click(page, 'room: lab');
+    await fill(page, 'a, "b"', true);
+    await panel_shows(page, 'Fridges', /max 1001 4 1002 5 ?$/);
+    assert.equal(await parameter('var-room'), '{lab,"a, \\"b\\""}');
+    await shows(page, /One fridge \(resets room\)\s+gone \(not found\)/);
+    await check_page(page, 'several-values');
+    await page.click('.choices input');
+    await panel_shows(page, 'Fridges', /1001 4 1002 5 1003 6/);
+    await fill(page, 'skipped', '1001, 1002');
+    await panel_shows(page, 'Fridges', /max 1003 6/);
+    await fill(page, 'hall', true);
+    await page.keyboard.press('Escape');
+    await panel_shows(page, 'Fridges', /max 1003 6/);
+  });
+
+  // Fails if a link loses the range, a variable or the row.
+  test('follows links', async () => {
+    await (await element(page, `${panel('Fridges')} tbody td`)).click();
+    await click(page, 'Open One fridge');
+    await panel_shows(page, 'Chosen', /hall\/1003/);
+    await click(page, 'site');
+    await panel_shows(page, 'Fridges', /max 1003 6/);
+    assert.deepEqual([await parameter('range'), await parameter('var-room')], ['6h', '{hall}']);
+  });
+
+  // Fails if the editor loses a setting, or its preview ignores a role.
+  test('edits them', async () => {
+    await click(page, 'Edit');
+    await click(page, 'Settings and variables');
+    await fill(page, 'Links', 'detail');
+    await fill(page, 'Several values', false);
+    await fill(page, 'Several values', true);
+    await fill(page, 'Default value', 'lab, hall');
+    await apply();
+    await click(page, 'Edit Sales');
+    await element(page, 'dialog [placeholder=this_year]');
+    await fill(page, 'Value columns', 'last_year');
+    await until(page, () => document.querySelector('dialog .fig').innerText === '431.25', 'the preview has the other value');
+    await apply();
+    await click(page, 'Save');
+    assert.match(await submit(page), /links = 'detail'[^]*room text\[\] DEFAULT '{lab,hall}'[^]*values = 'last_year'/);
+    await panel_shows(page, 'Fridges', /max 1001 4 1003 6/);
+    assert.equal((await saved(page, 'Fridges', 'Save as CSV')).text, 'fridge,max\r\n1001,4\r\n1003,6\r\n');
+  });
+});
