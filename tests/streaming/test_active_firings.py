@@ -7,9 +7,9 @@ import http.client
 import json
 import signal
 
-import test_dashboards
 from alert_receiver import HOT, AlertTest
 from support.node import NodeTest
+from support.secure_node import AuthenticatingNode
 from support.waiting import Failure
 
 
@@ -60,12 +60,14 @@ class ActiveFiringsTest(AlertTest):
         node.produce(
             "r", [{"value": {"sensor": "a", "celsius": celsius, "at": f"2020-07-01T{at}:00Z"}} for at, celsius in readings]
         )
-        state = """ALERT state AS SELECT * FROM (SELECT DISTINCT ON (sensor) sensor, celsius FROM r ORDER BY sensor, at DESC) AS newest
-            WHERE celsius > 30 KEY (sensor)"""
-        node.sql(f"""CREATE SOURCE r (sensor text, celsius int, at timestamptz, WATERMARK FOR at AS at) WITH (topic = 'r', format = 'json');
+        state = """ALERT state AS SELECT * FROM (SELECT DISTINCT ON (sensor) sensor, celsius FROM r ORDER BY sensor, at DESC)
+            AS newest WHERE celsius > 30 KEY (sensor)"""
+        node.sql(f"""CREATE SOURCE r (sensor text, celsius int, at timestamptz, WATERMARK FOR at AS at)
+              WITH (topic = 'r', format = 'json');
             CREATE MATERIALIZED VIEW hourly AS SELECT date_trunc('hour', at) AS hour, max(celsius) AS peak FROM r GROUP BY 1;
             CREATE {state}; CREATE ALERT event AS SELECT celsius FROM r WHERE celsius = 35""")
-        node.sql(f"""CREATE ALERT peak AS SELECT * FROM hourly WHERE peak > 35; CREATE ALERT hot AS {HOT}; CREATE ALERT other AS {HOT};
+        node.sql(f"""CREATE ALERT peak AS SELECT * FROM hourly WHERE peak > 35;
+            CREATE ALERT hot AS {HOT}; CREATE ALERT other AS {HOT};
             CREATE DASHBOARD d (line 'A' AS SELECT * FROM hourly, line 'B' WITH (alert = 'hot') AS SELECT * FROM hourly,
               table 'C' AS SELECT * FROM hourly)""")
 
@@ -94,7 +96,8 @@ class ActiveFiringsTest(AlertTest):
         node, url = self.node, self.receiver.url
         node.sql("CREATE TABLE checks (id int PRIMARY KEY, at timestamptz, up float8, total numeric(22, 2))")
         clauses = f"""AS SELECT * FROM checks WHERE up < 1 NOTIFY email(to => 'a@plant.example', subject => '{{{{at}}}}'),
-            webhook(url => '{url}/', body => '{{"text": "{{{{alert.text}}}}", "at": "{{{{at}}}}", "rows": {{{{alert.rows}}}}}}') SEND RESOLVED"""
+            webhook(url => '{url}/',
+              body => '{{"text": "{{{{alert.text}}}}", "at": "{{{{at}}}}", "rows": {{{{alert.rows}}}}}}') SEND RESOLVED"""
         node.sql(f"CREATE ALERT down {clauses}")
         node.sql(f"CREATE OR REPLACE ALERT down WITH (time_zone = 'asia/kolkata') {clauses}")
         node.sql("INSERT INTO checks VALUES (1, '2020-07-01 20:00Z', 0.9996, 12345678901234567890.10)")
@@ -130,12 +133,13 @@ class ActiveFiringsTest(AlertTest):
 class PermissionsTest(NodeTest):
     def test_viewer(self):
         # Property: periods need READ on their alert. Fails if a viewer learns of another alert, or of its rows.
-        node = self.start_node(node_class=test_dashboards.AuthenticatingNode)
+        node = self.start_node(node_class=AuthenticatingNode)
         (node.work / "password").write_text("a long password")
         node.command("user", "add", "bob", "--password-file", node.work / "password")
         alerts = "".join(f"CREATE ALERT {name} AS SELECT * FROM t;" for name in ("open_alert", "listed", "hidden"))
         node.query(
-            f"CREATE TABLE t (n int PRIMARY KEY, at timestamptz); {alerts} CREATE DASHBOARD open_board (line 'A' AS SELECT at, count(*) FROM t GROUP BY at)"
+            f"CREATE TABLE t (n int PRIMARY KEY, at timestamptz); {alerts}"
+            "CREATE DASHBOARD open_board (line 'A' AS SELECT at, count(*) FROM t GROUP BY at)"
         )
         node.query("INSERT INTO t VALUES (1, now())")
         node.command("acl", "allow", "bob", "read", "topic", "open_*")
