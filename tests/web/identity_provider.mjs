@@ -1,6 +1,6 @@
 // A real OpenID Connect provider on HTTPS with its own certificate. Tests choose its user, and can corrupt its responses.
 import { execFileSync } from 'node:child_process';
-import { generateKeyPairSync, randomUUID, sign } from 'node:crypto';
+import { createPrivateKey, generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, get } from 'node:https';
@@ -8,7 +8,9 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { reserve_ports } from './server.mjs';
 
-export const new_key = () => generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
+// The key goes through PEM, because Node can deadlock while it exports a generated key object as a JWK.
+const kKeyOptions = { modulusLength: 2048, privateKeyEncoding: { type: 'pkcs8', format: 'pem' } };
+export const new_key = () => createPrivateKey(generateKeyPairSync('rsa', kKeyOptions).privateKey);
 
 export class IdentityProvider {
   port = reserve_ports(1);
@@ -60,7 +62,8 @@ export class IdentityProvider {
 
   async stop() {
     if (!this.#server?.listening) return;
-    this.#server.close().closeAllConnections();
+    this.#server.close();
+    this.#server.closeAllConnections();
     await once(this.#server, 'close');
   }
 

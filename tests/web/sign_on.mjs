@@ -71,7 +71,8 @@ describe('single sign-on', () => {
   beforeEach(() => Object.assign(provider, { user: kAlice, edits: {} }));
   after(async () => {
     await fixture?.close();
-    proxy.close().closeAllConnections();
+    proxy.close();
+    proxy.closeAllConnections();
     await provider?.stop();
     await node.stop();
   });
