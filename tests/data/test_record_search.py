@@ -130,7 +130,7 @@ class RecordSearchTest(unittest.TestCase):
             self.assertEqual(states(**parameters), [*ended, "pending", "pending", None])
         self.assertEqual(self.node.request("/api/topics/paid/records/0/1")["transaction"], "aborted")
         producer.abort_transaction()
-        eventually(lambda: self.offsets("paid", where="_transaction = 'aborted'") == [0, 1, 6, 7], "the abort is visible")
+        eventually(lambda: self.offsets("paid", where="_transaction = 'aborted'") == [0, 1, 6, 7], what="the abort is visible")
 
     # Fails if encoded data is not searched as JSON, or JSON that does not match its schema is encoded.
     def test_schemas(self):
