@@ -1,0 +1,193 @@
+"""Findings and their acknowledgements, lag without aborted records, the history, and the topics of MQTT clients."""
+
+import base64
+import json
+import signal
+import time
+import urllib.error
+import urllib.request
+
+from kafka_support import Producer, connection, produce
+from mqtt_support import MqttTest
+from support.cluster import ClusterTest
+from support.node import NodeTest
+from support.secure_node import AuthenticatingNode
+from support.waiting import WAIT_SECONDS
+
+PASSWORD = "a long password"
+HOUR_MS = 3_600_000
+BAD = '{"n": "secret"}'
+OBJECTS = """
+CREATE SOURCE s (n int) WITH (topic = 't');
+CREATE MATERIALIZED VIEW high AS SELECT max(n) AS n FROM s;
+CREATE MATERIALIZED VIEW low AS SELECT min(n) FROM s;
+CREATE ALERT large AS SELECT * FROM high WHERE n > 5"""
+
+
+def call(node, path, method="GET", user=None):
+    """The response, or the status of an error."""
+    headers = {"Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()} if user else {}
+    request = urllib.request.Request(node.url + path, method=method, headers=headers)
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=WAIT_SECONDS) as response:
+            return json.load(response)
+    except urllib.error.HTTPError as error:
+        return error.code
+
+
+def sizes(node, user=None):
+    """The number of objects in each open finding, and in each acknowledged one."""
+    report = call(node, "/api/findings", user=user)
+    return [[len(one.get("objects", ())) for one in report[part]] for part in ("findings", "acknowledged")]
+
+
+def acknowledgement(node, user=None):
+    finding = next(one for one in call(node, "/api/findings", user=user)["findings"] if one.get("id"))
+    return f"/api/findings/{finding['id']}/acknowledgement"
+
+
+def doctor(node, word):
+    findings = map(json.loads, node.command("doctor", "--json").splitlines())
+    return [one["what"] for one in findings if one["severity"] != "ok" and word in one["what"]]
+
+
+def read_one(node, topic, group):
+    node.command("consume", topic, "--group", group, "--from", "beginning", "--max", "1")
+
+
+def hours_ago(hours):
+    return int(time.time() * 1000) - hours * HOUR_MS
+
+
+class Findings(MqttTest, ClusterTest):
+    def test_acknowledgement(self):
+        """Property: a record is one finding, in the doctor too, and stays acknowledged until there is another one."""
+        node = self.start_node()
+        node.create_topic("t")
+        produce(node, "t", [BAD])
+        node.sql(OBJECTS)
+        self.eventually(lambda: sizes(node), [[3], []])
+        self.assertEqual(doctor(node, "skipped"), [one["what"] for one in call(node, "/api/health")["findings"] if one.get("id")])
+        path = acknowledgement(node)
+        self.assertEqual(call(node, path, "PUT"), {})
+        self.assertEqual(doctor(node, "skipped"), [])
+        node.restart()
+        node.sql("CREATE MATERIALIZED VIEW later AS SELECT sum(n) FROM s")
+        self.eventually(lambda: sizes(node), [[], [4]])
+        self.assertIn("skipped 1 record", node.sql("SELECT * FROM high")["warning"])
+        produce(node, "t", [BAD])
+        self.eventually(lambda: sizes(node), [[4], []])
+        self.assertEqual(call(node, path, "PUT"), 404)
+
+        node.sql("DROP SOURCE s CASCADE")
+        call(node, "/api/topics/t", "DELETE")
+        node.create_topic("t")
+        produce(node, "t", [BAD])
+        node.sql(OBJECTS.replace("'t'", "'t', on_error = 'dead_letter'"))
+        self.eventually(lambda: sizes(node), [[4], []])
+
+    def test_sql_runner(self):
+        """Property: weir sql run keeps its acknowledgements and records a history."""
+        broker = self.start_node()
+        broker.create_topic("t")
+        produce(broker, "t", [BAD])
+        (broker.work / "objects.sql").write_text(OBJECTS)
+        runner = self.start_sql_runner(broker.work / "objects.sql", broker.bootstrap)
+        self.eventually(lambda: sizes(runner), [[3], []])
+        self.assertEqual(call(runner, acknowledgement(runner), "PUT"), {})
+        runner.restart()
+        self.eventually(lambda: sizes(runner), [[], [3]])
+        self.eventually(lambda: 0 in call(runner, "/api/history?topic=t")["produced_rate"])
+
+    def test_cluster(self):
+        """Property: every node knows the acknowledgements and the MQTT topics of the others."""
+        cluster = self.start_cluster(1)
+        cluster.overrides = [f"weir.mqtt.listener=localhost:{self.port}"]
+        first, second = cluster.grow(1)
+        first.create_topic("t")
+        first.create_topic("other")
+        self.connect().publish("t/1", BAD)
+        self.eventually(lambda: call(first, "/api/mqtt"), {"topics": ["t"]})
+        self.expect(lambda: first.sql(OBJECTS))
+        self.eventually(lambda: sizes(second), [[3], []])
+        self.assertEqual(call(second, acknowledgement(second), "PUT"), {})
+        self.eventually(lambda: sizes(first), [[], [3]])
+
+
+class Lag(NodeTest):
+    def test_aborted_records(self):
+        """Property: open and committed records have an age, and aborted ones have none, also if they were seen while open."""
+        node = self.start_node()
+        node.create_topic("t")
+        produce(node, "t", ["first"])
+        read_one(node, "t", "g")
+        producer = Producer(connection(node) | {"transactional.id": "p", "batch.size": 20_000})
+        producer.init_transactions(WAIT_SECONDS)
+
+        def begin(count, hours):
+            producer.begin_transaction()
+            for _ in range(count):
+                producer.produce("t", "x" * 1000, timestamp=hours_ago(hours))
+            producer.flush(WAIT_SECONDS)
+
+        def lag():
+            partition = call(node, "/api/groups/g")["partitions"][0]
+            return partition["lag"], partition["lag_ms"] and round(partition["lag_ms"] / HOUR_MS), partition["caught_up"]
+
+        begin(200, hours=3)
+        self.eventually(lag, (200, 3, False))
+        producer.abort_transaction(WAIT_SECONDS)
+        self.eventually(lag, (201, 0, True))
+        self.assertEqual(doctor(node, "stalled"), [])
+        self.eventually(lambda: node.query("SELECT lag_time FROM weir.consumer_lag"), ["00:00:00"])
+        begin(1, hours=2)
+        producer.commit_transaction(WAIT_SECONDS)
+        self.eventually(lag, (203, 2, False))
+        self.assertRegex(doctor(node, "stalled")[0], "from 2")
+
+
+class Permissions(NodeTest):
+    def test_history_and_findings(self):
+        """Property: the history continues after a gap, expires, and like a finding shows only what the user may see."""
+        node = self.start_node(node_class=AuthenticatingNode)
+        for topic, group in (("t", "mine"), ("hidden", "mine"), ("t", "theirs")):
+            produce(node, topic, [{"value": BAD, "timestamp": hours_ago(1), "partition": 0}] * 3)
+            read_one(node, topic, group)
+        node.query(OBJECTS)
+        (node.work / "password").write_text(PASSWORD)
+        rules = ["ann all topic *", "ann all group *", "ann all cluster", "bob describe topic t", "bob describe group mine"]
+        for rule in [*rules, "bob read topic high"]:
+            node.command("acl", "allow", *rule.split())
+        for user in ("ann", "bob"):
+            node.command("user", "add", user, "--password-file", node.work / "password")
+
+        self.eventually(lambda: sizes(node, "ann"), [[3], []])
+        path = acknowledgement(node, "ann")
+        self.assertEqual([call(node, path, "PUT", user) for user in ("bob", "ann")], [403, {}])
+        (seen,) = call(node, "/api/findings", user="bob")["acknowledged"]
+        self.assertEqual((seen["objects"], seen["id"], seen["acknowledged_by"]), (["high"], None, "ann"))
+        self.assertNotRegex(json.dumps(seen), "secret|offset")
+
+        def history(user, query=""):
+            return call(node, "/api/history" + query, user=user)
+
+        self.eventually(lambda: history("ann")["times"])
+        node.stop(signal.SIGKILL)
+        killed = hours_ago(0)
+        expired = node.work / f"data/state/history/{hours_ago(26)}.history"
+        expired.touch()
+        node.start()
+
+        def has_throughput():
+            produce(node, "busy", ["x"])
+            return history("ann", "?topic=busy")["produced_rate"][-1]
+
+        self.eventually(has_throughput, poll_seconds=(1, 1))
+        self.assertFalse(expired.exists())
+        full, limited = history("ann"), history("bob")
+        self.assertLess(full["times"][0], killed)
+        self.assertEqual((full["lag"][-3:], round(full["lag_ms"][-1] / HOUR_MS)), ([None, 12, 12], 1))
+        self.assertEqual([limited[name][-1] for name in ("lag", "lag_ms", "produced_rate", "consumed_rate")], [5, None, 0, 0])
+        for query, lag in (("?group=theirs", 5), ("?topic=hidden", 2)):
+            self.assertEqual([history(user, query)["lag"][-1] for user in ("ann", "bob")], [lag, None])
+        self.assertEqual(history("ann", "?grup=a"), 400)
