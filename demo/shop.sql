@@ -70,7 +70,7 @@ CREATE DASHBOARD shop WITH (title = 'Shop', time_range = '30 minutes') (
     FROM (SELECT * FROM conversion ORDER BY window_start DESC LIMIT 2) AS hours,
 
   -- Each point sums the complete ten-second windows of the minute before it
-  area 'Events per minute' WITH (width = 8, height = 11, separate = true) AS
+  area 'Events per minute' WITH (width = 8, height = 11, separate = true, hide_annotations = true) AS
     SELECT window_start + INTERVAL '10 seconds' AS at, sum(views) OVER w AS "Views", sum(carts) OVER w AS "Added to cart",
            sum(purchases) OVER w AS "Purchases"
     FROM flow WHERE window_start + INTERVAL '1 minute' >= :time_from AND window_start + INTERVAL '10 seconds' <= :time_to

@@ -28,11 +28,14 @@ export interface AnnotatedAlert extends Evaluation {
   panels: number[];
 }
 
+const kValueLengthMax = 200;
+const shortened = (text: string): string => (text.length > kValueLengthMax ? text.slice(0, kValueLengthMax) + '…' : text);
+
 // The key columns of a row, or the others.
 export const cells_text = ({ key }: Evaluation, { row }: Period, is_key: boolean): string =>
   Object.entries(row)
     .filter(([name]) => key.includes(name) === is_key)
-    .map(([name, value]) => `${name} ${value ?? 'NULL'}`)
+    .map(([name, value]) => `${name} ${shortened(value ?? 'NULL')}`)
     .join(', ');
 
 export const period_href = ({ name }: Evaluation, period?: Period): string =>

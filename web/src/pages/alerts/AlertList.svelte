@@ -23,6 +23,11 @@
   $effect(() => live.subscribe([kAlerts, kMostRetried]));
 
   const active = new ActiveFirings();
+  // After a link to one firing from another page, the list would push that firing off the screen.
+  let lists_active = $state(false);
+  $effect(() => {
+    if (!route.id) lists_active = true;
+  });
   const rules = $derived(live.rows(kAlerts));
   const sum = (column: string) => (rules ?? []).reduce((total, rule) => total + (number_of(rule[column]) ?? 0), 0);
   const [today, pending, failed] = $derived([sent_today(rules), sum('pending'), sum('failed')]);
@@ -81,7 +86,7 @@
     </div>
   {/if}
   <div class="al" class:stale={live.epoch?.stopped}>
-    <FiringNow {active} />
+    {#if lists_active}<FiringNow {active} />{:else}<p class="note"><a href={href_of('alerts')}>Show what is firing now</a></p>{/if}
     <p class="note">{plural(today ?? 0, 'firing was', 'firings were')} sent today.{failed || delivery_error ? '' : ' No delivery failures.'}</p>
     <Rules {rules} selected={exists ? rule : null} choose={(name) => route.go(alert_path(name), true)} />
     {#if rule != null && exists}

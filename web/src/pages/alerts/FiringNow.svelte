@@ -74,9 +74,9 @@
 {/if}
 
 <style>
-  .firing-now .subject { width: 100%; white-space: normal; overflow-wrap: anywhere; }
+  .firing-now .subject { width: 100%; padding-block: var(--s1); white-space: normal; overflow-wrap: anywhere; }
   .subject a, time { margin-right: var(--s2); }
   .problem { display: flex; align-items: baseline; gap: var(--s2); margin-bottom: var(--s2); font-size: var(--t2); overflow-wrap: anywhere; }
-  .problem a { text-decoration: underline; }
+  a { text-decoration: underline; }
   @media (max-width: 760px) { .muted { display: block; } .firing-now .since { min-width: 96px; white-space: normal; } }
 </style>
