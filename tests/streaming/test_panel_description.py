@@ -14,14 +14,14 @@ CREATE MATERIALIZED VIEW hourly AS SELECT date_trunc('hour', at) AS t, fridge, a
 CREATE MATERIALIZED VIEW warm AS SELECT t, fridge AS unit, c * 2 AS doubled FROM hourly WHERE c > 0;
 CREATE MATERIALIZED VIEW windows AS SELECT window_start, count(*) FROM TUMBLE(events, at, INTERVAL '5 minutes') GROUP BY 1;
 """
-ROWS = """INSERT INTO raw VALUES ('2020-01-01Z', 1, 'lab', 4, 0), ('2020-01-01Z', 2, 'a,"b', 9, 0),
-  ('2020-01-02Z', 1, 'lab', 5, 1), ('2020-01-02Z', 2, 'hall', 8, 1)"""
+ROWS = """INSERT INTO raw VALUES ('2020-01-01', 1, 'lab', 4, 0), ('2020-01-01', 2, 'a,"b', 9, 0),
+  ('2020-01-02', 1, 'lab', 5, 1), ('2020-01-02', 2, 'hall', 8, 1)"""
 
 # An asterisk marks a key column.
 ROLES = [
     ("line", "", "t, fridge, c, n FROM hourly", "time* series* value value"),
     ("line", "", "* FROM warm", "time* series* value"),
-    ("line", "", "t, fridge + 100, c FROM hourly WHERE fridge = 7", "time series value"),
+    ("line", "", "t, fridge + 100, c FROM hourly WHERE fridge = 7", "time* series value"),
     ("line", "", "t, fridge, model, c FROM hourly JOIN fridges USING (fridge)", "time* series* series value"),
     ("line", "", "t, fridge, sum(n) OVER (PARTITION BY fridge ORDER BY t) FROM hourly", "time* series* value"),
     ("line", "", "t, fridge, c FROM hourly UNION ALL SELECT * FROM warm", "time series value"),
@@ -64,7 +64,7 @@ MISTAKES = [
 BINS = [
     ("t FROM warm", 0, 3_600_000, "UTC"),
     ("window_start FROM windows", 0, 300_000, "UTC"),
-    ("date_bin('10 seconds', at, TIMESTAMPTZ '2000-01-01Z') FROM raw", 0, 10_000, "UTC"),
+    ("date_bin('10 seconds', at, TIMESTAMPTZ '2000-01-01 00:00Z') FROM raw", 0, 10_000, "UTC"),
     ("date_trunc('month', at) FROM raw", 1, 0, "Asia/Tokyo"),
     ("date_trunc('quarter', at, 'Europe/Berlin') FROM raw", 3, 0, "Europe/Berlin"),
     ("date_trunc('year', at)::date FROM raw", 12, 0, None),

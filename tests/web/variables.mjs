@@ -42,7 +42,7 @@ describe('roles, variables and links', () => {
   // Fails if an integer key is drawn as a value, or a name hides a value.
   test('draws columns by their roles', async () => {
     await panel_shows(page, 'Sales', /512.50 Up 81.25 .* from last_year/);
-    assert.deepEqual((await read_chart(page, 'Heat', 'End')).slice(1), ['1001 4']);
+    assert.deepEqual((await read_chart(page, 'Heat', 'End')).slice(1), ['1001: 4']);
   });
 
   // Fails if a value with a comma is split, or All selects the default.
