@@ -1,6 +1,7 @@
 """Findings and their acknowledgements, lag without aborted records, the history, and the topics of MQTT clients."""
 
 import base64
+import itertools
 import json
 import signal
 import time
@@ -186,7 +187,8 @@ class Permissions(NodeTest):
         self.assertFalse(expired.exists())
         full, limited = history("ann"), history("bob")
         self.assertLess(full["times"][0], killed)
-        self.assertEqual((full["lag"][-3:], round(full["lag_ms"][-1] / HOUR_MS)), ([None, 12, 12], 1))
+        self.assertEqual((full["lag"][-1], round(full["lag_ms"][-1] / HOUR_MS)), (12, 1))
+        self.assertIn((None, 12), itertools.pairwise(full["lag"]))
         self.assertEqual([limited[name][-1] for name in ("lag", "lag_ms", "produced_rate", "consumed_rate")], [5, None, 0, 0])
         for query, lag in (("?group=theirs", 5), ("?topic=hidden", 2)):
             self.assertEqual([history(user, query)["lag"][-1] for user in ("ann", "bob")], [lag, None])

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/admin/transaction_outcomes.h"
 #include "weir/record/batches.h"
 #include "weir/runtime/task_group.h"
 
@@ -68,21 +69,17 @@ bool RecordTimes::has_no_records(const PartitionKey& key, Offset offset, Offset 
 
 bool RecordTimes::advance(Found& found, const protocol::FetchResponse::PartitionData& row, ByteView bytes,
                           codec::Codecs& codecs) {
-  std::map<Offset, ProducerId> aborted;  // by first offset
+  TransactionOutcomes outcomes(true);
   if (row.aborted_transactions) {
-    for (const auto& transaction : *row.aborted_transactions) aborted[transaction.first_offset] = transaction.producer_id;
+    for (const auto& aborted : *row.aborted_transactions) outcomes.add_aborted(aborted.first_offset, aborted.producer_id);
   }
-  std::set<ProducerId> aborting;
   record::Batches batches(bytes);
   for (auto batch = batches.next(); batch && *batch; batch = batches.next()) {
     const record::AnyBatch& one = **batch;
-    for (; !aborted.empty() && aborted.begin()->first <= one.last_offset(); aborted.erase(aborted.begin()))
-      aborting.insert(aborted.begin()->second);
     const record::BatchView* const view = one.v2();
-    if (view != nullptr && view->is_control()) aborting.erase(view->producer_id());
+    const bool is_aborted = view != nullptr && outcomes.next(*view) == TransactionOutcomes::kAborted;
     if (one.last_offset() < found.offset) continue;
-    if (view == nullptr || (!view->is_control() && view->record_count() > 0 &&
-                            !(view->is_transactional() && aborting.contains(view->producer_id())))) {
+    if (view == nullptr || (!is_aborted && !view->is_control() && view->record_count() > 0)) {
       found.timestamp = timestamp_in_batch(one, found.offset, codecs);
       return true;
     }

@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <deque>
-#include <map>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "weir/admin/transaction_outcomes.h"
 #include "weir/client/admin.h"
 #include "weir/client/fetch_session.h"
 #include "weir/client/reaction.h"
@@ -20,28 +19,6 @@ constexpr int32_t kRecordFetchBytes = 256 << 10;  // the first batch is returned
 constexpr size_t kInlineBytesMax = 64 << 10;      // of a batch or record that is processed on the event loop
 constexpr Duration kVisitSliceTime = 50ms;
 constexpr size_t kVisitSliceRecordsMax = 1024;
-
-// The outcomes of the transactions in one Fetch response.
-class TransactionOutcomes {
- public:
-  explicit TransactionOutcomes(bool is_stable) : is_stable_(is_stable) {}
-  void add_aborted(Offset first, ProducerId producer) { later_.emplace(first, producer); }
-
-  // Must be called for every batch, in order.
-  std::string_view next(const record::BatchView& batch) {
-    if (!batch.is_transactional()) return {};
-    if (!is_stable_) return "pending";
-    for (; !later_.empty() && later_.begin()->first <= batch.last_offset(); later_.erase(later_.begin()))
-      aborting_.insert(later_.begin()->second);
-    if (batch.is_control()) aborting_.erase(batch.producer_id());
-    return aborting_.contains(batch.producer_id()) ? "aborted" : "committed";
-  }
-
- private:
-  bool is_stable_;
-  std::multimap<Offset, ProducerId> later_;
-  std::set<ProducerId> aborting_;
-};
 
 // Whether a read_committed Fetch has withheld the record at `offset`.
 bool is_unstable_offset(const protocol::FetchResponse& response, Offset offset) {
@@ -177,7 +154,7 @@ runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Vis
   }
   if (data.error_code != ErrorCode::kNone) co_return fail(data.error_code);
   const SharedBytes bytes = data.records.joined();
-  TransactionOutcomes outcomes(is_stable);
+  admin::TransactionOutcomes outcomes(is_stable);
   if (data.aborted_transactions) {
     for (const auto& aborted : *data.aborted_transactions) outcomes.add_aborted(aborted.first_offset, aborted.producer_id);
   }

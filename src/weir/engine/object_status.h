@@ -7,7 +7,7 @@
 
 #include "weir/alert/silence.h"
 #include "weir/connect/status.h"
-#include "weir/engine/status/warning_cause.h"
+#include "weir/engine/warning_cause.h"
 #include "weir/sql/object_kind.h"
 #include "weir/streams/job/job_status.h"
 

@@ -26,6 +26,9 @@ export const short = (value: unknown): string => {
   return (number / (unit as number)).toPrecision(3) + thin + name;
 };
 
+// Like short(), but a small number keeps its fraction.
+export const amount = (value: number): string => (value < 100 ? String(Number(value.toPrecision(3))) : short(value));
+
 // `part` as a percentage of `of`, or "-" if `of` is zero or unknown.
 export const percent = (part: number | null, of: number | null = 1): string => {
   if (part == null || !of) return '-';

@@ -28,7 +28,7 @@
 <script lang="ts">
   import uPlot from 'uplot';
   import 'uplot/dist/uPlot.min.css';
-  import { minute, short } from '../lib/format.js';
+  import { amount, minute } from '../lib/format.js';
   import { announcer } from '../lib/announcer.svelte.js';
   import { theme } from '../lib/theme.svelte.js';
 
@@ -40,9 +40,8 @@
     group?: string;
     axis?: boolean; // whether to show the time axis
     format?: (value: number) => string;
-    tick?: (value: number) => string; // formats the labels of the value axis
   }
-  let { series, label, span, until, group = label, axis = true, format = short, tick = short }: Props = $props();
+  let { series, label, span, until, group = label, axis = true, format = amount }: Props = $props();
 
   let box: HTMLElement;
   let hair: HTMLElement;
@@ -111,10 +110,10 @@
             grid: { stroke: line('--line'), width: 1 },
             ticks: { show: false },
             splits: (_plot, _axis, _from, to) => [to / 2, to],
-            values: (_plot, values) => values.map(tick),
+            values: (_plot, values) => values.map(amount),
           },
         ],
-        hooks: { draw: [draw_ground, draw_dots] },
+        hooks: { drawAxes: [draw_ground], draw: [draw_dots] },
       },
       [series.at, series.value],
       box,

@@ -1,6 +1,6 @@
 <!-- The throughput and the consumer lag of the last day: of a group, of a topic, or of all that the user may describe. -->
 <script lang="ts">
-  import { duration, moment, short } from '../lib/format.js';
+  import { amount, duration, moment } from '../lib/format.js';
   import { poll } from '../lib/resource.svelte.js';
   import Chart from './Chart.svelte';
   import ResourceError from './ResourceError.svelte';
@@ -22,8 +22,6 @@
   let chosen = $state<number | null>(null);
   const recorded = $derived(samples?.times.length ? samples.now - samples.times[0]! : 0);
   const hours = $derived(chosen ?? kRanges.find((range) => range * kHour >= recorded) ?? 24);
-
-  const amount = (value: number): string => (value < 100 ? String(Number(value.toPrecision(3))) : short(value));
 
   const chart_of = (all: Samples, measure: Measure, title: string) => {
     const is_shown = (_: unknown, i: number) => all.times[i]! >= all.now - hours * kHour;
@@ -69,7 +67,7 @@
           <h3>{title}</h3>
           <p class="note">{summary ?? 'No values in this period.'}</p>
           {#if summary}
-            <Chart {series} {format} tick={amount} span={hours * kHour} until={samples.now} group={id} label="{title} over the last {hours} h. {summary}" />
+            <Chart {series} {format} span={hours * kHour} until={samples.now} group={id} label="{title} over the last {hours} h. {summary}" />
           {/if}
         </div>
       {/each}
