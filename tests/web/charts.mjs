@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows } from './check_page.mjs';
-import { until } from './fixture.mjs';
+import { element, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 import { panel, panel_shows, read_chart, saved, table_of } from './panels.mjs';
 import { eventually } from './waiting.mjs';
@@ -33,10 +33,13 @@ const kDashboard = `CREATE DASHBOARD d WITH (time_zone = 'Europe/Berlin') (
     SELECT DATE '2024-03-01' + n AS day, 'shop ' || s AS shop, 10 + n AS orders FROM generate_series(1, 5) n, generate_series(1, 25) s WHERE s >= :first,
   line 'Hours' AS SELECT at, n FROM ${kHours},
   bar 'Days' AS SELECT date_trunc('day', at) AS day, count(*) AS hours FROM ${kHours} GROUP BY 1,
-  bar 'Months' AS SELECT date_trunc('month', timestamptz '2024-01-15Z' + n * INTERVAL '1 month', 'Asia/Tokyo') AS month, n FROM generate_series(1, 3) n,
+  bar 'Months' AS SELECT date_trunc('month', timestamptz '2024-01-15' + n * INTERVAL '1 month', 'Asia/Tokyo') AS month, n FROM generate_series(1, 3) n,
   line 'Years' AS SELECT make_date(2020 + n, 1, 1) AS day, 1 - n / 10000.0 AS up FROM generate_series(1, 3) n,
   line 'Log' WITH (log_scale = true, colors = 'a: #123456, b: red') AS SELECT n AS x, 10 ^ n AS a, n - 1 AS b FROM generate_series(1, 4) n,
-  bar 'Sizes' WITH (log_scale = true) AS SELECT 10 AS small, 100 AS large, -1 AS debt
+  bar 'Sizes' WITH (log_scale = true) AS SELECT 10 AS small, 100 AS large, -1 AS debt,
+  funnel 'Steps' WITH (width = 4) AS SELECT 10000 AS sent, 9996 AS delivered,
+  heatmap 'Cells' WITH (width = 4, height = 6, log_scale = true) AS SELECT n AS x, n AS a, n * 100 AS b FROM generate_series(1, 3) n,
+  text 'Words' WITH (width = 4, template = '{{b}} of {{a}}') AS SELECT 2 AS a, 1 AS b
 )`;
 
 describe('charts', () => {
@@ -63,6 +66,7 @@ describe('charts', () => {
       await page.$$eval('.figure', (all) => all.map((one) => one.innerText.replace(/\s+/g, ' ').trim())),
       kFigures.map((one) => one[2]),
     );
+    await panel_shows(page, 'Steps', /99\.96 % conversion/);
     assert.deepEqual(await table_of(page, panel('Types')), [
       ['007', '9,007,199,254,740,993', '1.00412345', 'NaN', '10 days', '27 Oct 2024 02:30:00.500 +01:00', '2024'],
       ['10', '9,007,199,254,740,992', '-', '0.3', '9 days', '27 Oct 2024 02:30:00 +01:00', '2023'],
@@ -120,6 +124,54 @@ describe('charts', () => {
     assert.deepEqual(await colors('Shops'), all.slice(19));
   });
 
+  // Fails if a kind reports another cell than the one under the pointer or the cursor, or if the first tap on a chart selects.
+  test('a value is selected by mouse, touch and keyboard', async () => {
+    const sent = [];
+    page.on('request', (request) => request.url().includes('/dashboards/records') && sent.push(JSON.parse(request.postData())));
+    const selected = async () => {
+      const { row, column } = await eventually(() => sent.pop(), 'a value is selected');
+      await click(page, 'Close');
+      await until(page, () => !document.querySelector('dialog .cells'), 'the dialog is closed');
+      return [row.slice(0, 2).join(), column];
+    };
+    const place = (title, ...shares) =>
+      page.$eval(
+        `${panel(title)} .chart`,
+        (chart, [across, down]) => {
+          chart.scrollIntoView({ block: 'center' });
+          const { x, y, width, height } = chart.getBoundingClientRect();
+          return [x + across * width, y + down * height];
+        },
+        shares,
+      );
+
+    // Just above the top of one segment is the next segment, although the top of that is further away.
+    const [x, y] = await place('Shops', 0, 0);
+    await read_chart(page, 'Shops', 'Home');
+    const dot = await page.$eval(`${panel('Shops')} .dot`, ({ style }) => [style.left, style.top].map(parseFloat));
+    await page.mouse.click(x + dot[0], y + dot[1] - 3);
+    assert.deepEqual(await selected(), ['2024-03-01,shop 21', 2]);
+    await page.mouse.move(0, 0);
+
+    const cell = await place('Cells', 0.9, 0.6);
+    await page.touchscreen.tap(...cell);
+    await panel_shows(page, 'Cells', /b: 300/);
+    assert.deepEqual(sent, []);
+    await page.touchscreen.tap(...cell);
+    assert.deepEqual(await selected(), ['3,3', 2]);
+
+    for (const [title, keys, ...expected] of [
+      ['Types', ['ArrowRight', 'ArrowDown'], '10,9007199254740992', 1],
+      ['Sizes', ['ArrowDown'], '10,100', 1],
+      ['Steps', ['ArrowRight'], '10000,9996', 1],
+      ['Words', [], '2,1', 1],
+    ]) {
+      await page.focus(`${panel(title)} [data-selectable][tabindex="0"]`);
+      for (const key of [...keys, 'Enter']) await page.keyboard.press(key);
+      assert.deepEqual(await selected(), expected, title);
+    }
+  });
+
   // Fails if the typed times are read in the browser's zone, or with one offset for both.
   test("a custom range is in the dashboard's zone", async () => {
     await page.select('[aria-label="Time range"]', 'custom');
@@ -127,6 +179,18 @@ describe('charts', () => {
     await fill(page, 'To', '2024-10-27T04:00:30');
     await click(page, 'Apply');
     assert.match(decodeURIComponent(page.url()), /from=2024-10-26T23:00:30.*to=2024-10-27T03:00:30/);
+  });
+
+  // Fails if markers at the same time hide each other, or one at the last point is not drawn.
+  test('annotations at one time share a marker', async () => {
+    await node.sql(`CREATE TABLE heat (room text, celsius int, at timestamptz);
+      CREATE ALERT hot AS SELECT room, celsius, at FROM heat WHERE celsius > 30;
+      CREATE OR REPLACE DASHBOARD d (line 'Heat' WITH (separate = true) AS SELECT at, room, celsius FROM heat)`);
+    await node.sql(`INSERT INTO heat VALUES ('a', 20, now() - INTERVAL '1 hour'), ('a', 31, now()), ('b', 32, now())`);
+    await page.select('[aria-label="Time range"]', 'all');
+    await click(page, '2 annotations');
+    await element(page, '.annotations li:nth-child(2) a[href*="/alerts"]');
+    await check_page(page, 'charts-annotations');
   });
 
   // Fails if the editor accepts an unknown zone, or its previews ignore the zone or the options.

@@ -4,7 +4,7 @@ import { count } from '../lib/format.js';
 import type { Cell, Column } from '../lib/query.js';
 import { flag_option, kKindSpecs, type Annotation, type Panel } from './model.js';
 import type { Range } from './selection.js';
-import { time_in } from './values.js';
+import { time_in } from './times.js';
 import { browser_zone } from './zone.js';
 
 const kFiringsMax = 500; // for each alert

@@ -7,8 +7,6 @@ import { compare_numbers } from './order.js';
 import { time_cell_text, time_in } from './times.js';
 import { browser_zone } from './zone.js';
 
-export { format_number, time_in };
-
 export const is_time = ({ type }: Column): boolean => /^(timestamp|date)/.test(type) && !type.endsWith(']');
 export const is_numeric = (column: Column): boolean => is_number(column) && !column.type.endsWith(']');
 // Whether the numbers of a column are written as they are: an ID or a year has no unit and no separators.

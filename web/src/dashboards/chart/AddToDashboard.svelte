@@ -11,7 +11,8 @@
   import { embedded, embedding_error, split_order, trim_query } from '../editor/tokens.js';
   import { kKindSpecs, type Kind } from '../model.js';
   import { extent_of } from '../series.js';
-  import { columns_with, time_in } from '../values.js';
+  import { time_in } from '../times.js';
+  import { columns_with } from '../values.js';
   import Added from './Added.svelte';
   import { alert_path } from './alert_link.js';
   import { view_statement } from './chart_sql.js';
