@@ -135,7 +135,7 @@ class SourceRecordsTest(NodeTest):
             "code FROM e",
             "* FROM hours",
             "1",
-            "count(*) FROM e WHERE random() < 2",
+            "* FROM e MATCH_RECOGNIZE (ORDER BY at MEASURES a.id AS id PATTERN (a) DEFINE a AS id = 1)",
         )
         found = records(node, 0, ["lab", "16"], column=1, limit=2)
         self.assertEqual((found["warnings"], found["sources"][0]["total"]), ([], 16))
@@ -160,18 +160,16 @@ class SourceRecordsTest(NodeTest):
         self.assertIn("Retention", str(found["warnings"]))
 
     def test_compaction(self):
-        """Property: records that compaction has removed are reported."""
+        """Property: records that compaction has removed are reported, unless the query reads only the latest of each key."""
         node = self.start_node("log.cleaner.backoff.ms=100")
-        node.create_topic("e")
-        node.command("config", "set", "topic", "e", "cleanup.policy=compact", "segment.ms=100", "min.cleanable.dirty.ratio=0.01")
-        node.produce("e", [{"key": key, "value": {"id": 1}} for key in "abb"])
-        create_dashboard(node, "count(*) FROM topics.e")
-
-        def is_reported():
-            node.produce("e", [{"key": "b", "value": {"id": 1}}])
-            return "Compaction" in str(records(node, 0, ["3"])["warnings"])
-
-        self.eventually(is_reported, True)
+        node.sql("CREATE TABLE e (item text PRIMARY KEY)")
+        settings = ["min.compaction.lag.ms=0", "segment.ms=1000", "min.cleanable.dirty.ratio=0.01"]
+        node.produce("e", [{"key": item, "value": {"item": item}, "timestamp": 1000} for item in "abb"])
+        create_dashboard(node, "count(*) FROM topics.e", "count(*) FROM e")
+        node.command("config", "set", "topic", "e", *settings)
+        node.produce("e", [{"key": "c", "value": {"item": "c"}}])
+        self.eventually(lambda: "Compaction" in str(records(node, 0, ["4"])["warnings"]), True)
+        self.assertEqual(records(node, 1, ["3"])["warnings"], [])
 
     def test_permissions(self):
         """Property: a viewer who may read only the view gets the same error for any row, and it names nothing."""

@@ -30,6 +30,7 @@
     sources: { topic: string; total: number; uses: number; columns: Column[]; rows: Cell[][] }[];
   }
   const kSavedMax = 100_000; // records
+  const kLabelRoles = ['time', 'axis', 'series'];
   const kOffsetColumn = 1;
   const kUntraceable = ['0A000', '54001']; // SQLSTATE
 
@@ -43,11 +44,13 @@
   const source = $derived(found?.sources[chosen]);
   const rows = $derived(source ? rows_in_zone(source.columns, source.rows, time_zone) : []);
   const cells = $derived(rows_in_zone(selected.columns, [selected.row], time_zone)[0]!);
-  const subject = $derived(selected.column == null ? 'row' : 'value');
+  // A cell that only names its row stands for the whole row.
+  const column = $derived(kLabelRoles.includes(selected.columns[selected.column ?? -1]?.role ?? '') ? null : selected.column);
+  const subject = $derived(column == null ? 'row' : 'value');
 
   const load = async (limit?: number) => {
     is_loading = true;
-    const { panel, row, column } = selected;
+    const { panel, row } = selected;
     const parameters = [`name=${encodeURIComponent(name)}`, ...parameters_of(selection)].join('&');
     const result = await send_json<Found>('POST', `/api/dashboards/records?${parameters}`, { panel, row, column, limit });
     failure = 'error' in result ? result : null;
@@ -68,8 +71,8 @@
     const { topic, total, columns } = source!;
     save(`${topic}-records${rows.length < total ? `-newest-${rows.length}-of-${total}` : ''}.csv`, 'text/csv', to_csv(columns, rows));
   };
-  const href_of = ([partition, offset]: Cell[], column: number) =>
-    column === kOffsetColumn
+  const href_of = ([partition, offset]: Cell[], index: number) =>
+    index === kOffsetColumn
       ? base_path + url_of(source!.topic, { ...kDefaultSearch, partition: partition!, start: 'offset', at: offset! }, `${partition}:${offset}`)
       : null;
 </script>
@@ -80,8 +83,8 @@
     <button class="b push">Close</button>
   </form>
   <dl class="cells">
-    {#each selected.columns as column, i (i)}
-      <div class:selected={i === selected.column}><dt class="note">{column.name}</dt><dd title={cells[i]}>{cells[i] ?? 'null'}</dd></div>
+    {#each selected.columns as one, i (i)}
+      <div class:selected={i === column}><dt class="note">{one.name}</dt><dd title={cells[i]}>{cells[i] ?? 'null'}</dd></div>
     {/each}
   </dl>
   {@render children?.()}
@@ -98,9 +101,9 @@
       {#if matches > 1}<p class="warn">This row cannot be told apart from {plural(matches - 1, 'other')}. The records of all of them are listed.</p>{/if}
       {#if !is_equal}
         <p class="warn">
-          {#if value !== undefined}The records now give <b>{value ?? 'null'}</b>, not {cells[selected.column!] ?? 'null'}.
+          {#if value !== undefined}The records now give <b>{value ?? 'null'}</b>, not {cells[column!] ?? 'null'}.
           {:else}The records no longer give this {subject}.{/if}
-          Records may have arrived or been removed since it was computed, or it may depend on the current time.
+          Possible causes are newer, late or removed records, and a query that depends on the current time.
         </p>
       {:else if matches === 1}
         <p class="muted">Computed again from the records, the {subject} is the same.</p>

@@ -24,7 +24,7 @@
     const sample = rows.slice(0, measured);
     return columns.map(({ name }, i) => {
       const longest = sample.reduce((most, row) => Math.max(most, row[i]?.length ?? 4), name.length);
-      return Math.round(Math.min(longest, kWidest) * kCharacter + 24);
+      return Math.round(Math.min(longest, kWidest) * kCharacter + 28);
     });
   });
 </script>

@@ -5,7 +5,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/optimizer/random_steps.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/streams/plan_properties.h"
@@ -20,7 +19,6 @@ class RecordTracer {
   explicit RecordTracer(std::set<std::string>& notes) : notes_(notes) {}
 
   Result<Paths> trace(const PlanPtr& step, const TracedColumns& use) {
-    if (calls_random(*step)) return fail(SqlState::kFeatureNotSupported, "the query uses random()");
     switch (step->kind) {
       case PlanNode::Kind::kSource:
       case PlanNode::Kind::kUpsert: return trace_source(step);
