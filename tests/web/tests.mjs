@@ -25,6 +25,7 @@ const kGroups = [
   [6, 'source_records'],
   [12, 'charts'],
   [23, 'alerts'],
+  [18, 'panel_alerts'],
   [27, 'topics'],
   [12, 'record_search'],
   [9, 'firing'],

@@ -27,7 +27,8 @@
     const { sql } = panel;
     const bindings = dashboard.variables
       .filter(({ name }) => uses_variable(sql, name))
-      .map(({ name, type, default: fallback }) => ({ name, type, value: Object.hasOwn(variables, name) ? variables[name]! : fallback }));
+      .map(({ name, type, default: fallback }) => ({ name, type, value: Object.hasOwn(variables, name) ? variables[name]! : fallback }))
+      .map((binding) => (binding.type?.endsWith('[]') && binding.value === '' ? { ...binding, value: null } : binding)); // All
     const last = range === 'all' ? null : !range ? dashboard.time_range_ms || null : 'last' in range ? range.last : range.to - range.from;
     const is_range_fixed = range != null && range !== 'all' && 'from' in range;
     const named_zone = dashboard.options.time_zone;

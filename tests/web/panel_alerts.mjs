@@ -1,0 +1,180 @@
+// Alerts that are made from panels, judged by their firings and messages.
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import { check_page, click, fill, shows } from './check_page.mjs';
+import { text, until } from './fixture.mjs';
+import { RealNode } from './node.mjs';
+import { eventually } from './waiting.mjs';
+
+describe('alerts from panels', () => {
+  const node = new RealNode();
+  const kHour = 3_600_000;
+  const start = Date.now();
+  const hours_ago = (hours) => new Date(start - hours * kHour).toISOString();
+  let fixture, page;
+
+  const go = (path) =>
+    page.evaluate((path) => {
+      globalThis.confirm = () => true;
+      history.pushState(null, '', path);
+      dispatchEvent(new Event('popstate'));
+    }, path);
+  const open_form = async (dashboard, panel, selection = '') => {
+    await go(`/alerts/new?dashboard=${dashboard}&panel=${panel}&${selection}`);
+    await fill(page, 'To', 'ops@plant.example');
+  };
+  // Fills in the form, and returns the statement that it would execute.
+  const statement = async (fields) => {
+    for (const [label, value] of Object.entries(fields)) await fill(page, label, value);
+    return text(page, '[aria-label="SQL of the alert"]');
+  };
+  // Waits until each alert has exactly these firings.
+  const expect = async (expected, label_of) => {
+    let found;
+    const matches = async () => {
+      const { firings } = await fixture.ask('/api/firings?limit=1000&kind=firing,resolution');
+      const of_alert = (name) => firings.filter(({ alert }) => alert === name).map(label_of);
+      found = Object.fromEntries(Object.keys(expected).map((name) => [name, of_alert(name).sort().join()]));
+      return isDeepStrictEqual(found, expected);
+    };
+    await eventually(matches, 'the firings are as expected').catch(() => assert.deepEqual(found, expected));
+  };
+  const backtest = async (fields) => {
+    const rows = await node.sql((await statement(fields)).replace('CREATE', 'BACKTEST'));
+    return rows.slice(1).map(([time, kind]) => `${kind} ${time.slice(5, 16).replace('T', ' ')}`);
+  };
+  const upload = (topic, lines) =>
+    fetch(`${node.url}/topics/${topic}`, { method: 'POST', headers: { 'content-type': 'text/csv' }, body: lines.join('\n') });
+
+  before(async () => {
+    fixture = await node.start();
+    page = await fixture.page('/alerts', { zone: 'Europe/Berlin' });
+  });
+  after(async () => {
+    await fixture?.close_pages();
+    await node.stop();
+  });
+
+  // Fails if a fridge is missed, if the history, a further interval or an unselected site fires, or if an option has no effect.
+  test('each kind of panel with each option', async () => {
+    const measure = (hours, celsius) =>
+      node.produce(
+        'readings',
+        ['north', 'south'].flatMap((site) => ['milk', 'fish'].map((fridge) => ({ site, fridge, celsius, at: hours_ago(hours) }))),
+      );
+    await measure(9, 30);
+    await measure(8, 4);
+    const where = 'WHERE site = ANY (:sites) AND (:exact IS NULL OR celsius = :exact)';
+    const wide = (name) => `max(celsius) FILTER (WHERE fridge = '${name}') AS ${name}`;
+    const panels = {
+      number: `SELECT hour, fridge, celsius FROM hourly ${where} AND hour BETWEEN :time_from AND :time_to`,
+      line: `SELECT hour, site, fridge, celsius FROM hourly ${where} ORDER BY hour`,
+      area: `SELECT hour, ${wide('milk')}, ${wide('fish')} FROM hourly ${where} GROUP BY hour`,
+      heatmap: `SELECT at, fridge, celsius FROM readings ${where}`,
+      bar: `SELECT site, fridge, celsius FROM latest ${where}`,
+      funnel: `SELECT ${wide('milk')}, ${wide('fish')} FROM latest ${where}`,
+      table: `SELECT * FROM latest ${where} ORDER BY celsius DESC LIMIT 5`,
+      text: `SELECT fridge, celsius FROM latest ${where}`,
+    };
+    const kinds = Object.keys(panels);
+    await node.sql(`CREATE SOURCE readings (site text, fridge text, celsius float8, at timestamptz) WITH (topic = 'readings');
+      CREATE MATERIALIZED VIEW hourly AS
+        SELECT date_trunc('hour', at) AS hour, site, fridge, avg(celsius) AS celsius FROM readings GROUP BY 1, 2, 3;
+      CREATE MATERIALIZED VIEW latest AS SELECT DISTINCT ON (site, fridge) * FROM readings ORDER BY site, fridge, at DESC;
+      CREATE DASHBOARD plant (VARIABLE sites text[] DEFAULT '{south}', VARIABLE exact,
+        ${kinds.map((kind) => `${kind} '${kind}' ${kind === 'text' ? "WITH (template = '{{celsius}}')" : ''} AS ${panels[kind]}`)})`);
+    // Each option undoes the one before it.
+    const options = {
+      cooldown: { Value: '8' },
+      resolved: { Cooldown: '', 'Notify when': true },
+      delay: { 'Notify when': false, Delay: '1 hour' },
+      group: { Delay: '', 'Group for': '2 seconds' },
+      limit: { 'Group for': '', 'Messages per hour': 1 },
+    };
+    const statements = [];
+    for (const [i, kind] of kinds.entries()) {
+      await open_form('plant', i, 'range=1d&var-sites={north,east}');
+      for (const [name, fields] of Object.entries(options))
+        statements.push(await statement({ Name: `${kind}_${name}`, ...fields }));
+      if (kind === 'line') await check_page(page, 'panel-alert');
+    }
+    await fill(page, 'Fire when', 'absence');
+    await shows(page, /The panel has no time column/);
+    await go('/topics');
+    await node.sql(statements.join('\n'));
+
+    const expect_states = (states) =>
+      expect(
+        Object.fromEntries(kinds.flatMap((kind) => Object.entries(states).map(([name, state]) => [`${kind}_${name}`, state]))),
+        ({ kind, state }) => (kind === 'firing' ? state : `${kind} ${state}`),
+      );
+    await measure(7, 14);
+    const once = { cooldown: 'sent,sent', group: 'grouped,sent', limit: 'sent,suppressed' };
+    await expect_states({ ...once, resolved: 'sent,sent', delay: 'waiting,waiting' });
+    await measure(6, 15);
+    await eventually(async () => (await node.sql('SELECT 1 FROM hourly WHERE celsius = 15')).length, 'the interval is shown');
+    await measure(5, 4);
+    const resolved = 'resolution sent,resolution sent,sent,sent';
+    await expect_states({ ...once, resolved, delay: 'cancelled,cancelled' });
+    await measure(4, 16);
+    await expect_states({ cooldown: 'sent,sent,waiting,waiting', resolved: `${resolved},sent,sent` });
+    await expect(
+      { line_cooldown: 'north fish 14,north fish 16,north milk 14,north milk 16' },
+      ({ row }) => `${row.site} ${row.fridge} ${row.celsius}`,
+    );
+    await node.sql(kinds.flatMap((kind) => Object.keys(options).map((name) => `DROP ALERT ${kind}_${name};`)).join(''));
+
+    const more = [];
+    await open_form('plant', 1, 'range=3h');
+    more.push(await statement({ Name: 'recent', Value: '8' }), await statement({ Name: 'ever', 'Time range': 0 }));
+    more.push(await statement({ Name: 'silent', 'Fire when': 'absence' }));
+    await go('/alerts/new');
+    more.push(await statement({ Name: 'of_view', 'View, source': 'hourly', Value: '8', To: 'ops@plant.example' }));
+    await node.sql(more.join('\n'));
+    await expect({ recent: '', ever: 'fish,milk', silent: 'fish,milk', of_view: 'fish,fish,milk,milk' }, ({ row }) => row.fridge);
+  });
+
+  // Fails if a count that starts from zero each day fires or resolves, or if the days are not those of the dashboard.
+  test('counts in the days of a time zone', async () => {
+    const day = (date, orders) =>
+      Array.from({ length: orders }, (_, i) => `2021-03-0${date}T0${i + 1}:00:00+09:00,${'ab'[i % 2]}`);
+    await upload('orders', ['at,shop', ...day(1, 4), ...day(2, 4), ...day(3, 1), ...day(4, 2)]);
+    await node.sql(`CREATE DASHBOARD sales WITH (time_zone = 'Asia/Tokyo') (bar 'Orders' WITH (stacked = true, thresholds = '> 2')
+      AS SELECT date_trunc('day', at) AS day, shop, count(*) FROM topics.orders GROUP BY 1, 2)`);
+    await open_form('sales', 0);
+    assert.deepEqual(await backtest({ 'Notify when': true }), []);
+    assert.deepEqual(await backtest({ 'Compare the total': true }), ['firing 02-28 18:00', 'resolution 03-03 15:00']);
+    assert.deepEqual(await backtest({ Comparison: '<' }), ['firing 03-03 15:00']);
+    await fill(page, 'Time range', kHour);
+    await shows(page, /does not always contain a complete interval/);
+    await fill(page, 'Value', '2,5');
+    await shows(page, /Enter the value as a number/);
+  });
+
+  // Fails if the backtest uses the time of the upload or the order of the file, or if saving mails the file's history.
+  test('from an unsorted file with dates to a mail', async () => {
+    const warm = { milk: [14, 15, 19], fish: [17] };
+    const lines = [19, 13, 20, 15, 17, 14, 18, 16].flatMap((day) =>
+      Object.entries(warm).map(([fridge, days]) => `${day}.11.2020,${fridge},${days.includes(day) ? 12.5 : 4}`),
+    );
+    await upload('cold?text-columns=day', ['day,fridge,celsius', ...lines]);
+    await go('/topics/cold?chart');
+    await until(page, () => document.querySelector('dialog [aria-busy=false] canvas'), 'the preview is drawn');
+    await click(page, 'Create chart');
+    await click(page, 'Create alert');
+    await statement({ Name: 'warm', Value: '8', To: 'ops@plant.example' });
+    await click(page, 'Run backtest');
+    await shows(page, /3 e-mails would have been sent between 13 Nov 2020 00:00 and 20 Nov 2020/);
+    await shows(page, /14 Nov 2020 00:00\s.*milk[^]*17 Nov 2020 00:00\s.*fish[^]*19 Nov 2020 00:00\s.*milk/);
+    await fill(page, 'Use the times', true);
+    await click(page, 'Run backtest');
+    await shows(page, /No row matches now[^]*No messages would have been sent/);
+    await click(page, 'Create alert');
+    await eventually(() => page.url().endsWith('alert=warm'), 'the alert is saved');
+    await upload('cold?text-columns=day', ['day,fridge,celsius', '21.11.2020,fish,9.5']);
+    await expect({ warm: 'sent' }, ({ state }) => state);
+    const [{ id }] = (await fixture.ask('/api/firings?alert=warm')).firings;
+    assert.match((await fixture.ask(`/api/firings/${id}`)).messages[0].body, /2020-11-21 00:00[^]*fish[^]*9\.5/);
+  });
+});
