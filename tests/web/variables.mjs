@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { check_page, click, fill, shows, submit } from './check_page.mjs';
 import { element, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
-import { panel, panel_shows, read_chart, saved } from './panels.mjs';
+import { choose, panel, panel_shows, read_chart, saved } from './panels.mjs';
 
 const kObjects = `
 CREATE TABLE readings (at timestamptz, fridge int, room text, celsius float8);
@@ -91,5 +91,13 @@ describe('roles, variables and links', () => {
     assert.match(await submit(page), /links = 'detail'[^]*room text\[\] DEFAULT '{lab,hall}'[^]*values = 'last_year'/);
     await panel_shows(page, 'Fridges', /max 1001 4 1003 6/);
     assert.equal((await saved(page, 'Fridges', 'Save as CSV')).text, 'fridge,max\r\n1001,4\r\n1003,6\r\n');
+  });
+
+  // Fails if an alert gets the text of the URL instead of an array.
+  test('passes All and a single value to an alert', async () => {
+    await page.goto(new URL('?var-room=&var-skipped=1001', page.url()).href);
+    await panel_shows(page, 'Fridges', /max 1002 5 1003 6/);
+    await choose(page, 'Fridges', 'Create alert');
+    await shows(page, /CAST\(NULL AS text\[\]\)[^]*CAST\('{1001}' AS integer\[\]\)/);
   });
 });

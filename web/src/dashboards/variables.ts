@@ -25,6 +25,12 @@ export const selected_values = (variable: Variable, text: string | null | undefi
   return has_several(variable) && (text == null || value.startsWith('{')) ? parse_list(value) : [value];
 };
 
+// The same as the text of a SQL literal.
+export const bound_value = (variable: Variable, text: string | null): string | null => {
+  const values = selected_values(variable, text);
+  return values && selection_text(variable, values);
+};
+
 // The text that selects `values` in a URL. null leaves the default, also if the variable cannot have these values.
 export const selection_text = (variable: Variable, values: string[] | null): string | null => {
   if (!has_several(variable)) return values?.length === 1 ? values[0]! : null;

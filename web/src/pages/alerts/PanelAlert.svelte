@@ -2,7 +2,8 @@
 <script lang="ts">
   import SqlError from '../../parts/SqlError.svelte';
   import { DashboardData } from '../../dashboards/panel_data.svelte.js';
-  import { range_in, variables_in } from '../../dashboards/selection.js';
+  import { kVariablePrefix, range_in, variables_in } from '../../dashboards/selection.js';
+  import { bound_value } from '../../dashboards/variables.js';
   import { browser_zone } from '../../dashboards/zone.js';
   import AlertForm from './AlertForm.svelte';
   import { new_definition, type Definition } from './definition.js';
@@ -27,7 +28,7 @@
     const { sql } = panel;
     const bindings = dashboard.variables
       .filter(({ name }) => uses_variable(sql, name))
-      .map(({ name, type, default: fallback }) => ({ name, type, value: Object.hasOwn(variables, name) ? variables[name]! : fallback }))
+      .map((one) => ({ name: one.name, type: one.type, value: bound_value(one, query.get(kVariablePrefix + one.name)) }));
       .map((binding) => (binding.type?.endsWith('[]') && binding.value === '' ? { ...binding, value: null } : binding)); // All
     const last = range === 'all' ? null : !range ? dashboard.time_range_ms || null : 'last' in range ? range.last : range.to - range.from;
     const is_range_fixed = range != null && range !== 'all' && 'from' in range;
