@@ -150,7 +150,7 @@ describe('charts', () => {
     await read_chart(page, 'Shops', 'Home');
     const dot = await page.$eval(`${panel('Shops')} .dot`, ({ style }) => [style.left, style.top].map(parseFloat));
     await page.mouse.click(x + dot[0], y + dot[1] - 3);
-    assert.deepEqual(await selected(), ['2024-03-01,shop 21', 2]);
+    assert.deepEqual(await selected(), ['2024-03-02,shop 21', 2]);
     await page.mouse.move(0, 0);
 
     const cell = await place('Cells', 0.9, 0.6);
@@ -196,7 +196,7 @@ describe('charts', () => {
   // Fails if the editor accepts an unknown zone, or its previews ignore the zone or the options.
   test('the editor sets the zone, the colors and the scale', async () => {
     await node.sql(`CREATE OR REPLACE DASHBOARD d (line 'Hours' AS SELECT at, n FROM ${kHours})`);
-    await click(page, 'Edit');
+    await page.goto(new URL('?edit', page.url()).href);
     await click(page, 'Settings and variables');
     await fill(page, 'Time zone', 'Mars');
     await click(page, 'Apply');

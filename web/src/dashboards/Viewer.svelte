@@ -21,6 +21,7 @@
   import { DashboardData, type SelectedValue } from './panel_data.svelte.js';
   import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
   import { has_several, selected_values } from './variables.js';
+  import { time_text } from './times.js';
   import { display_zone } from './zone.js';
 
   let { name }: { name: string } = $props();
@@ -93,7 +94,7 @@
       <a class="b" href="{href}{href.includes('?') ? '&' : '?'}edit">Edit</a>
     </div>
     {#each headlines as panel (panel.index)}<Headline {panel} select={select_in(panel.index)} {time_zone} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
-    <Freshness />
+    <Freshness label={named_zone ? (at) => time_text(at - (at % 1000), { zone: time_zone }) : undefined} />
   {:else if data.error}
     <p class="say">{data.status === 404 ? 'This dashboard does not exist.' : 'This dashboard could not be loaded.'}</p>
   {:else if live.lost != null}

@@ -3,6 +3,9 @@
   import { duration, moment, time, utc } from '../lib/format.js';
   import { live } from '../live/live.svelte.js';
 
+  // `label` formats a time, for a page that is not in the browser's time zone.
+  let { label }: { label?: (at: number) => string } = $props();
+
   const kIdleAfter = 5000; // ms without updates after which the views count as idle and up to date
 
   const kDay = 86_400_000; // ms
@@ -19,6 +22,6 @@
 {:else if age != null}
   <p class="fresh">
     {#if epoch?.lag}<b>Catching up</b>{:else if age > kIdleAfter}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
-    {#if until}· complete up to <time title={utc(until)}>{live.now - until < kDay ? time(until, 1) : moment(until, live.now)}</time>{/if}
+    {#if until}· complete up to <time title={utc(until)}>{label?.(until) ?? (live.now - until < kDay ? time(until, 1) : moment(until, live.now))}</time>{/if}
   </p>
 {/if}

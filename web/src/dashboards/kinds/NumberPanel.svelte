@@ -6,6 +6,7 @@
   import { difference } from '../order.js';
   import { selectable } from '../selectable.js';
   import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
+  import { styled } from '../styled.js';
   import { columns_with, exceeded, figure_in, format_cell, format_of, has_time_axis, is_numeric, number_in, tone_of } from '../values.js';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
@@ -20,8 +21,6 @@
     since: string;
     trend: string; // a path in a box of 100 by 100
   }
-
-  const kLong = 9; // characters; a longer figure is smaller
 
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
   const values = $derived(columns_with(columns, 'value'));
@@ -65,7 +64,7 @@
         <li>
           {#if name && (figures.length > 1 || !data)}<h3 title={name}>{name}</h3>{/if}
           <p class="figure">
-            <span class="fig {threshold ? tone_of(threshold) : ''}" class:long={text.length > kLong} title={origin?.row[origin.column!]} {...selectable(select, origin, !i)}>{text}</span>
+            <span class="fig {threshold ? tone_of(threshold) : ''}" use:styled={{ '--length': text.length || 1 }} title={origin?.row[origin.column!]} {...selectable(select, origin, !i)}>{text}</span>
             <Level {threshold} {format} />
           </p>
           {#if change}<p class="note">{change} {since}</p>{/if}
@@ -88,8 +87,7 @@
   li { display: flex; flex-direction: column; min-width: 0; container-type: inline-size; }
   h3 { overflow: hidden; font-weight: 400; text-overflow: ellipsis; white-space: nowrap; }
   .figure { display: flex; flex-wrap: wrap; align-items: center; gap: 0 var(--s2); }
-  .fig { font-size: var(--t5); line-height: 34px; overflow-wrap: anywhere; }
-  .long { font-size: clamp(var(--t3), 10cqi, var(--t5)); }
+  .fig { font-size: clamp(var(--t1), 145cqi / var(--length), var(--t5)); line-height: 34px; overflow-wrap: anywhere; }
   .trend { position: relative; flex: 1; min-height: 20px; margin-top: var(--s1); }
   svg { position: absolute; width: 100%; height: 100%; }
 </style>

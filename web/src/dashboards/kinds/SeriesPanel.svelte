@@ -43,7 +43,7 @@
 
   const mean = (values: number[]): number => {
     const exact = values.reduce((sum, value) => sum + value, 0) / values.length;
-    return Math.abs(exact) >= 10 && values.every(Number.isInteger) ? Math.round(exact) : exact;
+    return Math.abs(exact) >= 100 && values.every(Number.isInteger) ? Math.round(exact) : exact;
   };
 </script>
 

@@ -82,6 +82,7 @@
   button:focus-visible { outline-offset: -2px; }
   button:hover { color: var(--ink); }
   td { max-width: 320px; }
+  td.n { max-width: none; }
   .share { margin-left: var(--s2); }
   @container (max-width: 440px) { .share :global(.g) { width: 48px; } td { max-width: 160px; } }
 </style>

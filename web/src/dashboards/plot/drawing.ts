@@ -99,9 +99,10 @@ export const horizontal_axis = (data: ChartData, range: TimeRange | null, box: B
       context.fillStyle = theme.color('--edge');
       context.fillRect(x, box.bottom, 1, 4);
       context.fillStyle = theme.color('--muted');
-      if (x - half < free || x + half > context.canvas.clientWidth) continue;
-      context.fillText(text, x - half, box.bottom + 13);
-      free = x + half + 4;
+      const left = x === box.left ? Math.max(0, x - half) : x - half;
+      if (left < free || x + half > context.canvas.clientWidth) continue;
+      context.fillText(text, left, box.bottom + 13);
+      free = left + 2 * half + 4;
     }
   };
   const span = { from, to: range ? to : Math.max(to, (data.x.at(-1) ?? to) + step) };
