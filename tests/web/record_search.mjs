@@ -94,15 +94,20 @@ describe('record search', () => {
   });
 
   // Fails if a mark is missing, or stays after the transaction has ended. tests/data/test_record_search.py has real transactions.
-  test('marks transactions', async () => {
-    let transaction = 'pending';
+  test('stops, and marks transactions', async () => {
+    let transaction = null; // until it is set, requests get no response
     await page.setRequestInterception(true);
     page.on('request', async (request) => {
       if (!request.url().includes('/records')) return request.continue();
+      if (!transaction) return;
       const body = await fetch(request.url()).then((response) => response.text(), String);
       await request.respond({ body: body.replace('"key":"k598"', `$&,"transaction":"${transaction}"`) });
     });
     await search('k598', '');
+    await click(page, 'Stop');
+    await shows(page, /0 found in 0 of.*paused/);
+    transaction = 'pending';
+    await click(page, 'Continue');
     await shows(page, /pending\s+k598[^]*still open/);
     await click(page, 'Follow');
     transaction = 'aborted';

@@ -105,6 +105,7 @@
   <p class="prog" role="status">
     {#if search.following}
       Following. New records appear at the top. Select one to pause the list.
+      {#if finds && search.more}Some older records have not been searched.{/if}
     {:else if finds}
       <b>{count(search.found.length + search.dropped)}</b> found in {looked_at}{#if !search.running}, in {duration(search.took)}{/if}.
       {#if search.more && !search.running}The search is paused, and more records may match.{/if}
