@@ -141,7 +141,7 @@ describe('alerts from panels', () => {
       Array.from({ length: orders }, (_, i) => `2021-03-0${date}T0${i + 1}:00:00+09:00,${'ab'[i % 2]}`);
     await upload('orders', ['at,shop', ...day(1, 4), ...day(2, 4), ...day(3, 1), ...day(4, 2)]);
     await node.sql(`CREATE DASHBOARD sales WITH (time_zone = 'Asia/Tokyo') (bar 'Orders' WITH (stacked = true, thresholds = '> 2')
-      AS SELECT date_trunc('day', at) AS day, shop, count(*) FROM topics.orders GROUP BY 1, 2)`);
+      AS SELECT date_trunc('day', at::timestamptz) AS day, shop, count(*) FROM topics.orders GROUP BY 1, 2)`);
     await open_form('sales', 0);
     assert.deepEqual(await backtest({ 'Notify when': true }), []);
     assert.deepEqual(await backtest({ 'Compare the total': true }), ['firing 02-28 18:00', 'resolution 03-03 15:00']);

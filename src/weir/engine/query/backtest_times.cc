@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "weir/alert/tick_rows.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/streams/source/source_columns.h"
 
 namespace weir::engine {
@@ -57,11 +58,24 @@ TimeCandidates collect_candidate_times(const streams::PlanNode& step, const std:
   return step.kind == kMap ? computed : TimeCandidates();
 }
 
-Result<columnar::ExpressionPtr> candidate_in_zone(const columnar::ExpressionPtr& time, const std::string& zone) {
+// The inferred columns of a topic have their times as text, of which only the ISO form is unambiguous.
+Result<columnar::ExpressionPtr> candidate_instant(const columnar::ExpressionPtr& value) {
   using enum columnar::TypeKind;
-  if (time->type().kind == kTimestamptz) return time;
-  WEIR_TRY(const columnar::ExpressionPtr local, columnar::make_cast(time, {kTimestamp}));
-  return columnar::make_call("timezone", {columnar::make_literal({{kText}, zone.empty() ? std::string("UTC") : zone}), local});
+  WEIR_TRY(const columnar::ExpressionPtr time, columnar::make_cast(value, {kTimestamptz}));
+  if (value->type().kind != kText) return time;
+  WEIR_TRY(const columnar::ExpressionPtr is_iso,
+           columnar::make_call("~~", {value, columnar::make_literal({{kText}, std::string("____-__-__%")})}));
+  return columnar::make_case({{is_iso, time}}, nullptr);
+}
+
+std::vector<uint32_t> rows_with_own_time(const columnar::Column& times, const columnar::Column& stamps, uint32_t rows) {
+  constexpr int64_t kMagnitudeMax = INT64_MAX / 8;  // excludes the infinities
+  std::vector<uint32_t> timed;
+  for (uint32_t row = 0; row < rows; ++row) {
+    if (times.is_null(row) || stamps.is_null(row)) continue;
+    if (const auto time = times.get<int64_t>(row); time > -kMagnitudeMax && time < kMagnitudeMax) timed.push_back(row);
+  }
+  return timed;
 }
 
 // Whether most records were written in the same millisecond as the one before them, and well after their own time.
@@ -79,7 +93,7 @@ bool is_bulk_load(const columnar::Column& times, const columnar::Column& stamps,
 
 BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const streams::PlanNode& plan, std::string_view column,
                              const std::string& zone)
-    : stamp_column_(alert::TickRows::hidden_column(source, streams::HiddenColumn::kTimestamp)) {
+    : stamp_column_(alert::TickRows::hidden_column(source, streams::HiddenColumn::kTimestamp)), is_requested_(!column.empty()) {
   // The last record of a key wins, so those records must keep their order.
   if (source.time_column || !source.key.empty() || !source.checkpoint_topic.empty()) return;
   const std::vector<columnar::Field>& fields = source.schema->fields;
@@ -90,40 +104,52 @@ BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const stre
   const std::vector<size_t> read = streams::columns_read(plan, source.name);
   for (const size_t index : read) candidates.push_back(columns[index]);
   candidates.insert(candidates.end(), columns.begin(), columns.end());
+  const columnar::ZoneContext context{.zone = columnar::TimeZone::find_setting(zone).value_or(columnar::TimeZone())};
+  const columnar::TimeZoneScope scope(context);
   for (const columnar::ExpressionPtr& candidate : candidates) {
-    if (!is_candidate_time(*candidate)) continue;
+    if (!is_candidate_time(*candidate) && candidate->type().kind != columnar::TypeKind::kText) continue;
     const std::vector<size_t> inputs = candidate_columns(*candidate);
     const size_t first = inputs.front();
-    if (std::ranges::max(inputs) >= source.declared || (!column.empty() && fields[first].name != column)) continue;
+    if (std::ranges::max(inputs) >= source.declared || (is_requested_ && fields[first].name != column)) continue;
     // Such a query may measure how late the records are.
-    if (column.empty() && std::ranges::binary_search(read, first) && std::ranges::binary_search(read, stamp_column_)) return;
+    const bool reads_both = std::ranges::binary_search(read, first) && std::ranges::binary_search(read, stamp_column_);
+    if (!is_requested_ && reads_both && is_candidate_time(*candidate)) return;
     // A time that is computed from another, such as its date or an expiry, is not when the event happened.
     const bool is_derived = inputs.size() == 1 && candidate->function() != "at time zone" && is_candidate_time(*columns[first]);
-    time_ = candidate_in_zone(is_derived ? columns[first] : candidate, zone).value_or(nullptr);
-    name_ = fields[first].name;
-    if (!column.empty()) is_used_ = time_ != nullptr;
-    return;
+    if (const auto time = candidate_instant(is_derived ? columns[first] : candidate))
+      candidates_.push_back({*time, fields[first].name});
+    if (is_candidate_time(*candidate)) return;
   }
 }
 
 bool BacktestTimes::reads_column(size_t column) const {
-  return time_ != nullptr && std::ranges::count(candidate_columns(*time_), column) > 0;
+  return std::ranges::any_of(candidates_,
+                             [&](const Candidate& one) { return std::ranges::count(candidate_columns(*one.time), column) > 0; });
+}
+
+void BacktestTimes::choose(const columnar::Batch& rows) {
+  const columnar::Column& stamps = *rows.columns[stamp_column_];
+  for (const Candidate& candidate : candidates_) {
+    columnar::RowErrors errors;
+    const columnar::ColumnPtr times = candidate.time->evaluate(rows, nullptr, errors);
+    const std::vector<uint32_t> timed = rows_with_own_time(*times, stamps, rows.rows);
+    if (timed.size() <= (is_requested_ ? 0 : rows.rows / 2)) continue;
+    if (!is_requested_ && !is_bulk_load(*times, stamps, timed)) break;
+    previous_ = times->get<int64_t>(timed.front());
+    candidates_ = {candidate};
+    return;
+  }
+  candidates_.clear();
 }
 
 columnar::Batch BacktestTimes::apply(columnar::Batch rows) {
-  constexpr int64_t kMagnitudeMax = INT64_MAX / 8;  // excludes the infinities
-  if (time_ == nullptr || !is_used_.value_or(true) || rows.rows == 0) return rows;
+  if (rows.rows == 0) return rows;
+  if (!is_used()) choose(rows);
+  if (!is_used()) return rows;
   columnar::RowErrors errors;  // the alert reports those of its own query
-  const columnar::ColumnPtr times = time_->evaluate(rows, nullptr, errors);
+  const columnar::ColumnPtr times = candidates_.front().time->evaluate(rows, nullptr, errors);
   columnar::ColumnPtr& stamps = rows.columns[stamp_column_];
-  std::vector<uint32_t> timed;
-  for (uint32_t row = 0; row < rows.rows; ++row) {
-    if (times->is_null(row) || stamps->is_null(row)) continue;
-    if (const auto time = times->get<int64_t>(row); time > -kMagnitudeMax && time < kMagnitudeMax) timed.push_back(row);
-  }
-  if (!is_used_.has_value()) is_used_ = is_bulk_load(*times, *stamps, timed);
-  if (!previous_ && !timed.empty()) previous_ = times->get<int64_t>(timed.front());
-  if (!is_used() || !previous_) return rows;
+  const std::vector<uint32_t> timed = rows_with_own_time(*times, *stamps, rows.rows);
   columnar::ColumnBuilder moved(stamps->type);
   for (uint32_t row = 0; row < rows.rows; ++row) {
     if (std::ranges::binary_search(timed, row)) previous_ = std::min(times->get<int64_t>(row), stamps->get<int64_t>(row));

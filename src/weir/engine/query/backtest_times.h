@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "weir/columnar/batch.h"
 #include "weir/streams/plan.h"
@@ -21,16 +22,21 @@ class BacktestTimes {
 
   // Returns `rows` with their own times as _timestamp if is_used(). A record without a time follows the record before it.
   columnar::Batch apply(columnar::Batch rows);
-  bool is_used() const { return is_used_.value_or(false); }
+  bool is_used() const { return previous_.has_value(); }
   bool reads_column(size_t column) const;
-  // The first column that the times are computed from.
-  const std::string& name() const { return name_; }
+  // The first column that the times are computed from. Requires is_used().
+  const std::string& name() const { return candidates_.front().name; }
 
  private:
-  columnar::ExpressionPtr time_;  // a timestamptz over the source; null if it has none
-  std::string name_;
+  struct Candidate {
+    columnar::ExpressionPtr time;  // a timestamptz over the source
+    std::string name;
+  };
+  void choose(const columnar::Batch& rows);
+
+  std::vector<Candidate> candidates_;  // the best first; at most one remains after the first records
   size_t stamp_column_;
-  std::optional<bool> is_used_;  // nullopt until the first records are read
+  bool is_requested_;
   std::optional<columnar::TimestampUs> previous_;
 };
 

@@ -245,7 +245,6 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
   }
   WEIR_CO_TRY(const DataflowDefinition dataflow, backtest_definition(*statement, store_.objects(), queries->topics));
   const auto state = std::make_unique<BacktestState>(dataflow, *statement, hides_secrets, *control);
-  WEIR_CO_CHECK(check_backtest_order(statement->order_by, *state));
   const auto patience = [&] {
     return client::Patience{Deadline::at(context_.env.executor.now() + kBacktestOffsetsTimeout), control->token()};
   };
@@ -258,6 +257,9 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
   WEIR_CO_CHECK(
       co_await query->read(&context_.cluster, &context_.schemas, state->sources, std::make_unique<BacktestInput>(*state)));
 
+  if (state->clock.has_records()) {
+    WEIR_CO_CHECK(check_backtest_order(statement->order_by, *state));
+  }
   const BacktestClock& clock = state->clock;
   columnar::TimestampUs end = statement->now;
   if (clock.has_records()) end = statement->until ? std::max(end, clock.current()) : clock.current();
