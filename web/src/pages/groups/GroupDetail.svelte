@@ -43,7 +43,7 @@
     {:else if resource.error || (group && group.lag == null)}The lag is <span class="warn">unknown</span>.
     {:else if !group}Loading the group.
     {:else if !group.partitions.some(({ committed }) => committed != null)}The group has no committed offsets.
-    {:else if is_caught_up}The group is <b>caught up</b>.
+    {:else if !group.lag || is_caught_up}The group is <b>caught up</b>.
     {:else}The group is <b>{plural(group.lag, 'record')}</b>{#if group.lag_ms}&nbsp;and <b>{lag_time(group.lag_ms)}</b>{/if} behind.{/if}
   </p>
 </div>
