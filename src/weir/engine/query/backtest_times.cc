@@ -28,7 +28,11 @@ bool is_candidate_time(const columnar::Expression& expression) {
 // The time that `expression` rounds, or null.
 columnar::ExpressionPtr time_before_rounding(const columnar::Expression& expression) {
   const auto operands = expression.operands();
-  if (operands.size() > 1 && (expression.function() == "date_bin" || expression.function() == "date_trunc")) return operands[1];
+  // Outside UTC, a call has its name only in its text.
+  const bool is_truncation =
+      expression.function() == "date_trunc" || (expression.function().empty() && expression.text().starts_with("(date_trunc("));
+  if (operands.size() > 1 && (is_truncation || expression.function() == "date_bin") && is_candidate_time(*operands[1]))
+    return operands[1];
   for (const columnar::ExpressionPtr& operand : operands) {
     if (columnar::ExpressionPtr time = time_before_rounding(*operand)) return time;
   }
