@@ -79,7 +79,7 @@
   {:else}
     <p class="note">
       Watches the panel <b>{panel.title}</b>{series.length || !choice.column ? `, once for each ${result.key?.join(' and ')}` : ''}.
-      {#each panel.bindings as { name, value } (name)}<span>Variable <code>{name}</code> is {value ?? 'not set'}.&#32;</span>{/each}
     </p>
+    {#each panel.bindings as { name, value } (name)}<p class="note">Variable <code>{name}</code> is {value ?? 'not set'}.</p>{/each}
   {/if}
 {/if}

@@ -144,9 +144,9 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
     value = { name: unused_name('value', names_of(columns)), type: 'numeric' };
     const labels = names_of(compared).map(sql_literal).join(', ');
     const cells = compared.map(({ name, type }) => quoted(name) + (type === 'boolean' ? '::int' : '')).join(', ');
+    const pairs = [`unnest(ARRAY[${labels}]) AS ${label}`, `unnest(ARRAY[${cells}]) AS ${value.name}`];
+    add_step('points', `SELECT ${[...[...times, ...series].map(quoted), ...pairs].join(', ')} FROM panel`);
     series = [...series, label];
-    const pairs = `unnest(ARRAY[${labels}], ARRAY[${cells}]) AS pair (${label}, ${value.name})`;
-    add_step('points', `SELECT ${list_of([...times, ...series, value.name])} FROM panel, ${pairs}`);
   }
   const cell = quoted(value.name);
   if (choice.is_total) {
@@ -172,7 +172,7 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
     if (choice.point === 'complete') filters.push(`${end} <= now()`);
     if (choice.point === 'early') filters.push(`CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${end} END <= now()`);
     const rows = `${from}\n    WHERE ${filters.join('\n      AND ')}\n   `;
-    add_step('latest', latest_rows('*', rows, series, `${quoted(time.name)} DESC NULLS LAST`));
+    add_step('latest_points', latest_rows('*', rows, series, `${quoted(time.name)} DESC NULLS LAST`));
   }
   const { key, title } = keyed(panel, series, names_of(columns));
   return { query: `${steps.join(',\n  ')}\n  SELECT ${title}* FROM ${from} WHERE ${condition}`, key };
