@@ -29,7 +29,6 @@
     const bindings = dashboard.variables
       .filter(({ name }) => uses_variable(sql, name))
       .map((one) => ({ name: one.name, type: one.type, value: bound_value(one, query.get(kVariablePrefix + one.name)) }));
-      .map((binding) => (binding.type?.endsWith('[]') && binding.value === '' ? { ...binding, value: null } : binding)); // All
     const last = range === 'all' ? null : !range ? dashboard.time_range_ms || null : 'last' in range ? range.last : range.to - range.from;
     const is_range_fixed = range != null && range !== 'all' && 'from' in range;
     const named_zone = dashboard.options.time_zone;
