@@ -13,7 +13,16 @@
 
 <div class="headline">
   <div bind:this={element}>
-    <TextPanel kind="text" title={panel.title} options={panel.options} columns={result?.columns ?? []} rows={result?.rows ?? []} {time_zone} {select} headline />
+    <TextPanel
+      kind="text"
+      title={panel.title}
+      options={panel.options}
+      columns={result?.columns ?? []}
+      rows={result?.rows ?? []}
+      {time_zone}
+      {select}
+      headline
+    />
     {#if result?.error}<p class="bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>{/if}
     <Warning text={result?.warnings.join('\n')} />
   </div>

@@ -93,7 +93,11 @@
       {#if named_zone}<span class="note" title="Time zone">{time_zone}</span>{/if}
       <a class="b" href="{href}{href.includes('?') ? '&' : '?'}edit">Edit</a>
     </div>
-    {#each headlines as panel (panel.index)}<Headline {panel} select={select_in(panel.index)} {time_zone} result={data.panel(panel.index)} />{:else}<p class="say">{title}</p>{/each}
+    {#each headlines as panel (panel.index)}
+      <Headline {panel} select={select_in(panel.index)} {time_zone} result={data.panel(panel.index)} />
+    {:else}
+      <p class="say">{title}</p>
+    {/each}
     <Freshness label={named_zone ? (at) => time_text(at - (at % 1000), { zone: time_zone }) : undefined} />
   {:else if data.error}
     <p class="say">{data.status === 404 ? 'This dashboard does not exist.' : 'This dashboard could not be loaded.'}</p>
@@ -114,7 +118,9 @@
     <nav class="links" aria-label="Linked dashboards">{#each links as link (link)}<DashboardLink name={link} {range} {values} />{/each}</nav>
   {/if}
   <Stopped />
-  {#if named_zone && named_zone !== time_zone}<p class="note warn problem">Your browser does not know the time zone {named_zone}. Times are shown in {time_zone}.</p>{/if}
+  {#if named_zone && named_zone !== time_zone}
+    <p class="note warn problem">Your browser does not know the time zone {named_zone}. Times are shown in {time_zone}.</p>
+  {/if}
   {#if requested === 'invalid'}
     <div class="stop"><p role="alert">The time range in the URL is not valid. The dashboard's default range is shown.</p></div>
   {/if}
@@ -125,10 +131,23 @@
   {/each}
   {#if shows_annotations && annotated.length}
     {#if firings.error && live.lost == null}<p class="note warn problem">The annotations could not be refreshed. {firings.error}</p>{/if}
-    {#each annotation_notes(related, range !== 'all' && 'last' in range ? live.now - range.last : -Infinity) as note (note)}<p class="note warn problem">{note}</p>{/each}
+    {#each annotation_notes(related, range !== 'all' && 'last' in range ? live.now - range.last : -Infinity) as note (note)}
+      <p class="note warn problem">{note}</p>
+    {/each}
   {/if}
   <PanelGrid panels={panels.filter((panel) => !headlines.includes(panel))}>
-    {#snippet cell(panel)}<PanelFrame {panel} alerts={alerts_of(panel.index)} {time_zone} result={data.panel(panel.index)} {range} {choose} select={select_in(panel.index)} create_alert={() => create_alert(panel.index)} />{/snippet}
+    {#snippet cell(panel)}
+      <PanelFrame
+        {panel}
+        alerts={alerts_of(panel.index)}
+        {time_zone}
+        result={data.panel(panel.index)}
+        {range}
+        {choose}
+        select={select_in(panel.index)}
+        create_alert={() => create_alert(panel.index)}
+      />
+    {/snippet}
   </PanelGrid>
   {#if selected}
     <Lazy

@@ -99,7 +99,9 @@
     {#if unusable != null}<p class="bad" role="alert">A panel has one query. Select it in the editor and run it again.</p>{/if}
     <DestinationFields {destination} bind:title {newest} />
     <Field label="Kind">
-      <select bind:value={() => kind, (next) => (chosen = next)}>{#each kResultKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}</select>
+      <select bind:value={() => kind, (next) => (chosen = next)}>
+        {#each kResultKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}
+      </select>
     </Field>
     {#if error != null}<p class="bad" role="alert">{error}</p>{/if}
     {#if scan?.error != null}

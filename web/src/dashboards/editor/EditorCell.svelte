@@ -46,7 +46,14 @@
   <div class="content" inert={!preview?.error}>
     {#if !preview}<ResultBody {panel} />
     {:else if preview.error != null}<p class="bad">{preview.error.split('\n')[0]}</p>
-    {:else if preview.result}<ResultBody {panel} time_zone={preview.time_zone} columns={preview.result.columns} rows={preview.result.rows} warning={preview.result.warnings.join('\n')} />
+    {:else if preview.result}
+      <ResultBody
+        {panel}
+        time_zone={preview.time_zone}
+        columns={preview.result.columns}
+        rows={preview.result.rows}
+        warning={preview.result.warnings.join('\n')}
+      />
     {:else}<p class="muted">Running the query…</p>{/if}
   </div>
   <button

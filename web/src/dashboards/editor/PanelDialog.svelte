@@ -100,7 +100,8 @@
       {#if unusable != null}<p class="muted">{unusable}</p>
       {:else if !has_query}<ResultBody {panel} />
       {:else if shown?.error != null}<SqlError error={shown.error} skip={1} />
-      {:else if shown?.result}<ResultBody {panel} time_zone={shown.time_zone} columns={shown.result.columns} rows={shown.result.rows} warning={shown.result.warnings.join('\n')} />
+      {:else if shown?.result}
+        <ResultBody {panel} time_zone={shown.time_zone} columns={shown.result.columns} rows={shown.result.rows} warning={shown.result.warnings.join('\n')} />
       {:else}<p class="muted">Running the query…</p>{/if}
     </section>
   </div>

@@ -17,7 +17,9 @@
 </script>
 
 <div class="result">
-  <div class="drawing"><PanelBody kind={panel.kind} title={panel.title || 'Preview'} options={panel.options} {columns} {rows} time_zone={display_zone(time_zone)} /></div>
+  <div class="drawing">
+    <PanelBody kind={panel.kind} title={panel.title || 'Preview'} options={panel.options} {columns} {rows} time_zone={display_zone(time_zone)} />
+  </div>
   <Warning text={warning} />
 </div>
 

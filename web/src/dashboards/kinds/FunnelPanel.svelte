@@ -16,7 +16,9 @@
   let height = $state(0);
 
   const data = $derived(to_series(...unpivot(columns, rows), null, true, time_zone));
-  const steps = $derived(data.x.slice(0, kMaxSteps).map((x) => ({ name: label_at(data, x), value: value_at(data.series[0]!, x), point: point_at(data.series[0]!, x) })));
+  const steps = $derived(
+    data.x.slice(0, kMaxSteps).map((x) => ({ name: label_at(data, x), value: value_at(data.series[0]!, x), point: point_at(data.series[0]!, x) })),
+  );
   const format = $derived(format_of(options));
   const bed = $derived(height - 2); // px: the baseline
 
@@ -57,7 +59,9 @@
       <path d="M0 {bed + 0.75}H{width}" stroke="var(--plate)" stroke-width="1.5" />
       {#each steps as { point }, i (i)}
         {@const { onclick } = selectable(select, point?.origin, false)}
-        {#if onclick}<rect x={(i * width) / steps.length} width={width / steps.length} {height} fill="transparent" cursor="pointer" role="presentation" {onclick} />{/if}
+        {#if onclick}
+          <rect x={(i * width) / steps.length} width={width / steps.length} {height} fill="transparent" cursor="pointer" role="presentation" {onclick} />
+        {/if}
       {/each}
     </svg>
   </div>
@@ -65,7 +69,11 @@
     {#each steps as { name, value, point }, i (i)}
       <li>
         <h3 title={name}>{name}</h3>
-        <p class="fig" title="{name}: {format_number(point?.figure, format)}" {...selectable(select, point?.origin, !i)}>{format_number(point?.figure, format, true)}</p>
+        <p
+          class="fig"
+          title="{name}: {format_number(point?.figure, format)}"
+          {...selectable(select, point?.origin, !i)}
+        >{format_number(point?.figure, format, true)}</p>
         <p class="note">{i ? `${format_share(value, steps[i - 1]!.value)} of previous` : format_share(value, value)}</p>
       </li>
     {/each}

@@ -64,7 +64,12 @@
         <li>
           {#if name && (figures.length > 1 || !data)}<h3 title={name}>{name}</h3>{/if}
           <p class="figure">
-            <span class="fig {threshold ? tone_of(threshold) : ''}" use:styled={{ '--length': text.length || 1 }} title={origin?.row[origin.column!]} {...selectable(select, origin, !i)}>{text}</span>
+            <span
+              class="fig {threshold ? tone_of(threshold) : ''}"
+              use:styled={{ '--length': text.length || 1 }}
+              title={origin?.row[origin.column!]}
+              {...selectable(select, origin, !i)}
+            >{text}</span>
             <Level {threshold} {format} />
           </p>
           {#if change}<p class="note">{change} {since}</p>{/if}

@@ -62,7 +62,14 @@
           <tr>
             {#each styles as { format, is_right, bar_end, thresholds }, i (i)}
               {@const threshold = exceeded(thresholds.length ? figure_in(row[i], columns[i]!) : null, thresholds)}
-              <td class={threshold ? tone_of(threshold) : ''} class:n={is_right} class:muted={row[i] == null} title={row[i]} {...selectable(select, { row, column: i }, !r && !i)} role={undefined}>
+              <td
+                class={threshold ? tone_of(threshold) : ''}
+                class:n={is_right}
+                class:muted={row[i] == null}
+                title={row[i]}
+                {...selectable(select, { row, column: i }, !r && !i)}
+                role={undefined}
+              >
                 <Level {threshold} {format} brief />
                 {format_cell(row[i], columns[i]!, thresholds.length ? format : { ...format, limits: [] }, is_time(columns[i]!) ? live.now : 0, time_zone)}
                 {#if bar_end != null}<span class="share"><Gauge part={number_in(row[i])} of={bar_end} tone={threshold ? tone_of(threshold) : ''} /></span>{/if}

@@ -27,7 +27,9 @@
 {#snippet paragraphs()}
   {#each lines as parts, i (i)}
     <p class={headline ? 'say' : 'text'} {...selectable(select, whole, !i)}>
-      {#each parts as part, n (n)}{#if part.column != null}<b {...selectable(select, origin_of(part.column), part === first)}>{part.text}</b>{:else}{part.text}{/if}{/each}
+      {#each parts as part, n (n)}
+        {#if part.column != null}<b {...selectable(select, origin_of(part.column), part === first)}>{part.text}</b>{:else}{part.text}{/if}
+      {/each}
     </p>
   {/each}
 {/snippet}

@@ -39,7 +39,13 @@
     {#if members.length === 1}
       <a class="marker" href={last.href} title={text_of(last)} aria-label={text_of(last)} use:styled={{ left: `${left}px` }}><Icon name="bad" /></a>
     {:else}
-      <button class="marker" aria-label="{members.length} annotations" aria-expanded={is_open} onclick={() => (opened = is_open ? null : last.href)} use:styled={{ left: `${left}px` }}>
+      <button
+        class="marker"
+        aria-label="{members.length} annotations"
+        aria-expanded={is_open}
+        onclick={() => (opened = is_open ? null : last.href)}
+        use:styled={{ left: `${left}px` }}
+      >
         {members.length}
       </button>
       {#if is_open}
@@ -56,7 +62,8 @@
   .marker { position: absolute; display: grid; place-items: center; width: 24px; height: 24px; padding: 0; border: 0; background: none; }
   .marker { color: var(--bad); font-size: inherit; font-weight: 700; cursor: pointer; }
   .marker:hover, [aria-expanded='true'] { background: var(--hover); }
-  ul { position: absolute; top: 24px; z-index: 4; max-width: 100%; max-height: 168px; overflow-y: auto; border: 1px solid var(--edge); background: var(--sheet); }
+  ul { position: absolute; top: 24px; z-index: 4; max-width: 100%; max-height: 168px; overflow-y: auto; }
+  ul { border: 1px solid var(--edge); background: var(--sheet); }
   .flipped { right: 0; }
   li a { display: block; padding: var(--s1) var(--s2); overflow-wrap: anywhere; }
 </style>

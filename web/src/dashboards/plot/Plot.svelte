@@ -135,13 +135,20 @@
   >
     <canvas bind:this={canvas}></canvas>
     {#if drawing && anchor != null && cursor != null}
-      <i class="selection" use:styled={{ left: `${Math.min(anchor, cursor)}px`, width: `${Math.abs(anchor - cursor)}px`, height: `${drawing.box.bottom}px` }}></i>
+      <i
+        class="selection"
+        use:styled={{ left: `${Math.min(anchor, cursor)}px`, width: `${Math.abs(anchor - cursor)}px`, height: `${drawing.box.bottom}px` }}
+      ></i>
     {/if}
     {#if drawing && reading}
       {@const flipped = reading.x > width / 2}
       <i class="cursor" use:styled={{ left: `${Math.round(reading.x)}px`, height: `${drawing.box.bottom}px` }}></i>
       {#if reading.y != null}<i class="dot" use:styled={{ left: `${reading.x}px`, top: `${reading.y}px` }}></i>{/if}
-      <div class="reading" data-no-picture use:styled={{ left: flipped ? 'auto' : `${reading.x + 8}px`, right: flipped ? `${width - reading.x + 8}px` : 'auto' }}>
+      <div
+        class="reading"
+        data-no-picture
+        use:styled={{ left: flipped ? 'auto' : `${reading.x + 8}px`, right: flipped ? `${width - reading.x + 8}px` : 'auto' }}
+      >
         <p>{reading.heading}</p>
         {#each reading.lines as { text, swatch }, i (i)}
           <p class:current={i === reading.current}>{#if swatch}<Swatch {...swatch} />{/if}{text}</p>
