@@ -48,7 +48,8 @@
     const x = (at: number) => width - ((live.now - at) / 1000) * second;
     if (most > 0) {
       const points = surface.map(({ at, depth }) => [x(at), baseline - (depth / most) * max_height] as const).filter(([at]) => at > -second * 2);
-      const last = points.at(-1)!;
+      const last = points.at(-1);
+      if (!last) return; // the canvas is too narrow
       if (flowing) points.push([width + 2, last[1]]);
       context.beginPath();
       context.moveTo(points[0]![0], baseline);
