@@ -170,7 +170,7 @@ describe('editor', () => {
       firings 'Firings' WITH (limit = 3),
       table 'Last' AS SELECT room, celsius FROM rooms ORDER BY room, celsius -- the end
     )`);
-    const definition = async () => ({ ...(await stored(name)), sql: null });
+    const definition = async () => ({ ...(await stored(name)), sql: null, version: null });
     const original = await definition();
     const page = await fixture.page(`/dashboards/${encodeURIComponent(name)}?edit`);
     await click(page, 'Export');
