@@ -21,6 +21,6 @@
 
 <style>
   .body { position: relative; display: flex; flex-direction: column; height: 100%; container-type: inline-size; }
-  .body :global([data-selectable]) { cursor: pointer; outline-offset: -2px; }
-  .body :global([data-selectable]:hover) { text-decoration: underline; }
+  :global([data-selectable]) { cursor: pointer; outline-offset: -2px; }
+  :global([data-selectable]:hover) { text-decoration: underline; }
 </style>

@@ -12,7 +12,7 @@ const kSteps: Record<string, number> = { ArrowLeft: -1, ArrowUp: -1, ArrowRight:
 
 // In a table, Up and Down stay in the column.
 const neighbour = (element: HTMLElement, key: string): Element | null | undefined => {
-  const all = [...(element.closest('.body')?.querySelectorAll('[data-selectable]') ?? [])];
+  const all = [...(element.closest('.body, .headline')?.querySelectorAll('[data-selectable]') ?? [])];
   const stride = element instanceof HTMLTableCellElement && /Up|Down/.test(key) ? element.parentElement!.children.length : 1;
   return all[all.indexOf(element) + kSteps[key]! * stride];
 };
