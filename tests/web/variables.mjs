@@ -98,6 +98,6 @@ describe('roles, variables and links', () => {
     await page.goto(new URL('?var-room=&var-skipped=1001', page.url()).href);
     await panel_shows(page, 'Fridges', /max 1002 5 1003 6/);
     await choose(page, 'Fridges', 'Create alert');
-    await shows(page, /CAST\(NULL AS text\[\]\)[^]*CAST\('{1001}' AS integer\[\]\)/);
+    await shows(page, /CAST\(NULL AS text\[\]\)[^]*CAST\('\{1001\}' AS integer\[\]\)/);
   });
 });
