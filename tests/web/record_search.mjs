@@ -64,6 +64,23 @@ describe('record search', () => {
     await click(page, 'Follow');
   });
 
+  // Fails if a condition cannot use the catalog, or the page does not say what such a search omits.
+  test('searches by subqueries and by the columns of a source', async () => {
+    await node.sql("CREATE SOURCE stock (units int, pairs AS units / 2) WITH (topic = 'stock')");
+    await search('', 'pairs = 3');
+    await shows(page, /2 found in.*needs a SQL query[^]*"units":7/);
+    await search('', 'units = (SELECT 9)');
+    await shows(page, /1 found in.*needs a SQL query[^]*"units":9/);
+    await click(page, 'Follow');
+    await produce([
+      { key: 'match', value: { units: 9 } },
+      { key: 'other', value: { units: 10 } },
+    ]);
+    await shows(page, /Value\s+.*match\s+\{"units":9.*\s+.*k9/);
+    await click(page, 'Follow');
+    await search('', '');
+  });
+
   // Fails if text is stored in a topic with a schema, or the equivalent command stores other bytes.
   test('produces with a schema', async () => {
     const schema = JSON.stringify({ type: 'record', name: 'Stock', fields: [{ name: 'units', type: 'long' }] });

@@ -106,12 +106,16 @@
     {#if search.following}
       Following. New records appear at the top. Select one to pause the list.
       {#if finds && search.more}Some older records have not been searched.{/if}
+    {:else if search.is_query}
+      <b>{count(search.found.length)}</b> found in {duration(search.took)}.
+      {#if search.found.length >= kRecordsMax}That is the limit of the list, and more records may match.{/if}
     {:else if finds}
       <b>{count(search.found.length + search.dropped)}</b> found in {looked_at}{#if !search.running}, in {duration(search.took)}{/if}.
       {#if search.more && !search.running}The search is paused, and more records may match.{/if}
     {:else}
       <b>{count(search.found.length)}</b> of {plural(search.total, 'record')}, {search.params.start === 'newest' ? 'newest' : 'oldest'} first.
     {/if}
+    {#if search.is_query}This condition needs a SQL query, which sees only committed records that fit the topic's columns.{/if}
     {#if search.dropped}The list is limited to {count(kRecordsMax)} records; {count(search.dropped)} were removed from it.{/if}
     {#if search.running && finds}<button class="l" onclick={() => search.stop()}>Stop</button>
     {:else if search.more && !search.running && (finds || search.error != null || search.found.length >= kRecordsMax)}

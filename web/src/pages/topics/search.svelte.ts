@@ -2,6 +2,7 @@
 // so a search can stop and continue at any cursor.
 import { fetch_messages, fetch_topic, place_of, type Message, type Messages, type Histogram } from '../../lib/topic.js';
 import { live } from '../../live/live.svelte.js';
+import { can_query, query_records } from './query_search.js';
 import { in_list_order } from './record_order.js';
 import { has_filter, kDefaultSearch, type SearchParams } from './search_params.js';
 
@@ -23,6 +24,7 @@ export class Search {
   more = $state(false); // the end has not been reached
   error = $state<string | null>(null);
   is_rejected = $state(false); // a retry would fail too
+  is_query = $state(false); // the records are the result of a SQL query
   done = $state(0); // records searched
   skipped = $state(0); // of these, the ones that could not be checked
   first_skipped = $state.raw<Messages['first_skipped']>();
@@ -34,6 +36,7 @@ export class Search {
   #stop = new AbortController();
   #cursor: Record<string, string> | null = null; // the parameters of the next page
   #newer: string | null = null; // the cursor for following
+  #ends = ''; // the end offsets when the search began, as a cursor
 
   constructor(topic: string) {
     this.topic = topic;
@@ -64,6 +67,7 @@ export class Search {
     this.running = true;
     let wanted = has_filter(this.params) ? kSearchPage : kListPage;
     while (wanted > 0 && this.more) wanted -= (await this.#load_page(wanted, stop)) ?? wanted;
+    if (this.is_rejected || (!this.more && this.missing_fields?.length)) await this.#load_by_query(stop);
     if (!stop.aborted) this.running = false;
   }
 
@@ -77,11 +81,12 @@ export class Search {
       } else if (!live.paused && !document.hidden) {
         await this.#refresh_pending(stop);
         const page = await this.#fetch({ from: this.#newer }, kFollowPage, stop);
-        if (page) {
+        const records = page && (this.is_query ? await this.#query_among(page.records, stop) : page.records);
+        if (page && records) {
           this.#count(page);
           this.#newer = page.from;
           this.total += page.searched ?? page.records.length;
-          this.waiting = this.#limited([...page.records.reverse(), ...this.waiting], 0);
+          this.waiting = this.#limited([...records.reverse(), ...this.waiting], 0);
           if (!page.end_reached && page.records.length < kFollowPage) continue;
         }
       }
@@ -101,6 +106,7 @@ export class Search {
 
   async #reset(params: SearchParams, stop: AbortSignal): Promise<boolean> {
     [this.params, this.found, this.waiting, this.more, this.first_skipped] = [params, [], [], true, undefined];
+    this.is_query = false;
     this.done = this.skipped = this.dropped = this.took = 0;
     this.error = this.missing_fields = this.#cursor = this.#newer = null;
     const topic = await fetch_topic(this.topic, kParts, params.partition);
@@ -115,6 +121,7 @@ export class Search {
     );
     this.histogram = topic.value.histogram;
     this.total = selected.reduce((sum, { first, next }) => sum + next - first, 0);
+    this.#ends = selected.map(({ partition, next }) => `${partition}:${next}`).join();
     const at = (params.start !== 'oldest' && params.at) || '0';
     this.#cursor = params.start === 'newest' ? {} : { [params.start === 'time' ? 'since' : 'offset']: at };
     return true;
@@ -122,7 +129,8 @@ export class Search {
 
   // Returns null if the request failed or the search was stopped.
   async #fetch(position: Record<string, string>, limit: number, stop: AbortSignal): Promise<Messages | null> {
-    const { partition, text, where, columns } = this.params;
+    const { partition, text, columns } = this.params;
+    const where = this.is_query ? '' : this.params.where;
     const options = Object.entries({ partition, text, where, limit: String(limit), ...position }).filter(([, value]) => value);
     const result = await fetch_messages(this.topic, [...options, ...columns.map((name) => ['field', name])]);
     if (stop.aborted) return null;
@@ -144,6 +152,36 @@ export class Search {
     this.more = is_backward ? page.before != null : !page.end_reached;
     this.found = in_list_order(this.#limited([...this.found, ...page.records], -kRecordsMax), is_backward);
     return page.records.length;
+  }
+
+  async #load_by_query(stop: AbortSignal): Promise<void> {
+    const began = performance.now();
+    if (stop.aborted || !(await can_query(this.topic, this.params))) return;
+    const result = await query_records(this.topic, this.params, kRecordsMax, stop);
+    if (stop.aborted) return;
+    this.error = 'error' in result ? result.error : null;
+    this.is_rejected = 'error' in result;
+    if ('error' in result) return;
+    [this.is_query, this.found, this.more, this.dropped] = [true, result.value, false, 0];
+    [this.missing_fields, this.first_skipped, this.#newer] = [null, undefined, this.#ends];
+    this.took += performance.now() - began;
+  }
+
+  // The matches among new records, which are in offset order. Returns null like #fetch().
+  async #query_among(records: Message[], stop: AbortSignal): Promise<Message[] | null> {
+    const matches: Message[] = [];
+    for (const [partition, last] of Object.entries(Object.fromEntries(records.map((one) => [one.partition, one.offset])))) {
+      const first = records.find((one) => String(one.partition) === partition)!.offset;
+      const where = `(${this.params.where}) AND _offset BETWEEN ${first} AND ${last}`;
+      const result = await query_records(this.topic, { ...this.params, where, partition, start: 'oldest' }, kRecordsMax, stop);
+      if (stop.aborted) return null;
+      if ('error' in result) {
+        this.error = result.error;
+        return null;
+      }
+      matches.push(...result.value);
+    }
+    return matches;
   }
 
   #count({ searched, skipped = 0, first_skipped, missing_fields = {} }: Messages): void {

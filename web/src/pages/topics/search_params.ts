@@ -31,8 +31,8 @@ export const url_of = (topic: string, { columns, ...params }: SearchParams, reco
   return `/topics/${encodeURIComponent(topic)}${words.size ? '#' + words.toString() : ''}`;
 };
 
-// A query with the same condition, for the SQL page.
-export const editable_sql_of = (topic: string, { text, where, partition, start, at }: SearchParams): string => {
+// A query with the same condition.
+export const editable_sql_of = (topic: string, { text, where, partition, start, at }: SearchParams, limit = 100): string => {
   const conditions = [
     where.trim() && `(${where.trim()})`,
     partition && `_partition = ${partition}`,
@@ -45,7 +45,7 @@ export const editable_sql_of = (topic: string, { text, where, partition, start, 
     `FROM ${relation_of_topic(topic)}`,
     conditions.length && `WHERE ${conditions.join(' AND ')}`,
     `ORDER BY _timestamp ${start === 'newest' ? 'DESC' : 'ASC'}`,
-    'LIMIT 100',
+    `LIMIT ${limit}`,
   ];
   return lines.filter(Boolean).join('\n');
 };
