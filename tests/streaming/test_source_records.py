@@ -136,17 +136,19 @@ class SourceRecordsTest(NodeTest):
             "* FROM hours",
             "1",
             "* FROM e MATCH_RECOGNIZE (ORDER BY at MEASURES a.id AS id PATTERN (a) DEFINE a AS id = 1)",
+            "sum(hot) + sum(n) FILTER (WHERE room = 'lab') FROM hours",
         )
         found = records(node, 0, ["lab", "16"], column=1, limit=2)
         self.assertEqual((found["warnings"], found["sources"][0]["total"]), ([], 16))
         self.assertEqual([record[1] for record in found["sources"][0]["rows"]], ["35", "33"])
         self.assertIn("distinct values", records(node, 1, ["3"])["warnings"][0])
+        self.assertIn("different filters", str(records(node, 7, rows[7][0])["warnings"]))
         totals = {one["topic"]: (one["total"], one["uses"]) for one in records(node, 2, ["26"])["sources"]}
         self.assertEqual(totals, {"e": (26, 26), "rooms": (2, 26)})
         self.assertEqual(records(node, 3, ["1"])["recomputed"]["rows"], 18)
         self.assertEqual(records(node, 4, rows[4][0])["recomputed"], {"rows": 1, "is_equal": True})
         self.assertEqual([records(node, panel, ["1"])["sqlstate"] for panel in (5, 6)], ["0A000"] * 2)
-        for panel, row in [(7, ["1"]), (-1, ["1"]), (1, []), (1, [3]), (1, ["three"]), (1, "3")]:
+        for panel, row in [(8, ["1"]), (-1, ["1"]), (1, []), (1, [3]), (1, ["three"]), (1, "3")]:
             self.assertEqual(records(node, panel, row)["status"], 400, (panel, row))
         for fields in [{"column": 1}, {"limit": 100_001}, {"colum": 0}]:
             self.assertEqual(records(node, 1, ["3"], **fields)["status"], 400, fields)

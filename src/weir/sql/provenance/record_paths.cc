@@ -103,6 +103,11 @@ class RecordTracer {
            (step->kind != PlanNode::Kind::kGroup && std::ranges::any_of(step->inputs, passes_records));
   }
 
+  static bool has_filtered_aggregate(const PlanPtr& step) {
+    return std::ranges::any_of(step->aggregates, [](const columnar::Aggregate& one) { return one.filter != nullptr; }) ||
+           std::ranges::any_of(step->inputs, has_filtered_aggregate);
+  }
+
   Result<Paths> trace_source(const PlanPtr& step) {
     if (++sources_ > kRecordPathsMax)
       return fail(SqlState::kStatementTooComplex, fmt::format("the query reads sources more than {} times", kRecordPathsMax));
@@ -157,6 +162,9 @@ class RecordTracer {
       if (!passes_records(group.inputs[0]) && reads_only_aggregate(group, one)) condition = one.filter;
       if (condition != nullptr) alternatives.push_back(std::move(condition));
     }
+    // The input is traced once for all aggregates, so the condition of one also admits the records of the others.
+    if (aggregates.size() > 1 && !alternatives.empty() && has_filtered_aggregate(group.inputs[0]))
+      notes_.insert("The value combines aggregates with different filters. Records that none of them uses may be listed.");
     if (counts_rows) explained.clear();
     if (alternatives.empty() || alternatives.size() < aggregates.size()) return ExpressionPtr();
     return columnar::make_call("or", std::move(alternatives));
