@@ -125,6 +125,9 @@ describe('alerts from panels', () => {
     );
     await node.sql(kinds.flatMap((kind) => Object.keys(options).map((name) => `DROP ALERT ${kind}_${name};`)).join(''));
 
+    // A point from a fast clock hides neither the warm fridge nor its silence.
+    await node.produce('readings', [{ site: 'south', fridge: 'milk', celsius: 4, at: '2099-01-01T00:00:00Z' }]);
+    await eventually(async () => (await node.sql('SELECT 1 FROM hourly WHERE hour > now()')).length, 'the point is shown');
     const more = [];
     await open_form('plant', 1, 'range=3h');
     more.push(await statement({ Name: 'recent', Value: '8' }), await statement({ Name: 'ever', 'Time range': 0 }));

@@ -50,7 +50,9 @@ export const calendar_of = (column: Column, times: number[], shown: string): Cal
   const zone = zones.find((one) => is_known_zone(one) && times.every((at) => starts_day(at, one)));
   if (!zone) return { zone: shown };
   const dates = times.map((at) => new Date(to_local(at, zone)));
+  // The end of March is the first of April, and must not be labelled as that month.
   const fits = (months: number) =>
+    !column.is_end &&
     (interval ? interval.months > 0 && (months === 1 || interval.months === months) : is_evident && months !== 3) &&
     dates.every((date) => date.getUTCDate() === 1 && date.getUTCMonth() % months === 0);
   return { zone, unit: kPeriods.find(([, months]) => fits(months))?.[0] ?? 'day', names_zone: zone !== shown };

@@ -52,6 +52,11 @@ export const latest_rows = (items: string, from: string, key: string[], order: s
     ? `SELECT DISTINCT ON (${list_of(key)}) ${items} FROM ${from} ORDER BY ${list_of(key)}, ${order}`
     : `SELECT ${items} FROM ${from} ORDER BY ${order} LIMIT 1`;
 
+// A row from a fast clock would remain the latest, and hide the real ones. Until it is due, it counts only if it matches.
+export const kClockTolerance = "INTERVAL '5 minutes'";
+export const matches_or_is_due = (condition: string, time: string): string =>
+  `CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${time} END <= now()`;
+
 const threshold = (condition: Condition, columns: Column[]): Query | null => {
   const { relation, column, comparison, value, key, time, window, series, is_latest } = condition;
   const compared = columns.find(({ name }) => name === column);
@@ -59,15 +64,21 @@ const threshold = (condition: Condition, columns: Column[]): Query | null => {
   const constant = constant_of(compared, value) ?? sql_literal(value);
   const names = [...new Set([...key, window, column])].filter(Boolean);
   const selected = list_of(names);
+  const matches = `${quoted(column)} ${comparison} ${constant}`;
   let from = relation;
   if (is_latest) from = `(${latest_rows(selected, relation, key, `${quoted(time)} DESC NULLS LAST, _offset DESC`)}) AS latest`;
-  else if (window && !key.includes(window))
-    from = `(${latest_rows(selected, relation, series, `${quoted(window)} DESC NULLS LAST`)}) AS latest`;
+  else if (window && !key.includes(window)) {
+    // A local time can be ahead by its unknown offset, and the end of a window by its unknown length.
+    const is_local = !/with time zone|timestamptz/.test(columns.find(({ name }) => name === window)?.type ?? '');
+    const due = `${quoted(window)}${is_local ? "::timestamptz - INTERVAL '14 hours'" : ` - ${kClockTolerance}`}`;
+    const rows = window === 'window_end' ? relation : `${relation}\n    WHERE ${matches_or_is_due(matches, due)}\n   `;
+    from = `(${latest_rows(selected, rows, series, `${quoted(window)} DESC NULLS LAST`)}) AS latest`;
+  }
   // Without a key, each distinct value would have its own cooldown.
   const whole = unused_name('relation', names);
   const items = key.length ? selected : `${sql_literal(relation)} AS ${whole}, ${selected}`;
   return {
-    query: `SELECT ${items} FROM ${from} WHERE ${quoted(column)} ${comparison} ${constant}`,
+    query: `SELECT ${items} FROM ${from} WHERE ${matches}`,
     key: key.length ? key : [whole],
   };
 };

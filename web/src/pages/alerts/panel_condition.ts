@@ -6,7 +6,7 @@ import { is_numeric, number_in } from '../../dashboards/values.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 import type { Cell, Column } from '../../lib/query.js';
-import { constant_of, latest_rows, list_of, unused_name, type Query } from './condition.js';
+import { constant_of, kClockTolerance, latest_rows, list_of, matches_or_is_due, unused_name, type Query } from './condition.js';
 import { bound_query, range_start, uses_variable, type Binding } from './panel_query.js';
 
 // A panel as the viewer saw it.
@@ -104,6 +104,12 @@ const end_of = (time: Column, zone: string): string => {
   return months || ms % 86_400_000 === 0 ? `(${start} ${local} + ${length}) ${local}` : `${start} + ${length}`;
 };
 
+const length_of = ({ interval }: Column): number => (interval ? interval.months * 31 * 86_400_000 + interval.ms : 0);
+
+// Before this time, a point can only come from a fast clock.
+const earliest_of = (time: Column, zone: string): string =>
+  `${instant_of(time, zone)}${time.is_end ? ` - INTERVAL '${length_of(time) / 1000} seconds'` : ''} - ${kClockTolerance}`;
+
 const with_panel = (panel: WatchedPanel, last: number | null): string => {
   const names = names_of(layout_of(panel).columns);
   const is_renamed = names.some((name, i) => name !== panel.columns[i]!.name);
@@ -161,16 +167,19 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
   if (time && choice.point !== 'any') {
     const [start, end] = [instant_of(time, panel.time_zone), end_of(time, panel.time_zone)];
     const filters = [`${cell} IS NOT NULL`];
-    if (choice.last != null && hides_old_rows(panel)) {
+    const last = hides_old_rows(panel) ? choice.last : null;
+    if (last != null) {
       if (is_limited_by_value(panel, time))
         return `An alert cannot apply the time range before the LIMIT of this query. Select all time, or sort by ${time.name} DESC.`;
-      const length = time.interval ? time.interval.months * 31 * 86_400_000 + time.interval.ms : 0;
-      if (choice.point !== 'latest' && choice.last < 2 * length)
+      if (choice.point !== 'latest' && last < 2 * length_of(time))
         return 'The time range does not always contain a complete interval. Select a longer range, or compare the latest point.';
-      filters.push(`${start} >= ${range_start(choice.last)}`);
+      filters.push(`${start} >= ${range_start(last)}`);
     }
     if (choice.point === 'complete') filters.push(`${end} <= now()`);
-    if (choice.point === 'early') filters.push(`CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${end} END <= now()`);
+    if (choice.point === 'early') filters.push(matches_or_is_due(condition, end));
+    // Over raw records without a range, a condition on now() would keep all of them in memory.
+    if (choice.point === 'latest' && (time.is_key || last != null))
+      filters.push(matches_or_is_due(condition, earliest_of(time, panel.time_zone)));
     const rows = `${from}\n    WHERE ${filters.join('\n      AND ')}\n   `;
     add_step('latest_points', latest_rows('*', rows, series, `${quoted(time.name)} DESC NULLS LAST`));
   }
@@ -186,9 +195,10 @@ export const panel_absence = (panel: WatchedPanel, { minutes }: PanelChoice): Qu
   const groups = list_of(names_of(series));
   const { key, title } = keyed(panel, names_of(series), []);
   const items = `${title || `${groups}, `}max(${quoted(time.name)}) AS ${unused_name('last_point', names_of(columns))}`;
+  const due = time.is_key ? ` WHERE ${earliest_of(time, panel.time_zone)} <= now()` : '';
   const having = `max(${end_of(time, panel.time_zone)}) < now() - INTERVAL '${minutes} minutes'`;
   return {
-    query: `${with_panel(panel, null)}\n  SELECT ${items} FROM panel${groups && ` GROUP BY ${groups}`}\n  HAVING ${having}`,
+    query: `${with_panel(panel, null)}\n  SELECT ${items} FROM panel${due}${groups && ` GROUP BY ${groups}`}\n  HAVING ${having}`,
     key,
   };
 };
