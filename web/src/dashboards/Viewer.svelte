@@ -58,8 +58,9 @@
     void [dashboard, chosen, variables];
     return null;
   });
-  const select_in = (panel: number) => (row: Cell[], column: number | null) =>
-    (selected = { panel, title: panels[panel]!.title, columns: data.panel(panel)!.columns, row, column });
+  const select_in = (panel: number) => (row: Cell[], column: number | null) => {
+    selected = { panel, title: panels[panel]!.title, columns: data.panel(panel)!.columns, row, column };
+  };
 </script>
 
 {#snippet panel_link()}

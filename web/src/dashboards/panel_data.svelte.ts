@@ -11,7 +11,7 @@ import { live } from '../live/live.svelte.js';
 import { kDashboard } from '../live/panels.js';
 import type { Dashboard, TimeRange } from './model.js';
 import { changed_result, type DashboardChange, type PanelData } from './panel_changes.js';
-import { browser_zone } from './zone.js';
+import { browser_zone, to_local } from './zone.js';
 
 export type { PanelData };
 
@@ -35,8 +35,8 @@ export const parameters_of = ({ range, variables, omits_rows }: Selection): stri
   if (range === 'all') parts.push('last=all');
   else if (range && 'last' in range) parts.push(`last=${Math.round(range.last)}`);
   else if (range) parts.push(`from=${Math.floor(range.from)}`, `to=${Math.ceil(range.to)}`);
-  const utc_offset =
-    -new Date(range && range !== 'all' && 'from' in range ? range.from : Date.now()).getTimezoneOffset() * 60_000;
+  const start = range && range !== 'all' && 'from' in range ? range.from : Date.now();
+  const utc_offset = to_local(start, browser_zone) - start;
   parts.push(`time_zone=${encodeURIComponent(browser_zone)}`, `utc_offset=${Math.round(utc_offset)}`);
   for (const [name, value] of Object.entries(variables ?? {})) {
     const escaped = encodeURIComponent(name);

@@ -40,15 +40,14 @@
       summary: peak < 0 ? null : `Last sample ${latest}` + (peak ? `, peak ${format(peak / unit)} at ${moment(at[values.indexOf(peak)]!, all.now)}` : ''),
     };
   };
-  const charts = $derived(
-    samples
-      ? [
-          group == null ? chart_of(samples, 'produced_rate', 'Records produced per second') : chart_of(samples, 'consumed_rate', 'Records consumed per second'),
-          chart_of(samples, 'lag', group == null ? 'Total consumer lag in records' : 'Lag in records'),
-          chart_of(samples, 'lag_ms', group == null ? 'Highest lag in time' : 'Lag in time'),
-        ]
-      : [],
-  );
+  const charts = $derived.by(() => {
+    if (!samples) return [];
+    return [
+      group == null ? chart_of(samples, 'produced_rate', 'Records produced per second') : chart_of(samples, 'consumed_rate', 'Records consumed per second'),
+      chart_of(samples, 'lag', group == null ? 'Total consumer lag in records' : 'Lag in records'),
+      chart_of(samples, 'lag_ms', group == null ? 'Highest lag in time' : 'Lag in time'),
+    ];
+  });
 </script>
 
 <section class="s wide history" aria-labelledby={id}>

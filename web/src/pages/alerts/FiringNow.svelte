@@ -60,7 +60,8 @@
         <tbody>
           {#each active.firing as alert (alert.name)}
             {#each alert.firings as period, i (period.id ?? i)}{@render row(alert, period, 'firing')}{/each}
-            {@render rest(alert, alert.count - alert.firings.length, alert.since == null ? 'firing' : `firing, the oldest since ${moment(alert.since, live.now)}`)}
+            {@render rest(alert, alert.count - alert.firings.length,
+              alert.since == null ? 'firing' : `firing, the oldest since ${moment(alert.since, live.now)}`)}
           {/each}
           {#each active.recent as alert (alert.name)}{@render row(alert, alert.last_event!, 'fired')}{/each}
           {#each active.waiting as alert (alert.name)}
