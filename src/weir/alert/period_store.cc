@@ -26,7 +26,9 @@ std::optional<size_t> period_time_column(const Definition& definition, bool has_
     const bool is_interval = stores_rows || fields[column].name == "window_start";
     if (is_interval && columnar::has_date(fields[column].type.kind)) return column;
   }
-  for (size_t column = 0; !has_event_time && column < fields.size(); ++column) {
+  // The rows that such an alert starts with can be much older than its clock.
+  const bool starts_with_rows = !has_event_time || (definition.skips_history && stores_rows);
+  for (size_t column = 0; starts_with_rows && column < fields.size(); ++column) {
     if (columnar::has_date(fields[column].type.kind)) return column;
   }
   return std::nullopt;
@@ -254,8 +256,11 @@ void PeriodStore::add_current_state(size_t limit, PeriodList& list) const {
   const auto period_of = [](const Firing& firing) {
     return FiringPeriod{.id = firing.id, .since = firing.appeared, .row = firing.row};
   };
-  if (definition_.delay_us > 0)
-    list.waiting_count = firings_.visit_waiting(limit, [&](const Firing& firing) { list.waiting.push_back(period_of(firing)); });
+  const auto add_waiting = [&](const Firing& firing) {
+    FiringPeriod& period = list.waiting.emplace_back(period_of(firing));
+    if (firing.due - firing.appeared > round_up_to_ticks(definition_.delay_us)) period.to = firing.due;  // its cooldown ends
+  };
+  if (definition_.delay_us > 0) list.waiting_count = firings_.visit_waiting(limit, add_waiting);
   if (tracker_.stores_rows()) return;
   const FiringFilter fired{
       .states = ~(1U << std::to_underlying(Firing::State::kWaiting) | 1U << std::to_underlying(Firing::State::kCancelled)),

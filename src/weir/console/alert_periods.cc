@@ -50,6 +50,9 @@ void write_period(const alert::FiringPeriod& period, bool is_annotation, codec::
   json.field("since", period_time_ms(period.since));
   if (is_annotation)
     json.field("from", period_time_ms(period.from)).field("to", period_time_ms(period.to)).field("local", period.is_local);
+  // Only a waiting key has an end without a start.
+  if (!is_annotation && !period_time_ms(period.from) && period_time_ms(period.to))
+    json.field("cooldown_until", period_time_ms(period.to));
   json.key("row").begin_object();
   for (const auto& [name, value] : period.row) {
     std::string cell;

@@ -25,6 +25,13 @@ bool is_candidate_time(const columnar::Expression& expression) {
   return (kind == kTimestamptz || kind == kTimestamp || kind == kDate) && !candidate_columns(expression).empty();
 }
 
+// date_trunc casts a date to timestamptz, although the query names no zone for it.
+columnar::ExpressionPtr date_before_cast(const columnar::ExpressionPtr& time) {
+  const auto operands = time->operands();
+  const bool is_cast = operands.size() == 1 && time->function() != "at time zone";
+  return is_cast && operands[0]->type().kind == columnar::TypeKind::kDate ? operands[0] : time;
+}
+
 // The time that `expression` rounds, or null.
 columnar::ExpressionPtr time_before_rounding(const columnar::Expression& expression) {
   const auto operands = expression.operands();
@@ -32,7 +39,7 @@ columnar::ExpressionPtr time_before_rounding(const columnar::Expression& express
   const bool is_truncation =
       expression.function() == "date_trunc" || (expression.function().empty() && expression.text().starts_with("(date_trunc("));
   if (operands.size() > 1 && (is_truncation || expression.function() == "date_bin") && is_candidate_time(*operands[1]))
-    return operands[1];
+    return expression.function().empty() ? operands[1] : date_before_cast(operands[1]);
   for (const columnar::ExpressionPtr& operand : operands) {
     if (columnar::ExpressionPtr time = time_before_rounding(*operand)) return time;
   }
