@@ -10,6 +10,7 @@
 
 #include "weir/admin/group_responses.h"
 #include "weir/admin/record_times.h"
+#include "weir/admin/uncommitted.h"
 #include "weir/base/amounts.h"
 #include "weir/base/internal_topics.h"
 #include "weir/base/text.h"
@@ -191,12 +192,20 @@ Task<void> add_lags(client::Cluster* cluster, RecordTimes* times, GroupsSnapshot
   }
 }
 
+// Without a committed offset, the lag is known only if the assigned partitions are empty. A group without partitions may have
+// offsets in topics that the caller may not describe.
+bool has_measurable_lag(const Group& group) {
+  if (!group.has_offsets || group.partitions.empty()) return false;
+  return count_uncommitted(group) == 0 ||
+         std::ranges::any_of(group.partitions, [](const auto& entry) { return entry.second.committed.has_value(); });
+}
+
 }  // namespace
 
 int64_t lag_between(Offset committed, Offset start, Offset end) { return std::max<int64_t>(0, end - std::max(committed, start)); }
 
 std::optional<int64_t> Group::lag() const {
-  if (!has_offsets) return std::nullopt;
+  if (!has_measurable_lag(*this)) return std::nullopt;
   int64_t sum = 0;
   for (const auto& [key, partition] : partitions) {
     if (partition.committed && !partition.lag) return std::nullopt;
@@ -206,7 +215,7 @@ std::optional<int64_t> Group::lag() const {
 }
 
 std::optional<int64_t> Group::lag_ms() const {
-  if (!has_offsets) return std::nullopt;
+  if (!has_measurable_lag(*this)) return std::nullopt;
   int64_t oldest = 0;
   for (const auto& [key, partition] : partitions) {
     if (partition.committed && !partition.lag_ms) return std::nullopt;

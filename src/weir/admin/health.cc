@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <set>
 
 #include <fmt/format.h>
 
 #include "weir/admin/quorum.h"
+#include "weir/admin/uncommitted.h"
 #include "weir/base/amounts.h"
 #include "weir/base/sink_id.h"
 
@@ -34,6 +36,19 @@ void check_broker(const Node& node, size_t brokers, Findings& findings) {
   }
   const Options options = node.configs ? options_of(*node.configs) : Options();
   for (const client::LogDir& dir : *node.disks) check_disk(about, dir, options, findings);
+}
+
+// Returns why the lag in time of a group is unknown or partial; empty if it is neither.
+std::string_view unknown_lag_cause(const Group& group) {
+  if (!group.has_offsets) return "this needs the group's coordinator, and the Describe permission on the group";
+  for (const auto& [key, partition] : group.partitions) {
+    if (!partition.end) return "this needs a leader for each partition";
+    if (partition.committed && !partition.lag_ms)
+      return "the timestamp of the first unread record is missing or in the future, or the record could not be read, which needs "
+             "the Read permission on its topic";
+  }
+  if (count_uncommitted(group) == 0) return {};
+  return "assigned partitions have records but no committed offset; check that the consumers commit their offsets";
 }
 
 }  // namespace
@@ -65,7 +80,7 @@ void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {
   }
   const size_t before = findings.size();
   for (const std::string& warning : snapshot->warnings) findings.push_back(not_checked("cluster", warning));
-  std::vector<const Group*> unknown;
+  std::map<std::string_view, std::vector<std::string>> unknown;  // by cause
   for (const Group& group : snapshot->groups) {
     if (is_sink_id(group.name)) continue;  // it consumes nothing
     int64_t age_ms = 0;
@@ -76,7 +91,7 @@ void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {
     }
     const bool is_empty = group.has_members && group.members.empty();
     if (age_ms < (is_empty ? kEmptyGroupStalledMs : kActiveGroupStalledMs)) {
-      if (!group.lag_ms()) unknown.push_back(&group);
+      if (const std::string_view cause = unknown_lag_cause(group); !cause.empty()) unknown[cause].push_back(group.name);
       continue;
     }
     findings.push_back(
@@ -87,11 +102,10 @@ void check_groups(const Result<GroupsSnapshot>& snapshot, Findings& findings) {
                   : "check its consumers for errors, or add consumers",
          "stalled_group"});
   }
-  if (!unknown.empty()) {
-    findings.push_back(not_checked("cluster",
-                                   fmt::format("cannot determine the lag in time of {}, such as {}",
-                                               counted(unknown.size(), "group"), unknown.front()->name),
-                                   "this needs a leader for each partition, and the Read permission on the topics"));
+  for (const auto& [cause, names] : unknown) {
+    const std::string what =
+        fmt::format("cannot determine the lag in time of {}: {}", counted(names.size(), "group"), some_names(names));
+    findings.push_back(not_checked("cluster", what, std::string(cause)));
     findings.back().check = "group_lag";
   }
   if (findings.size() == before) findings.push_back({Severity::kOk, "cluster", "no group is stalled"});

@@ -17,6 +17,8 @@ constexpr int32_t kLookupResponseBytes = 1 << 20;
 constexpr size_t kLookupBatchBytesMax = 4 << 20;  // after decompression
 constexpr Duration kLookupTimeMax = 1s;
 constexpr Duration kDeniedLookupPause = 1min;  // every denied request is audited
+// A timestamp that is further in the future says nothing about the age of its record.
+constexpr int64_t kProducerClockSkewMsMax = 60'000;
 
 // Returns the timestamp of the first record at or after `offset`, or that of the whole batch if it cannot be decoded.
 TimestampMs timestamp_in_batch(const record::AnyBatch& batch, Offset offset, codec::Codecs& codecs) {
@@ -50,7 +52,8 @@ std::optional<int64_t> RecordTimes::age_ms(const client::Topic& topic, Partition
   const auto times = partitions_.find({topic.name, partition});
   if (times == partitions_.end() || times->second.topic_id != topic.id) return std::nullopt;
   if (const auto found = times->second.records.find(offset); found != times->second.records.end()) {
-    if (found->second.timestamp >= 0) return std::max<int64_t>(0, now - found->second.timestamp);
+    const TimestampMs timestamp = found->second.timestamp;
+    if (timestamp >= 0 && timestamp <= now + kProducerClockSkewMsMax) return std::max<int64_t>(0, now - timestamp);
     if (found->second.offset >= end) return 0;
     offset = found->second.offset;
   }

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/groups.h"
+#include "weir/admin/uncommitted.h"
 #include "weir/client/admin.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/admin/management_call.h"
@@ -199,7 +200,8 @@ ManagementResult get_topic_groups(const ManagementCall* call) {
     if (group.error)
       snapshot.warnings.push_back(fmt::format("cannot read group \"{}\": {}", group.name, group.error->describe()));
     if (group.partitions.empty()) continue;
-    json.begin_object().field("name", group.name).field("state", group.state).field("lag", group.lag()).end_object();
+    json.begin_object().field("name", group.name).field("state", group.state).field("lag", group.lag());
+    json.field("uncommitted_partitions", admin::count_uncommitted(group)).end_object();
   }
   co_return json.end_array().key("warnings").array(snapshot.warnings).end_object().take();
 }

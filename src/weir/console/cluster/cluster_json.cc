@@ -3,6 +3,7 @@
 #include <optional>
 #include <set>
 
+#include "weir/admin/uncommitted.h"
 #include "weir/codec/json_writer.h"
 #include "weir/http/text.h"
 
@@ -46,6 +47,7 @@ void add_node_list(JsonWriter& json, const admin::ClusterSnapshot& snapshot) {
 void add_group_summary(JsonWriter& json, const admin::Group& group) {
   json.field("name", http::sanitize_utf8(group.name)).field("type", group.type).field("state", group.state);
   json.field("coordinator", group.coordinator).field("lag", group.lag()).field("lag_ms", group.lag_ms());
+  json.field("uncommitted_partitions", admin::count_uncommitted(group));
   json.field("member_count", group.has_members ? std::optional(group.members.size()) : std::nullopt);
   json.field("error", group.error ? std::optional(admin::reason_of(*group.error)) : std::nullopt);
   std::set<std::string> topics;

@@ -1,6 +1,8 @@
 #include "weir/console/history/history.h"
 
+#include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -13,12 +15,33 @@ namespace {
 
 constexpr std::string_view kHistoryFileSuffix = ".history";
 constexpr uint64_t kHistoryFileBytesMax = 32 << 20;  // the next sample starts another file
+constexpr size_t kHistoryHoursKept = 30;
+
+TimestampMs history_file_start(const std::string& name) {
+  TimestampMs start = 0;
+  std::from_chars(name.data(), name.data() + name.size(), start);
+  return start;
+}
 
 // A file from the future remains after the clock has been corrected.
 bool is_expired_history_file(const std::string& name, TimestampMs now) {
-  TimestampMs start = 0;
-  std::from_chars(name.data(), name.data() + name.size(), start);
+  const TimestampMs start = history_file_start(name);
   return start < now - History::kRetentionMs - History::kFileSpanMs || start > now + History::kRetentionMs;
+}
+
+// `now` may be wrong, so the latest kHistoryHoursKept hours that have files are kept even if they appear to have expired.
+std::vector<runtime::DirEntry> history_files_to_delete(std::vector<runtime::DirEntry> files, TimestampMs now) {
+  const auto hour_of = [](const runtime::DirEntry& file) { return history_file_start(file.name) / History::kFileSpanMs; };
+  std::erase_if(files, [](const runtime::DirEntry& file) { return !file.name.ends_with(kHistoryFileSuffix); });
+  std::set<int64_t> kept;
+  for (const runtime::DirEntry& file : files) {
+    kept.insert(hour_of(file));
+    if (kept.size() > kHistoryHoursKept) kept.erase(kept.begin());
+  }
+  std::erase_if(files, [&](const runtime::DirEntry& file) {
+    return kept.contains(hour_of(file)) || !is_expired_history_file(file.name, now);
+  });
+  return files;
 }
 
 }  // namespace
@@ -58,9 +81,9 @@ Task<Result<void>> History::append(TimestampMs now, int64_t span_ms, HistoryValu
   if (!current || now < current->start || now - current->start >= kFileSpanMs || current->size >= kHistoryFileBytesMax) {
     WEIR_CO_CHECK(co_await env_.disk.create_directories(dir_));
     WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await env_.disk.list(dir_));
-    for (const runtime::DirEntry& entry : entries) {
-      if (entry.name.ends_with(kHistoryFileSuffix) && is_expired_history_file(entry.name, now))
-        WEIR_CO_CHECK(co_await env_.disk.remove(fmt::format("{}/{}", dir_, entry.name)));
+    const std::vector<runtime::DirEntry> expired = history_files_to_delete(entries, now);
+    for (const runtime::DirEntry& entry : expired) {
+      WEIR_CO_CHECK(co_await env_.disk.remove(fmt::format("{}/{}", dir_, entry.name)));
     }
     current = CurrentFile{now, 0, {}};
   }
@@ -93,9 +116,12 @@ Task<Result<std::vector<HistoryPoint>>> History::read(TimestampMs now, Selector 
     const std::vector<HistoryColumn> columns = select(series);
     const auto more = co_await env_.offload.run(env_.executor, [&] { return history_points(as_text(*bytes), columns); });
     for (const HistoryPoint& point : more) {
-      if (point.time > (points.empty() ? now - kRetentionMs : points.back().time) && point.time <= now) points.push_back(point);
+      if (point.time > now - kRetentionMs) points.push_back(point);
     }
   }
+  // Samples are out of order after the clock has been set back.
+  std::ranges::sort(points, {}, &HistoryPoint::time);
+  points.erase(std::ranges::unique(points, {}, &HistoryPoint::time).begin(), points.end());
   co_return points;
 }
 

@@ -8,6 +8,7 @@
 
 #include "weir/base/crc32c.h"
 #include "weir/base/text.h"
+#include "weir/console/history/history_values.h"
 
 namespace weir::console {
 namespace {
@@ -35,13 +36,6 @@ std::optional<std::string_view> take_history_line(std::string_view& file, std::s
     if (take_history_field(line) == type) return line;
   }
   return std::nullopt;
-}
-
-int64_t combine_history_values(const HistoryColumn& column, int64_t total, int64_t value) {
-  if (value == HistorySeries::kAbsent) return total;
-  if (value < 0 || column.is_hidden || total == HistorySeries::kUnknown) return HistorySeries::kUnknown;
-  if (total < 0 || column.measure == HistorySeries::kLagMs) return std::max(total, value);
-  return total + std::min(value, INT64_MAX - total);
 }
 
 }  // namespace
@@ -90,8 +84,11 @@ std::vector<HistoryPoint> history_points(std::string_view file, const std::vecto
     point.span_ms = take_history_number(*line, 0);
     for (size_t i = 0; i < values.size() && !line->empty(); ++i) values[i] = take_history_number(*line, values[i]);
     point.values.fill(HistorySeries::kAbsent);
-    for (const HistoryColumn& column : columns)
-      point.values[column.measure] = combine_history_values(column, point.values[column.measure], values[column.index]);
+    for (const HistoryColumn& column : columns) {
+      const int64_t value = values[column.index];
+      if (value == HistorySeries::kAbsent) continue;
+      add_history_value(column.measure, point.values[column.measure], column.is_hidden ? HistorySeries::kUnknown : value);
+    }
   }
   return points;
 }

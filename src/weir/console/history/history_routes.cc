@@ -4,8 +4,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/amounts.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/history/history.h"
+#include "weir/console/history/history_values.h"
 #include "weir/http/json_response.h"
 
 namespace weir::console {
@@ -70,7 +72,7 @@ std::string json_of_history(TimestampMs now, const std::vector<HistoryPoint>& po
     const bool is_rate = measure == HistorySeries::kProduced || measure == HistorySeries::kConsumed;
     json.key(kHistoryFields[measure]).begin_array();
     for (const HistoryPoint& point : points) {
-      const int64_t value = point.values[measure];
+      const int64_t value = known_history_value(point.values[measure]);
       if (value < 0 || (is_rate && point.span_ms <= 0))
         json.null();
       else if (is_rate && value > 0)
@@ -80,7 +82,13 @@ std::string json_of_history(TimestampMs now, const std::vector<HistoryPoint>& po
     }
     json.end_array();
   }
-  return json.end_object().take_line();
+  json.key("partial").begin_object();
+  for (const HistorySeries::Measure measure : {HistorySeries::kLag, HistorySeries::kLagMs}) {
+    json.key(kHistoryFields[measure]).begin_array();
+    for (const HistoryPoint& point : points) json.value(is_partial_history_value(point.values[measure]));
+    json.end_array();
+  }
+  return json.end_object().end_object().take_line();
 }
 
 }  // namespace
@@ -103,10 +111,13 @@ Task<http::Response> HistoryRoutes::get_history(http::Request request) {
     }
   }
   const TimestampMs now = cluster_.environment().clock.wall_ms();
-  const Result<std::vector<HistoryPoint>> points = co_await history_.read(now, selection, request.gone);
+  Result<std::vector<HistoryPoint>> points = co_await history_.read(now, selection, request.gone);
   if (!points) co_return http::json_error(503, fmt::format("cannot read the history ({})", name_of(points.error().code())));
+  const TimestampMs end = cluster_.environment().clock.wall_ms();  // a sample may have been taken during the read
+  if (const size_t later = std::erase_if(*points, [end](const HistoryPoint& point) { return point.time > end; }); later > 0)
+    warnings.push_back(fmt::format("the node's clock was set back, which leaves {} in the future", counted(later, "sample")));
   if (!history_.warning().empty()) warnings.push_back(history_.warning());
-  co_return http::json_response(json_of_history(now, with_history_gaps(*points), warnings));
+  co_return http::json_response(json_of_history(end, with_history_gaps(*points), warnings));
 }
 
 }  // namespace weir::console

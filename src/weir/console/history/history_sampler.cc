@@ -1,9 +1,10 @@
 #include "weir/console/history/history_sampler.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "weir/admin/uncommitted.h"
 #include "weir/base/sink_id.h"
+#include "weir/console/history/history_values.h"
 
 namespace weir::console {
 namespace {
@@ -46,14 +47,14 @@ void HistorySampler::add_groups(const admin::GroupsSnapshot& snapshot, HistoryVa
     const bool is_denied = group.error && group.error->code() == ErrorCode::kGroupAuthorizationFailed;
     is_complete = is_complete && (group.has_offsets || is_denied);
     for (const auto& [key, partition] : group.partitions) {
-      if (!partition.committed) continue;
+      if (!partition.committed && !admin::is_uncommitted(partition)) continue;
       Position& position = positions_[{kConsumed, key.topic, group.name}];
       position.topic_id = admin::find_topic(snapshot.topics, key.topic)->id;
+      add_history_value(kLag, values[{kLag, key.topic, group.name}], partition.lag.value_or(HistorySeries::kUnknown));
+      add_history_value(kLagMs, values[{kLagMs, key.topic, group.name}], partition.lag_ms.value_or(HistorySeries::kUnknown));
+      if (!partition.committed) continue;
       ++position.committed_partitions;
       add_if_known(position.sum, partition.committed->value());
-      add_if_known(values[{kLag, key.topic, group.name}], partition.lag.value_or(HistorySeries::kUnknown));
-      int64_t& age = values[{kLagMs, key.topic, group.name}];
-      age = age < 0 || !partition.lag_ms ? HistorySeries::kUnknown : std::max(age, *partition.lag_ms);
     }
   }
   if (is_complete) return;
@@ -68,6 +69,7 @@ HistoryValues HistorySampler::sample(const admin::GroupsSnapshot& snapshot, cons
   add_topics(snapshot.topics, ends, values);
   add_groups(snapshot, values);
   for (const auto& [series, position] : positions_) {
+    if (series.measure == HistorySeries::kConsumed && position.committed_partitions == 0) continue;
     // A new topic starts at 0, but a group may start at any offset.
     int64_t start = knew_all_topics && series.measure == HistorySeries::kProduced ? 0 : HistorySeries::kUnknown;
     const auto before = previous.find(series);

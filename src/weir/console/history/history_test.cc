@@ -17,7 +17,7 @@ TEST(HistoryFile, survives_truncation) {
   file += encoder.encode(4, 1, {{first, HistorySeries::kUnknown}, {second, 34}});
   file += encoder.encode(5, 1, {{second, 34}});
   EXPECT_TRUE(history_series(file) == std::vector({first, second}));
-  const std::vector<int64_t> totals{120, 120, 154, HistorySeries::kUnknown, 34};
+  const std::vector<int64_t> totals{120, 120, 154, HistorySeries::kAbsent - 34, 34};
   const std::vector<HistoryColumn> columns{{0, HistorySeries::kLag}, {1, HistorySeries::kLag}};
   EXPECT_EQ(history_points(file, columns).size(), totals.size());
   for (size_t size = 0; size <= file.size(); ++size) {

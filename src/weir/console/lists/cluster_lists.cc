@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/groups.h"
+#include "weir/admin/uncommitted.h"
 #include "weir/client/admin.h"
 #include "weir/console/lists/list_rows.h"
 #include "weir/protocol/describe_configs.h"
@@ -147,10 +148,11 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
 
 Task<Result<engine::ViewRows>> ClusterLists::groups() {
   WEIR_CO_TRY(const admin::GroupsSnapshot snapshot, co_await admin::read_groups(&cluster_, &record_times_));
-  ListRows rows({"name", "state", "members", "lag", "lag_ms", "type"});
+  ListRows rows({"name", "state", "members", "lag", "lag_ms", "type", "uncommitted_partitions"});
   for (const admin::Group& group : snapshot.groups) {
     rows.text(group.name).text(group.state).integer_or_null(group.has_members ? static_cast<int64_t>(group.members.size()) : -1);
     rows.integer_or_null(group.lag().value_or(-1)).integer_or_null(group.lag_ms().value_or(-1)).text(group.type);
+    rows.integer(admin::count_uncommitted(group));
   }
   co_return std::move(rows).take({{"lag_ms", "behind"}});
 }
