@@ -8,7 +8,7 @@ import time
 import urllib.error
 import urllib.request
 
-from kafka_support import Producer, connection, produce
+from kafka_support import Consumer, Producer, TopicPartition, connection, produce
 from mqtt_support import MqttTest
 from support.cluster import ClusterTest
 from support.node import NodeTest
@@ -146,6 +146,36 @@ class Lag(NodeTest):
         self.eventually(lag, (203, 2, False))
         self.assertRegex(doctor(node, "stalled")[0], "from 2")
 
+    def test_partial_lag(self):
+        """Property: a partition without a committed offset, or at a future timestamp, is neither caught up nor stalled."""
+        node = self.start_node()
+        for topic, hours in (("old", 2), ("future", -1)):
+            produce(node, topic, [{"value": "x", "timestamp": hours_ago(hours), "partition": 0}] * 3)
+            read_one(node, topic, topic)
+        node.create_topic("empty")
+        consumer = Consumer(connection(node) | {"group.id": "g", "group.protocol": "consumer", "enable.auto.commit": False})
+        self.addCleanup(consumer.close)
+        consumer.subscribe(["old", "future", "empty"])
+
+        def lag(group):
+            found = call(node, "/api/groups/" + group)
+            return found["lag"], found["lag_ms"], found["uncommitted_partitions"]
+
+        self.eventually(lambda: consumer.poll(0) or consumer.assignment())
+        self.eventually(lambda: lag("g"), (None, None, 2))
+        consumer.commit(offsets=[TopicPartition("future", 0, 3)], asynchronous=False)
+        self.assertEqual([lag("g"), lag("future")], [(0, 0, 1), (2, None, 0)])
+        findings = call(node, "/api/health")["findings"]
+        self.assertEqual([one["about"] for one in findings if one["check"] == "stalled_group"], ["group old"])
+        unknown = {one["what"].split()[-1]: one["advice"] for one in findings if one["check"] == "group_lag"}
+        self.assertIn("no committed offset", unknown["g"])
+        self.assertIn("in the future", unknown["future"])
+        self.eventually(lambda: call(node, "/api/history")["partial"]["lag"][-1:], [True], poll_seconds=(1, 1))
+        history = call(node, "/api/history")
+        self.assertEqual((history["lag"][-1], round(history["lag_ms"][-1] / HOUR_MS)), (4, 2))
+        self.assertTrue(history["partial"]["lag_ms"][-1])
+        self.assertIsNone(call(node, "/api/history?group=g")["lag"][-1])
+
 
 class Permissions(NodeTest):
     def test_history_and_findings(self):
@@ -175,8 +205,10 @@ class Permissions(NodeTest):
         self.eventually(lambda: history("ann")["times"])
         node.stop(signal.SIGKILL)
         killed = hours_ago(0)
-        expired = node.work / f"data/state/history/{hours_ago(26)}.history"
-        expired.touch()
+        expired = node.work / f"data/state/history/{hours_ago(70)}.history"
+        kept = [expired.with_stem(str(hours_ago(hours))) for hours in (-50, *range(26, 60))]
+        for file in (expired, *kept):
+            file.touch()
         node.start()
 
         def has_throughput():
@@ -185,6 +217,7 @@ class Permissions(NodeTest):
 
         self.eventually(has_throughput, poll_seconds=(1, 1))
         self.assertFalse(expired.exists())
+        self.assertTrue(all(file.exists() for file in kept[:25]), "a wrong clock must not delete a day of files")
         full, limited = history("ann"), history("bob")
         self.assertLess(full["times"][0], killed)
         self.assertEqual((full["lag"][-1], round(full["lag_ms"][-1] / HOUR_MS)), (12, 1))

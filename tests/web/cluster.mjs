@@ -54,6 +54,7 @@ describe('the cluster pages', () => {
     assert.match(await first.weir(['doctor']).catch(() => ''), finding);
     await open('/overview');
     await shows(page, finding);
+    await shows(page, /records per second on this node/);
     await click(page, 'Open group');
     await shows(page, /2 records\sand 2/);
     await check_page(page, 'group');

@@ -20,10 +20,12 @@ const crc32c = (text) => {
   return ~crc >>> 0;
 };
 
-// A day with a gap from hour 10 to hour 14, after which the lag is 90,000 records and 3 hours.
+// A day with a gap from hour 10 to hour 14, after which the lag is 90,000 records and 3 hours. The first sample is
+// partial, and the clock was set back after it.
 const write_history = (directory) => {
   const start = Date.now() - 1440 * kMinute;
   const lines = [0, 1, 2, 3].map((measure) => `series,${measure},fridge,${measure ? btoa('billing') : ''}`);
+  lines.push(['sample', start + 1000.5 * kMinute, kMinute, 6000, 6000, -10_002, -1_200_002].join());
   for (let minute = 1; minute < 1438; ++minute) {
     const records = Math.round(6000 + 3000 * Math.sin(minute / 100));
     const lag = minute < 840 ? 500 : Math.max(500, 90_000 - (minute - 840) * 500);
@@ -63,7 +65,7 @@ describe('operations', () => {
   test('a bad record is acknowledged and reopened', async () => {
     await shows(page, /<i>warm.*this also affects \w+, too_warm/);
     assert.equal((await open_issues(/skipped/)).length, 1);
-    await shows(page, /peak 90,000/);
+    await shows(page, /peak 90,000[^]*Partial in \d+ sample/);
     await check_page(page, 'overview-history');
     await click(page, 'Acknowledge');
     await submit(page);
@@ -97,6 +99,20 @@ describe('operations', () => {
     await click(page, 'fridge');
     await click(page, 'History');
     await shows(page, /produced per second[^]*peak 150 /);
+  });
+
+  // Fails if a partition without a committed offset counts as read. tests/data/test_operations.py tests the count itself.
+  test('a partial lag is not caught up', async () => {
+    const group = { ...(await fixture.ask('/api/groups/billing')), uncommitted_partitions: 3 };
+    await page.evaluate((body) => {
+      const real_fetch = window.fetch;
+      const bodies = { '/api/groups': { groups: [body], warnings: [] }, '/api/groups/billing': body };
+      window.fetch = (url, options) => (bodies[url] ? Promise.resolve(Response.json(bodies[url])) : real_fetch(url, options));
+    }, group);
+    await page.click('.nav [href$="/groups"]');
+    await shows(page, /billing\s+unknown\s+unknown/);
+    await click(page, 'billing');
+    await shows(page, /The lag is unknown[^]*omits 3 assigned partitions/);
   });
 
   // Fails if a topic that only MQTT clients use is missing.

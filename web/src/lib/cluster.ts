@@ -1,5 +1,5 @@
 // The responses of the routes for nodes, groups and health (docs/admin-api.md).
-import { duration } from './format.js';
+import { count, duration } from './format.js';
 
 export interface ClusterNode {
   id: number;
@@ -55,6 +55,7 @@ export interface GroupSummary {
   coordinator: number;
   lag: number | null;
   lag_ms: number | null;
+  uncommitted_partitions: number; // assigned partitions with records but no committed offset, which the lag omits
   member_count: number | null;
   error: string | null;
   topics: string[];
@@ -80,4 +81,7 @@ export interface Group extends GroupSummary {
 
 export const group_path = (name: string): string => `/api/groups/${encodeURIComponent(name)}`;
 export const lag_time = (ms: number | null): string => (ms == null ? '-' : ms === 0 ? 'none' : duration(ms));
+// A group's lag, which is only a lower bound if it omits partitions.
+export const group_lag = (lag: number | null, uncommitted: unknown, format: (lag: number | null) => string = count): string =>
+  uncommitted ? (lag ? `≥ ${format(lag)}` : 'unknown') : format(lag);
 export const offset_text = (offset: string | null): string => (offset == null ? '-' : BigInt(offset).toLocaleString('en-US'));

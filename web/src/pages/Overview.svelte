@@ -38,6 +38,7 @@
   const is_stale = $derived(live.lost != null || health.error != null || live.now - (health.received ?? live.now) > kHealthAgeMax);
   const is_loaded = $derived(health.value != null && live.rows(kObjects) != null && live.rows(kAlerts) != null);
   const is_complete = $derived(is_loaded && !is_stale && problems.length === issues.length && !live.panel_errors.length);
+  const is_cluster = $derived((health.value?.nodes.length ?? 0) > 1);
   const disk = $derived({ used: number_of(node?.disk_used), total: number_of(node?.disk_total) ?? 0 });
 </script>
 
@@ -90,8 +91,8 @@
     <RecentFirings />
 
     <div class="river">
-      <Inflow {topics} />
-      <StorageUsage {topics} {disk} />
+      <Inflow {topics} {is_cluster} />
+      <StorageUsage {topics} {is_cluster} {disk} />
       <Consumers {groups} />
     </div>
 

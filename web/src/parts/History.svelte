@@ -1,12 +1,13 @@
 <!-- The throughput and the consumer lag of the last day: of a group, of a topic, or of all that the user may describe. -->
 <script lang="ts">
-  import { amount, duration, moment } from '../lib/format.js';
+  import { amount, duration, moment, plural } from '../lib/format.js';
   import { poll } from '../lib/resource.svelte.js';
   import Chart from './Chart.svelte';
   import ResourceError from './ResourceError.svelte';
 
   type Measure = 'produced_rate' | 'consumed_rate' | 'lag' | 'lag_ms';
-  type Samples = { now: number; times: number[]; warnings: string[] } & Record<Measure, (number | null)[]>;
+  type Flags = Partial<Record<Measure, boolean[]>>;
+  type Samples = { now: number; times: number[]; warnings: string[]; partial: Flags } & Record<Measure, (number | null)[]>;
 
   let { topic, group }: { topic?: string; group?: string } = $props();
 
@@ -31,13 +32,16 @@
     // The axis has round numbers in this unit.
     const [unit, symbol] = is_time ? (kTimeUnits.find(([ms]) => peak >= 2 * ms) ?? kTimeUnits[3]) : ([1, ''] as const);
     const format = (value: number) => (is_time ? duration(value * unit) : amount(value));
+    const partial = all.partial[measure]?.filter(is_shown) ?? [];
+    const text_at = (i: number) => (partial.at(i) ? 'at least ' : '') + format(values.at(i)! / unit);
     const last = values.at(-1);
-    const latest = last == null ? 'unknown' : format(last / unit);
+    const latest = last == null ? 'unknown' : text_at(-1);
     return {
       title: symbol && peak >= 0 ? `${title} (${symbol})` : title,
       series: { at, value: values.map((value) => (value == null ? null : value / unit)) },
       format,
-      summary: peak < 0 ? null : `Last sample ${latest}` + (peak ? `, peak ${format(peak / unit)} at ${moment(at[values.indexOf(peak)]!, all.now)}` : ''),
+      partial_count: partial.filter(Boolean).length,
+      summary: peak < 0 ? null : `Last sample ${latest}` + (peak ? `, peak ${text_at(values.indexOf(peak))} at ${moment(at[values.indexOf(peak)]!, all.now)}` : ''),
     };
   };
   const charts = $derived.by(() => {
@@ -61,13 +65,14 @@
   {#if samples}
     {#each samples.warnings as warning, i (i)}<p class="warn">The history is incomplete: {warning}.</p>{/each}
     <div class="measures">
-      {#each charts as { title, series, format, summary }, i (i)}
+      {#each charts as { title, series, format, summary, partial_count }, i (i)}
         <div>
           <h3>{title}</h3>
           <p class="note">{summary ?? 'No values in this period.'}</p>
           {#if summary}
             <Chart {series} {format} span={hours * kHour} until={samples.now} group={id} label="{title} over the last {hours} h. {summary}" />
           {/if}
+          {#if partial_count}<p class="note warn">Partial in {plural(partial_count, 'sample')}: the lag of some partitions was unknown.</p>{/if}
         </div>
       {/each}
     </div>

@@ -15,7 +15,7 @@
   const notch = 7; // px
   const smoothing = 10; // seconds in the moving average
 
-  const title = $derived(login.is_logged_in && login.sees_node ? 'Incoming records, last 20 minutes' : undefined);
+  const title = $derived(login.is_logged_in && login.sees_node ? 'Incoming records on this node, last 20 minutes' : undefined);
 
   let canvas: HTMLCanvasElement;
 

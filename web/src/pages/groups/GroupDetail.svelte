@@ -21,6 +21,7 @@
   const group = $derived(resource.value);
   const most = $derived(group?.partitions.reduce((lag, one) => Math.max(lag, one.lag ?? 0), 0) ?? 0);
   const is_caught_up = $derived(group?.partitions.every((one) => one.committed == null || one.caught_up));
+  const uncommitted = $derived(group?.uncommitted_partitions ?? 0);
   let dialog = $state<'reset' | 'delete' | null>(null);
   let topic = $state(''); // whose offsets are deleted; empty for the whole group
 
@@ -40,11 +41,16 @@
   <h1><a href={href_of('groups')}>Groups</a> / {name}</h1>
   <p class="say">
     {#if resource.error && resource.status === 404}This group does not exist.
-    {:else if resource.error || (group && group.lag == null)}The lag is <span class="warn">unknown</span>.
+    {:else if resource.error}The lag is <span class="warn">unknown</span>.
     {:else if !group}Loading the group.
-    {:else if !group.partitions.some(({ committed }) => committed != null)}The group has no committed offsets.
-    {:else if !group.lag || is_caught_up}The group is <b>caught up</b>.
-    {:else}The group is <b>{plural(group.lag, 'record')}</b>{#if group.lag_ms}&nbsp;and <b>{lag_time(group.lag_ms)}</b>{/if} behind.{/if}
+    {:else if !uncommitted && !group.partitions.some(({ committed }) => committed != null)}
+      The group has no committed offsets in the topics that you may describe.
+    {:else if group.lag == null || (uncommitted && is_caught_up)}The lag is <span class="warn">unknown</span>.
+    {:else if is_caught_up}The group is <b>caught up</b>.
+    {:else}
+      The group is {uncommitted ? 'at least' : ''}
+      <b>{plural(group.lag, 'record')}</b>{#if group.lag_ms}&nbsp;and <b>{lag_time(group.lag_ms)}</b>{/if} behind.
+    {/if}
   </p>
 </div>
 <ResourceError {resource} what="The group" />
@@ -60,7 +66,12 @@
       <button class="b" onclick={() => ((topic = ''), (dialog = 'delete'))}>Delete</button>
     </div>
     {#if group.error}<p class="warn">A part of the group could not be read: {group.error}</p>{/if}
-    {#if group.lag && is_caught_up}<p class="muted">Its lag consists only of transaction markers, aborted records or compacted offsets.</p>{/if}
+    {#if group.lag && group.lag_ms == null}
+      <p class="warn">The lag in time is unknown: the first unread record has no timestamp, has one in the future, or could not be read.</p>
+    {/if}
+    {#if uncommitted}
+      <p class="warn">The lag omits {plural(uncommitted, 'assigned partition')} with records but no committed offset.</p>
+    {:else if group.lag && is_caught_up}<p class="muted">Its lag consists only of transaction markers, aborted records or compacted offsets.</p>{/if}
 
     <History group={name} />
 

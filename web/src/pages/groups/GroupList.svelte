@@ -3,7 +3,7 @@
   import Command from '../../parts/Command.svelte';
   import ListTable from '../../parts/ListTable.svelte';
   import ResourceError from '../../parts/ResourceError.svelte';
-  import { lag_time, type GroupSummary } from '../../lib/cluster.js';
+  import { group_lag, lag_time, type GroupSummary } from '../../lib/cluster.js';
   import { weir_command } from '../../lib/command.js';
   import { count, plural } from '../../lib/format.js';
   import { poll } from '../../lib/resource.svelte.js';
@@ -60,7 +60,8 @@
     >
       {#snippet cells(group)}
         <td class="m"><a href={href_of('groups', group.name)}>{group.name || '""'}</a></td>
-        <td class="n">{count(group.lag)}</td><td class="n" class:warn={(group.lag_ms ?? 0) >= kLate}>{lag_time(group.lag_ms)}</td>
+        <td class="n">{group_lag(group.lag, group.uncommitted_partitions)}</td>
+        <td class="n" class:warn={(group.lag_ms ?? 0) >= kLate}>{group_lag(group.lag_ms, group.uncommitted_partitions, lag_time)}</td>
         <td>{group.type}</td><td class:warn={group.error}>{group.error ?? group.state}</td>
         <td class="n">{count(group.member_count)}</td><td class="m">{group.topics.join(', ')}</td>
       {/snippet}

@@ -1,4 +1,5 @@
 <script lang="ts">
+  import { group_lag, lag_time } from '../../lib/cluster.js';
   import { count, duration, number_of, plural } from '../../lib/format.js';
   import { href_of } from '../../lib/route.svelte.js';
   import type { Row } from '../../live/panels.js';
@@ -8,15 +9,11 @@
   const kShown = 8;
   const kLate = 60_000; // ms
   const late = (group: Row) => (number_of(group.lag_ms) ?? 0) >= kLate;
+  const is_known = (group: Row) => group.lag_ms != null && !number_of(group.uncommitted_partitions);
   const how = $derived.by(() => {
     const far = groups.filter(late).length;
-    return far ? `, ${count(far)} lagging` : groups.length && groups.every(({ lag_ms }) => lag_ms != null) ? ', none lagging' : '';
+    return far ? `, ${count(far)} lagging` : groups.length && groups.every(is_known) ? ', none lagging' : '';
   });
-  const behind = (group: Row) => {
-    const ms = number_of(group.lag_ms);
-    const lag = number_of(group.lag);
-    return ms != null ? duration(ms) : lag === 0 ? 'none' : lag == null ? '-' : plural(lag, 'record');
-  };
 </script>
 
 <section class="s" aria-labelledby="h5">
@@ -26,10 +23,11 @@
     <thead><tr><th>Group</th><th class="n">Members</th><th class="n">Lag (records)</th><th class="n">Lag (time)</th></tr></thead>
     <tbody>
       {#each groups.slice(0, kShown) as group (group.name)}
+        {@const uncommitted = number_of(group.uncommitted_partitions)}
         <tr>
           <td class="m"><a href={href_of('groups', String(group.name))}>{group.name}</a></td>
-          <td class="n">{count(group.members)}</td><td class="n">{count(group.lag)}</td>
-          <td class="n" class:warn={late(group)}>{behind(group)}</td>
+          <td class="n">{count(group.members)}</td><td class="n">{group_lag(number_of(group.lag), uncommitted)}</td>
+          <td class="n" class:warn={late(group)}>{group_lag(number_of(group.lag_ms), uncommitted, lag_time)}</td>
         </tr>
       {/each}
     </tbody>

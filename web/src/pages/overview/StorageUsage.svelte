@@ -4,7 +4,7 @@
   import { login } from '../../lib/login.svelte.js';
   import type { Row } from '../../live/panels.js';
 
-  let { topics, disk }: { topics: Row[]; disk: { used: number | null; total: number } } = $props();
+  let { topics, is_cluster, disk }: { topics: Row[]; is_cluster: boolean; disk: { used: number | null; total: number } } = $props();
 
   const kShown = 4;
   const largest = $derived([...topics].sort((a, b) => (number_of(b.bytes) ?? 0) - (number_of(a.bytes) ?? 0)).slice(0, kShown));
@@ -21,7 +21,7 @@
 <section class="s" aria-labelledby="h4">
   <header><h2 id="h4">Storage</h2></header>
   {#if login.sees_node}
-    <p><span class="fig">{bytes(disk.used)}</span> of {bytes(disk.total || null)} used</p>
+    <p><span class="fig">{bytes(disk.used)}</span> of {bytes(disk.total || null)} used{is_cluster ? ' on this node' : ''}</p>
     <div class="plot basin" bind:clientWidth={width}>
       <svg {width} height="112" role="img" aria-label="The disk is {percent(disk.used, disk.total)} full">
         <path d="M12 {high}V{level}H{width - 12}V{high}Z" fill="var(--water-2)" />

@@ -3,15 +3,16 @@
   import FilteredTable from '../../parts/FilteredTable.svelte';
   import ResourceError from '../../parts/ResourceError.svelte';
   import Warning from '../../parts/Warning.svelte';
-  import { count } from '../../lib/format.js';
+  import { group_lag } from '../../lib/cluster.js';
   import { poll } from '../../lib/resource.svelte.js';
   import { href_of } from '../../lib/route.svelte.js';
   import { topic_path } from '../../lib/topic.js';
 
   let { name }: { name: string } = $props();
 
+  type TopicGroup = { name: string; state: string; lag: number | null; uncommitted_partitions: number };
   const kWarningsMax = 3;
-  const resource = poll<{ groups: { name: string; state: string; lag: number | null }[]; warnings: string[] }>(() => topic_path(name) + '/groups');
+  const resource = poll<{ groups: TopicGroup[]; warnings: string[] }>(() => topic_path(name) + '/groups');
 </script>
 
 <ResourceError {resource} what="The groups" />
@@ -26,7 +27,8 @@
   >
     {#snippet head()}<th>Group</th><th>State</th><th class="n">Lag in this topic</th>{/snippet}
     {#snippet row(group)}
-      <td class="m"><a href={href_of('groups', group.name)}>{group.name}</a></td><td>{group.state}</td><td class="n">{count(group.lag)}</td>
+      <td class="m"><a href={href_of('groups', group.name)}>{group.name}</a></td><td>{group.state}</td>
+      <td class="n">{group_lag(group.lag, group.uncommitted_partitions)}</td>
     {/snippet}
   </FilteredTable>
 {/if}
