@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/columnar/time/time_zone.h"
 #include "weir/engine/catalog/required_privileges.h"
 #include "weir/engine/query/dashboard_json.h"
 #include "weir/engine/query/panel_records.h"
@@ -34,6 +35,40 @@ sql::DashboardSelection selection_of(const DashboardQuery& query, const sql::Das
     selection.from_us = now_ms * 1000 - last_us;
   }
   return selection;
+}
+
+// Whether a time without a zone is cast for a comparison with one of the `bounds`.
+bool compares_local_time(const columnar::ExpressionPtr& expression, std::pair<int64_t, int64_t> bounds) {
+  if (expression == nullptr) return false;
+  const auto is_bound = [&](const columnar::ExpressionPtr& one) {
+    const int64_t* const time = one->literal() != nullptr ? std::get_if<int64_t>(&one->literal()->datum) : nullptr;
+    return time != nullptr && one->type().kind == columnar::TypeKind::kTimestamptz &&
+           (*time == bounds.first || *time == bounds.second);
+  };
+  const auto is_local = [](const columnar::ExpressionPtr& one) {
+    const columnar::TypeKind kind = (one->operands().size() == 1 ? one->operands().front() : one)->type().kind;
+    return kind == columnar::TypeKind::kTimestamp || kind == columnar::TypeKind::kDate;
+  };
+  const auto operands = expression->operands();
+  return (std::ranges::any_of(operands, is_bound) && std::ranges::any_of(operands, is_local)) ||
+         std::ranges::any_of(operands, [&](const auto& one) { return compares_local_time(one, bounds); });
+}
+
+bool filters_local_time(const streams::PlanNode& plan, std::pair<int64_t, int64_t> bounds) {
+  return compares_local_time(plan.condition, bounds) ||
+         std::ranges::any_of(plan.aggregates, [&](const auto& one) { return compares_local_time(one.filter, bounds); }) ||
+         std::ranges::any_of(plan.inputs, [&](const auto& input) { return filters_local_time(*input, bounds); });
+}
+
+// For a dashboard without a zone, whose queries run in UTC while its charts use the viewer's zone.
+std::string_view local_time_warning(const streams::PlanNode& plan, const sql::DashboardSelection& selection, int64_t now_us) {
+  if (!selection.from_us) return {};
+  const std::pair bounds(*selection.from_us, selection.to_us.value_or(now_us));
+  const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(selection.time_zone);
+  const bool is_utc =
+      zone ? std::pair(zone->to_local(bounds.first), zone->to_local(bounds.second)) == bounds : selection.utc_offset_us == 0;
+  if (is_utc || !filters_local_time(plan, bounds)) return {};
+  return "the query compares a time without a zone with the time range in UTC, not in your zone; set the dashboard's time zone";
 }
 
 void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) {
@@ -190,6 +225,10 @@ Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run
       sql::refine_description(run->panel.description, found.rows);
       run->result.columns = columns_json(found.schema, run->panel.description);
       if (!reading->query.omits_rows) set_panel_rows(found, run->panel.is_reversed, run->result);
+      if (const sql::Dashboard& dashboard = *reading->object->dashboard; dashboard.time_zone.empty()) {
+        const sql::DashboardSelection selection = selection_of(reading->query, dashboard, reading->now_ms);
+        append_warning(run->result.warning, local_time_warning(*run->panel.logical_plan, selection, reading->now_ms * 1000));
+      }
     };
     (void)co_await self->context_.query_pool.submit(QueryPool::Priority::kShort, format, {});
   } else {

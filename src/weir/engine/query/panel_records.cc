@@ -2,12 +2,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/codec/json_writer.h"
 #include "weir/engine/query/dashboard_json.h"
 #include "weir/engine/query/topic_history.h"
+#include "weir/engine/query/view_pins.h"
+#include "weir/sql/replayed_source.h"
+#include "weir/streams/source/source_columns.h"
+#include "weir/streams/source/source_fields.h"
 
 namespace weir::engine {
 namespace {
@@ -32,6 +38,75 @@ std::vector<std::string> with_all_inputs(std::vector<std::string> names, const s
     }
   }
   return names;
+}
+
+void add_scanned_sources(const streams::PlanNode& plan, std::set<std::string>& names) {
+  if (plan.kind == streams::PlanNode::Kind::kSource) names.insert(plan.name);
+  for (const streams::PlanPtr& input : plan.inputs) add_scanned_sources(*input, names);
+}
+
+// The columns of `source` that the panel and its views decode.
+std::vector<size_t> columns_of_panel(const streams::SourceDefinition& source, const sql::Prepared& panel,
+                                     const sql::Catalog& catalog) {
+  std::vector<size_t> columns = streams::columns_read(*std::get<sql::SelectRows>(panel.what).plan, source.name);
+  for (const std::string& name : panel.reads) {
+    const sql::ObjectPtr view = catalog.find(name);
+    if (view == nullptr || view->kind != sql::ObjectKind::kMaterializedView || view->logical_plan == nullptr) continue;
+    const streams::PlanPtr& plan = view->physical_plan != nullptr ? view->physical_plan : view->logical_plan;
+    for (const size_t column : streams::columns_read(*plan, source.name)) columns.push_back(column);
+  }
+  columns.insert(columns.end(), source.key.begin(), source.key.end());
+  if (source.time_column) columns.push_back(*source.time_column);
+  return streams::with_dependencies(source, std::move(columns));
+}
+
+// Makes the other columns NULL, so that an invalid field in them skips no record. Returns whether there are any.
+bool decode_only(const std::vector<size_t>& columns, streams::SourceDefinition& source) {
+  if (source.on_error != nullptr || source.is_plain) return false;  // all readers skip the same records
+  streams::SourceFields fields = source.fields != nullptr ? *source.fields : streams::SourceFields();
+  fields.computed.resize(source.declared);
+  for (size_t i = fields.layout.size(); i < source.declared; ++i)
+    fields.layout.emplace_back().name = source.schema->fields[i].name;
+  // A ROW needs its fields, and a field its ROW.
+  std::set<size_t> kept(columns.begin(), columns.end());
+  for (size_t i = 0; i < source.declared; ++i) {
+    if (kept.contains(fields.layout[i].parent.value_or(i))) kept.insert(i);
+  }
+  bool has_others = false;
+  for (size_t i = source.declared; i-- > 0;) {
+    if (kept.contains(i)) {
+      kept.insert(fields.layout[i].parent.value_or(i));
+      continue;
+    }
+    fields.layout[i] = {columnar::JsonColumn::Kind::kNone, source.schema->fields[i].name, std::nullopt};
+    fields.computed[i] = columnar::make_literal({source.schema->fields[i].type, {}});
+    has_others = true;
+  }
+  if (has_others) source.fields = std::make_shared<const streams::SourceFields>(std::move(fields));
+  return has_others;
+}
+
+// Replaces each record of `listed` by the same one of `complete`. Returns whether all were found.
+bool complete_records(ViewRows& listed, const ViewRows& complete) {
+  constexpr auto kFirst = static_cast<size_t>(sql::RecordColumn::kRecord);
+  using Values = std::vector<columnar::Value>;
+  const auto position = [](const Values& row) {
+    return std::pair(std::get<int64_t>(row[kFirst].datum), std::get<int64_t>(row[kFirst + 1].datum));
+  };
+  std::map<std::pair<int64_t, int64_t>, const Values*> records;
+  for (const Values& row : complete.rows) {
+    if (!row[kFirst].is_null()) records.emplace(position(row), &row);
+  }
+  bool has_all = true;
+  for (Values& row : listed.rows) {
+    if (row[kFirst].is_null()) continue;
+    const auto record = records.find(position(row));
+    if (record == records.end())
+      has_all = false;
+    else
+      std::copy(record->second->begin() + kFirst, record->second->end(), row.begin() + kFirst);
+  }
+  return has_all;
 }
 
 void add_record_notes(std::set<std::string>& notes, std::string_view lines) {
@@ -92,6 +167,36 @@ Task<Result<PanelRecords::Found>> PanelRecords::find(const sql::SelectedRow* row
   Found found{std::move(planned)};
   queries_.statements = found.planned.statements;
   WEIR_CO_TRY(found.results, co_await service_.execute_all(&queries_, stop_.token()));
+  if (std::ranges::all_of(found.results, [](const StatementResult& one) { return one.rows->warning.empty(); })) co_return found;
+
+  // The list has all columns, so it may have skipped records that the panel counts.
+  PreparedQueries narrow = queries_;
+  std::set<std::string> sources;
+  for (const sql::Prepared& statement : narrow.statements)
+    add_scanned_sources(*std::get<sql::SelectRows>(statement.what).plan, sources);
+  if (std::ranges::any_of(sources, [](const std::string& name) { return sql::parse_leaf_name(name).as_of_us.has_value(); }))
+    co_return found;
+  for (const streams::SourceDefinition& topic : narrow.topics) sources.erase(topic.name);
+  for (const std::string& name : sources) {
+    const streams::SourceDefinition* const source = store_.objects().definitions.source(name);
+    if (source == nullptr) continue;
+    for (const sql::Prepared& statement : narrow.statements)
+      WEIR_CO_CHECK(check_as_planned(*std::get<sql::SelectRows>(statement.what).plan, name, store_.objects().catalog));
+    narrow.topics.emplace_back(*source).late_topic.clear();
+  }
+  bool is_narrower = false;
+  for (streams::SourceDefinition& source : narrow.topics)
+    is_narrower = decode_only(columns_of_panel(source, panel_.statement, *queries_.visible_catalog), source) || is_narrower;
+  if (!is_narrower) co_return found;
+  WEIR_CO_TRY(std::vector<StatementResult> counted, co_await service_.execute_all(&narrow, stop_.token()));
+  const auto complete = [&] {
+    for (size_t i = 0; i < counted.size(); ++i) {
+      if (!complete_records(*counted[i].rows, *found.results[i].rows))
+        found.planned.notes.emplace("In a record with an invalid field, the columns that the panel does not read are null.");
+    }
+    found.results = std::move(counted);
+  };
+  WEIR_CO_CHECK(co_await context_.query_pool.submit(QueryPool::Priority::kShort, complete, {}));
   co_return found;
 }
 
