@@ -32,6 +32,10 @@ class RecordBudget {
 
   // A reader holds a permit for as long as it holds a batch.
   runtime::Semaphore& batches() { return batches_; }
+  // A search takes one of these first, so that searches never hold all batches.
+  runtime::Semaphore& searches() { return searches_; }
+  // The permit that offload() takes.
+  runtime::Semaphore& worker() { return worker_; }
   // Runs `work` on another thread. Only one runs at a time, because it can take many times the memory of its record.
   template <typename Work>
   runtime::Task<Result<void>> offload(runtime::Environment& environment, Work work) {
@@ -44,6 +48,7 @@ class RecordBudget {
 
  private:
   runtime::Semaphore batches_{kBatchesMax};
+  runtime::Semaphore searches_{kBatchesMax - 1};
   runtime::Semaphore worker_{1};
   size_t unsent_bytes_ = 0;
 };

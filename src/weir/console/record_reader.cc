@@ -1,6 +1,7 @@
 #include "weir/console/record_reader.h"
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <utility>
 
@@ -17,8 +18,13 @@ namespace {
 
 constexpr int32_t kRecordFetchBytes = 256 << 10;  // the first batch is returned whatever its size
 constexpr size_t kInlineBytesMax = 64 << 10;      // of a batch or record that is processed on the event loop
-constexpr Duration kVisitSliceTime = 50ms;
-constexpr size_t kVisitSliceRecordsMax = 1024;
+constexpr Duration kVisitSliceTime = 20ms;
+
+// Tells the offload thread to return after the current record.
+struct VisitSliceTimer final : runtime::Timer {
+  void on_fire() override { has_fired = true; }
+  std::atomic<bool> has_fired = false;
+};
 
 // Whether a read_committed Fetch has withheld the record at `offset`.
 bool is_unstable_offset(const protocol::FetchResponse& response, Offset offset) {
@@ -103,6 +109,7 @@ RecordReader::RecordReader(RecordSource source, std::string topic, Duration time
       lane_(source.cluster.own_lane()) {}
 
 Result<void> RecordReader::check_deadline() const {
+  if (source_.stop.stop_requested()) return fail(ErrorCode::kCancelled);
   if (environment_.executor.now() >= patience_.deadline.when) return fail(ErrorCode::kDeadlineExceeded);
   return {};
 }
@@ -112,7 +119,7 @@ runtime::Task<Result<void>> RecordReader::read(RecordSelection selection, Visito
     const Result<void> fetched = co_await fetch(selection, visit);
     if (fetched) continue;
     const ErrorCode code = fetched.error().code();
-    const bool is_final = code == ErrorCode::kCorruptMessage ||
+    const bool is_final = code == ErrorCode::kCancelled || code == ErrorCode::kCorruptMessage ||
                           (code == ErrorCode::kDeadlineExceeded && selection.is_offloaded) ||
                           code == ErrorCode::kUnknownTopicOrPartition;
     if (is_final || client::reaction_to(code) == client::Reaction::kFail) co_return fetched;
@@ -130,7 +137,7 @@ runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Vis
   const client::Partition* const partition = topic->partition(left.partition);
   if (partition == nullptr || partition->leader == kNoBroker) co_return fail(ErrorCode::kLeaderNotAvailable);
   WEIR_CO_TRY(const auto connection, co_await source_.cluster.broker(partition->leader, lane_, patience_));
-  WEIR_CO_CHECK(co_await source_.budget.batches().acquire(environment_.executor, 1, patience_.deadline));
+  WEIR_CO_CHECK(co_await source_.budget.batches().acquire(environment_.executor, 1, patience_.deadline, source_.stop));
   const runtime::HeldPermit held(source_.budget.batches());
   constexpr auto kVersion = client::FetchSession::kTopicIdVersion - 1;
   // Only a read_committed response lists the aborted transactions.
@@ -168,10 +175,10 @@ runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Vis
     if (!batch->v2()->is_control()) WEIR_CO_CHECK(co_await read_batch(*batch->v2(), transaction, left, unvisited));
     // Small batches are offloaded together.
     if (!left.is_offloaded || unvisited.buffer_bytes > kInlineBytesMax)
-      WEIR_CO_CHECK(co_await visit_all(std::exchange(unvisited, {}), left.is_offloaded, visit));
+      WEIR_CO_CHECK(co_await visit_all(std::exchange(unvisited, {}), left, visit));
     left.range.begin = std::max(left.range.begin, batch->next_offset());
   }
-  WEIR_CO_CHECK(co_await visit_all(std::move(unvisited), left.is_offloaded, visit));
+  WEIR_CO_CHECK(co_await visit_all(std::move(unvisited), left, visit));
   if (data.high_watermark == from) left.range.begin = left.range.end;
   if (left.range.begin == from) co_return fail(ErrorCode::kRequestTimedOut);
   co_return Result<void>();
@@ -199,29 +206,33 @@ runtime::Task<Result<void>> RecordReader::read_batch(record::BatchView batch, st
   co_return Result<void>();
 }
 
-runtime::Task<Result<void>> RecordReader::visit_all(Unvisited unvisited, bool is_offloaded, const Visitor& visit) {
+runtime::Task<Result<void>> RecordReader::visit_all(Unvisited unvisited, RecordSelection selection, const Visitor& visit) {
   const std::vector<record::Record>& records = unvisited.records;
   const Error too_large = record_limit_error("the uncompressed size of the record's batch", kRecordBatchBytesMax);
-  const registry::RecordSchemas schemas = co_await registry::RecordSchemas::find(&source_.schemas, records, schema_patience_);
+  registry::RecordSchemas schemas;
+  if (selection.needs_schemas) schemas = co_await registry::RecordSchemas::find(&source_.schemas, records, schema_patience_);
   for (size_t next = 0; next < records.size();) {
     WEIR_CO_CHECK(check_deadline());
-    const size_t end = std::min(records.size(), next + (is_offloaded ? slice_records_ : 1));
+    // With a schema, even a small record can expand.
+    const bool is_inline = !selection.is_offloaded && schemas.empty() && stored_bytes_of(records[next]) <= kInlineBytesMax;
+    VisitSliceTimer slice;
     const auto run = [&]() -> Result<void> {
-      for (size_t i = next; i < end; ++i) {
-        const Unvisited::Origin& origin = unvisited.origins[i];
-        WEIR_CHECK(visit({records[i], schemas, origin.is_too_large ? &too_large : nullptr, origin.transaction}));
+      while (next < records.size()) {
+        const Unvisited::Origin& origin = unvisited.origins[next];
+        WEIR_CHECK(visit({records[next], schemas, origin.is_too_large ? &too_large : nullptr, origin.transaction}));
+        ++next;
+        if (is_inline || slice.has_fired) break;
       }
       return {};
     };
-    if (!is_offloaded && schemas.empty() && stored_bytes_of(records[next]) <= kInlineBytesMax) {
+    if (is_inline) {
       WEIR_CO_CHECK(run());
-    } else {  // with a schema, even a small record can expand
-      const MonoTime slow_at = environment_.executor.now() + kVisitSliceTime;
-      WEIR_CO_CHECK(co_await source_.budget.offload(environment_, run));
-      const bool is_slow = environment_.executor.now() > slow_at;
-      slice_records_ = std::clamp<size_t>(is_slow ? slice_records_ / 2 : slice_records_ * 2, 1, kVisitSliceRecordsMax);
+      continue;
     }
-    next = end;
+    WEIR_CO_CHECK(co_await source_.budget.worker().acquire(environment_.executor, 1, patience_.deadline, source_.stop));
+    const runtime::HeldPermit held(source_.budget.worker());
+    environment_.executor.arm(slice, environment_.executor.now() + kVisitSliceTime);
+    WEIR_CO_CHECK(co_await environment_.offload.run(environment_.executor, run));
   }
   co_return Result<void>();
 }

@@ -3,7 +3,7 @@
 //
 // Owner: one request. The constructor arguments must outlive it. Calls must not overlap.
 //
-// Errors: those of the cluster; kDeadlineExceeded.
+// Errors: those of the cluster; kDeadlineExceeded; kCancelled.
 #pragma once
 
 #include <optional>
@@ -26,6 +26,7 @@ struct RecordSource {
   client::Cluster& cluster;
   registry::SchemaReader& schemas;
   RecordBudget& budget;
+  runtime::StopToken stop = {};  // ends a read after the current record
 };
 
 // Valid only while it is visited.
@@ -46,6 +47,7 @@ struct RecordSelection {
   size_t count = 1;  // records other than the first or last `count` of the range may be skipped
   bool takes_last = false;
   bool is_offloaded = false;  // the visitor can be slow even for small records
+  bool needs_schemas = true;
 };
 
 class RecordReader {
@@ -69,7 +71,7 @@ class RecordReader {
   runtime::Task<Result<void>> fetch(RecordSelection& left, const Visitor& visit);
   runtime::Task<Result<void>> read_batch(record::BatchView batch, std::string_view transaction, RecordSelection& left,
                                          Unvisited& into);
-  runtime::Task<Result<void>> visit_all(Unvisited unvisited, bool is_offloaded, const Visitor& visit);
+  runtime::Task<Result<void>> visit_all(Unvisited unvisited, RecordSelection selection, const Visitor& visit);
   Result<void> check_deadline() const;
 
   RecordSource source_;
@@ -78,7 +80,6 @@ class RecordReader {
   client::Patience patience_;
   client::Patience schema_patience_;
   rpc::Lane lane_;
-  size_t slice_records_ = 1;  // visited in one turn on the offload thread
 };
 
 }  // namespace weir::console

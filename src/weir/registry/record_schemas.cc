@@ -49,7 +49,7 @@ std::optional<DecodedData> RecordSchemas::decode(const std::optional<ByteView>& 
   const std::optional<schema::Prefix> prefix = prefix_of_data(data);
   const auto found = prefix ? schemas_.find(prefix->id) : schemas_.end();
   if (found == schemas_.end()) return std::nullopt;
-  if (found->second) return DecodedData{prefix->id, (*found->second)->to_json(prefix->payload)};
+  if (found->second) return DecodedData{prefix->id, (*found->second)->to_json(prefix->payload), found->second->get()};
   const Error& error = found->second.error();
   return DecodedData{prefix->id, fail(error.code(), error.message().empty() ? error.describe() : error.message())};
 }

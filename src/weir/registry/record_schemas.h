@@ -17,7 +17,8 @@ namespace weir::registry {
 
 struct DecodedData {
   int32_t schema_id = 0;
-  Result<std::string> json;  // an error if the schema is unavailable, or the data does not match it
+  Result<std::string> json;                // an error if the schema is unavailable, or the data does not match it
+  const schema::Schema* schema = nullptr;  // owned by RecordSchemas; null if it is unavailable
 };
 
 class RecordSchemas {

@@ -13,10 +13,13 @@
 namespace weir::console {
 
 struct FieldValue {
-  enum class Kind : uint8_t { kNull, kBoolean, kNumber, kFloat, kString, kTimeString, kTimestamp, kObject, kArray };
+  enum class Kind : uint8_t { kNull, kBoolean, kInteger, kNumber, kFloat, kString, kTimeString, kTimestamp, kObject, kArray };
   Kind kind = Kind::kNull;
   std::string text = {};  // a string has no quotes, and need not be valid UTF-8
 };
+
+// The same text for all strings that differ only in case.
+std::string fold_case(std::string_view text);
 
 class RecordFields {
  public:
@@ -24,22 +27,33 @@ class RecordFields {
 
   // `path` begins with a field of the value or with a metadata column, such as _key. Nullopt if the record has no such field.
   std::optional<FieldValue> find(std::span<const std::string> path);
+  // The values of the headers with this name, or else with this name in another case.
+  std::vector<FieldValue> headers(std::string_view name) const;
   // The top-level fields of the value.
   std::vector<std::string> names();
-  // Whether the key, the value or a header contains `lowercase` in any case.
-  bool contains(std::string_view lowercase);
+  // Whether the key, the value or a header contains `folded`, a result of fold_case().
+  bool contains(std::string_view folded);
   // Why a part that was needed could not be decoded; empty if all could.
   const std::string& error() const { return error_; }
 
  private:
-  const FieldValue& decoded(std::optional<ByteView> data, std::optional<FieldValue>& cache);
+  struct Decoded {
+    std::optional<FieldValue> value;
+    const schema::Schema* schema = nullptr;
+    std::string_view payload;
+
+    // Gives the field at `path` the numeric type that the schema declares.
+    FieldValue typed(FieldValue field, std::span<const std::string> path) const;
+  };
+
+  const FieldValue& decoded(std::optional<ByteView> data, Decoded& into);
   std::optional<FieldValue> metadata(std::string_view name);
   const std::string& value_object();
 
   PartitionIndex partition_;
   const VisitedRecord& visited_;
-  std::optional<FieldValue> key_;
-  std::optional<FieldValue> value_;
+  Decoded key_;
+  Decoded value_;
   std::optional<std::string> object_;  // the value as jsonb; empty if it is not an object
   std::string error_;
 };

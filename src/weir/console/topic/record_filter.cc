@@ -2,7 +2,6 @@
 
 #include <fmt/ranges.h>
 
-#include "weir/columnar/functions/characters.h"
 #include "weir/sql/binder/scope.h"
 #include "weir/sql/parser/grammar.h"
 
@@ -15,9 +14,7 @@ constexpr size_t kSuggestedNameBytesMax = 100;
 }  // namespace
 
 RecordFilter::RecordFilter(std::string_view text, std::string_view condition, TimestampMs now)
-    : source_(condition, nullptr, now * 1000) {
-  columnar::append_lower(text, lowercase_);
-}
+    : folded_(fold_case(text)), source_(condition, nullptr, now * 1000) {}
 
 Result<void> RecordFilter::prepare() {
   sql::TokenStream in(source_);
@@ -67,7 +64,7 @@ Result<bool> RecordFilter::matches(PartitionIndex partition, const VisitedRecord
       if (names_.size() < kSuggestionSampleMax && name.size() <= kSuggestedNameBytesMax) names_.insert(std::move(name));
     }
   }
-  std::optional<bool> is_match = lowercase_.empty() || record.contains(lowercase_);
+  std::optional<bool> is_match = folded_.empty() || record.contains(folded_);
   if (*is_match && condition_ != nullptr) {
     WEIR_TRY(is_match, evaluate(*condition_, record));
   }

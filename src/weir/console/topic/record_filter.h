@@ -30,7 +30,7 @@ class RecordFilter {
   Result<void> add_predicates(sql::Expr& expr);
   Result<std::optional<bool>> evaluate(const sql::Expr& expr, RecordFields& record);
 
-  std::string lowercase_;
+  std::string folded_;
   sql::SourceText source_;
   sql::ExprPtr condition_;
   std::map<const sql::Expr*, RecordPredicate> predicates_;

@@ -1,8 +1,10 @@
 #include "weir/console/topic/record_predicate.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "weir/base/utf8.h"
+#include "weir/codec/json_writer.h"
 #include "weir/columnar/json/json_value.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/http/text.h"
@@ -14,6 +16,7 @@ namespace {
 
 constexpr size_t kUniformTypings = 3;  // attempts in which all fields have their first, second or third type
 constexpr size_t kTypingsMax = 1000;
+constexpr size_t kHeaderCombinationsMax = 100;
 constexpr size_t kBoundPredicatesMax = 64;
 constexpr size_t kPredicateValueBytes = 64 << 10;  // of a computed value, plus four times the size of the fields
 
@@ -32,6 +35,7 @@ std::vector<columnar::Type> types_of_field(FieldValue::Kind kind) {
               columnar::array_of(kText),
               columnar::array_of(kNumeric)};
     case Kind::kBoolean: return {{kBoolean}, {kText}, {kJsonb}};
+    case Kind::kInteger: return {{kBigint}, {kNumeric}, {kInteger}, {kText}, {kJsonb}};
     case Kind::kNumber: return {{kNumeric}, {kBigint}, {kInteger}, {kText}, {kJsonb}};
     case Kind::kFloat: return {{kFloat8}, {kText}, {kJsonb}};
     case Kind::kString:
@@ -106,18 +110,47 @@ Result<columnar::ColumnPtr> column_of_field(const FieldValue& value, const colum
   return column.finish();
 }
 
+// NAME if `expr` begins with _headers->>'NAME', _headers->'NAME' or _headers ? 'NAME'.
+std::optional<std::string> header_selected_by(const sql::Expr& expr) {
+  using enum sql::Expr::Kind;
+  if (expr.kind != kInfix || expr.operands[0]->kind != kName || expr.operands[1]->kind != kString) return std::nullopt;
+  const std::string& symbol = expr.words.front().text;
+  const std::vector<sql::Identifier>& name = expr.operands[0]->words;
+  if (name.size() != 1 || name.front().text != "_headers" || (symbol != "->>" && symbol != "->" && symbol != "?"))
+    return std::nullopt;
+  return expr.operands[1]->words.front().text;
+}
+
+// Never empty. Only a repeated header has several values.
+std::vector<FieldValue> values_of_field(const FieldReference& field, RecordFields& record) {
+  std::vector<FieldValue> values;
+  if (field.header) {
+    for (const FieldValue& value : record.headers(*field.header)) {
+      codec::JsonWriter json;
+      json.begin_object().field(*field.header, value.kind == FieldValue::Kind::kNull ? std::nullopt : std::optional(value.text));
+      values.push_back({FieldValue::Kind::kObject, json.end_object().take()});
+    }
+  } else if (field.path.size() == 2 && field.path.front() == "_headers") {
+    values = record.headers(field.path.back());
+  }
+  if (values.empty()) values.push_back(record.find(field.path).value_or(FieldValue()));
+  return values;
+}
+
 }  // namespace
 
-void RecordPredicate::number_fields(sql::Expr& expr) {
-  for (const sql::ExprPtr& operand : expr.operands) number_fields(*operand);
+void RecordPredicate::number_fields(sql::Expr& expr, const std::optional<std::string>& header) {
+  std::optional<std::string> selected = header_selected_by(expr);
+  for (const sql::ExprPtr& operand : expr.operands) number_fields(*operand, std::exchange(selected, std::nullopt));
   // In a search, `user` is a field and not the current user.
   if (expr.kind == sql::Expr::Kind::kCall && expr.operands.empty() && expr.words.front().text == "user")
     expr.kind = sql::Expr::Kind::kName;
   if (expr.kind != sql::Expr::Kind::kName) return;
   std::vector<std::string> path;
   for (const sql::Identifier& word : expr.words) path.push_back(word.text);
-  const auto index = std::ranges::find(fields_, path, &FieldReference::path) - fields_.begin();
-  if (index == std::ssize(fields_)) fields_.push_back({std::move(path), expr.at});
+  const auto is_same = [&](const FieldReference& field) { return field.path == path && field.header == header; };
+  const auto index = std::ranges::find_if(fields_, is_same) - fields_.begin();
+  if (index == std::ssize(fields_)) fields_.push_back({std::move(path), expr.at, header});
   expr.words = {{std::to_string(index), expr.at}};
 }
 
@@ -168,19 +201,40 @@ Result<void> RecordPredicate::check() {
 }
 
 Result<std::optional<bool>> RecordPredicate::evaluate(RecordFields& record) {
-  std::vector<FieldValue> values;
+  std::vector<std::vector<FieldValue>> choices;
+  size_t combinations = 1;
+  for (const FieldReference& field : fields_) {
+    combinations *= choices.emplace_back(values_of_field(field, record)).size();
+    if (combinations > kHeaderCombinationsMax)
+      return fail(record_limit_error("the record", kHeaderCombinationsMax, "combinations of repeated headers"));
+  }
+  Result<std::optional<bool>> result = std::optional(false);
+  for (size_t combination = 0; combination < combinations; ++combination) {
+    std::vector<const FieldValue*> values;
+    size_t rest = combination;
+    for (const std::vector<FieldValue>& choice : choices) {
+      values.push_back(&choice[rest % choice.size()]);
+      rest /= choice.size();
+    }
+    Result<std::optional<bool>> one = evaluate_with(values);
+    if (one && one->value_or(false)) return one;
+    if (result && (!one || !one->has_value())) result = std::move(one);
+  }
+  return result;
+}
+
+Result<std::optional<bool>> RecordPredicate::evaluate_with(const std::vector<const FieldValue*>& values) {
   Kinds kinds;
   size_t bytes_max = kPredicateValueBytes;
-  for (const FieldReference& field : fields_) {
-    values.push_back(record.find(field.path).value_or(FieldValue()));
-    kinds.push_back(values.back().kind);
-    bytes_max += 4 * values.back().text.size();
+  for (const FieldValue* const value : values) {
+    kinds.push_back(value->kind);
+    bytes_max += 4 * value->text.size();
   }
   const Result<Bound>& bound = bound_for(kinds);
   if (!bound) return fail(ErrorCode::kInvalidArgument, sql::summary_of(bound.error()));
   columnar::Batch batch{.schema = bound->input, .columns = {}, .weights = {}, .rows = 1};
   for (size_t i = 0; i < values.size(); ++i) {
-    WEIR_TRY(columnar::ColumnPtr column, column_of_field(values[i], bound->input->fields[i].type));
+    WEIR_TRY(columnar::ColumnPtr column, column_of_field(*values[i], bound->input->fields[i].type));
     batch.columns.push_back(std::move(column));
   }
   bytes_max = std::min(bytes_max, kRecordBatchBytesMax);

@@ -18,6 +18,7 @@ namespace weir::console {
 struct FieldReference {
   std::vector<std::string> path;
   sql::Span at;
+  std::optional<std::string> header = {};  // NAME in _headers->>'NAME', where `path` is _headers
 };
 
 class RecordPredicate {
@@ -28,7 +29,7 @@ class RecordPredicate {
   const std::vector<FieldReference>& fields() const { return fields_; }
   // Fails if the predicate is invalid for fields of any type.
   Result<void> check();
-  // Nullopt is NULL.
+  // Nullopt is NULL. With repeated headers, it is true if it is true for any of their values.
   Result<std::optional<bool>> evaluate(RecordFields& record);
 
  private:
@@ -38,7 +39,8 @@ class RecordPredicate {
     columnar::SchemaPtr input;
   };
 
-  void number_fields(sql::Expr& expr);
+  void number_fields(sql::Expr& expr, const std::optional<std::string>& header = {});
+  Result<std::optional<bool>> evaluate_with(const std::vector<const FieldValue*>& values);
   Result<Bound> bind(const Kinds& kinds) const;
   const Result<Bound>& bound_for(const Kinds& kinds);
 

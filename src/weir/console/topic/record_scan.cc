@@ -16,6 +16,9 @@ constexpr Duration kSearchPageTime = 1s;  // once every partition has been read
 constexpr Duration kSearchStepTime = 250ms;
 constexpr int64_t kSearchStepFirst = 64;
 constexpr int64_t kSearchStepMax = 1 << 16;
+constexpr int64_t kTimestampScanOffsetsMax = 10'000;
+constexpr size_t kTimestampScanBytesMax = 16 << 20;
+constexpr Duration kTimestampScanTime = 2s;
 
 // The buffered records of a partition, and the range that remains to be read.
 struct PartitionBuffer {
@@ -66,6 +69,7 @@ class RecordScan {
   // The last read may start just before kWalkTimeMax. Records are listed even if their schemas are unavailable.
   RecordScan(RecordSource source, std::string topic, ScanOptions options)
       : executor_(source.cluster.environment().executor),
+        source_(source),
         reader_(source, std::move(topic), 2 * kWalkTimeMax, kWalkTimeMax / 2),
         options_(std::move(options)) {}
 
@@ -140,6 +144,12 @@ class RecordScan {
       if (records.size() > count) records.pop_back();
       return Result<void>();
     };
+    std::optional<runtime::HeldPermit> held;
+    if (is_search()) {
+      WEIR_CO_CHECK(co_await source_.budget.searches().acquire(executor_, 1, Deadline::at(executor_.now() + 2 * kWalkTimeMax),
+                                                               source_.stop));
+      held.emplace(source_.budget.searches());
+    }
     const MonoTime slow_at = executor_.now() + kSearchStepTime;
     WEIR_CO_CHECK(co_await reader_.read(selection, keep));
     if (!is_search())
@@ -180,6 +190,7 @@ class RecordScan {
   }
 
   runtime::Executor& executor_;
+  RecordSource source_;
   RecordReader reader_;
   ScanOptions options_;
   PartitionBuffers buffers_;
@@ -198,6 +209,28 @@ RecordPreview preview_record(PartitionIndex partition, const VisitedRecord& visi
           .bytes = record.value ? record.value->size() : 0,
           .error = visited.error != nullptr ? visited.error->message() : "",
           .transaction = visited.transaction};
+}
+
+Task<Result<std::vector<TimestampMs>>> scan_timestamps(RecordSource source, std::string topic, OffsetRanges spans) {
+  int64_t offsets = 0;
+  for (const auto& [partition, span] : spans) offsets += span.end.value() - span.begin.value();
+  if (offsets > kTimestampScanOffsetsMax) co_return fail(ErrorCode::kOutputTooLarge);
+  std::vector<TimestampMs> times;
+  size_t bytes = 0;
+  const auto keep = [&](const VisitedRecord& visited) -> Result<void> {
+    bytes += visited.record.value.value_or(ByteView()).size();
+    if (visited.error != nullptr || bytes > kTimestampScanBytesMax) return fail(ErrorCode::kOutputTooLarge);
+    if (visited.record.timestamp >= 0) times.push_back(visited.record.timestamp);
+    return {};
+  };
+  RecordReader reader(source, std::move(topic), kTimestampScanTime, kTimestampScanTime);
+  for (const auto& [partition, span] : spans) {
+    const RecordSelection selection{
+        .partition = partition, .range = span, .count = kTimestampScanOffsetsMax, .needs_schemas = false};
+    WEIR_CO_CHECK(co_await reader.read(selection, keep));
+  }
+  std::ranges::sort(times);
+  co_return times;
 }
 
 Task<Result<ScannedRecords>> scan_records(RecordSource source, std::string topic, OffsetRanges spans, ScanOptions options) {

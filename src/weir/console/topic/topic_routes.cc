@@ -243,18 +243,27 @@ Task<Result<TimestampMs>> TopicRoutes::time_after_all(std::string topic, const O
   co_return until;
 }
 
-// A histogram of record counts over equal time intervals.
+// A histogram of record counts over equal time intervals. If the records cannot all be read, it is estimated from the first
+// offset at or after each edge.
 Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, const OffsetRanges* spans,
                                                          const http::Request* request) {
   const std::string* requested = request->parameter("buckets");
   if (requested == nullptr) requested = request->parameter("parts");  // the former name
   if (requested == nullptr) co_return "null";
   WEIR_CO_TRY(const size_t buckets, parse_limit(*requested, kBucketsMax));
-  client::Admin admin(cluster_);
-  WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
-  WEIR_CO_TRY(TimestampMs until, co_await time_after_all(topic, spans));
+  const RecordSource source{cluster_, schemas_, budget_, request->gone};
+  const Result<std::vector<TimestampMs>> times = co_await scan_timestamps(source, topic, *spans);
   TimestampMs since = INT64_MAX;
-  for (const client::PartitionOffset& one : oldest) since = one.timestamp >= 0 ? std::min(since, one.timestamp) : since;
+  TimestampMs until = 0;
+  if (!times) {
+    client::Admin admin(cluster_);
+    WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
+    WEIR_CO_TRY(until, co_await time_after_all(topic, spans));
+    for (const client::PartitionOffset& one : oldest) since = one.timestamp >= 0 ? std::min(since, one.timestamp) : since;
+  } else if (!times->empty()) {
+    since = times->front();
+    until = saturated_sum(times->back(), 1);
+  }
   if (const std::string* const text = request->parameter("since")) {
     WEIR_CO_TRY(const int64_t time, parse_number("since", *text));
     since = std::max(since, time);
@@ -268,14 +277,19 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
   int64_t before = 0;
   for (size_t bucket = 0; bucket <= buckets; ++bucket) {
     const TimestampMs edge = since + static_cast<int64_t>(__int128{until - since} * bucket / buckets);
-    WEIR_CO_TRY(const PartitionOffsets offsets, co_await offsets_at(topic, edge, spans));
     int64_t passed = 0;
-    for (const auto& [partition, offset] : offsets) passed += offset.value() - spans->at(partition).begin.value();
+    if (times) {
+      passed = std::ranges::lower_bound(*times, edge) - times->begin();
+    } else {
+      WEIR_CO_TRY(const PartitionOffsets offsets, co_await offsets_at(topic, edge, spans));
+      for (const auto& [partition, offset] : offsets) passed += offset.value() - spans->at(partition).begin.value();
+    }
     if (bucket > 0) counts.push_back(std::max<int64_t>(passed - before, 0));
     before = passed;
   }
   codec::JsonWriter json;
-  co_return json.begin_object().field("since", since).field("until", until).key("records").array(counts).end_object().take();
+  json.begin_object().field("since", since).field("until", until).key("records").array(counts);
+  co_return json.field("is_approximate", !times).end_object().take();
 }
 
 Task<http::Response> TopicRoutes::topic(http::Request request) {
@@ -324,7 +338,7 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     const Offset at = std::clamp(place == offsets.end() ? Offset(*offset) : place->second, span.begin, span.end);
     (is_backward ? span.end : span.begin) = at;
   }
-  const RecordSource source{cluster_, schemas_, budget_};
+  const RecordSource source{cluster_, schemas_, budget_, request.gone};
   RecordFilter filter(text, where, cluster_.environment().clock.wall_ms());
   if (!text.empty() || !where.empty()) {
     const auto prepare = [&] { return filter.prepare(); };

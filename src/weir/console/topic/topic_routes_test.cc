@@ -97,8 +97,9 @@ TEST_F(TopicRoutesTest, histogram_without_the_largest_timestamp) {
   for (size_t i = 0; i < 10; ++i) write(i % 2, "a");
   EXPECT_EQ(counted(), 10);
   constexpr int64_t kYear2100 = 4'102'444'800'000;
-  for (int64_t i = 0; i < 100; ++i) broker.append_keyed("shop.events", 0, kYear2100 + i * 1000, "k", "b");
-  EXPECT_EQ(counted(), 110);
+  // Too many for an exact count.
+  for (int64_t i = 0; i < 10'000; ++i) broker.append_keyed("shop.events", 0, kYear2100 + i * 1000, "k", "b");
+  EXPECT_EQ(counted(), 10'010);
 }
 
 // Property: a topic reports its offset ranges, and invalid requests get a helpful error.

@@ -1,5 +1,7 @@
 // Converts JSON to Avro's binary encoding.
 #include <algorithm>
+#include <cmath>
+#include <cstdlib>
 #include <utility>
 
 #include <fmt/ranges.h>
@@ -80,6 +82,14 @@ std::optional<std::string> avro_bytes_of(const AvroType& type, const codec::Json
   return bytes;
 }
 
+// The relative error of `number` as a float or double.
+long double rounding_error_of(const std::string& number, bool is_double) {
+  const long double exact = std::strtold(number.c_str(), nullptr);
+  const double stored =
+      is_double ? number_of_text<double>(number).value_or(0) : static_cast<double>(number_of_text<float>(number).value_or(0));
+  return std::isnormal(exact) ? std::abs((static_cast<long double>(stored) - exact) / exact) : 0;
+}
+
 class AvroFromJson {
  public:
   explicit AvroFromJson(const schema::AvroSchema& schema) : schema_(schema) {}
@@ -90,7 +100,7 @@ class AvroFromJson {
         8 + path.depth + json.text.size() + type.size + type.symbols.size() + type.fields.size() * (1 + json.fields.size() / 16);
     steps_left_ -= std::min(steps_left_, steps);
     if (steps_left_ == 0) return schema::invalid("the value is too complex to encode");
-    if (type.kind == AvroKind::kUnion) return first_branch(type, json, path);
+    if (type.kind == AvroKind::kUnion) return closest_branch(type, json, path);
     if (type.kind == AvroKind::kRecord && json.kind == JsonForm::kObject) return record(type, json, path);
     if ((type.kind == AvroKind::kMap && json.kind == JsonForm::kObject) ||
         (type.kind == AvroKind::kArray && json.kind == JsonForm::kArray))
@@ -119,7 +129,10 @@ class AvroFromJson {
         return json.kind == JsonForm::kText && symbol != type.symbols.end();
       }
       case AvroKind::kFloat:
-      case AvroKind::kDouble: bytes = float_bytes(json, type.kind == AvroKind::kDouble); break;
+      case AvroKind::kDouble:
+        bytes = float_bytes(json, type.kind == AvroKind::kDouble);
+        if (bytes) rounding_error_ += rounding_error_of(json.text, type.kind == AvroKind::kDouble);
+        break;
       case AvroKind::kString:
       case AvroKind::kBytes:
       case AvroKind::kFixed:
@@ -132,18 +145,33 @@ class AvroFromJson {
     return bytes && (type.kind != AvroKind::kFixed || bytes->size() == type.size);
   }
 
-  Result<void> first_branch(const AvroType& type, const codec::JsonValue& json, const ValuePath& path) {
+  // The first of the branches that round the value least.
+  Result<void> closest_branch(const AvroType& type, const codec::JsonValue& json, const ValuePath& path) {
     const size_t start = out.size();
+    const long double error_before = rounding_error_;
+    std::optional<long double> least_error;
+    std::string closest;
     std::vector<Error> errors;  // of the branches other than null
     for (size_t i = 0; i < type.children.size(); ++i) {
       if ((schema_.types[type.children[i]].kind == AvroKind::kNull) != json.is_null()) continue;
       out.resize(start);
+      rounding_error_ = 0;
       codec::append_signed_varint(out, static_cast<int64_t>(i));
       const Result<void> done = value(type.children[i], json, path);
-      if (done || steps_left_ == 0) return done;
-      errors.push_back(done.error());
+      if (!done) {
+        if (steps_left_ == 0) return done;
+        errors.push_back(done.error());
+      } else if (!least_error || rounding_error_ < *least_error) {
+        least_error = rounding_error_;
+        closest = out.substr(start);
+        if (rounding_error_ <= 0) break;
+      }
     }
-    return errors.size() == 1 ? fail(errors.front()) : path.error("matches no branch of its union");
+    if (!least_error) return errors.size() == 1 ? fail(errors.front()) : path.error("matches no branch of its union");
+    out.resize(start);
+    out += closest;
+    rounding_error_ = error_before + *least_error;
+    return {};
   }
 
   Result<void> record(const AvroType& type, const codec::JsonValue& json, const ValuePath& path) {
@@ -177,6 +205,7 @@ class AvroFromJson {
 
   const schema::AvroSchema& schema_;
   size_t steps_left_ = kEncodingStepsMax;
+  long double rounding_error_ = 0;  // the sum for the numbers of the current branch
 };
 
 }  // namespace
