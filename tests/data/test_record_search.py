@@ -38,6 +38,9 @@ CONDITIONS = {
     "n > 10": [1, 5],
     "n > 10 OR plan = 'free'": [1, 4, 5],
     "n = 9007199254740992": [],
+    "n / 2 = 2": [0],
+    "n / 2.0 = 2.5": [0],
+    "n < '5.5'": [0, 1],
     "n = 'many'": [4],
     "coalesce(absent, 1) + n * n = 26": [0],
     "at < '2026-03-01 10:00'": [0],
@@ -95,6 +98,58 @@ class RecordSearchTest(unittest.TestCase):
         ):
             with self.subTest(invalid), self.assertRaisesRegex(Failure, "400.*sqlstate"):
                 search(self.node, "mixed", where=invalid)
+
+    # Fails if a byte-order mark, a repeated header or the case of a letter hides a record.
+    def test_spellings(self):
+        self.node.create_topic("spelled")
+        headers = [("Trace-Id", b"A1"), ("h", b"one"), ("h", b"two")]
+        produce(self.node, "spelled", [{"value": '\ufeff{"n":60,"s":"ΟΔΟΣ"}', "headers": headers}, {"value": "{}"}])
+        self.assertEqual(self.offsets("spelled", text="οδος"), [0])
+        for where in (
+            "n > 10 AND _value.n = 60",
+            "_headers->>'trace-id' = 'A1' AND _headers ? 'TRACE-ID'",
+            "_headers->>'h' = 'one' AND _headers->>'h' = 'two' AND _headers.h = 'one'",
+        ):
+            self.assertEqual(self.offsets("spelled", where=where), [0], where)
+
+    # Fails if a number has the type of its JSON form instead of that of its schema.
+    def test_declared_numbers(self):
+        members = "int64 a = 1; sint64 b = 2; uint64 u = 3; double d = 4; string s = 5; map<string, int64> m = 6;"
+        proto = self.register("np", "PROTOBUF", f'syntax = "proto3"; message M {{ {members} }}')
+        decimal = {"type": "bytes", "logicalType": "decimal", "precision": 20}
+        types = {
+            "a": "long",
+            "b": "long",
+            "u": decimal,
+            "d": ["null", "double"],
+            "s": "string",
+            "m": {"type": "map", "values": "long"},
+        }
+        fields = [{"name": name, "type": kind} for name, kind in types.items()]
+        avro = self.register("na", "AVRO", {"type": "record", "name": "N", "fields": fields})
+        rows = [(9, 10, 9, 9, "9", {"k": 9}), (100, 20, 2**64 - 1, 8, "100", {"k": 100})]
+        texts = [json.dumps(dict(zip(types, row, strict=True))) for row in rows]
+        self.node.create_topic("numbers")
+        produce(self.node, "numbers", [{"value": encode(self.node, one, text)} for text in texts for one in (proto, avro)])
+        for where in ("a < b", "a < '10'", "u < b", "a / 2 = 4", "u / 2 = 4.5", "d / 2 = 4.5", "s > '50'", "m.k < _value.b"):
+            page = search(self.node, "numbers", where=where, offset=0)
+            self.assertEqual(([record["offset"] for record in page["records"]], page["skipped"]), ([0, 1], 0), where)
+
+    # Fails if a number is rounded more than its union requires.
+    def test_union_branches(self):
+        union = self.register("u", "AVRO", ["null", "float", "long", "string", "double"])
+        for text, branch in (("16777216", 1), ("16777217", 2), ("0.5", 1), ("0.123456789", 4), ('"x"', 3), ("null", 0)):
+            self.assertEqual(encode(self.node, union, text)[5], 2 * branch, text)
+
+    # Fails if an out-of-order timestamp distorts a histogram that is not marked as approximate.
+    def test_histogram(self):
+        self.node.create_topic("late")
+        produce(self.node, "late", [{"value": "x", "timestamp": time} for time in (1, 100, *range(2, 100))])
+        histogram = self.node.request("/api/topics/late?buckets=5")["histogram"]
+        self.assertEqual((histogram["records"], histogram["is_approximate"]), ([20] * 5, False))
+        produce(self.node, "late", ["x"] * 10_000)
+        histogram = self.node.request("/api/topics/late?buckets=5")["histogram"]
+        self.assertEqual((sum(histogram["records"]), histogram["is_approximate"]), (10_100, True))
 
     # Fails if a cursor loses or repeats a match, or a record is counted twice.
     def test_pages(self):

@@ -38,6 +38,7 @@ export interface Histogram {
   since: number;
   until: number;
   records: number[]; // counts per time bucket; all buckets have the same length
+  is_approximate: boolean;
 }
 export interface Topic {
   topic: string;

@@ -74,3 +74,6 @@
 <div class="when" onclick={start} role="img" aria-label="Records over time, and the range that has been searched">
   <canvas bind:this={canvas}></canvas>
 </div>
+{#if search.histogram?.is_approximate}
+  <p class="note">The histogram is approximate: it counts offsets and assumes that timestamps are in order.</p>
+{/if}

@@ -67,6 +67,7 @@
     void search.follow();
   };
 
+  const has_division = $derived(search.params.where.replace(/'[^']*'|"[^"]*"/g, '').includes('/'));
   const problem = $derived(search.error ?? search.missing_fields?.[0]?.[1] ?? null);
   const fix = $derived(problem == null ? null : parse_error_position(problem));
   const apply_fix = () => {
@@ -129,6 +130,9 @@
       <button class="l" onclick={() => route.go(url_of(name, search.params, place_of(first)), true)}>{first.partition} : {count(first.offset)}</button>
       ({first.reason}).
     </p>
+  {/if}
+  {#if has_division}
+    <p class="note">Division of integers truncates: 90 / 60 is 1, and 90 / 60.0 is 1.5.</p>
   {/if}
   <RecordHistogram {search} choose={(at) => submit({ ...search.params, start: 'time', at: String(at) })} />
 
