@@ -1,6 +1,6 @@
 <script lang="ts">
   import { group_lag, lag_time } from '../../lib/cluster.js';
-  import { count, duration, number_of, plural } from '../../lib/format.js';
+  import { count, number_of, plural } from '../../lib/format.js';
   import { href_of } from '../../lib/route.svelte.js';
   import type { Row } from '../../live/panels.js';
 
