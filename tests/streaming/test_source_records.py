@@ -161,6 +161,25 @@ class SourceRecordsTest(NodeTest):
         self.assertEqual((found["recomputed"], found["sources"][0]["rows"]), ({"rows": 0, "is_equal": False}, []))
         self.assertIn("Retention", str(found["warnings"]))
 
+    def test_invalid_fields(self):
+        """Property: a record with an invalid field is listed if and only if the panel counts it."""
+        node = self.start_node()
+        node.create_topic("e")
+        changes = [{}, {"v": "bad"}, {"r": {"a": 1, "b": "bad"}}]
+        node.produce("e", [{"value": {"room": "lab", "v": 7, "r": {"a": 1, "b": 2}, **change}} for change in changes])
+        node.sql("""CREATE SOURCE e (room text, v int) WITH (topic = 'e');
+            CREATE SOURCE nested (v int, r ROW(a int, b int)) WITH (topic = 'e');
+            CREATE MATERIALIZED VIEW rooms AS SELECT room, count(*) AS n FROM e GROUP BY 1;
+            CREATE MATERIALIZED VIEW sums AS SELECT room, count(*) AS n, sum(v) FROM e GROUP BY 1""")
+        node.query("REFRESH MATERIALIZED VIEW rooms", "REFRESH MATERIALIZED VIEW sums")
+        rows = create_dashboard(node, "n FROM rooms", "n FROM sums", "count(*) FROM topics.e", "count((r).a) FROM nested")
+        for panel, total in enumerate([3, 2, 3, 3]):
+            found = records(node, panel, rows[panel][0])
+            self.assertEqual((found["sources"][0]["total"], found["recomputed"]["is_equal"]), (total, True), panel)
+        found = records(node, 0, ["3"])
+        self.assertEqual([record[4:] for record in found["sources"][0]["rows"]], [["lab", "7"], ["lab", None], ["lab", "7"]])
+        self.assertIn("invalid field", str(found["warnings"]))
+
     def test_compaction(self):
         """Property: records that compaction has removed are reported, unless the query reads only the latest of each key."""
         node = self.start_node("log.cleaner.backoff.ms=100")

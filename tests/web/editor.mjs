@@ -275,6 +275,8 @@ describe('editor', () => {
     assert.deepEqual([values.length, values[0], values.at(-1)], [13, 8.4, 7.5]);
     await click(page, 'Open dashboard');
     await shows(page, /unexpected time format: 22\.12\.20 08:30/);
+    await node.produce('cold', [{ Tag: '24.12.2020', Uhrzeit: '08:30', Raum: 'Labor', Grad: '9,5' }]);
+    await shows(page, /The newest rows have no value: Plasma since 18 Nov 2020[^]*the time is missing: datum/);
 
     const { sql } = (await stored('cold')).panels[0];
     await page.goto(`${fixture.url}/alerts/new#${encodeURIComponent(`${sql}\nWHERE avg_grad > 8`)}`);

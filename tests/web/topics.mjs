@@ -51,10 +51,13 @@ describe('topics', () => {
     await shows(page, /record 2[^]*The new topic was deleted/);
     await eventually(async () => (await fetch(node.url + '/api/topics/broken/config')).status === 404, 'the topic is deleted');
     await fill(page, 'Topic', 'room_readings');
+    await shows(page, /recent records have: room, celsius\./);
     await submit(page);
     await shows(page, /The upload is incomplete\. record 2[^]*Stored 1 record in room_readings/);
 
     await click(page, 'Upload a file');
+    await choose_file(page, 'room_readings.csv', '"Room";degrees celsius\nlab;4\n');
+    await shows(page, /recent records have: celsius\.[^]*Upload anyway/);
     await choose_file(page, 'parks.geojson', '{"type":"FeatureCollection","bbox":[1,2,3,4],"features":[{"id":1},{"id":2}]}');
     await shows(page, /topic create parks/);
     await submit(page);

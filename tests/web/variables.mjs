@@ -16,6 +16,18 @@ CREATE DASHBOARD site WITH (links = 'detail, gone') (
   line 'Heat' AS SELECT at, fridge, max(celsius) FROM readings WHERE fridge = 1001 GROUP BY 1, 2,
   number 'Sales' AS SELECT 512.50 AS this_year, 431.25 AS last_year
 );
+CREATE DASHBOARD notes (
+  variable room text[], variable fridge int,
+  table 'Chosen' WITH (link = 'detail') AS SELECT NULL AS room, concat(:room, :fridge) AS chosen,
+  number 'Local' AS SELECT count(*) FROM (SELECT at::timestamp AS at FROM readings) t WHERE at BETWEEN :time_from AND :time_to,
+  number 'Zoned' AS SELECT count(*) FROM readings WHERE at BETWEEN :time_from AND :time_to,
+  line 'Future' AS SELECT make_date(2000 + 99 * n, 4, 5), n FROM generate_series(0, 1) n,
+  area 'Weeks' WITH (stacked = true) AS SELECT date_trunc('week', timestamp '2012-01-01' + n * INTERVAL '1 minute') AS week, n::text AS name, 1 AS v
+    FROM generate_series(1, 30) n,
+  line 'Runs' WITH (series = 'run') AS SELECT now() AS at, timestamptz '2015-12-31 15:00Z' AS run, 1 AS v,
+  number 'Trend' AS SELECT date_trunc('month', timestamptz '2024-01-15' + n * INTERVAL '1 month', 'America/New_York'), n * 1000.5 AS v
+    FROM generate_series(1, 3) n
+);
 CREATE DASHBOARD detail WITH (title = 'One fridge', links = 'site') (
   variable room, variable fridge int,
   number 'Chosen' AS SELECT concat(:room, '/', :fridge)
@@ -24,9 +36,9 @@ const kRows = `INSERT INTO readings VALUES (now(), 1001, 'lab', 4), (now(), 1002
 
 describe('roles, variables and links', () => {
   const node = new RealNode();
-  let page;
+  let fixture, page;
   before(async () => {
-    const fixture = await node.start();
+    fixture = await node.start();
     await node.sql(kObjects);
     await node.sql(kRows);
     page = await fixture.page('/dashboards/site?range=6h');
@@ -99,5 +111,24 @@ describe('roles, variables and links', () => {
     await panel_shows(page, 'Fridges', /max 1002 5 1003 6/);
     await choose(page, 'Fridges', 'Create alert');
     await shows(page, /CAST\(NULL AS text\[\]\)[^]*CAST\('\{1001\}' AS integer\[\]\)/);
+  });
+
+  // Fails if a selection or a label means something else than it appears to.
+  test('says what a panel or a link leaves out', async () => {
+    page = await fixture.page('/dashboards/notes?range=1h&var-room=a&var-room=b&var-fridge=1&var-fridge=2', {
+      zone: 'Asia/Tokyo',
+    });
+    await shows(page, /fridge takes one value[^]*\{a,b\}1/);
+    await panel_shows(page, 'Local', /time range in UTC/);
+    await panel_shows(page, 'Zoned', / 3 ?$/);
+    await panel_shows(page, 'Future', /The rows after it are from 5 Apr 2099\./);
+    await click(page, 'Show all time');
+    await panel_shows(page, 'Weeks', /6 others/);
+    assert.match((await read_chart(page, 'Weeks', 'Home', 'ArrowUp')).join(), /^26 Dec 2011 – 1 Jan 2012,.*no list of records/);
+    assert.equal((await read_chart(page, 'Runs', 'Home'))[1], '1 Jan 2016 00:00:00: 1');
+    const figures = await element(page, `${panel('Trend')} .figures:has(.trend)`);
+    assert.ok(await figures.evaluate((list) => list.offsetHeight <= list.parentElement.clientHeight));
+    await (await element(page, `${panel('Chosen')} tbody td`)).click();
+    await shows(page, /does not select this row's room/);
   });
 });

@@ -20,7 +20,7 @@
   import { flag_option } from './model.js';
   import { DashboardData, type SelectedValue } from './panel_data.svelte.js';
   import { kVariablePrefix, range_in, range_parameters, variables_in, type Range } from './selection.js';
-  import { has_several, selected_values } from './variables.js';
+  import { array_literal, has_several, selected_values } from './variables.js';
   import { time_text } from './times.js';
   import { display_zone } from './zone.js';
 
@@ -42,6 +42,14 @@
   const links = $derived([...new Set(dashboard?.options.links?.split(',').map((one) => one.trim()).filter(Boolean))]);
   const values = $derived(dashboard?.variables.map((one) => [one.name, selected_values(one, route.query.get(kVariablePrefix + one.name))] as const) ?? []);
   const href = $derived(href_of('dashboards', name));
+
+  // A repeated parameter is rewritten as an array literal, which is what all readers of the URL expect.
+  const given = (variable: string) => [...new Set(route.query.getAll(kVariablePrefix + variable))];
+  const repeated = $derived(dashboard?.variables.filter((one) => given(one.name).length > 1) ?? []);
+  $effect(() => {
+    const list = repeated.find(has_several);
+    if (list) route.set_query({ [kVariablePrefix + list.name]: array_literal(given(list.name).flatMap((text) => selected_values(list, text) ?? [])) });
+  });
 
   const shows_annotations = $derived(route.query.get('annotations') !== 'off');
   const annotated = $derived(panels.filter((panel) => is_annotated(panel) && data.panel(panel.index)?.columns.some(({ role }) => role === 'time')));
@@ -67,7 +75,7 @@
   {@const link = selected && panels[selected.panel]?.options.link}
   {#if selected && link}
     {@const { columns, row } = selected}
-    {@const cells = columns.map((column, i) => [column.name, row[i] == null ? null : [row[i]]] as [string, string[] | null])}
+    {@const cells = columns.map((column, i) => [column.name, [row[i] ?? null]] as [string, Cell[]])}
     <DashboardLink name={link} {range} values={[...cells, ...values]} is_button />
   {/if}
 {/snippet}
@@ -129,6 +137,9 @@
     {@const choices = data.choices(variable.name)}
     {@const problem = choices?.error?.split('\n')[0] ?? choices?.warnings.join(' ')}
     {#if problem}<p class="note warn problem">Variable <code>{variable.name}</code>: {problem}</p>{/if}
+  {/each}
+  {#each repeated as variable (variable.name)}
+    <p class="note warn problem">Variable <code>{variable.name}</code> takes one value. Only the first in the URL is used.</p>
   {/each}
   {#if shows_annotations && annotated.length}
     {#if firings.error && live.lost == null}<p class="note warn problem">The annotations could not be refreshed. {firings.error}</p>{/if}

@@ -4,7 +4,7 @@ import { count } from '../lib/format.js';
 import type { Cell, Column } from '../lib/query.js';
 import { flag_option, kKindSpecs, type Annotation, type Panel } from './model.js';
 import type { Range } from './selection.js';
-import { time_in } from './times.js';
+import { name_text, time_in } from './times.js';
 import { browser_zone } from './zone.js';
 
 const kFiringsMax = 500; // for each alert
@@ -21,6 +21,15 @@ export const annotations_path = (dashboard: string, range: Range, now: number): 
     : `${path}&from=${range.from}&to=${range.to}`;
 };
 
+// The row of a firing has no types, so a timestamptz is recognized by its form.
+const row_in_zone = (row: Record<string, Cell>, zone: string): Record<string, Cell> =>
+  Object.fromEntries(
+    Object.entries(row).map(([name, cell]) => [
+      name,
+      cell?.endsWith('Z') ? name_text(cell, { name, type: 'timestamptz' }, zone) : cell,
+    ]),
+  );
+
 // A firing of a series that the chart does not show is omitted.
 export const annotations_of = (alerts: AnnotatedAlert[], columns: Column[], rows: Cell[][], zone = browser_zone): Annotation[] =>
   alerts.flatMap((alert) => {
@@ -36,7 +45,9 @@ export const annotations_of = (alerts: AnnotatedAlert[], columns: Column[], rows
         return {
           from: instant(firing.from),
           to: firing.to == null ? null : instant(firing.to),
-          label: [alert.name, cells_text(alert, firing, true)].filter(Boolean).join(': '),
+          label: [alert.name, cells_text(alert, { ...firing, row: row_in_zone(firing.row, zone) }, true)]
+            .filter(Boolean)
+            .join(': '),
           href: period_href(alert, firing),
         };
       });

@@ -49,7 +49,7 @@ export interface PanelBodyProps {
   columns: Column[];
   rows: Cell[][]; // replace the array to redraw
   range?: TimeRange | null; // the time axis; by default it fits the rows
-  zoom?: (range: TimeRange) => void; // called after a drag over a time axis
+  zoom?: (range: TimeRange | 'all') => void; // called after a drag over a time axis
   time_zone?: string; // an IANA name; by default the browser's
   annotations?: Annotation[];
   select?: (row: Cell[], column: number | null) => void; // called for a click or Enter on a value; null stands for the whole row

@@ -56,5 +56,5 @@ export const variables_in = (query: URLSearchParams): Record<string, string> =>
   Object.fromEntries(
     [...query]
       .filter(([key]) => key.startsWith(kVariablePrefix))
-      .map(([key, value]) => [key.slice(kVariablePrefix.length), value]),
+      .map(([key]) => [key.slice(kVariablePrefix.length), query.get(key)!]),
   );

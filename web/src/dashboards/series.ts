@@ -4,7 +4,7 @@ import type { Cell, Column } from '../lib/query.js';
 import { format_number, type Figure } from './figures.js';
 import type { TimeRange } from './model.js';
 import type { Origin } from './selectable.js';
-import { calendar_of, time_in, time_text, type Calendar } from './times.js';
+import { calendar_of, name_text, time_in, time_text, type Calendar } from './times.js';
 import { columns_with, is_numeric, is_time, figure_in, number_in } from './values.js';
 import { browser_zone } from './zone.js';
 
@@ -24,12 +24,15 @@ export interface ChartData {
   labels: string[]; // on an axis of labels, x is an index of this list
   x: number[]; // of all series, ascending
   series: Series[];
-  outside: TimeRange | null; // the extent of the rows, if none of them is in the time range
+  outside: (TimeRange & { is_later: boolean }) | null; // the extent of the rows, if none of them is in the time range
   notes: string[]; // what is not drawn
 }
 
 const kMaxSeries = 500;
 const kMaxStacked = 25;
+const kMaxNamed = 3; // series in a note
+
+export const kSumHint = 'A sum of several series has no list of records. Filter the query to fewer series.';
 
 const by_name = new Intl.Collator('en', { numeric: true }).compare;
 
@@ -59,6 +62,23 @@ export const unpivot = (columns: Column[], rows: Cell[][]): [Column[], Cell[][]]
   return [pair, made];
 };
 
+const namer = (columns: Column[], i: number, zone: string) => {
+  const names = new Map<Cell | undefined, string>();
+  return ({ [i]: cell }: Cell[]): string =>
+    (names.has(cell) ? names : names.set(cell, name_text(cell, columns[i]!, zone))).get(cell)!;
+};
+
+// A line that ends in NULL looks as if no newer rows had arrived.
+const missing_value_notes = (series: Series[], calendar: Calendar): string[] => {
+  const ended = series.filter(({ points }) => points.at(-1)!.figure == null);
+  const named = ended.slice(0, kMaxNamed).map(({ name, x, points }) => {
+    const first = points.map((point) => point!.figure != null).lastIndexOf(true) + 1;
+    return `${name} since ${time_text(x[first]!, calendar)}`;
+  });
+  const more = ended.length > kMaxNamed ? ` and ${count(ended.length - kMaxNamed)} more series` : '';
+  return ended.length ? [`The newest rows have no value: ${named.join(', ')}${more}.`] : [];
+};
+
 // With `as_labels`, a numeric axis is read as labels. `range` applies to a time axis only.
 export const to_series = (
   columns: Column[],
@@ -81,20 +101,27 @@ export const to_series = (
   };
 
   const points = new Map<string, Map<number, Point & { y: number | null }>>();
+  const order = new Map<string, string>(); // the label of a time does not sort as its cell does
   const extent = { from: Infinity, to: -Infinity };
   let [unplaced, repeated, not_finite] = [0, 0, 0];
   const value_names = roles.values.map((i, n) => {
     const { name } = columns[i]!;
     return roles.values.slice(0, n).some((other) => columns[other]!.name === name) ? `${name} ${n + 1}` : name;
   });
+  const namers = roles.names.map((i) => namer(columns, i, zone));
   rows.forEach((row, i) => {
     const x = x_of(row, i);
     if (x == null) return void ++unplaced;
     [extent.from, extent.to] = [Math.min(extent.from, x), Math.max(extent.to, x)];
     if (axis === 'time' && range && (x < range.from || x > range.to)) return;
-    const prefix = roles.names.map((column) => row[column] ?? 'null');
+    const prefix = namers.map((name_of) => name_of(row));
     roles.values.forEach((column, n) => {
       const name = (prefix.length && roles.values.length === 1 ? prefix : [...prefix, value_names[n]]).join(' · ');
+      if (!points.has(name))
+        order.set(
+          name,
+          [...roles.names.map((one) => row[one] ?? 'null'), ...(roles.values.length > 1 ? [value_names[n]] : [])].join(' · '),
+        );
       const own = (points.has(name) ? points : points.set(name, new Map())).get(name)!;
       const y = number_in(row[column]);
       if (y == null && row[column] != null) ++not_finite;
@@ -103,7 +130,9 @@ export const to_series = (
     });
   });
 
-  const names = roles.names.length ? [...points.keys()].sort(by_name) : [...points.keys()];
+  const names = roles.names.length
+    ? [...points.keys()].sort((a, b) => by_name(order.get(a)!, order.get(b)!))
+    : [...points.keys()];
   const series = names.slice(0, kMaxSeries).map((name) => {
     const own = points.get(name)!;
     const x = [...own.keys()].sort((a, b) => a - b);
@@ -117,7 +146,10 @@ export const to_series = (
     repeated > 0 && `Not drawn: ${plural(repeated, 'row')} with the same ${first?.name} and series as a later row. Use GROUP BY.`,
   ].filter((note) => note !== false);
   const x = [...new Set(series.flatMap((one) => one.x))].sort((a, b) => a - b);
-  const outside = !x.length && roles.values.length && extent.from <= extent.to ? extent : null;
+  const outside =
+    !x.length && roles.values.length && extent.from <= extent.to
+      ? { ...extent, is_later: extent.from > (range?.to ?? Infinity) }
+      : null;
   const calendar =
     axis === 'time'
       ? calendar_of(
@@ -126,6 +158,7 @@ export const to_series = (
           zone,
         )
       : { zone };
+  if (axis === 'time') notes.push(...missing_value_notes(series, calendar));
   return { axis, calendar, labels: [...labels.keys()], x, series, outside, notes };
 };
 

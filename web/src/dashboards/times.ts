@@ -30,6 +30,7 @@ export const time_in = (cell: Cell | undefined, zone = browser_zone): number | n
 export interface Calendar {
   zone: string;
   unit?: 'day' | 'month' | 'quarter' | 'year'; // the period that each time begins
+  days?: number; // the length of a period of several days
   names_zone?: boolean; // the periods are not those of the dashboard's zone
 }
 
@@ -55,7 +56,8 @@ export const calendar_of = (column: Column, times: number[], shown: string): Cal
     !column.is_end &&
     (interval ? interval.months > 0 && (months === 1 || interval.months === months) : is_evident && months !== 3) &&
     dates.every((date) => date.getUTCDate() === 1 && date.getUTCMonth() % months === 0);
-  return { zone, unit: kPeriods.find(([, months]) => fits(months))?.[0] ?? 'day', names_zone: zone !== shown };
+  const days = interval && !interval.months && !column.is_end ? interval.ms / kDay : undefined;
+  return { zone, days, unit: kPeriods.find(([, months]) => fits(months))?.[0] ?? 'day', names_zone: zone !== shown };
 };
 
 // The day or the longer period of a local time.
@@ -71,9 +73,10 @@ export const period_text = (local: number, unit: Calendar['unit'], has_year = tr
 export const clock_text = (local: number, length: number): string => new Date(local).toISOString().slice(-13).slice(0, length);
 
 // A moment has its date unless that is today, and its offset if daylight saving repeats its local time.
-export const time_text = (at: number, { zone, unit, names_zone }: Calendar, now = Date.now()): string => {
+export const time_text = (at: number, { zone, unit, days = 1, names_zone }: Calendar, now = Date.now()): string => {
   const [local, today] = [to_local(at, zone), to_local(now, zone)];
-  if (unit) return period_text(local, unit) + (names_zone ? ` (${zone})` : '');
+  const last_day = days > 1 ? ` – ${period_text(local + (days - 1) * kDay, 'day')}` : '';
+  if (unit) return period_text(local, unit) + last_day + (names_zone ? ` (${zone})` : '');
   const differs = (period: Calendar['unit']) => period_text(local, period) !== period_text(today, period);
   const day = differs('day') ? period_text(local, 'day', differs('year')) + ' ' : '';
   return day + clock_text(local, at % 1000 ? 12 : 8) + (moments_of(local, zone).length > 1 ? ' ' + offset_text(at, zone) : '');
@@ -89,6 +92,12 @@ export const time_cell_text = (cell: string, column: Column, shown: string, now:
     column.interval ? calendar_of(column, [at], zone) : { zone },
     has_zone(column) ? now : to_local(now, shown),
   );
+};
+
+// A cell as the name of a series or a bar. Different times have different names, which do not depend on today's date.
+export const name_text = (cell: Cell | undefined, column: Column, zone = browser_zone): string => {
+  if (cell == null || !has_zone(column)) return cell ?? 'null';
+  return /\.\d{4}/.test(cell) ? rows_in_zone([column], [[cell]], zone)[0]![0]! : time_cell_text(cell, column, zone, 0);
 };
 
 // The rows with each timestamptz as an ISO 8601 local time and offset.

@@ -57,6 +57,11 @@ const checked_instant_sql = (time: TimeField, zone: string): string =>
       THEN ${instant_sql(time, zone)}
       ELSE ('unexpected time format: ' || ${time.text!})::timestamptz END`;
 
+// A record without the field fails too, so that the view reports it whatever the time range of its panel.
+const required_sql = ({ sql, label }: Field): string =>
+  `CASE WHEN ${sql} IS NOT NULL THEN true
+    ELSE concat(${sql_literal(`the time is missing: ${label}`)}, ${sql})::boolean END`;
+
 const bucket_sql = (instant: string, { interval, zone }: Choice): string =>
   span_ms(interval) < kUnits.day
     ? `date_bin(INTERVAL '${interval}', ${instant}, TIMESTAMPTZ '2000-01-01')`
@@ -101,7 +106,7 @@ export const view_query = (relation: string, choice: Choice, is_preview: boolean
     ...(series ? [series_sql(series, names.series!)] : []),
   ];
   const measure = `${value ? `${aggregate}(${value_sql(value)})` : 'count(*)'} AS ${names.value}`;
-  const condition = time?.field && (is_preview ? is_readable(time) : `${time.field.sql} IS NOT NULL`);
+  const condition = time?.field && (is_preview ? is_readable(time) : required_sql(time.field));
   return [
     `SELECT ${[...keys, measure].join(',\n    ')}`,
     `FROM ${relation}`,

@@ -5,7 +5,7 @@
   import { css_color, with_styles } from '../plot/colors.js';
   import { log_scale, share_of } from '../plot/ticks.js';
   import { selectable } from '../selectable.js';
-  import { aligned, extent_of, on_scale, to_series, unpivot, value_extent } from '../series.js';
+  import { aligned, extent_of, kSumHint, on_scale, to_series, unpivot, value_extent } from '../series.js';
   import { styled } from '../styled.js';
   import { exceeded, format_of, tone_of } from '../values.js';
   import Legend from './Legend.svelte';
@@ -13,12 +13,12 @@
   import Notes from './Notes.svelte';
   import Scroller from './Scroller.svelte';
 
-  let { title, options, columns, rows, select }: PanelBodyProps = $props();
+  let { title, options, columns, rows, time_zone, select }: PanelBodyProps = $props();
 
   let only = $state<string | null>(null);
 
   const is_log = $derived(flag_option(options, 'log_scale'));
-  const data = $derived(on_scale(to_series(...unpivot(columns, rows), null, true), is_log));
+  const data = $derived(on_scale(to_series(...unpivot(columns, rows), null, true, time_zone), is_log));
   const all = $derived(with_styles(aligned(data.series, data.x), title, options.colors));
   const series = $derived(all.some(({ name }) => name === only) ? all.filter(({ name }) => name === only) : all);
   const format = $derived(format_of(options, value_extent(data)));
@@ -58,7 +58,7 @@
             <span class="track" title={bar.origin && `${data.labels[i]}, ${bar.name}`} {...selectable(select, bar.origin, bar.origin === first)}>
               {#each bar.segments as { color, origin, from, to, text }, k (k)}
                 <i
-                  title={text}
+                  title={origin || bar.origin ? text : `${text}. ${kSumHint}`}
                   {...selectable(select, origin, origin === first)}
                   use:styled={{ left: `${share(from)}%`, width: `calc(${share(to) - share(from)}% - 1px)`, background: css_color(color) }}
                 ></i>

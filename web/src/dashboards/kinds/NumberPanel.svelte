@@ -7,6 +7,7 @@
   import { selectable } from '../selectable.js';
   import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
   import { styled } from '../styled.js';
+  import { name_text } from '../times.js';
   import { columns_with, exceeded, figure_in, format_cell, format_of, has_time_axis, is_numeric, number_in, tone_of } from '../values.js';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
@@ -40,7 +41,7 @@
     const [other = -1] = columns_with(columns, 'previous');
     const figure = is_numeric(columns[main]!) ? figure_in(row[main], columns[main]!) : null;
     const text = format_cell(row[main], columns[main]!, format, Date.now(), time_zone);
-    const name = [...columns_with(columns, 'series').map((i) => row[i] ?? 'null'), ...(values.length > 1 ? [columns[main]!.name] : [])].join(' · ');
+    const name = [...columns_with(columns, 'series').map((i) => name_text(row[i], columns[i]!, time_zone)), ...(values.length > 1 ? [columns[main]!.name] : [])].join(' · ');
     const before = other < 0 ? null : figure_in(row[other], columns[other]!);
     return { name, figure, origin: { row, column: main }, text, before, since: `from ${columns[other]?.name}`, trend: '' };
   };
@@ -72,7 +73,7 @@
             >{text}</span>
             <Level {threshold} {format} />
           </p>
-          {#if change}<p class="note">{change} {since}</p>{/if}
+          {#if change}<p class="note" class:brief={trend} title="{change} {since}">{change} {since}</p>{/if}
           {#if trend}
             <div class="trend">
               <svg viewBox="0 0 100 100" preserveAspectRatio="none" aria-hidden="true">
@@ -93,6 +94,7 @@
   h3 { overflow: hidden; font-weight: 400; text-overflow: ellipsis; white-space: nowrap; }
   .figure { display: flex; flex-wrap: wrap; align-items: center; gap: 0 var(--s2); }
   .fig { font-size: clamp(var(--t1), 145cqi / var(--length), var(--t5)); line-height: 34px; overflow-wrap: anywhere; }
-  .trend { position: relative; flex: 1; min-height: 20px; margin-top: var(--s1); }
+  .brief { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
+  .trend { position: relative; flex: 1; min-height: 8px; margin-top: var(--s1); }
   svg { position: absolute; width: 100%; height: 100%; }
 </style>

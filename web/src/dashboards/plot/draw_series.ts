@@ -2,7 +2,7 @@
 import { theme } from '../../lib/theme.svelte.js';
 import { format_number, is_scaled_unit, type Format } from '../figures.js';
 import type { Threshold, TimeRange } from '../model.js';
-import { extent_of, nearest, point_at, spacing_of, type ChartData, type Series } from '../series.js';
+import { extent_of, kSumHint, nearest, point_at, spacing_of, type ChartData, type Series } from '../series.js';
 import { threshold_text, tone_of } from '../values.js';
 import type { Style } from './colors.js';
 import {
@@ -169,6 +169,7 @@ const drawing_of = (
       swatch: { of: one, filled: mark === 'bar' || stacked },
     }));
     const more = series.length > kMaxTipLines ? [{ text: `and ${series.length - kMaxTipLines} more` }] : [];
+    if (point_at(series[lane]!, data.x[stop]!)?.origin === null) more.push({ text: kSumHint });
     return { heading: axis.name(data.x[stop]!), lines: [...lines, ...more], current: lane - first };
   },
 });

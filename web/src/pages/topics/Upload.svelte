@@ -8,6 +8,7 @@
   import { curl } from '../../lib/curl.js';
   import { bytes } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
+  import { missing_fields } from './missing_fields.js';
   import { kTopicHint, kTopicPattern, parse_pairs } from './topic_input.js';
   import { discard_topic, kFileTypes, topic_of_file, type_of_file, upload, type FileType, type Uploaded } from './upload.js';
 
@@ -43,11 +44,21 @@
       `${curl(path)} -H 'Content-Type: ${type}' --data-binary ${shell_word('@' + (file?.name ?? 'FILE'))}`,
   );
 
+  const comparison = $derived(file && exists ? missing_fields(name, file, is_csv ? (options ?? []) : null) : Promise.resolve([]));
+  let missing = $state.raw<string[] | null>([]);
+  $effect(() => {
+    let is_current = true;
+    missing = [];
+    void comparison.then((names) => is_current && (missing = names));
+    return () => (is_current = false);
+  });
+
   const run = async () => {
     const [topic, target, source, format] = [name, path, file!, type];
     if (!source.size) return 'The file is empty.';
     if (!options) return 'Each CSV option must have the form NAME=VALUE.';
     const is_new = !exists;
+    if (!missing?.length && (await comparison)?.length) return 'Nothing was sent, because the file lacks fields of the topic.';
     if (is_new) {
       const created = await send_json('POST', '/api/topics', { name: topic, partitions: 1 });
       if (!('error' in created) || created.status === 409) known = topic;
@@ -68,7 +79,7 @@
   };
 </script>
 
-<ActionDialog title="Upload a file" verb="Upload" disabled={!file} {command} {run} {close}>
+<ActionDialog title="Upload a file" verb={missing?.length ? 'Upload anyway' : 'Upload'} disabled={!file} {command} {run} {close}>
   <div class="drop">
     <Field label="File" hint={file ? `${file.name}, ${bytes(file.size)}` : 'Choose or drop a CSV, TSV, JSON, GeoJSON or NDJSON file. Each row is a record.'}>
       <input type="file" accept=".csv,.tsv,.tab,.txt,.json,.geojson,.ndjson,.jsonl" onchange={(event) => (file = event.currentTarget.files?.[0] ?? file)} />
@@ -77,6 +88,14 @@
   <Field label="Topic" hint={exists && !sending ? 'This topic exists. The records are appended to it.' : kTopicHint}>
     <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={() => name, (text) => (typed_name = text)} />
   </Field>
+  {#if missing?.length}
+    <p class="note warn" role="alert">
+      The file lacks fields that the topic's recent records have: <b>{missing.join(', ')}</b>. Charts and alerts get no values for them. If a column
+      was renamed, restore its name.
+    </p>
+  {:else if !missing && !sending}
+    <p class="note">The file's fields could not be compared with the topic's records.</p>
+  {/if}
   <Field label="Format" hint={is_csv ? 'The delimiter, the encoding and the column types are detected.' : ''}>
     <select bind:value={type}>{#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
   </Field>
