@@ -24,6 +24,16 @@ class ActiveFiringsTest(AlertTest):
     def active(self):
         return {one["row"]["sensor"]: one["row"]["celsius"] for one in self.alert()["firings"]}
 
+    def test_waiting_for_a_cooldown(self):
+        # Fails if a key that waits for its cooldown cannot be told from one in its delay.
+        for name, delay in (("hot", "1 second"), ("slow", "1 hour")):
+            self.node.sql(f"CREATE ALERT {name} AS {HOT} DELAY '{delay}' COOLDOWN '1 hour'")
+        for celsius, active in ((35, {"a": "35"}), (20, {}), (36, {})):
+            self.measure(celsius, "a")
+            self.eventually(self.active, active)
+        self.eventually(lambda: ["cooldown_until" in one for one in self.alert()["waiting"]], [True])
+        self.eventually(lambda: ["cooldown_until" in one for one in self.alert("slow")["waiting"]], [False])
+
     def test_keys(self):
         # Property: a key is listed for as long as it has a row, with one start time. Fails if a crash, an edit, a pause, a
         # cooldown or newer firings hide it or change that time.

@@ -36,6 +36,9 @@ class AlertHistoryTest(NodeTest):
         self.assertEqual(times(f"SINCE '2020-02-01' UNTIL '2020-05-01' {hot}"), expected[1:2])
         self.assertEqual(times(f"ORDER BY checked WITH (time_zone = 'Asia/Tokyo') {hot}"), [datetime(2022, 2, 1, 15, tzinfo=UTC)])
         self.assertEqual([at.year > 2022 for at in times(f"ORDER BY _timestamp {hot}")], [True])
+        node.sql("""CREATE SOURCE days (at text, checked text, celsius int) WITH (topic = 'file');
+            CREATE MATERIALIZED VIEW yearly AS SELECT date_trunc('year', checked::date)::date, count(*) FROM days GROUP BY 1""")
+        self.assertEqual(times("WITH (time_zone = 'Asia/Tokyo') AS SELECT * FROM yearly"), [datetime(2022, 2, 1, 15, tzinfo=UTC)])
         self.assertIn("by the times in column at", backtest(node, hot)[0]["subject"])
         with self.assertRaisesRegex(Failure, "cannot order the backtest"):
             times(f"ORDER BY celsius {hot}")

@@ -76,9 +76,9 @@ describe('access', () => {
     const { row } = await fixture.ask(`/api/firings/${await opened()}`);
     await until(
       page,
-      (title) => document.querySelector('.why h2').innerText === title,
+      (title) => document.querySelector('.why h2').innerText.split(/[,?]/)[0] === title,
       'it is shown',
-      `Why user_id ${row.user_id}?`,
+      `Why user_id ${row.user_id}`,
     );
     await page.keyboard.type('gd');
     await until(page, () => document.querySelector('.dashboards a'), 'g d opens the dashboards');

@@ -63,7 +63,7 @@ describe('facts', () => {
     await page.evaluate(() => [...document.querySelectorAll('.firings a')].at(-1).click());
     const firing = await fixture.ask(`/api/firings/${await page.evaluate(() => location.pathname.split('/').at(-1))}`);
     await until(page, () => document.querySelector('.recs tbody tr'), 'there are records');
-    assert.equal(await text(page, '.why h2'), `Why user_id ${firing.row.user_id}?`);
+    assert.equal((await text(page, '.why h2')).split(/[,?]/)[0], `Why user_id ${firing.row.user_id}`);
     const shown = await page.$$eval('.recs tbody tr .m', (cells) =>
       cells.map((cell) => cell.lastChild.textContent.replace(/,/g, '').trim()),
     );

@@ -138,6 +138,43 @@ describe('alerts from panels', () => {
     await expect({ recent: '', ever: 'fish,milk', silent: 'fish,milk', of_view: 'fish,fish,milk,milk' }, ({ row }) => row.fridge);
   });
 
+  // Fails if a tie, future rows or NULL values hide a series, or if the pages ignore the alert's key or time zone.
+  test('raw records', async () => {
+    const row = (host, v, at = '2020-01-01T15:00:00Z') => ({ host, v, at });
+    const future = (host, length) => Array.from({ length }, (_, i) => row(host, 1, `${2099 + i}-01-01T00:00:00Z`));
+    await node.produce('loads', [
+      ...[row('tie', 1), row('tie', 45), row('tie', 2), row('null', 1), row('null', null, hours_ago(0))],
+      ...[...future('fast', 1), row('fast', 50), ...future('flood', 101), row('flood', 50)],
+      ...[row('fine', 50), ...future('fine', 1), row('fine', 1, hours_ago(0))],
+    ]);
+    await node.sql(`CREATE SOURCE loads (host text, v numeric, at timestamptz) WITH (topic = 'loads');
+      CREATE DASHBOARD hosts WITH (time_zone = 'Asia/Tokyo') (line 'Load' AS SELECT at, host, v FROM loads,
+        area 'Wide' WITH (stacked = true) AS SELECT at, v, 1 AS one FROM loads WHERE host = 'null',
+        line 'Single' AS SELECT at::date AS day, v FROM loads WHERE host = 'flood')`);
+    const absence = { 'Fire when': 'absence', 'Minutes without': 600 };
+    await open_form('hosts', 0);
+    const made = [await statement({ Name: 'high', Value: '35' })];
+    await shows(page, /3 rows match now/);
+    await click(page, 'Run backtest');
+    await shows(page, /\(Asia\/Tokyo\)[^]*high: host=tie/);
+    made.push(await statement({ Name: 'quiet', ...absence }));
+    await open_form('hosts', 1);
+    made.push(await statement({ Name: 'total', Value: '0', 'Compare the total': true }));
+    made.push(await statement({ Name: 'wide', ...absence }));
+    await open_form('hosts', 2);
+    made.push(await statement({ Name: 'single', ...absence }));
+    await go('/alerts/new');
+    await statement({ 'View, source': 'loads', Value: '35', To: 'ops@plant.example' });
+    made.push(await statement({ Name: 'last', 'Compare only': true }), await statement({ Name: 'stopped', ...absence }));
+    await node.sql(made.join('\n'));
+    const hosts = { high: 'fast,flood,tie', quiet: 'fast,flood,null,tie', last: 'fast,flood', stopped: 'fast,flood,tie' };
+    await expect({ ...hosts, total: 'Wide', wide: 'v', single: 'Single' }, ({ row }) => row.host ?? row.series ?? row.panel);
+    await go('/alerts?alert=high');
+    await shows(page, /high: host tie\s*at 2020-01-02 00:00:00\+09:00[^]*Why host/);
+    const { alerts } = await fixture.ask('/api/dashboards/hosts/annotations?alert=high');
+    assert.equal(alerts[0].firings[0].from, Date.parse('2020-01-01T15:00:00Z'));
+  });
+
   // Fails if a count that starts from zero each day fires or resolves, or if the days are not those of the dashboard.
   test('counts in the days of a time zone', async () => {
     const day = (date, orders) =>
@@ -178,6 +215,6 @@ describe('alerts from panels', () => {
     await upload('cold?text-columns=day', ['day,fridge,celsius', '21.11.2020,fish,9.5']);
     await expect({ warm: 'sent' }, ({ state }) => state);
     const [{ id }] = (await fixture.ask('/api/firings?alert=warm')).firings;
-    assert.match((await fixture.ask(`/api/firings/${id}`)).messages[0].body, /2020-11-21 00:00[^]*fish[^]*9\.5/);
+    assert.match((await fixture.ask(`/api/firings/${id}`)).messages[0].body, /fish[^]*2020-11-21 00:00[^]*9\.5\n/);
   });
 });

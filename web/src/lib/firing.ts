@@ -66,17 +66,20 @@ export const text_of = (value: Value | undefined): string =>
 
 const kPrefixes: Record<string, string> = { resolution: 'Resolved: ', test: 'Test: ' };
 
-// The title of a firing is its first column, and the details are the others.
-export const title_of = ({ kind, count: firings, row, alert }: Firing): string => {
-  if (kind === 'summary') return `Summary of ${plural(firings, 'firing')}`;
-  const [first] = Object.entries(row);
-  return (kPrefixes[kind] ?? '') + (first ? `${first[0]} ${text_of(first[1])}` : alert);
-};
-export const details_of = (firing: Firing): string =>
-  Object.entries(firing.kind === 'summary' ? {} : firing.row)
-    .slice(1)
+// The title of a firing is its key, or its first column if the key is not known. The details are the other columns.
+const columns_text = (row: Row, key: string[] | null | undefined, is_title: boolean): string => {
+  const named = key?.some((name) => Object.hasOwn(row, name)) ? key : Object.keys(row).slice(0, 1);
+  return Object.entries(row)
+    .filter(([name]) => named.includes(name) === is_title)
     .map(([name, value]) => `${name} ${text_of(value)}`)
     .join(', ');
+};
+export const title_of = ({ kind, count: firings, row, alert }: Firing, key?: string[] | null): string =>
+  kind === 'summary'
+    ? `Summary of ${plural(firings, 'firing')}`
+    : (kPrefixes[kind] ?? '') + (columns_text(row, key, true) || alert);
+export const details_of = ({ kind, row }: Firing, key?: string[] | null): string =>
+  kind === 'summary' ? '' : columns_text(row, key, false);
 
 // Sums the rows of ~alerts. A firing of an alert without receivers has the state `sent`, but nothing was sent for it.
 export const sent_today = (alerts: Row[] | null): number | null =>

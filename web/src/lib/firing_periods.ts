@@ -5,6 +5,7 @@ import { href_of } from './route.svelte.js';
 export interface Period {
   id: string | null;
   since: number | null;
+  cooldown_until?: number;
   row: Record<string, Cell>;
 }
 interface Evaluation {

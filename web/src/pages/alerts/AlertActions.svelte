@@ -7,15 +7,16 @@
   import { sql_command, sql_literal } from '../../lib/command.js';
   import { moment } from '../../lib/format.js';
   import { quoted } from '../../lib/names.js';
-  import { poll } from '../../lib/resource.svelte.js';
+  import type { Resource } from '../../lib/resource.svelte.js';
   import { href_of, route } from '../../lib/route.svelte.js';
   import { live } from '../../live/live.svelte.js';
   import Backtest from './Backtest.svelte';
   import TestDialog from './TestDialog.svelte';
   import TestResults from './TestResults.svelte';
+  import { zone_of } from './alert_times.js';
   import type { Alert, TestResult } from './definition.js';
 
-  let { name }: { name: string } = $props();
+  let { name, alerts }: { name: string; alerts: Resource<{ alerts: Alert[] }> } = $props();
 
   const kActions = {
     Pause: 'The alert stops reading its inputs, and pending messages wait.',
@@ -26,7 +27,6 @@
   };
   type Action = keyof typeof kActions;
 
-  const alerts = poll<{ alerts: Alert[] }>(() => '/api/alerts');
   const alert = $derived(alerts.value?.alerts.find((one) => one.name === name));
   let action = $state<Action | null>(null);
   let is_testing = $state(false);
@@ -78,7 +78,7 @@
   </p>
 {/each}
 {#if tested.length}<TestResults results={tested} />{/if}
-{#if has_backtest}<Backtest {name} />{/if}
+{#if has_backtest}<Backtest {name} zone={zone_of(alert?.definition)} />{/if}
 
 {#if is_testing}<TestDialog alert={quoted(name)} done={(results) => (tested = results)} close={() => (is_testing = false)} />{/if}
 {#if action}

@@ -21,6 +21,7 @@
   import TestResults from './TestResults.svelte';
   import TimeZoneField from './TimeZoneField.svelte';
   import TimingFields from './TimingFields.svelte';
+  import { zone_of } from './alert_times.js';
   import type { Mode, Query } from './condition.js';
   import { alert_path, clauses_of, inputs_of, query_error, type Definition, type TestResult } from './definition.js';
   import type { WatchedPanel } from './panel_condition.js';
@@ -154,7 +155,7 @@
       <header><h2 id="form-statement">Statement</h2></header>
       {#if alert.query.trim()}<Code text={statement} label="SQL of the alert" />{:else}<p class="note">It appears once the condition is complete.</p>{/if}
     </section>
-    <Backtest name={stored ?? name.trim()} {clauses} {starts_now} disabled={incomplete != null} />
+    <Backtest name={stored ?? name.trim()} zone={zone_of(alert)} {clauses} {starts_now} disabled={incomplete != null} />
   </div>
 </div>
 {#if is_testing}<TestDialog alert="{sql_name} {clauses}" done={(results) => (tested = results)} close={() => (is_testing = false)} />{/if}

@@ -15,13 +15,15 @@
   import Firings from './Firings.svelte';
   import Rules from './Rules.svelte';
   import { ActiveFirings } from './active_firings.svelte.js';
-  import { alert_path } from './definition.js';
+  import { alert_path, type Alert } from './definition.js';
   import { FiringList } from './firing_list.svelte.js';
 
   const kAlerts = '~alerts';
   const kMostRetried = '~firings;where=state:pending;order=-attempts;limit=1';
   $effect(() => live.subscribe([kAlerts, kMostRetried]));
 
+  const alerts = poll<{ alerts: Alert[] }>(() => '/api/alerts');
+  const definition_of = (name: string | null) => alerts.value?.alerts.find((one) => one.name === name)?.definition;
   const active = new ActiveFirings();
   // After a link to one firing from another page, the list would push that firing off the screen.
   let lists_active = $state(false);
@@ -86,11 +88,11 @@
     </div>
   {/if}
   <div class="al" class:stale={live.epoch?.stopped}>
-    {#if lists_active}<FiringNow {active} />{:else}<p class="note"><a href={href_of('alerts')}>Show what is firing now</a></p>{/if}
+    {#if lists_active}<FiringNow {active} {definition_of} />{:else}<p class="note"><a href={href_of('alerts')}>Show what is firing now</a></p>{/if}
     <p class="note">{plural(today ?? 0, 'firing was', 'firings were')} sent today.{failed || delivery_error ? '' : ' No delivery failures.'}</p>
     <Rules {rules} selected={exists ? rule : null} choose={(name) => route.go(alert_path(name), true)} />
     {#if rule != null && exists}
-      {#key rule}<AlertActions name={rule} />{/key}
+      {#key rule}<AlertActions name={rule} {alerts} />{/key}
       {#if firings?.[0]?.state === 'missed'}
         <p class="hint">
           The latest firings were not sent, because their events are more than an hour old. The alert sends for new events. A backtest shows
@@ -102,8 +104,8 @@
       <p class="muted">The alert <code>{rule}</code> does not exist.</p>
     {/if}
     <div class="duo list" class:opened={route.id}>
-      {#if rule != null && exists}<Firings {list} alert={rule} {selected} bind:filter={shown_state} />{/if}
-      {#if selected}<FiringDetails id={selected} now={firings?.find(({ id }) => id === selected)} />{/if}
+      {#if rule != null && exists}<Firings {list} alert={rule} definition={definition_of(rule)} {selected} bind:filter={shown_state} />{/if}
+      {#if selected}<FiringDetails id={selected} definition={definition_of(rule)} now={firings?.find(({ id }) => id === selected)} />{/if}
     </div>
   </div>
 {/if}

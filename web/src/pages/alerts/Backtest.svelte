@@ -2,20 +2,22 @@
 <script lang="ts">
   import SqlError from '../../parts/SqlError.svelte';
   import Warning from '../../parts/Warning.svelte';
-  import { count, moment, plural, utc } from '../../lib/format.js';
+  import { count, plural, utc } from '../../lib/format.js';
   import { quoted } from '../../lib/names.js';
   import { run, to_csv, type Cell, type Column } from '../../lib/query.js';
   import { save } from '../../lib/save.js';
   import { live } from '../../live/live.svelte.js';
   import BacktestTimeline from './BacktestTimeline.svelte';
+  import { moment_in } from './alert_times.js';
 
   interface Props {
     name: string;
+    zone: string;
     clauses?: string;
     starts_now?: boolean; // the saved alert begins with the current rows
     disabled?: boolean;
   }
-  let { name, clauses = '', starts_now = false, disabled = false }: Props = $props();
+  let { name, zone, clauses = '', starts_now = false, disabled = false }: Props = $props();
 
   interface Totals {
     since: string;
@@ -99,7 +101,7 @@
     {@const [from, to] = [time_of(totals.since), time_of(totals.until)]}
     <p class="because" role="status">
       <b>{sent?.join(' and ') || 'No messages'}</b> would have been sent between
-      <time title={utc(from)}>{moment(from, live.now)}</time> and <time title={utc(to)}>{moment(to, live.now)}</time>.
+      <time title={utc(from)}>{moment_in(from, zone, live.now)}</time> and <time title={utc(to)}>{moment_in(to, zone, live.now)}</time> ({zone}).
     </p>
     <p class="note">
       {plural(totals.firings, 'firing')} in {plural(totals.records, 'record')}.
@@ -115,13 +117,13 @@
       </p>
     {/if}
     {#if entries.length}
-      <BacktestTimeline times={entries.map(({ time }) => time)} {from} {to} is_truncated={totals.rows > entries.length} />
+      <BacktestTimeline times={entries.map(({ time }) => time)} {from} {to} {zone} is_truncated={totals.rows > entries.length} />
       <table class="t">
         <thead><tr><th>Time</th><th>Key</th><th>Message</th></tr></thead>
         <tbody>
           {#each entries.slice(0, shown) as { time, kind, outcome, key, row, recipient, subject }, i (i)}
             <tr>
-              <td title={utc(time)}>{moment(time, live.now)}</td>
+              <td title={utc(time)}>{moment_in(time, zone, live.now)}</td>
               <td class="w m" title={row}>{key ?? '-'}</td>
               <td class="w" class:bad={outcome === 'failed'}>
                 {#if recipient}<p>{subject ?? kind}</p>{/if}

@@ -1,9 +1,10 @@
 <!-- The rows of a backtest over its period, as a histogram. -->
 <script lang="ts">
-  import { count, duration, moment } from '../../lib/format.js';
+  import { count, duration } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
+  import { moment_in } from './alert_times.js';
 
-  let { times, from, to, is_truncated }: { times: number[]; from: number; to: number; is_truncated: boolean } = $props();
+  let { times, from, to, zone, is_truncated }: { times: number[]; from: number; to: number; zone: string; is_truncated: boolean } = $props();
 
   const kBars = 60;
   const kHeight = 48;
@@ -26,7 +27,9 @@
       <rect x={i + 0.1} y={kHeight - height} width="0.8" {height} fill="var(--water)" />
     {/each}
   </svg>
-  <figcaption class="note"><span>{moment(from, live.now)}</span><span>{description}</span><span>{moment(to, live.now)}</span></figcaption>
+  <figcaption class="note">
+    <span>{moment_in(from, zone, live.now)}</span><span>{description}</span><span>{moment_in(to, zone, live.now)}</span>
+  </figcaption>
 </figure>
 
 <style>

@@ -1,7 +1,8 @@
 <!-- Says how many rows match now. An alert over existing views, or one that skips its history, starts with these rows. -->
 <script lang="ts">
-  import { WatchedQuery } from '../../dashboards/chart/query_result.svelte.js';
   import { trim_query } from '../../dashboards/editor/tokens.js';
+  import { DashboardData } from '../../dashboards/panel_data.svelte.js';
+  import { sql_literal } from '../../lib/command.js';
   import { plural } from '../../lib/format.js';
   import { quoted } from '../../lib/names.js';
   import type { Definition } from './definition.js';
@@ -11,20 +12,28 @@
   const kTypingPause = 300; // ms without a change before the query runs
 
   const sql = $derived.by(() => {
-    // An ad hoc query runs in UTC, and would count other rows.
-    if (alert.options.query_time_zone) return null;
+    const zone = sql_literal(alert.options.query_time_zone ?? 'UTC');
     const rows = `(${trim_query(alert.query)}\n) AS matching`;
-    return `SELECT count(*) FROM ${alert.key?.length ? `(SELECT DISTINCT ${alert.key.map(quoted).join(', ')} FROM ${rows}) AS keyed` : rows}`;
+    const keys = alert.key?.length ? `(SELECT DISTINCT ${alert.key.map(quoted).join(', ')} FROM ${rows}) AS keyed` : rows;
+    // Unlike an ad hoc query, the preview of a dashboard has a time zone.
+    return `CREATE DASHBOARD alert_matches WITH (time_zone = ${zone}) (table 'Matches' AS SELECT count(*) FROM ${keys})`;
   });
-  let settled = $state<string | null>(null);
+  let matches = $state<number | null>(null);
+  const count = async (text: string, signal: AbortSignal) => {
+    const data = new DashboardData();
+    await data.preview(text, {}, signal);
+    const cell = data.panel(0)?.rows[0]?.[0];
+    if (cell != null && !signal.aborted) matches = Number(cell);
+  };
   $effect(() => {
-    const text = sql;
-    const timer = setTimeout(() => (settled = text), kTypingPause);
-    return () => clearTimeout(timer);
+    const [text, stop] = [sql, new AbortController()];
+    matches = null;
+    const timer = setTimeout(() => void count(text, stop.signal), kTypingPause);
+    return () => {
+      clearTimeout(timer);
+      stop.abort();
+    };
   });
-  const counting = new WatchedQuery(() => settled);
-  const is_counted = $derived(settled === sql && !counting.is_running && counting.result?.rows[0] != null);
-  const matches = $derived(is_counted ? Number(counting.result?.rows[0]?.[0]) : null);
   const when = $derived(alert.delay ? 'after the delay' : 'as soon as you save');
 </script>
 

@@ -7,8 +7,10 @@
   import { firing_of, details_of, title_of, type Evidence, type Firing } from '../../lib/firing.js';
   import { duration, plural } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
+  import { with_zone, zone_of } from './alert_times.js';
+  import type { Definition } from './definition.js';
 
-  let { id, now }: { id: string; now: Firing | undefined } = $props();
+  let { id, definition, now }: { id: string; definition: Definition | null | undefined; now: Firing | undefined } = $props();
 
   const kExplanations: Record<string, string> = {
     resolution: 'The condition no longer holds.',
@@ -28,7 +30,7 @@
       result = { id: requested, result: value ? { value } : (got as ApiError) };
     });
   });
-  const shown = $derived(result && 'value' in result.result ? result.result.value : null);
+  const shown = $derived(result && 'value' in result.result ? with_zone(result.result.value, zone_of(definition)) : null);
 
   const times = $derived((shown?.records ?? []).map(({ time }) => time).filter((time) => time != null));
   const span = $derived(times.length ? Math.max(...times) - Math.min(...times) : 0);
@@ -48,7 +50,8 @@
 
 <section class="s why" aria-labelledby="a3">
   {#if shown}
-    <header><h2 id="a3">{shown.kind === 'firing' ? `Why ${title_of(shown)}?` : title_of(shown)}</h2><span class="muted">{details_of(shown)}</span></header>
+    {@const title = title_of(shown, definition?.key)}
+    <header><h2 id="a3">{shown.kind === 'firing' ? `Why ${title}?` : title}</h2><span class="muted">{details_of(shown, definition?.key)}</span></header>
     {#if shown.kind === 'firing'}
       <p class="because"><b>{cause}{within}</b>{then}</p>
       {@const reason = (now ?? shown).waiting_reason}

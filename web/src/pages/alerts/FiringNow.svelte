@@ -5,24 +5,27 @@
   import { count, duration, moment, seconds } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
   import type { ActiveFirings } from './active_firings.svelte.js';
+  import { with_zone, zone_of } from './alert_times.js';
+  import type { Definition } from './definition.js';
 
-  let { active }: { active: ActiveFirings } = $props();
+  let { active, definition_of }: { active: ActiveFirings; definition_of: (name: string) => Definition | null | undefined } = $props();
 
   // The details are further down the page, and appear after the navigation.
   const reveal = () => requestAnimationFrame(() => document.querySelector('.duo')?.scrollIntoView());
   const age = (since: number) => (live.now - since < 10_000 ? seconds : duration)(live.now - since);
 </script>
 
-{#snippet row(alert: ActiveAlert, period: Period, status: 'firing' | 'in its delay' | 'fired')}
+{#snippet row(alert: ActiveAlert, period: Period, status: 'firing' | 'in its delay' | 'in its cooldown' | 'fired')}
+  {@const shown = with_zone(period, zone_of(definition_of(alert.name)))}
   {@const tone = status === 'firing' ? 'bad' : 'warn'}
   <tr>
     <td>
-      <span class="out {tone}"><Icon name={status === 'in its delay' ? 'wait' : tone} {tone} />{status}</span>
+      <span class="out {tone}"><Icon name={status === 'firing' || status === 'fired' ? tone : 'wait'} {tone} />{status}</span>
       {#if alert.state !== 'up to date'}<div class="note">last known</div>{/if}
     </td>
     <td class="subject">
-      <a href={period_href(alert, period)} onclick={reveal}>{[alert.name, cells_text(alert, period, true)].filter(Boolean).join(': ')}</a>
-      <span class="muted">{cells_text(alert, period, false)}</span>
+      <a href={period_href(alert, period)} onclick={reveal}>{[alert.name, cells_text(alert, shown, true)].filter(Boolean).join(': ')}</a>
+      <span class="muted">{cells_text(alert, shown, false)}</span>
     </td>
     <td class="since">
       {#if period.since == null}unknown{:else}<time>{moment(period.since, live.now)}</time> <span class="muted">{age(period.since)} ago</span>{/if}
@@ -65,8 +68,10 @@
           {/each}
           {#each active.recent as alert (alert.name)}{@render row(alert, alert.last_event!, 'fired')}{/each}
           {#each active.waiting as alert (alert.name)}
-            {#each alert.waiting as period (period.id)}{@render row(alert, period, 'in its delay')}{/each}
-            {@render rest(alert, alert.waiting_count - alert.waiting.length, 'in its delay')}
+            {#each alert.waiting as period (period.id)}
+              {@render row(alert, period, period.cooldown_until == null ? 'in its delay' : 'in its cooldown')}
+            {/each}
+            {@render rest(alert, alert.waiting_count - alert.waiting.length, 'waiting')}
           {/each}
         </tbody>
       </table>

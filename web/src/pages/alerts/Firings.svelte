@@ -7,13 +7,21 @@
   import { reveal, step } from '../../lib/list_navigation.js';
   import { live } from '../../live/live.svelte.js';
   import Pager from './Pager.svelte';
+  import { with_zone, zone_of } from './alert_times.js';
+  import type { Definition } from './definition.js';
   import { FiringList } from './firing_list.svelte.js';
 
-  // `filter` is a state, or empty for all.
-  let { list, alert, selected, filter = $bindable() }: { list: FiringList; alert: string; selected: string | null; filter: string } = $props();
+  interface Props {
+    list: FiringList;
+    alert: string;
+    definition: Definition | null | undefined;
+    selected: string | null;
+    filter: string; // a state, or empty for all
+  }
+  let { list, alert, definition, selected, filter = $bindable() }: Props = $props();
 
   const kStates = ['sent', 'pending', 'failed', 'unknown', 'waiting', 'cancelled', 'missed', 'silenced', 'queued', 'grouped', 'suppressed'];
-  const firings = $derived(list.firings);
+  const firings = $derived(list.firings?.map((firing) => with_zone(firing, zone_of(definition))));
   const input = new FiringList(() => ({ alert, kind: 'input' }));
   const open = (id: string) => route.go(`${path_of('alerts', id)}?alert=${encodeURIComponent(alert)}`, true);
   const choose = (id: string) => {
@@ -43,7 +51,7 @@
                 {moment(firing.triggered_at, live.now)}
               </button>
             </td>
-            <td class="subject" title={details_of(firing)}>{title_of(firing)}</td>
+            <td class="subject" title={details_of(firing, definition?.key)}>{title_of(firing, definition?.key)}</td>
             <td title={firing.waiting_reason}><span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span></td>
           </tr>
         {/each}

@@ -57,6 +57,33 @@ export const kClockTolerance = "INTERVAL '5 minutes'";
 export const matches_or_is_due = (condition: string, time: string): string =>
   `CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${time} END <= now()`;
 
+// A condition on now() before the search for the latest record would keep every record in memory, so it applies to these only.
+const kNewestRows = 100;
+export const newest_rows = (names: string[], from: string, groups: string[], order: string): string => {
+  const place = unused_name('place', names);
+  const over = `${groups.length ? `PARTITION BY ${groups.join(', ')} ` : ''}ORDER BY ${order}`;
+  const ranked = `SELECT ${list_of(names)}, row_number() OVER (${over}) AS ${place}\n    FROM ${from}`;
+  return `SELECT ${list_of(names)} FROM (\n    ${ranked}) AS ranked WHERE ${place} <= ${kNewestRows}`;
+};
+
+// The clauses from FROM on that find the silent keys. The rows with NULL keep a key whose times are all in the future.
+export const silent_keys = (from: string, key: string[], time: { name: string; due: string; end: string }, minutes: number) => {
+  const select = (cell: string) => `SELECT ${[...key.map(quoted), cell].join(', ')} FROM ${from}`;
+  const rows = `${select(quoted(time.name))} WHERE ${time.due} <= now()\n    UNION ALL ${select('NULL')}`;
+  const having = key.length ? `GROUP BY ${list_of(key)} HAVING` : 'HAVING count(*) > 0 AND';
+  return `FROM (\n    ${rows}) AS due\n  ${having} coalesce(max(${time.end}), '0001-01-01') < now() - INTERVAL '${minutes} minutes'`;
+};
+
+// An average of numeric values has 16 fractional digits, which a message would show.
+export const is_padded = ({ type, scale }: Column): boolean => type === 'numeric' && scale == null;
+export const trimmed = (name: string): string => `trim_scale(${quoted(name)}) AS ${quoted(name)}`;
+
+// A local time can be ahead by its unknown offset.
+const due_time = (time: string, columns: Column[]): string => {
+  const is_local = !/with time zone|timestamptz/.test(columns.find(({ name }) => name === time)?.type ?? '');
+  return `${quoted(time)}${is_local ? "::timestamptz - INTERVAL '14 hours'" : ` - ${kClockTolerance}`}`;
+};
+
 const threshold = (condition: Condition, columns: Column[]): Query | null => {
   const { relation, column, comparison, value, key, time, window, series, is_latest } = condition;
   const compared = columns.find(({ name }) => name === column);
@@ -66,31 +93,39 @@ const threshold = (condition: Condition, columns: Column[]): Query | null => {
   const selected = list_of(names);
   const matches = `${quoted(column)} ${comparison} ${constant}`;
   let from = relation;
-  if (is_latest) from = `(${latest_rows(selected, relation, key, `${quoted(time)} DESC NULLS LAST, _offset DESC`)}) AS latest`;
-  else if (window && !key.includes(window)) {
-    // A local time can be ahead by its unknown offset, and the end of a window by its unknown length.
-    const is_local = !/with time zone|timestamptz/.test(columns.find(({ name }) => name === window)?.type ?? '');
-    const due = `${quoted(window)}${is_local ? "::timestamptz - INTERVAL '14 hours'" : ` - ${kClockTolerance}`}`;
+  if (is_latest) {
+    const order = `${quoted(time)} DESC NULLS LAST, _offset DESC`;
+    const newest = newest_rows([...new Set([...names, time, '_offset'])], relation, [...key.map(quoted), matches], order);
+    const is_due = matches_or_is_due(`${matches} OR ${quoted(time)} IS NULL`, due_time(time, columns));
+    from = `(${latest_rows(selected, `(${newest}) AS newest\n    WHERE ${is_due}\n   `, key, order)}) AS latest`;
+  } else if (window && !key.includes(window)) {
+    const due = due_time(window, columns);
+    // The end of a window can be ahead by its unknown length.
     const rows = window === 'window_end' ? relation : `${relation}\n    WHERE ${matches_or_is_due(matches, due)}\n   `;
     from = `(${latest_rows(selected, rows, series, `${quoted(window)} DESC NULLS LAST`)}) AS latest`;
   }
   // Without a key, each distinct value would have its own cooldown.
   const whole = unused_name('relation', names);
-  const items = key.length ? selected : `${sql_literal(relation)} AS ${whole}, ${selected}`;
+  const cells = names.map((name) => (name === column && is_padded(compared) ? trimmed(name) : quoted(name))).join(', ');
+  const items = key.length ? cells : `${sql_literal(relation)} AS ${whole}, ${cells}`;
   return {
     query: `SELECT ${items} FROM ${from} WHERE ${matches}`,
     key: key.length ? key : [whole],
   };
 };
 
-const absence = ({ relation, key, time, minutes }: Condition): Query | null => {
+const absence = ({ relation, key, time, minutes }: Condition, columns: Column[]): Query | null => {
   if (!time || !minutes || minutes < 0) return null;
-  const last = `max(${quoted(time)})`;
-  const [item, group] = key.length ? [`${list_of(key)}, `, ` GROUP BY ${list_of(key)}`] : ['', ''];
-  return {
-    query: `SELECT ${item}${last} AS last_event FROM ${relation}${group}\n  HAVING ${last} < now() - INTERVAL '${minutes} minutes'`,
-    key: key.length ? key : null,
-  };
+  const [names, end] = [[...key, time], quoted(time)];
+  const newest = newest_rows(names, `${relation} WHERE ${end} IS NOT NULL`, key.map(quoted), `${end} DESC`);
+  const items = [...key.map(quoted), `max(${end}) AS last_event`].join(', ');
+  const group = key.length ? ` GROUP BY ${list_of(key)}` : '';
+  const silent = silent_keys('newest', key, { name: time, due: due_time(time, columns), end }, minutes);
+  const query =
+    time === 'window_end' || key.includes(time)
+      ? `SELECT ${items} FROM ${relation}${group}\n  HAVING max(${end}) < now() - INTERVAL '${minutes} minutes'`
+      : `WITH newest AS (${newest})\n  SELECT ${items} ${silent}`;
+  return { query, key: key.length ? key : null };
 };
 
 const lag = ({ group, minutes }: Condition): Query | null => {
@@ -106,5 +141,5 @@ const lag = ({ group, minutes }: Condition): Query | null => {
 export const query_of = (mode: Exclude<Mode, 'sql'>, condition: Condition, columns: Column[]): Query | null => {
   if (mode === 'lag') return lag(condition);
   if (!columns.length) return null;
-  return mode === 'threshold' ? threshold(condition, columns) : absence(condition);
+  return mode === 'threshold' ? threshold(condition, columns) : absence(condition, columns);
 };

@@ -52,7 +52,7 @@ export const new_definition = (query: string, time_zone = new Intl.DateTimeForma
   cooldown: '1 hour',
   options: time_zone === 'UTC' ? {} : { time_zone },
   emit_on_window_close: false,
-  notifications: [{ type: 'email', arguments: { to: '' } }],
+  notifications: [{ type: 'email', arguments: { to: '', subject: '{{alert.title}}' } }],
   send_resolved: false,
   group_by: [],
   group_wait: null,

@@ -6,7 +6,19 @@ import { is_numeric, number_in } from '../../dashboards/values.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 import type { Cell, Column } from '../../lib/query.js';
-import { constant_of, kClockTolerance, latest_rows, list_of, matches_or_is_due, unused_name, type Query } from './condition.js';
+import {
+  constant_of,
+  is_padded,
+  kClockTolerance,
+  latest_rows,
+  list_of,
+  matches_or_is_due,
+  newest_rows,
+  silent_keys,
+  trimmed,
+  unused_name,
+  type Query,
+} from './condition.js';
 import { bound_query, range_start, uses_variable, type Binding } from './panel_query.js';
 
 // A panel as the viewer saw it.
@@ -130,35 +142,60 @@ const is_limited_by_value = (panel: WatchedPanel, time: Column): boolean => {
   return ![time.name, position].some((name) => order.replaceAll('"', '').toLowerCase().startsWith(`${name} desc`.toLowerCase()));
 };
 
+// The common table expressions of an alert, each of which reads the one before it.
+class Steps {
+  text: string;
+  last = 'panel';
+  names: string[]; // the columns of the last one
+
+  constructor(panel: WatchedPanel, last: number | null) {
+    this.text = with_panel(panel, last);
+    this.names = names_of(layout_of(panel).columns);
+  }
+
+  add(name: string, query: string, names = this.names): void {
+    this.text += `,\n  ${name} AS (${query})`;
+    [this.last, this.names] = [name, names];
+  }
+
+  aggregate(name: string, call: string, value: string, groups: string[]): void {
+    const items = [...groups.map(quoted), `${call}(${quoted(value)}) AS ${quoted(value)}`].join(', ');
+    this.add(name, `SELECT ${items} FROM ${this.last}${groups.length ? ` GROUP BY ${list_of(groups)}` : ''}`, [...groups, value]);
+  }
+
+  // Makes a series of each of the columns `values`, and returns the two new columns.
+  unpivot(kept: string[], values: Column[]): { label: string; value: Column } {
+    const [label, name] = [unused_name('series', this.names), unused_name('value', this.names)];
+    const labels = names_of(values).map(sql_literal).join(', ');
+    const cells = values.map((one) => quoted(one.name) + (one.type === 'boolean' ? '::int' : '')).join(', ');
+    const items = [...kept.map(quoted), `unnest(ARRAY[${labels}]) AS ${label}`, `unnest(ARRAY[${cells}]) AS ${name}`];
+    this.add('points', `SELECT ${items.join(', ')} FROM ${this.last}`, [...kept, label, name]);
+    const is_exact = values.some(is_padded) && !values.some(({ type }) => /real|double|float/.test(type));
+    return { label, value: { name, type: is_exact ? 'numeric' : 'double precision' } };
+  }
+}
+
 // Returns the reason if a choice cannot apply.
 export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query | string => {
   const layout = layout_of(panel);
   const { time, columns } = layout;
   const compared = compared_columns(panel, choice.column);
   const times = time ? [time.name] : [];
-  const steps = [with_panel(panel, choice.last)];
-  let from = 'panel';
-  const add_step = (name: string, query: string) => {
-    steps.push(`${name} AS (${query})`);
-    from = name;
-  };
+  const steps = new Steps(panel, choice.last);
 
   let value = compared[0]!;
   let series = names_of(layout.series).filter((name) => name !== value.name);
   if (compared.length > 1) {
-    const label = unused_name('series', names_of(columns));
-    value = { name: unused_name('value', names_of(columns)), type: 'numeric' };
-    const labels = names_of(compared).map(sql_literal).join(', ');
-    const cells = compared.map(({ name, type }) => quoted(name) + (type === 'boolean' ? '::int' : '')).join(', ');
-    const pairs = [`unnest(ARRAY[${labels}]) AS ${label}`, `unnest(ARRAY[${cells}]) AS ${value.name}`];
-    add_step('points', `SELECT ${[...[...times, ...series].map(quoted), ...pairs].join(', ')} FROM panel`);
-    series = [...series, label];
+    const made = steps.unpivot([...times, ...series], compared);
+    [value, series] = [made.value, [...series, made.label]];
   }
   const cell = quoted(value.name);
   if (choice.is_total) {
+    // A stack has only one of the rows with the same time and series.
+    if (time && !time.is_key)
+      steps.aggregate('extremes', choice.comparison.startsWith('<') ? 'min' : 'max', value.name, [...times, ...series]);
     series = names_of(columns.filter(({ role }) => role === 'axis'));
-    const groups = list_of([...times, ...series]);
-    add_step('totals', `SELECT ${groups && `${groups}, `}sum(${cell}) AS ${cell} FROM ${from}${groups && ` GROUP BY ${groups}`}`);
+    steps.aggregate('totals', 'sum', value.name, [...times, ...series]);
   }
 
   const constant = constant_of(value, choice.value);
@@ -177,28 +214,40 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
     }
     if (choice.point === 'complete') filters.push(`${end} <= now()`);
     if (choice.point === 'early') filters.push(matches_or_is_due(condition, end));
-    // Over raw records without a range, a condition on now() would keep all of them in memory.
-    if (choice.point === 'latest' && (time.is_key || last != null))
-      filters.push(matches_or_is_due(condition, earliest_of(time, panel.time_zone)));
-    const rows = `${from}\n    WHERE ${filters.join('\n      AND ')}\n   `;
-    add_step('latest_points', latest_rows('*', rows, series, `${quoted(time.name)} DESC NULLS LAST`));
+    if (choice.point === 'latest') filters.push(matches_or_is_due(condition, earliest_of(time, panel.time_zone)));
+    const order = `${quoted(time.name)} DESC NULLS LAST`;
+    // The matching rows are a group of their own, so no number of future rows displaces them.
+    if (choice.point === 'latest' && !time.is_key && last == null)
+      steps.add('newest', newest_rows(steps.names, steps.last, [...series.map(quoted), condition], order));
+    const rows = `${steps.last}\n    WHERE ${filters.join('\n      AND ')}\n   `;
+    // The chart may show any of the rows with the latest time.
+    steps.add('latest_points', latest_rows('*', rows, series, `${order}, (${condition}) DESC`));
   }
   const { key, title } = keyed(panel, series, names_of(columns));
-  return { query: `${steps.join(',\n  ')}\n  SELECT ${title}* FROM ${from} WHERE ${condition}`, key };
+  const padded = names_of([...columns, value].filter(is_padded));
+  const items = [...new Set([...series, ...steps.names])].map((name) => (padded.includes(name) ? trimmed(name) : quoted(name)));
+  return { query: `${steps.text}\n  SELECT ${title}${items.join(', ')} FROM ${steps.last} WHERE ${condition}`, key };
 };
 
 // It ignores the time range, because a series that has left the range is still silent.
 export const panel_absence = (panel: WatchedPanel, { minutes }: PanelChoice): Query | string => {
-  const { time, series, columns } = layout_of(panel);
+  const { time, series, values, columns } = layout_of(panel);
   if (!time) return 'The panel has no time column, so it cannot tell when its data stops.';
   if (!minutes || minutes < 0) return 'Enter a number of minutes.';
-  const groups = list_of(names_of(series));
-  const { key, title } = keyed(panel, names_of(series), []);
-  const items = `${title || `${groups}, `}max(${quoted(time.name)}) AS ${unused_name('last_point', names_of(columns))}`;
-  const due = time.is_key ? ` WHERE ${earliest_of(time, panel.time_zone)} <= now()` : '';
-  const having = `max(${end_of(time, panel.time_zone)}) < now() - INTERVAL '${minutes} minutes'`;
-  return {
-    query: `${with_panel(panel, null)}\n  SELECT ${items} FROM panel${due}${groups && ` GROUP BY ${groups}`}\n  HAVING ${having}`,
-    key,
-  };
+  const steps = new Steps(panel, null);
+  const groups = names_of(series);
+  // A table shows a row even if it has no value.
+  let value = is_list(panel) ? undefined : values[0];
+  if (value && values.length > 1) {
+    const made = steps.unpivot([time.name, ...groups], values);
+    value = made.value;
+    groups.push(made.label);
+  }
+  const filters = (value ? [time, value] : [time]).map(({ name }) => `${quoted(name)} IS NOT NULL`).join(' AND ');
+  const at = quoted(time.name);
+  steps.add('newest', newest_rows([...groups, time.name], `${steps.last} WHERE ${filters}`, groups.map(quoted), `${at} DESC`));
+  const { key, title } = keyed(panel, groups, []);
+  const items = `${title || `${list_of(groups)}, `}max(${at}) AS ${unused_name('last_point', names_of(columns))}`;
+  const times = { name: time.name, due: earliest_of(time, panel.time_zone), end: end_of(time, panel.time_zone) };
+  return { query: `${steps.text}\n  SELECT ${items} ${silent_keys(steps.last, groups, times, minutes)}`, key };
 };

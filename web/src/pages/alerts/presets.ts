@@ -11,7 +11,7 @@ const kTrigger = `{"routing_key": "", "event_action": "trigger", "dedup_key": "{
 const kResolve = '{"routing_key": "", "event_action": "resolve", "dedup_key": "{{alert.dedup_key}}"}';
 
 export const kPresets = {
-  'E-mail': { type: 'email', arguments: { to: '' } },
+  'E-mail': { type: 'email', arguments: { to: '', subject: '{{alert.title}}' } },
   Slack: { type: 'webhook', arguments: { url: '', escape: 'slack', body: '{"text": "*{{alert.title}}*\\n{{alert.text}}"}' } },
   'Microsoft Teams': { type: 'webhook', arguments: { url: '', body: kTeams } },
   PagerDuty: {
