@@ -148,7 +148,8 @@ TEST_F(WebAccess, no_route_exceeds_the_users_permissions) {
     EXPECT_EQ(hidden.status, absent.status) << route;
     std::string body = hidden.body;
     for (size_t at = body.find(kHidden); at != std::string::npos; at = body.find(kHidden)) body.replace(at, 13, kAbsent);
-    EXPECT_EQ(body, absent.body) << route;
+    const size_t start = body.starts_with(R"({"now":)") ? body.find(',') : 0;  // the clock advances between the requests
+    EXPECT_EQ(body.substr(start), absent.body.substr(start)) << route;
     EXPECT_THAT(hidden.body, Not(HasSubstr("\"from\""))) << route;
     EXPECT_EQ(ask_route("", route, kHidden).status, route == "GET /api/live" ? 200 : 401) << route;
   }
