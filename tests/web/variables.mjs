@@ -120,7 +120,7 @@ describe('roles, variables and links', () => {
     });
     await shows(page, /fridge takes one value[^]*\{a,b\}1/);
     await panel_shows(page, 'Local', /time range in UTC/);
-    await panel_shows(page, 'Zoned', / 3 ?$/);
+    await panel_shows(page, 'Zoned', / old \D*3(?!.*UTC)/);
     await panel_shows(page, 'Future', /The rows after it are from 5 Apr 2099\./);
     await click(page, 'Show all time');
     await panel_shows(page, 'Weeks', /6 others/);
