@@ -60,7 +60,7 @@ const checked_instant_sql = (time: TimeField, zone: string): string =>
 // A record without the field fails too, so that the view reports it whatever the time range of its panel.
 const required_sql = ({ sql, label }: Field): string =>
   `CASE WHEN ${sql} IS NOT NULL THEN true
-    ELSE concat(${sql_literal(`the time is missing: ${label}`)}, ${sql})::boolean END`;
+    ELSE concat(${sql_literal(`the time is missing: ${label}`)}, ${sql})::timestamptz IS NULL END`;
 
 const bucket_sql = (instant: string, { interval, zone }: Choice): string =>
   span_ms(interval) < kUnits.day
