@@ -347,7 +347,7 @@ describe('editor', () => {
     await element(page, 'dialog[open]');
     await click(page, 'Save');
     await element(page, 'dialog .err');
-    assert.match(await text(page, 'dialog .err'), /Cannot connect/);
+    assert.match(await text(page, 'dialog .err'), /did not respond/);
     assert.equal((await texts(page, '.move')).length, 2);
     await node.restart();
     await submit(page);
