@@ -57,7 +57,7 @@
   <h1>Alerts</h1>
   {#if rules}
     <div class="row"><a class="b main" href={href_of('alerts', 'new')}>New alert</a></div>
-    {#if !rules.length}
+    {#if !rules.length && !active.firing.length && live.lost == null}
       <p class="say">{login.creates ? 'No alerts yet.' : 'You do not have access to any alerts.'}</p>
     {:else}
       <p class="say">
