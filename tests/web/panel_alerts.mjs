@@ -145,6 +145,7 @@ describe('alerts from panels', () => {
     await node.produce('loads', [
       ...[row('tie', 1), row('tie', 45), row('tie', 2), row('null', 1), row('null', null, hours_ago(0))],
       ...[...future('fast', 1), row('fast', 50), ...future('flood', 101), row('flood', 50)],
+      ...[row('glitch', 50, '2099-01-01T00:00:00Z'), row('glitch', 1, hours_ago(0))],
       ...[row('fine', 50), ...future('fine', 1), row('fine', 1, hours_ago(0))],
     ]);
     await node.sql(`CREATE SOURCE loads (host text, v numeric, at timestamptz) WITH (topic = 'loads');
@@ -173,6 +174,10 @@ describe('alerts from panels', () => {
     await shows(page, /high: host tie\s*at 2020-01-02 00:00:00\+09:00[^]*Why host/);
     const { alerts } = await fixture.ask('/api/dashboards/hosts/annotations?alert=high');
     assert.equal(alerts[0].firings[0].from, Date.parse('2020-01-01T15:00:00Z'));
+    await node.produce('loads', [row('ahead', 50, '2099-01-01T00:00:00Z')]);
+    await shows(page, /high: host ahead.*\s+This row is dated in the future/);
+    await go('/dashboards/hosts');
+    await shows(page, /The newest rows are in the future/);
   });
 
   // Fails if a count that starts from zero each day fires or resolves, or if the days are not those of the dashboard.

@@ -6,7 +6,7 @@ import type { TimeRange } from './model.js';
 import type { Origin } from './selectable.js';
 import { calendar_of, name_text, time_in, time_text, type Calendar } from './times.js';
 import { columns_with, is_numeric, is_time, figure_in, number_in } from './values.js';
-import { browser_zone } from './zone.js';
+import { browser_zone, kDay } from './zone.js';
 
 export interface Point {
   figure: Figure | null; // also if it cannot be drawn
@@ -77,6 +77,14 @@ const missing_value_notes = (series: Series[], calendar: Calendar): string[] => 
   });
   const more = ended.length > kMaxNamed ? ` and ${count(ended.length - kMaxNamed)} more series` : '';
   return ended.length ? [`The newest rows have no value: ${named.join(', ')}${more}.`] : [];
+};
+
+// A point from a fast clock looks like the current value.
+const future_notes = (series: Series[], calendar: Calendar): string[] => {
+  const ahead = series.filter(({ x }) => x.at(-1)! > Date.now() + kDay);
+  const named = ahead.slice(0, kMaxNamed).map(({ name, x }) => `${name} at ${time_text(x.at(-1)!, calendar)}`);
+  const more = ahead.length > kMaxNamed ? ` and ${count(ahead.length - kMaxNamed)} more series` : '';
+  return ahead.length ? [`The newest rows are in the future: ${named.join(', ')}${more}.`] : [];
 };
 
 // With `as_labels`, a numeric axis is read as labels. `range` applies to a time axis only.
@@ -159,6 +167,7 @@ export const to_series = (
         )
       : { zone };
   if (axis === 'time') notes.push(...missing_value_notes(series, calendar));
+  if (axis === 'time' && !columns.some(({ is_end }) => is_end)) notes.push(...future_notes(series, calendar));
   return { axis, calendar, labels: [...labels.keys()], x, series, outside, notes };
 };
 

@@ -1,6 +1,8 @@
 <!-- The keys that are firing or in their delay, the latest events, and the alerts for which that may be out of date. -->
 <script lang="ts">
   import Icon from '../../parts/Icon.svelte';
+  import { time_in } from '../../dashboards/times.js';
+  import { kDay } from '../../dashboards/zone.js';
   import { cells_text, period_href, type ActiveAlert, type Period } from '../../lib/firing_periods.js';
   import { count, duration, moment, seconds } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
@@ -13,6 +15,9 @@
   // The details are further down the page, and appear after the navigation.
   const reveal = () => requestAnimationFrame(() => document.querySelector('.duo')?.scrollIntoView());
   const age = (since: number) => (live.now - since < 10_000 ? seconds : duration)(live.now - since);
+  // Only an alert from a panel is known to compare the latest point.
+  const is_future = ({ name }: ActiveAlert, { row }: Period) =>
+    definition_of(name)?.options.history === 'skip' && Object.values(row).some((cell) => (time_in(String(cell)) ?? 0) > live.now + kDay);
 </script>
 
 {#snippet row(alert: ActiveAlert, period: Period, status: 'firing' | 'in its delay' | 'in its cooldown' | 'fired')}
@@ -26,6 +31,7 @@
     <td class="subject">
       <a href={period_href(alert, period)} onclick={reveal}>{[alert.name, cells_text(alert, shown, true)].filter(Boolean).join(': ')}</a>
       <span class="muted">{cells_text(alert, shown, false)}</span>
+      {#if is_future(alert, period)}<div class="note warn">This row is dated in the future, so older points may not resolve it.</div>{/if}
     </td>
     <td class="since">
       {#if period.since == null}unknown{:else}<time>{moment(period.since, live.now)}</time> <span class="muted">{age(period.since)} ago</span>{/if}

@@ -1,4 +1,5 @@
 // Turns the choices of the form into the query and the key of an alert.
+import { kDay } from '../../dashboards/zone.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 import { is_number, type Column } from '../../lib/query.js';
@@ -57,6 +58,16 @@ export const kClockTolerance = "INTERVAL '5 minutes'";
 export const matches_or_is_due = (condition: string, time: string): string =>
   `CASE WHEN ${condition} THEN TIMESTAMPTZ '0001-01-01' ELSE ${time} END <= now()`;
 
+// Like latest_rows(), but prefers the current rows, so that one matching row in the far future does not keep its key firing.
+// `length` is that of the time's intervals in ms.
+export const latest_current_rows = (names: string[], from: string, key: string[], order: string, time: string, length = 0) => {
+  const priority = unused_name('priority', names);
+  const is_current = `${time} BETWEEN now() - INTERVAL '${3600 + Math.ceil(length / 500)} seconds' AND now() + INTERVAL '24 hours'`;
+  const rows = `SELECT *, 1 AS ${priority} FROM due WHERE ${is_current}\n      UNION ALL SELECT *, 2 FROM due`;
+  const latest = latest_rows(list_of(names), `(\n      ${rows}) AS candidates\n   `, key, `${priority}, ${order}`);
+  return `WITH due AS (SELECT ${list_of(names)} FROM ${from.trimEnd()})\n    ${latest}`;
+};
+
 // A condition on now() before the search for the latest record would keep every record in memory, so it applies to these only.
 const kNewestRows = 100;
 export const newest_rows = (names: string[], from: string, groups: string[], order: string): string => {
@@ -95,14 +106,21 @@ const threshold = (condition: Condition, columns: Column[]): Query | null => {
   let from = relation;
   if (is_latest) {
     const order = `${quoted(time)} DESC NULLS LAST, _offset DESC`;
-    const newest = newest_rows([...new Set([...names, time, '_offset'])], relation, [...key.map(quoted), matches], order);
+    const read = [...new Set([...names, time, '_offset'])];
+    const newest = newest_rows(read, relation, [...key.map(quoted), matches], order);
     const is_due = matches_or_is_due(`${matches} OR ${quoted(time)} IS NULL`, due_time(time, columns));
-    from = `(${latest_rows(selected, `(${newest}) AS newest\n    WHERE ${is_due}\n   `, key, order)}) AS latest`;
+    const rows = `(${newest}) AS newest\n    WHERE ${is_due}`;
+    from = `(${latest_current_rows(read, rows, key, order, `${quoted(time)}::timestamptz`)}) AS latest`;
   } else if (window && !key.includes(window)) {
     const due = due_time(window, columns);
     // The end of a window can be ahead by its unknown length.
     const rows = window === 'window_end' ? relation : `${relation}\n    WHERE ${matches_or_is_due(matches, due)}\n   `;
-    from = `(${latest_rows(selected, rows, series, `${quoted(window)} DESC NULLS LAST`)}) AS latest`;
+    const [read, order] = [[...new Set([...names, ...series])], `${quoted(window)} DESC NULLS LAST`];
+    const latest =
+      window === 'window_end'
+        ? latest_rows(selected, rows, series, order)
+        : latest_current_rows(read, rows, series, order, due, kDay);
+    from = `(${latest}) AS latest`;
   }
   // Without a key, each distinct value would have its own cooldown.
   const whole = unused_name('relation', names);

@@ -10,6 +10,7 @@ import {
   constant_of,
   is_padded,
   kClockTolerance,
+  latest_current_rows,
   latest_rows,
   list_of,
   matches_or_is_due,
@@ -221,7 +222,13 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
       steps.add('newest', newest_rows(steps.names, steps.last, [...series.map(quoted), condition], order));
     const rows = `${steps.last}\n    WHERE ${filters.join('\n      AND ')}\n   `;
     // The chart may show any of the rows with the latest time.
-    steps.add('latest_points', latest_rows('*', rows, series, `${order}, (${condition}) DESC`));
+    const preference = `${order}, (${condition}) DESC`;
+    steps.add(
+      'latest_points',
+      choice.point === 'complete'
+        ? latest_rows('*', rows, series, preference)
+        : latest_current_rows(steps.names, rows, series, preference, earliest_of(time, panel.time_zone), length_of(time)),
+    );
   }
   const { key, title } = keyed(panel, series, names_of(columns));
   const padded = names_of([...columns, value].filter(is_padded));
