@@ -19,7 +19,7 @@ CREATE DASHBOARD site WITH (links = 'detail, gone') (
 CREATE DASHBOARD notes (
   variable room text[], variable fridge int,
   table 'Chosen' WITH (link = 'detail') AS SELECT NULL AS room, concat(:room, :fridge) AS chosen,
-  number 'Local' AS SELECT count(*) FROM (SELECT at::timestamp AS at FROM readings) t WHERE at BETWEEN :time_from AND :time_to,
+  number 'Local' AS SELECT count(*) FROM (SELECT at::timestamp AS at FROM readings) t WHERE at >= :time_from - INTERVAL '1 minute',
   number 'Zoned' AS SELECT count(*) FROM readings WHERE at BETWEEN :time_from AND :time_to,
   line 'Future' AS SELECT make_date(2000 + 99 * n, 4, 5), n FROM generate_series(0, 1) n,
   area 'Weeks' WITH (stacked = true) AS SELECT date_trunc('week', timestamp '2012-01-01' + n * INTERVAL '1 minute') AS week, n::text AS name, 1 AS v

@@ -37,27 +37,27 @@ sql::DashboardSelection selection_of(const DashboardQuery& query, const sql::Das
   return selection;
 }
 
-// Whether a time without a zone is cast for a comparison with one of the `bounds`.
-bool compares_local_time(const columnar::ExpressionPtr& expression, std::pair<int64_t, int64_t> bounds) {
+// Whether a time without a zone is cast for a comparison with a constant moment, such as :time_from.
+bool compares_local_time(const columnar::ExpressionPtr& expression) {
   if (expression == nullptr) return false;
-  const auto is_bound = [&](const columnar::ExpressionPtr& one) {
-    const int64_t* const time = one->literal() != nullptr ? std::get_if<int64_t>(&one->literal()->datum) : nullptr;
-    return time != nullptr && one->type().kind == columnar::TypeKind::kTimestamptz &&
-           (*time == bounds.first || *time == bounds.second);
+  const auto is_bound = [](const columnar::ExpressionPtr& one) {
+    return one->literal() != nullptr && one->type().kind == columnar::TypeKind::kTimestamptz;
   };
   const auto is_local = [](const columnar::ExpressionPtr& one) {
+    if (one->function() == "at time zone") return false;
     const columnar::TypeKind kind = (one->operands().size() == 1 ? one->operands().front() : one)->type().kind;
     return kind == columnar::TypeKind::kTimestamp || kind == columnar::TypeKind::kDate;
   };
   const auto operands = expression->operands();
-  return (std::ranges::any_of(operands, is_bound) && std::ranges::any_of(operands, is_local)) ||
-         std::ranges::any_of(operands, [&](const auto& one) { return compares_local_time(one, bounds); });
+  const bool is_test = expression->type().kind == columnar::TypeKind::kBoolean;
+  return (is_test && std::ranges::any_of(operands, is_bound) && std::ranges::any_of(operands, is_local)) ||
+         std::ranges::any_of(operands, compares_local_time);
 }
 
-bool filters_local_time(const streams::PlanNode& plan, std::pair<int64_t, int64_t> bounds) {
-  return compares_local_time(plan.condition, bounds) ||
-         std::ranges::any_of(plan.aggregates, [&](const auto& one) { return compares_local_time(one.filter, bounds); }) ||
-         std::ranges::any_of(plan.inputs, [&](const auto& input) { return filters_local_time(*input, bounds); });
+bool filters_local_time(const streams::PlanNode& plan) {
+  return compares_local_time(plan.condition) ||
+         std::ranges::any_of(plan.aggregates, [](const auto& one) { return compares_local_time(one.filter); }) ||
+         std::ranges::any_of(plan.inputs, [](const auto& input) { return filters_local_time(*input); });
 }
 
 // For a dashboard without a zone, whose queries run in UTC while its charts use the viewer's zone.
@@ -67,7 +67,7 @@ std::string_view local_time_warning(const streams::PlanNode& plan, const sql::Da
   const std::optional<columnar::TimeZone> zone = columnar::TimeZone::find_setting(selection.time_zone);
   const bool is_utc =
       zone ? std::pair(zone->to_local(bounds.first), zone->to_local(bounds.second)) == bounds : selection.utc_offset_us == 0;
-  if (is_utc || !filters_local_time(plan, bounds)) return {};
+  if (is_utc || !filters_local_time(plan)) return {};
   return "the query compares a time without a zone with the time range in UTC, not in your zone; set the dashboard's time zone";
 }
 
