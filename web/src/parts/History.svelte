@@ -36,12 +36,13 @@
     const text_at = (i: number) => (partial.at(i) ? 'at least ' : '') + format(values.at(i)! / unit);
     const last = values.at(-1);
     const latest = last == null ? 'unknown' : text_at(-1);
+    const highest = values.indexOf(peak);
     return {
       title: symbol && peak >= 0 ? `${title} (${symbol})` : title,
       series: { at, value: values.map((value) => (value == null ? null : value / unit)) },
       format,
       partial_count: partial.filter(Boolean).length,
-      summary: peak < 0 ? null : `Last sample ${latest}` + (peak ? `, peak ${text_at(values.indexOf(peak))} at ${moment(at[values.indexOf(peak)]!, all.now)}` : ''),
+      summary: peak < 0 ? null : `Last sample ${latest}` + (peak ? `, peak ${text_at(highest)} at ${moment(at[highest]!, all.now)}` : ''),
     };
   };
   const charts = $derived.by(() => {

@@ -41,7 +41,8 @@
     const [other = -1] = columns_with(columns, 'previous');
     const figure = is_numeric(columns[main]!) ? figure_in(row[main], columns[main]!) : null;
     const text = format_cell(row[main], columns[main]!, format, Date.now(), time_zone);
-    const name = [...columns_with(columns, 'series').map((i) => name_text(row[i], columns[i]!, time_zone)), ...(values.length > 1 ? [columns[main]!.name] : [])].join(' · ');
+    const labels = columns_with(columns, 'series').map((i) => name_text(row[i], columns[i]!, time_zone));
+    const name = [...labels, ...(values.length > 1 ? [columns[main]!.name] : [])].join(' · ');
     const before = other < 0 ? null : figure_in(row[other], columns[other]!);
     return { name, figure, origin: { row, column: main }, text, before, since: `from ${columns[other]?.name}`, trend: '' };
   };
