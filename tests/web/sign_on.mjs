@@ -183,13 +183,15 @@ describe('single sign-on', () => {
     await provider.start({ clientAuthMethods: [method], clients: [{ ...confidential, token_endpoint_auth_method: method }] });
     logs_in(await sign_on());
     await provider.start({ clients: [{ ...confidential, client_secret: 'changed' }] });
+    const earlier_log = node.log;
+    await node.restart(); // failures are logged at a limited rate, which the earlier tests have reached
     const rejected = await sign_on();
     await provider.start();
     fails(rejected, /^401 .*invalid_client/);
     await eventually(() => /single sign-on .*invalid_client/.test(node.log), 'the reason is logged');
     const options = await node.weir(['config', 'get', 'broker', '1', '--all']);
     assert.match(options, /oidc\.client\.secret/);
-    assert.doesNotMatch(rejected.error + node.log + options, /hidden-word/);
+    assert.doesNotMatch(rejected.error + earlier_log + node.log + options, /hidden-word/);
   });
 
   // Fails if a user without a password cannot own SQL objects, or logout leaves the session valid.
