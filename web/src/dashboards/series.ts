@@ -68,23 +68,24 @@ const namer = (columns: Column[], i: number, zone: string) => {
     (names.has(cell) ? names : names.set(cell, name_text(cell, columns[i]!, zone))).get(cell)!;
 };
 
+const notes_about = (series: Series[], problem: string, describe: (one: Series) => string): string[] => {
+  const more = series.length > kMaxNamed ? ` and ${count(series.length - kMaxNamed)} more series` : '';
+  return series.length ? [`${problem}: ${series.slice(0, kMaxNamed).map(describe).join(', ')}${more}.`] : [];
+};
+
 // A line that ends in NULL looks as if no newer rows had arrived.
 const missing_value_notes = (series: Series[], calendar: Calendar): string[] => {
   const ended = series.filter(({ points }) => points.at(-1)!.figure == null);
-  const named = ended.slice(0, kMaxNamed).map(({ name, x, points }) => {
+  return notes_about(ended, 'The newest rows have no value', ({ name, x, points }) => {
     const first = points.map((point) => point!.figure != null).lastIndexOf(true) + 1;
     return `${name} since ${time_text(x[first]!, calendar)}`;
   });
-  const more = ended.length > kMaxNamed ? ` and ${count(ended.length - kMaxNamed)} more series` : '';
-  return ended.length ? [`The newest rows have no value: ${named.join(', ')}${more}.`] : [];
 };
 
 // A point from a fast clock looks like the current value.
 const future_notes = (series: Series[], calendar: Calendar): string[] => {
   const ahead = series.filter(({ x }) => x.at(-1)! > Date.now() + kDay);
-  const named = ahead.slice(0, kMaxNamed).map(({ name, x }) => `${name} at ${time_text(x.at(-1)!, calendar)}`);
-  const more = ahead.length > kMaxNamed ? ` and ${count(ahead.length - kMaxNamed)} more series` : '';
-  return ahead.length ? [`The newest rows are in the future: ${named.join(', ')}${more}.`] : [];
+  return notes_about(ahead, 'The newest rows are in the future', ({ name, x }) => `${name} at ${time_text(x.at(-1)!, calendar)}`);
 };
 
 // With `as_labels`, a numeric axis is read as labels. `range` applies to a time axis only.
