@@ -120,6 +120,7 @@ class AlertFailoverTest(ClusterTest):
 
     def check_crash(self, owner, restarts):
         released = self.fire_and_hold("stored", 2)
+        retry(lambda: self.received("skip") and self.received("resend"))
         owner.kill()
         released.set()
         if restarts:

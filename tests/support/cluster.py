@@ -104,9 +104,12 @@ class Members:
     def running(self):
         return [member for member in self.members if member.process is not None]
 
+    def all_live(self):
+        return [member for member in self.running() if not member.paused]
+
     def live(self, *excluded):
         """A member that is running and not paused."""
-        return next(member for member in self.running() if not member.paused and member not in excluded)
+        return next(member for member in self.all_live() if member not in excluded)
 
     def named(self, name):
         return next(member for member in self.members if member.name == str(name))
@@ -116,7 +119,14 @@ class Members:
         return retry(lambda: next((job for job in self.live().request("/api/jobs")["jobs"] if name in job["objects"]), None))
 
     def owner(self, name):
-        return self.named(retry(lambda: self.job(name)["owner"]))
+        """Waits until the live members agree, because one that was paused has the old placement until its next heartbeat."""
+
+        def agreed():
+            placements = [member.request("/api/jobs")["jobs"] for member in self.all_live()]
+            owners = {next((job["owner"] for job in jobs if name in job["objects"]), None) for jobs in placements}
+            return len(owners) == 1 and owners.pop()
+
+        return self.named(retry(agreed, what=f"one owner of {name}"))
 
     def standby(self, name):
         return self.named(retry(lambda: self.job(name)["standbys"])[0])
@@ -131,7 +141,8 @@ class Cluster(Members):
 
     def wait_for_replicas(self):
         """Waits until every partition has three in-sync replicas, so that any node may fail."""
-        retry(lambda: self.live().sql("SELECT min(cardinality(isr)) FROM weir.partitions")["rows"] == [[3]])
+        query = "SELECT min(cardinality(isr)) FROM weir.partitions"
+        retry(lambda: all(node.sql(query)["rows"] == [[3]] for node in self.all_live()))
 
     def start(self, count=0):
         """Starts the stopped nodes together, then `count` new ones. Returns when all brokers are unfenced."""
