@@ -165,6 +165,8 @@ class Lag(NodeTest):
         self.eventually(lambda: lag("g"), (None, None, 2))
         consumer.commit(offsets=[TopicPartition("future", 0, 3)], asynchronous=False)
         self.assertEqual([lag("g"), lag("future")], [(0, 0, 1), (2, None, 0)])
+        self.assertIn("lag 0\nthe lag omits 1 partition ", node.command("group", "describe", "g"))
+        self.assertEqual(json.loads(node.command("group", "describe", "g", "--json"))["unknown_lag_partitions"], 1)
         findings = call(node, "/api/health")["findings"]
         self.assertEqual([one["about"] for one in findings if one["check"] == "stalled_group"], ["group old"])
         unknown = {one["what"].split()[-1]: one["advice"] for one in findings if one["check"] == "group_lag"}

@@ -42,7 +42,7 @@ usage: weir group describe NAME... [options]
   --json                      print one JSON object per group
 
 COMMITTED is the offset at which the group resumes. LAG is the number of offsets between COMMITTED and END,
-excluding those that have been deleted.
+excluding those that have been deleted. Totals omit the partitions whose lag is unknown; the output counts them.
 
 example
   weir group describe billing
@@ -115,11 +115,21 @@ int64_t lag_of(const Progresses& progresses, const client::GroupMember* member) 
   return lag;
 }
 
+// An empty partition has no lag, whether or not it has a committed offset.
+int64_t count_unknown_lags(const Progresses& progresses) {
+  return std::ranges::count_if(progresses, [](const auto& one) {
+    const Progressed& progress = one.second;
+    return !progress.lag() && (!progress.end || progress.start != progress.end);
+  });
+}
+
 void print_group(const GroupDescription& group, const Progresses& progresses) {
   const size_t count = group.members.size();
   const std::string protocol = group.protocol.empty() ? "" : ", " + printable(group.protocol);
   fmt::print("group {}\nstate {}, {} member{}{}\ncoordinator {}\nlag {}\n", printable(group.name), group.state, count, count == 1 ? "" : "s", protocol,
              group.coordinator.text(), count_text(static_cast<uint64_t>(lag_of(progresses, nullptr))));
+  if (const int64_t unknown = count_unknown_lags(progresses); unknown > 0)
+    fmt::print("the lag omits {} partition{} without a committed offset or a known end offset\n", unknown, unknown == 1 ? "" : "s");
   if (group.epoch >= 0) fmt::print("epoch {}, assignment epoch {}\n", group.epoch, group.target_epoch);
   const bool moves = std::ranges::any_of(group.members, [](const client::GroupMember& one) { return one.target != one.assigned; });
   if (moves) {
@@ -175,9 +185,10 @@ void print_group_json(const GroupDescription& group, const Progresses& progresse
                               progress.member == nullptr ? "null" : json_string(progress.member->id));
   }
   const std::string epochs = group.epoch < 0 ? "" : fmt::format("\"epoch\":{},\"target_epoch\":{},", group.epoch, group.target_epoch);
-  fmt::print("{{\"group\":{},\"state\":{},\"type\":{},\"protocol\":{},{}\"coordinator\":{},\"lag\":{},\"members\":[{}],\"partitions\":[{}]}}\n",
+  fmt::print("{{\"group\":{},\"state\":{},\"type\":{},\"protocol\":{},{}\"coordinator\":{},\"lag\":{},\"members\":[{}],\"partitions\":[{}],"
+             "\"unknown_lag_partitions\":{}}}\n",
              json_string(group.name), json_string(group.state), json_string(group.type), json_string(group.protocol),
-             epochs, json_string(group.coordinator.text()), lag_of(progresses, nullptr), members, partitions);
+             epochs, json_string(group.coordinator.text()), lag_of(progresses, nullptr), members, partitions, count_unknown_lags(progresses));
 }
 
 Task<Result<void>> describe_groups(ClientContext& context, GroupDescribeArgs args) {
