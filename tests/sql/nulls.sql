@@ -51,6 +51,8 @@ SELECT s.name, t.name FROM shoppers s JOIN shoppers t ON s.city IS NOT DISTINCT 
 --> Ada|Cem
 --> Dora|Eli
 SELECT city FROM shoppers WHERE id > 3 UNION SELECT NULL ORDER BY 1;
+SELECT 1, 1.5, DATE '2020-01-02' UNION ALL SELECT count(*), NULL, '2020-1-3' FROM shoppers ORDER BY 2;
+SELECT city, NULL FROM shoppers GROUP BY city UNION SELECT city, id FROM shoppers ORDER BY 2, 1;
 --> NULL
 SELECT city FROM shoppers INTERSECT SELECT NULL;
 --> NULL

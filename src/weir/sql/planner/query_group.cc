@@ -95,7 +95,8 @@ Result<PlanPtr> QueryPlanner::plan_groups(const Select& query, const Input& inpu
   return is_total ? with_empty_groups(plan, domain) : plan;
 }
 
-Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input& input, Items items) {
+Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input& input, Items items,
+                                               const std::vector<columnar::Type>* target_types) {
   const size_t before = input.scope.schema->fields.size();
   Grouping grouping;
   // The outer columns are the first keys, so that each outer value has its own groups.
@@ -118,6 +119,8 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
   for (ClausePlanner* const clause : {&having_clause, &select_clause})
     clause->allow_grouping_calls({before, key_count, has_sets});
   Binder binder(text_, input.scope, "SELECT", &grouping, &select_clause);
+  Query result;
+  if (rules().version >= 6) result.is_untyped.resize(items.visible);  // in earlier plans, such literals are text
   std::vector<ExpressionPtr> columns;
   for (const Item& item : items.all) {
     if (item.key) {
@@ -129,7 +132,8 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     star.kind = Expr::Kind::kName;
     star.at = item.at;
     star.words.push_back({item.name, item.at});
-    WEIR_TRY(ExpressionPtr column, binder.column_value(item.expr != nullptr ? *item.expr : star));
+    WEIR_TRY(ExpressionPtr column,
+             bind_item(binder, item.expr != nullptr ? *item.expr : star, columns.size(), target_types, result));
     columns.push_back(std::move(column));
   }
   if (query.having != nullptr) {
@@ -167,7 +171,6 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
   group = select_clause.apply(std::move(group), by, first_columns(outer_columns));
   for (ExpressionPtr& column : columns) column = column->substitute(by);
 
-  Query result;
   std::vector<size_t> key;
   for (size_t i = outer_columns; i < key_count; ++i) key.push_back(i);
   const bool is_row_per_group = !select_clause.has_set_returning_calls() || !rules().set_functions_remove_key;

@@ -231,8 +231,8 @@ Result<Query> QueryPlanner::plan_body(const Select& query, QueryRole role) {
       !query.group_by.empty() || query.having != nullptr ||
       std::ranges::any_of(selected.all, [](const Item& item) { return item.expr != nullptr && has_aggregate(*item.expr); });
   if (from.sessions && query.group_by.empty()) return session_group_error(text_, from.sessions->at);
-  WEIR_TRY(Query planned,
-           is_grouped ? plan_grouped_query(query, from, selected) : plan_ungrouped_query(from, selected, target_types));
+  WEIR_TRY(Query planned, is_grouped ? plan_grouped_query(query, from, selected, target_types)
+                                     : plan_ungrouped_query(from, selected, target_types));
   planned.has_view_order = has_view_order;
   return apply_distinct_and_limit(query, role, std::move(planned), selected);
 }
@@ -248,6 +248,18 @@ Result<void> QueryPlanner::apply_where(const Expr& where, Input& from) {
   const std::vector<ExpressionPtr> by = clause_planner.is_empty() ? std::vector<ExpressionPtr>() : columns_of(*from.scope.schema);
   WEIR_TRY(from.query.plan, clause_planner.apply_filter(from.query.plan, by, where.at));
   return {};
+}
+
+Result<ExpressionPtr> QueryPlanner::bind_item(Binder& binder, const Expr& expr, size_t index,
+                                              const std::vector<columnar::Type>* target_types, Query& result) const {
+  WEIR_TRY(ExpressionPtr column, binder.value(expr));
+  if (column->type().kind != columnar::TypeKind::kUnknown) return column;
+  if (index < result.is_untyped.size()) result.is_untyped[index] = true;
+  const bool has_target_type = target_types != nullptr && index < target_types->size();
+  Result<ExpressionPtr> typed =
+      columnar::make_cast(column, has_target_type ? (*target_types)[index] : columnar::Type{columnar::TypeKind::kText});
+  if (!typed) return text_.error_at(expr.at, typed.error());
+  return typed;
 }
 
 Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items& items,
@@ -266,16 +278,7 @@ Result<Query> QueryPlanner::plan_ungrouped_query(const Input& input, const Items
       columns.push_back(column_of(*input.scope.schema, item.column));
       continue;
     }
-    WEIR_TRY(ExpressionPtr column, binder.value(*item.expr));
-    const bool is_untyped = column->type().kind == columnar::TypeKind::kUnknown;
-    if (result.names.size() == names.size()) result.is_untyped[names.size() - 1] = is_untyped;
-    if (is_untyped) {
-      const bool has_target_type = target_types != nullptr && names.size() <= target_types->size();
-      Result<ExpressionPtr> typed = columnar::make_cast(
-          column, has_target_type ? (*target_types)[names.size() - 1] : columnar::Type{columnar::TypeKind::kText});
-      if (!typed) return text_.error_at(item.at, typed.error());
-      column = std::move(*typed);
-    }
+    WEIR_TRY(ExpressionPtr column, bind_item(binder, *item.expr, columns.size(), target_types, result));
     columns.push_back(std::move(column));
   }
   PlanPtr plan = input.query.plan;

@@ -127,6 +127,9 @@ class QueryPlanner {
   Result<void> apply_where(const Expr& where, Input& from);
   Result<PlanPtr> optimize(Span at, PlanPtr plan) const;
   Result<Query> plan_ungrouped_query(const Input& input, const Items& items, const std::vector<columnar::Type>* target_types);
+  // Binds the item at `index`. An untyped literal gets its target type, or else text, and is marked in `result`.
+  Result<ExpressionPtr> bind_item(Binder& binder, const Expr& expr, size_t index, const std::vector<columnar::Type>* target_types,
+                                  Query& result) const;
   void join_outer_domain(Input& input) const;
   // Makes the last columns of `input` its outer columns.
   void add_outer_columns(Input& input) const;
@@ -142,7 +145,8 @@ class QueryPlanner {
   // Gives the scope of `from` the order of its only relation. Returns whether the result of `query` has that order too.
   Result<bool> take_input_order(const Select& query, Input& from);
   // query_group.cc
-  Result<Query> plan_grouped_query(const Select& query, const Input& input, Items items);
+  Result<Query> plan_grouped_query(const Select& query, const Input& input, Items items,
+                                   const std::vector<columnar::Type>* target_types);
   Result<size_t> add_key(const Expr& expr, const Scope& scope, Items& items, Grouping& grouping, Binder& binder) const;
   Result<std::vector<GroupingSet>> add_keys(const Select& query, const Scope& scope, Items& items, Grouping& grouping,
                                             BindContext& context) const;
