@@ -40,6 +40,9 @@ class AlertHistoryTest(NodeTest):
             CREATE MATERIALIZED VIEW yearly AS SELECT date_trunc('year', checked::date)::date, count(*) FROM days GROUP BY 1""")
         self.assertEqual(times("WITH (time_zone = 'Asia/Tokyo') AS SELECT * FROM yearly"), [datetime(2022, 2, 1, 15, tzinfo=UTC)])
         self.assertIn("by the times in column at", backtest(node, hot)[0]["subject"])
+        node.sql("""CREATE MATERIALIZED VIEW daily WITH (ttl = '7 days') AS
+            SELECT date_trunc('day', at::timestamptz) AS day, max(celsius) FROM days GROUP BY 1""")
+        self.assertEqual(times("AS SELECT day FROM daily WHERE max > 30"), expected)
         with self.assertRaisesRegex(Failure, "cannot order the backtest"):
             times(f"ORDER BY celsius {hot}")
 

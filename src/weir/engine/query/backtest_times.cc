@@ -100,6 +100,10 @@ bool is_bulk_load(const columnar::Column& times, const columnar::Column& stamps,
   return 2 * loaded > rows.size();
 }
 
+bool expires_keys(const streams::PlanNode& step) {
+  return step.ttl_us != 0 || std::ranges::any_of(step.inputs, [](const streams::PlanPtr& input) { return expires_keys(*input); });
+}
+
 }  // namespace
 
 BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const streams::PlanNode& plan, std::string_view column,
@@ -122,9 +126,9 @@ BacktestTimes::BacktestTimes(const streams::SourceDefinition& source, const stre
     const std::vector<size_t> inputs = candidate_columns(*candidate);
     const size_t first = inputs.front();
     if (std::ranges::max(inputs) >= source.declared || (is_requested_ && fields[first].name != column)) continue;
-    // Such a query may measure how late the records are.
+    // Such a query may measure how late the records are. A ttl also reads the timestamp, but does not show it.
     const bool reads_both = std::ranges::binary_search(read, first) && std::ranges::binary_search(read, stamp_column_);
-    if (!is_requested_ && reads_both && is_candidate_time(*candidate)) return;
+    if (!is_requested_ && reads_both && is_candidate_time(*candidate) && !expires_keys(plan)) return;
     // A time that is computed from another, such as its date or an expiry, is not when the event happened.
     const bool is_derived = inputs.size() == 1 && candidate->function() != "at time zone" && is_candidate_time(*columns[first]);
     if (const auto time = candidate_instant(is_derived ? columns[first] : candidate))
