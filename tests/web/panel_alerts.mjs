@@ -171,13 +171,37 @@ describe('alerts from panels', () => {
     const hosts = { high: 'fast,flood,tie', quiet: 'fast,flood,null,tie', last: 'fast,flood', stopped: 'fast,flood,tie' };
     await expect({ ...hosts, total: 'Wide', wide: 'v', single: 'Single' }, ({ row }) => row.host ?? row.series ?? row.panel);
     await go('/alerts?alert=high');
-    await shows(page, /high: host tie\s*at 2020-01-02 00:00:00\+09:00[^]*Why host/);
+    await shows(page, /high: host tie, reason threshold\s*at 2020-01-02 00:00:00\+09:00[^]*Why host/);
     const { alerts } = await fixture.ask('/api/dashboards/hosts/annotations?alert=high');
     assert.equal(alerts[0].firings[0].from, Date.parse('2020-01-01T15:00:00Z'));
     await node.produce('loads', [row('ahead', 50, '2099-01-01T00:00:00Z')]);
     await shows(page, /high: host ahead.*\s+This row is dated in the future/);
     await go('/dashboards/hosts');
     await shows(page, /The newest rows are in the future/);
+  });
+
+  // Fails if an alert stays silent when it has nothing to compare, or if a usual gap or a series that never had values fires.
+  test('a renamed value field', async () => {
+    const row = (tank, hours, fields) => ({ tank, at: hours_ago(hours), ...fields });
+    await node.produce('tanks', [row('a', 9, { level: 1 }), row('a', 8), row('a', 7, { level: 1 }), row('empty', 9)]);
+    await node.produce('tanks', [row('a', -999, { level: 1 }), row('b', 7, { level: 1 }), row('b', -999)]);
+    await node.sql(`CREATE SOURCE tanks (tank text, level int, at timestamptz) WITH (topic = 'tanks');
+      CREATE DASHBOARD levels (area 'Level' WITH (stacked = true) AS SELECT at, tank, level FROM tanks)`);
+    await open_form('levels', 0);
+    const made = [await statement({ Name: 'level', Value: '8', 'Notify when': true })];
+    made.push(await statement({ Name: 'level_total', 'Compare the total': true }));
+    made.push(await statement({ Name: 'level_only', 'Minutes of NULL': '' }));
+    await node.sql(made.join('\n'));
+    const label = ({ kind, row }) => `${kind} ${row.tank ?? row.panel} ${row.level ?? row.reason}`;
+    await node.produce('tanks', [
+      row('b', 4),
+      ...[6, 5, 4].flatMap((hours) => [row('empty', hours), row('a', hours, { depth: 9 })]),
+    ]);
+    await expect({ level: 'firing a no value', level_total: 'firing Level no value' }, label);
+    await go('/dashboards/levels');
+    await shows(page, /The newest rows have no value: a since/);
+    await node.produce('tanks', [row('a', 3, { level: 9 })]);
+    await expect({ level: 'firing a 9,firing a no value,resolution a no value', level_only: 'firing Level 9' }, label);
   });
 
   // Fails if a count that starts from zero each day fires or resolves, or if the days are not those of the dashboard.

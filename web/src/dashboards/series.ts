@@ -75,7 +75,8 @@ const notes_about = (series: Series[], problem: string, describe: (one: Series) 
 
 // A line that ends in NULL looks as if no newer rows had arrived.
 const missing_value_notes = (series: Series[], calendar: Calendar): string[] => {
-  const ended = series.filter(({ points }) => points.at(-1)!.figure == null);
+  const due = series.map((one) => ({ ...one, points: one.points.filter((_, i) => one.x[i]! <= Date.now() + kDay) }));
+  const ended = due.filter(({ points }) => points.length && points.at(-1)!.figure == null);
   return notes_about(ended, 'The newest rows have no value', ({ name, x, points }) => {
     const first = points.map((point) => point!.figure != null).lastIndexOf(true) + 1;
     return `${name} since ${time_text(x[first]!, calendar)}`;

@@ -24,6 +24,10 @@
   const point = $derived(picked ?? points[0]!);
   const comparable = $derived(columns.filter((column) => column !== time || column.name === choice.column));
   const ranges = $derived(panel.last == null || kPresets.includes(panel.last) ? kPresets : [panel.last, ...kPresets]);
+  const range_hint = $derived(
+    (panel.is_range_fixed ? 'The dashboard showed fixed times. The range of an alert always ends now. ' : '') +
+      (choice.last == null ? '' : 'A series resolves when its last point leaves the range.'),
+  );
   const result = $derived((mode === 'absence' ? panel_absence : panel_threshold)(panel, { ...choice, point }));
 
   $effect(() => {
@@ -61,8 +65,13 @@
       </select>
     </Field>
   {/if}
+  {#if point !== 'any'}
+    <Field label="Minutes of NULL values" hint="Also fires if rows keep arriving, but none has had a value for this long. Leave it empty to ignore them.">
+      <input type="number" min="0" step="any" bind:value={choice.null_minutes} />
+    </Field>
+  {/if}
   {#if has_range(panel)}
-    <Field label="Time range" hint={panel.is_range_fixed ? 'The dashboard showed fixed times. The range of an alert always ends now.' : undefined}>
+    <Field label="Time range" hint={range_hint}>
       <select bind:value={() => choice.last ?? 0, (last) => (choice.last = last || null)}>
         <option value={0}>All time</option>
         {#each ranges as last (last)}<option value={last}>{span_title(last)}</option>{/each}

@@ -70,11 +70,11 @@ export const latest_current_rows = (names: string[], from: string, key: string[]
 
 // A condition on now() before the search for the latest record would keep every record in memory, so it applies to these only.
 const kNewestRows = 100;
-export const newest_rows = (names: string[], from: string, groups: string[], order: string): string => {
+export const newest_rows = (names: string[], from: string, groups: string[], order: string, count = kNewestRows): string => {
   const place = unused_name('place', names);
   const over = `${groups.length ? `PARTITION BY ${groups.join(', ')} ` : ''}ORDER BY ${order}`;
   const ranked = `SELECT ${list_of(names)}, row_number() OVER (${over}) AS ${place}\n    FROM ${from}`;
-  return `SELECT ${list_of(names)} FROM (\n    ${ranked}) AS ranked WHERE ${place} <= ${kNewestRows}`;
+  return `SELECT ${list_of(names)} FROM (\n    ${ranked}) AS ranked WHERE ${place} <= ${count}`;
 };
 
 // The clauses from FROM on that find the silent keys. The rows with NULL keep a key whose times are all in the future.

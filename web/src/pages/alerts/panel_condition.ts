@@ -2,6 +2,7 @@
 import { split_order } from '../../dashboards/editor/tokens.js';
 import { parse_thresholds, type Panel } from '../../dashboards/model.js';
 import { extent_of } from '../../dashboards/series.js';
+import { time_in } from '../../dashboards/times.js';
 import { is_numeric, number_in } from '../../dashboards/values.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
@@ -49,6 +50,7 @@ export interface PanelChoice {
   is_total: boolean; // compare the sum of the stacked series
   last: number | null;
   minutes: number | null; // for events that stop arriving
+  null_minutes: number | null; // how long a series may have rows without a value; null for any time
 }
 
 const names_of = (columns: Column[]): string[] => columns.map(({ name }) => name);
@@ -87,6 +89,29 @@ export const points_of = (panel: WatchedPanel, { column, comparison }: Pick<Pane
   return comparison.startsWith('>') ? ['early', 'complete', 'latest'] : ['complete', 'early', 'latest'];
 };
 
+// Twice the longest time for which a series of the panel had rows without a value, so that its usual gaps do not fire.
+// A gap that has not ended is not known to be usual.
+const default_null_minutes = (panel: WatchedPanel): number | null => {
+  const { columns, time, series, values } = layout_of(panel);
+  if (!time) return null;
+  const cell_of = (row: Cell[], column: Column) => row[columns.indexOf(column)];
+  const timed = panel.rows.map((row) => ({ row, at: time_in(cell_of(row, time), panel.time_zone) ?? Infinity }));
+  const [valued_at, gaps] = [new Map<string, number>(), new Map<string, number>()];
+  const now = Date.now();
+  let longest = length_of(time);
+  for (const { row, at } of timed.filter(({ at }) => at <= now).sort((a, b) => a.at - b.at)) {
+    for (const value of values) {
+      const name = JSON.stringify([value.name, ...series.map((column) => cell_of(row, column))]);
+      if (cell_of(row, value) == null) gaps.set(name, at - (valued_at.get(name) ?? at));
+      else {
+        valued_at.set(name, at);
+        longest = Math.max(longest, gaps.get(name) ?? 0);
+      }
+    }
+  }
+  return Math.max(10, Math.ceil((2 * longest) / 60_000));
+};
+
 // The panel's most severe threshold, or else the greatest value shown.
 export const default_choice = (panel: WatchedPanel): PanelChoice => {
   const { columns, values } = layout_of(panel);
@@ -101,7 +126,8 @@ export const default_choice = (panel: WatchedPanel): PanelChoice => {
   const [comparison, value] =
     !column || is_numeric(single) ? [threshold?.operator ?? '>', String(threshold?.value ?? greatest)] : ['=', ''];
   const point = points_of(panel, { column, comparison })[0]!;
-  return { column, comparison, value, point, is_total: false, last: panel.last, minutes: 10 };
+  const null_minutes = default_null_minutes(panel);
+  return { column, comparison, value, point, is_total: false, last: panel.last, minutes: 10, null_minutes };
 };
 
 const instant_of = ({ name, type }: Column, zone: string): string =>
@@ -176,6 +202,27 @@ class Steps {
   }
 }
 
+const kNullRowsMin = 3; // so that one empty cell after a pause does not fire
+
+// The clauses from FROM on that find the series whose rows have had no value for too long, as after a field was renamed.
+const series_without_values = (panel: WatchedPanel, choice: PanelChoice, from: string, series: string[], value: string) => {
+  const { time } = layout_of(panel);
+  if (!time || !choice.null_minutes || choice.point === 'any') return null;
+  const [at, start, has_value] = [quoted(time.name), instant_of(time, panel.time_zone), `${quoted(value)} IS NOT NULL`];
+  const names = [...new Set([...series, time.name, value])];
+  const [groups, order] = [[...series.map(quoted), has_value], `${at} DESC NULLS LAST`];
+  const due = `(${newest_rows(names, from, groups, order)}) AS recent\n    WHERE ${earliest_of(time, panel.time_zone)} <= now()`;
+  const [last_value, of_nulls] = [`max(${start}) FILTER (WHERE ${has_value})`, `FILTER (WHERE ${quoted(value)} IS NULL)`];
+  const conditions = [
+    `count(*) ${of_nulls} = ${kNullRowsMin}`,
+    `min(${start}) ${of_nulls} > ${last_value}`,
+    `max(${start}) >= ${last_value} + INTERVAL '${choice.null_minutes} minutes'`,
+  ];
+  if (hides_old_rows(panel) && choice.last != null) conditions.push(`max(${start}) >= ${range_start(choice.last)}`);
+  const group = series.length ? ` GROUP BY ${list_of(series)}` : '';
+  return `FROM (${newest_rows(names, due, groups, order, kNullRowsMin)}) AS due${group}\n    HAVING ${conditions.join('\n      AND ')}`;
+};
+
 // Returns the reason if a choice cannot apply.
 export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query | string => {
   const layout = layout_of(panel);
@@ -191,6 +238,8 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
     [value, series] = [made.value, [...series, made.label]];
   }
   const cell = quoted(value.name);
+  if ((choice.null_minutes ?? 0) < 0) return 'Enter a positive number of minutes.';
+  const without_values = series_without_values(panel, choice, steps.last, series, value.name);
   if (choice.is_total) {
     // A stack has only one of the rows with the same time and series.
     if (time && !time.is_key)
@@ -232,8 +281,19 @@ export const panel_threshold = (panel: WatchedPanel, choice: PanelChoice): Query
   }
   const { key, title } = keyed(panel, series, names_of(columns));
   const padded = names_of([...columns, value].filter(is_padded));
-  const items = [...new Set([...series, ...steps.names])].map((name) => (padded.includes(name) ? trimmed(name) : quoted(name)));
-  return { query: `${steps.text}\n  SELECT ${title}${items.join(', ')} FROM ${steps.last} WHERE ${condition}`, key };
+  const names = [...new Set([...series, ...steps.names])];
+  const item = (name: string) => (padded.includes(name) ? trimmed(name) : quoted(name));
+  const matching = `FROM ${steps.last} WHERE ${condition}`;
+  if (!without_values) return { query: `${steps.text}\n  SELECT ${title}${names.map(item).join(', ')} ${matching}`, key };
+
+  // The reason is part of the key, so that neither firing hides the other or starts its cooldown.
+  const reason = unused_name('reason', [...names, ...key]);
+  const latest = times.map((name) => `max(${quoted(name)}) AS ${quoted(name)}`);
+  steps.add('without_values', `SELECT ${[...series.map(quoted), ...latest].join(', ')} ${without_values}`);
+  const select = (text: string, cell: (name: string) => string) =>
+    `SELECT ${title}${[...series.map(item), `'${text}' AS ${reason}`, ...names.slice(series.length).map(cell)].join(', ')}`;
+  const missing = `${select('no value', (name) => (times.includes(name) ? quoted(name) : 'NULL'))} FROM ${steps.last}`;
+  return { query: `${steps.text}\n  ${select('threshold', item)} ${matching}\n  UNION ALL ${missing}`, key: [...key, reason] };
 };
 
 // It ignores the time range, because a series that has left the range is still silent.

@@ -1,5 +1,5 @@
 // Describes when a rule fires, using the comment above its statement or, without one, its condition.
-const kClauses = /^(?:having|where|group|key|delay|cooldown|notify|order|limit)\b/i;
+const kClauses = /^(?:having|where|group|key|delay|cooldown|notify|order|limit|union)\b/i;
 
 // The text of the clause that begins with `word`, inside `level` pairs of parentheses.
 const clause = (text: string, word: string, level = 0): string | null => {
