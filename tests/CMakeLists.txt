@@ -67,6 +67,7 @@ weir_add_test(flink_patterns full flink SLOTS 3 COMMAND ${here}/streaming/flink_
 
 set(alone LIMIT 21600 PROPERTIES RUN_SERIAL ON)
 set(with_nodes "cli|released|streaming|data|failover|process|monitoring")
+weir_add_test(packages full packages ${alone} FIXTURES_SETUP packages COMMAND ${here}/packaging/provide-packages)
 weir_add_test(lint_all full lint ${alone} COMMAND ${PYTHON3} ${CMAKE_SOURCE_DIR}/tools/lint/clang_tidy.py ${CMAKE_BINARY_DIR} --all)
 weir_add_test(asan full asan ${alone} COMMAND ${dev} test dev -LE full -L "^(unit|sim|fuzz|sql|alert|${with_nodes})$")
 weir_add_test(tsan full tsan ${alone} COMMAND ${dev} test tsan -LE full -L "^(unit|streaming|failover)$")
