@@ -23,6 +23,10 @@ set(WEIR_PLANTED_BUG "" CACHE STRING "name of a planted bug to build in (tests o
 
 add_compile_options(${WEIR_FLAGS} -Wall -Wextra -Wno-unused-parameter -Wno-missing-designated-field-initializers -fno-plt
   -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+# Results must be the same as on x86-64, where char is signed and a * b + c is rounded twice.
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
+  add_compile_options(-fsigned-char -ffp-contract=off)
+endif()
 if(WEIR_WERROR)
   add_compile_options(-Werror)
 endif()
@@ -35,7 +39,7 @@ if(WEIR_PLANTED_BUG)
 endif()
 # With jemalloc and huge pages, the compiler takes less time.
 set(CMAKE_CXX_COMPILER_LAUNCHER env)
-find_library(JEMALLOC_SHARED NAMES libjemalloc.so.2)
+find_library(JEMALLOC_SHARED NAMES libjemalloc.so.2 HINTS /usr/lib/${CMAKE_HOST_SYSTEM_PROCESSOR}-linux-gnu NO_CMAKE_FIND_ROOT_PATH)
 if(JEMALLOC_SHARED)
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER LD_PRELOAD=${JEMALLOC_SHARED} MALLOC_CONF=thp:always,metadata_thp:always)
 endif()
