@@ -1,19 +1,23 @@
-# A cluster of three nodes with TLS and authentication, for Kubernetes 1.28 or newer. Push the image of
-# packaging/container/Dockerfile to your registry, set `image` below, and run:
+# A cluster of three nodes with TLS and authentication, for Kubernetes 1.28 or newer; see docs/kubernetes.md.
+# Push Weir's image to your registry, set `image` below, and run:
 #
 #   kubectl create secret generic weir-join --from-literal=secret="$(openssl rand -hex 32)"
 #   kubectl apply -f packaging/kubernetes/weir.yml
 #   kubectl exec weir-0 -- weir user add admin --data-dir /var/lib/weir > admin.properties
+#
+# Generated from the Helm chart by packaging/helm/make-manifest.
 apiVersion: v1
 kind: Service
 metadata:
   name: weir
+  labels:
+    app.kubernetes.io/name: "weir"
 spec:
   clusterIP: None
   # Nodes become ready only after they have found each other by name.
   publishNotReadyAddresses: true
   selector:
-    app.kubernetes.io/name: weir
+    app.kubernetes.io/name: "weir"
   ports:
     - {name: kafka, port: 9092}
     - {name: controller, port: 9093}
@@ -24,41 +28,46 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: weir
+  labels:
+    app.kubernetes.io/name: "weir"
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
-      app.kubernetes.io/name: weir
+      app.kubernetes.io/name: "weir"
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: weir
+  labels:
+    app.kubernetes.io/name: "weir"
 spec:
   serviceName: weir
   replicas: 3
-  # No node is ready before all three are running.
+  # No node is ready before all seeds are running.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
-      app.kubernetes.io/name: weir
+      app.kubernetes.io/name: "weir"
   template:
     metadata:
       labels:
-        app.kubernetes.io/name: weir
+        app.kubernetes.io/name: "weir"
     spec:
-      # Three minutes for the preStop hook, and two for the shutdown.
+      # The timeout of the preStop hook, and two minutes for the shutdown.
       terminationGracePeriodSeconds: 300
       # A Service named weir-NAME would add WEIR_NAME_* variables, which the node reads as options.
       enableServiceLinks: false
       automountServiceAccountToken: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 10001
-        runAsGroup: 10001
         fsGroup: 10001
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+        runAsGroup: 10001
+        runAsNonRoot: true
+        runAsUser: 10001
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -67,12 +76,12 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels:
-                    app.kubernetes.io/name: weir
+                    app.kubernetes.io/name: "weir"
       containers:
         - name: weir
           image: weir
           imagePullPolicy: IfNotPresent
-          # The image's Kafka listeners are for a single node without TLS.
+          # The Dockerfile's Kafka listeners are for a single node without TLS.
           command: [env, -u, WEIR_LISTENERS, -u, WEIR_ADVERTISED_LISTENERS, weir, serve]
           args:
             - --data-dir
@@ -94,7 +103,7 @@ spec:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
             - name: WEIR_JOIN_SECRET
               valueFrom:
-                secretKeyRef: {name: weir-join, key: secret}
+                secretKeyRef: {name: "weir-join", key: secret}
           ports:
             - {name: kafka, containerPort: 9092}
             - {name: controller, containerPort: 9093}
@@ -121,13 +130,17 @@ spec:
               exec:
                 command: [weir, cluster, wait, --data-dir, /var/lib/weir, --timeout, 3m]
           resources:
-            requests: {cpu: "1", memory: 2Gi}
+            requests:
+              cpu: "1"
+              memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false
             capabilities:
-              drop: [ALL]
+              drop:
+              - ALL
           volumeMounts:
             - {name: data, mountPath: /var/lib/weir}
+  # Immutable: any change, even of a label, fails the upgrade.
   volumeClaimTemplates:
     - metadata:
         name: data

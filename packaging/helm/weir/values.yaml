@@ -81,6 +81,8 @@ serviceMonitor:
   secret: ""
   # A name in every node's certificate. Generated certificates include localhost.
   serverName: localhost
+  # The label `job` of the metrics. The rules in packaging/monitoring/alerts.yml expect weir.
+  job: weir
   interval: 30s
   labels: {}
 

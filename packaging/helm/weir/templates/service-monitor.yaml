@@ -14,6 +14,8 @@ spec:
       scheme: {{ include "weir.httpScheme" . }}
       path: /metrics
       interval: {{ $monitor.interval }}
+      relabelings:
+        - {action: replace, targetLabel: job, replacement: {{ quote $monitor.job }}}
       {{- if not .Values.insecure }}
       basicAuth:
         username: {name: {{ quote $monitor.secret }}, key: username}
