@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/base/extended_precision.h"
 #include "weir/codec/append_varint.h"
 #include "weir/registry/encode/encode.h"
 #include "weir/registry/encode/json_scalars.h"
@@ -84,7 +85,7 @@ std::optional<std::string> avro_bytes_of(const AvroType& type, const codec::Json
 
 // The relative error of `number` as a float or double.
 long double rounding_error_of(const std::string& number, bool is_double) {
-  const long double exact = std::strtold(number.c_str(), nullptr);
+  const long double exact = to_extended_precision(std::strtold(number.c_str(), nullptr));
   const double stored =
       is_double ? number_of_text<double>(number).value_or(0) : static_cast<double>(number_of_text<float>(number).value_or(0));
   return std::isnormal(exact) ? std::abs((static_cast<long double>(stored) - exact) / exact) : 0;

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/extended_precision.h"
 #include "weir/schema/json/json_comparison.h"
 
 namespace weir::schema {
@@ -135,7 +136,8 @@ class JsonValueRules {
     JsonLimit limit = limit_of(nullptr, bound);
     for (const JsonNode part : written_.parts) limit = std::min(limit, limit_of(part, bound));
     if (bound.type == kJsonNumber && has_only_integers())
-      limit = std::min(limit, JsonLimit(limit.second ? std::floor(limit.first) : std::ceil(limit.first) - 1, true));
+      limit = std::min(
+          limit, JsonLimit(limit.second ? std::floor(limit.first) : to_extended_precision(std::ceil(limit.first) - 1), true));
     const auto is_within = [&](JsonNode value) { return read >= JsonLimit(json_measure_of(*value) * bound.sign, true); };
     if (read < limit && !holds_for_listed(bound.type, is_within))
       comparison_.report(fmt::format("the reader's {} is stricter than the writer's", bound.name));
@@ -161,7 +163,7 @@ class JsonValueRules {
 
 long double json_number_or(JsonNode value, long double missing) {
   if (value != nullptr) std::from_chars(value->text.data(), value->text.data() + value->text.size(), missing);
-  return missing;
+  return to_extended_precision(missing);
 }
 
 void compare_json_values(JsonComparison& comparison, JsonNode reader, const JsonSet& written) {
