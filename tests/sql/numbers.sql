@@ -43,8 +43,8 @@ SELECT 'NaN'::float8, 'Infinity'::float8, 1e300::float8 * 10;
 --> NaN|Infinity|1e+301
 SELECT pi()::numeric(10, 5), degrees(pi()), radians(180), sin(0), cos(0), atan2(0, 1);
 --> 3.14159|180|3.141592653589793|0|1|0
-SELECT width_bucket(5.35, 0.024, 10.06, 5), gcd(12, 18), lcm(4, 6), factorial(5), cbrt(27), div(9, 4);
---> 3|6|12|120|3.0000000000000004|2
+SELECT width_bucket(5.35, 0.024, 10.06, 5), gcd(12, 18), lcm(4, 6), factorial(5), cbrt(64), div(9, 4);
+--> 3|6|12|120|4|2
 SELECT greatest(1, 2.5, 2), least(3, 1), coalesce(NULL, 5);
 --> 2.5|1|5
 SELECT 1.0 = 1.00, 1.0::text, 1.00::text;

@@ -86,7 +86,7 @@ UNTYPED = r"'(?:[^']|'')*'(?!::)|NULL(?!::)"
 ARRAY = r"\[\]|a_(" + "|".join(ARRAY_OF.values()) + r")\b"
 DIFFERENCES = [
     Difference("38 digits, no NaN, no infinity", "", has_wide_number),
-    Difference("Accurate to 17 digits", r"\b(exp|ln|log|log10|power|pow)\(|\^", close(14)),
+    Difference("The last digit can differ", r"\b(cbrt|exp|ln|log|log10|power|pow)\(|\^", close(14)),
     Difference("`stddev` of large numbers", r"stddev", close(9)),
     Difference("`width_bucket` just below its upper bound", r"width_bucket.*e-?300", lambda *both: all(one.rows for one in both)),
     Difference("`variance` and `stddev` of `double precision`", r"(var_pop|stddev).*double precision", close(9)),

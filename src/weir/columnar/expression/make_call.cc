@@ -10,6 +10,7 @@
 #include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/functions/math_v1.h"
 #include "weir/columnar/hinted_error.h"
 
 namespace weir::columnar {
@@ -121,7 +122,8 @@ const SpecialForm* find_special_form(std::string_view name) {
 
 namespace {
 
-Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<ExpressionPtr> arguments, bool checks_literals) {
+Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<ExpressionPtr> arguments, bool checks_literals,
+                                   bool has_math_v1 = false) {
   if (const SpecialForm* special = find_special_form(name)) {
     if (arguments.size() < special->arguments_min || arguments.size() > special->arguments_max) {
       return fail(arguments.size() > special->arguments_max && special->arguments_max >= kArgumentsMax
@@ -162,7 +164,7 @@ Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<Expression
     WEIR_TRY(arguments[i], make_cast(std::move(arguments[i]), {function->parameters[i]}, true));
   }
   if (checks_literals && function->checks_literals) WEIR_CHECK(check_literals(*function, arguments));
-  return check_depth(apply(*function, std::move(arguments)));
+  return check_depth(apply(has_math_v1 ? math_v1_function(*function) : *function, std::move(arguments)));
 }
 
 }  // namespace
@@ -173,6 +175,10 @@ Result<ExpressionPtr> make_call(std::string_view name, std::vector<ExpressionPtr
 
 Result<ExpressionPtr> make_unchecked_call(std::string_view name, std::vector<ExpressionPtr> arguments) {
   return resolve_call(name, std::move(arguments), false);
+}
+
+Result<ExpressionPtr> make_call_with_math_v1(std::string_view name, std::vector<ExpressionPtr> arguments) {
+  return resolve_call(name, std::move(arguments), true, true);
 }
 
 Result<ExpressionPtr> make_initcap_v1(std::vector<ExpressionPtr> arguments) {

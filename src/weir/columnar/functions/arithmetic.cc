@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/portable_nan.h"
 
 namespace weir::columnar {
 namespace {
@@ -42,7 +43,7 @@ struct Plus {
     return result;
   }
   static double compute(double a, double b, Fault& fault) {
-    return checked(a + b, std::isfinite(a) && std::isfinite(b), true, fault);
+    return checked(with_portable_nan(a + b, a, b), std::isfinite(a) && std::isfinite(b), true, fault);
   }
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (a.scale != b.scale) return unwrap(add(a, b), fault);
@@ -60,7 +61,7 @@ struct Minus {
     return result;
   }
   static double compute(double a, double b, Fault& fault) {
-    return checked(a - b, std::isfinite(a) && std::isfinite(b), true, fault);
+    return checked(with_portable_nan(a - b, a, b), std::isfinite(a) && std::isfinite(b), true, fault);
   }
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (a.scale != b.scale) return unwrap(subtract(a, b), fault);
@@ -78,7 +79,7 @@ struct Times {
     return result;
   }
   static double compute(double a, double b, Fault& fault) {
-    return checked(a * b, std::isfinite(a) && std::isfinite(b), a == 0 || b == 0, fault);
+    return checked(with_portable_nan(a * b, a, b), std::isfinite(a) && std::isfinite(b), a == 0 || b == 0, fault);
   }
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (!is_small(a) || !is_small(b) || a.scale + b.scale > kNumericScaleMax) return unwrap(multiply(a, b), fault);
@@ -99,7 +100,7 @@ struct Divide {
       fault = Fault::kDivisionByZero;
       return 0;
     }
-    return checked(a / b, std::isfinite(a), a == 0 || std::isinf(b), fault);
+    return checked(with_portable_nan(a / b, a, b), std::isfinite(a), a == 0 || std::isinf(b), fault);
   }
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) { return unwrap(divide(a, b), fault); }
 };

@@ -8,6 +8,7 @@
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/each.h"
+#include "weir/columnar/portable_nan.h"
 #include "weir/columnar/row.h"
 
 namespace weir::columnar {
@@ -332,7 +333,8 @@ void continuous_percentile(const ArrayRow& row) {
   const auto below = static_cast<uint32_t>(std::floor(place));
   const auto above = static_cast<uint32_t>(std::ceil(place));
   const auto low = elements->get<double>(below);
-  row.out.add(below == above ? low : low + (place - below) * (elements->get<double>(above) - low));
+  const auto high = elements->get<double>(above);
+  row.out.add(below == above ? low : with_portable_nan(low + (place - below) * (high - low), low, high));
 }
 // The most frequent element of a sorted array; the first one in a tie.
 void most_frequent(const ArrayRow& row) {

@@ -6,6 +6,7 @@
 
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/math_v1.h"
 #include "weir/columnar/power_of_ten.h"
 
 namespace weir::columnar {
@@ -127,6 +128,7 @@ int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, 
   return static_cast<int32_t>(integer_quotient(*scaled, *width, row).low) + 1;
 }
 
+template <bool is_v1>
 int32_t float_bucket(double value, double low, double high, int32_t count, Row& row) {
   if (count <= 0) row.fail(SqlState::kInvalidArgumentForWidthBucketFunction, "count must be greater than zero");
   if (std::isnan(value) || std::isnan(low) || std::isnan(high))
@@ -138,7 +140,11 @@ int32_t float_bucket(double value, double low, double high, int32_t count, Row& 
   const bool is_up = low < high;
   if (is_up ? value < low : value > low) return 0;
   if (is_up ? value >= high : value <= high) return overflow_bucket(count, row);
-  const double part = (value / 2 - low / 2) / (high / 2 - low / 2);  // halved so that the difference cannot overflow
+  double part = (value / 2 - low / 2) / (high / 2 - low / 2);  // halved so that the difference cannot overflow
+  if (std::isnan(part)) {                                      // the halves of subnormal bounds can be equal
+    if (is_v1) return INT32_MIN + 1;
+    part = (value - low) / (high - low);
+  }
   return std::min(static_cast<int32_t>(part * count), count - 1) + 1;
 }
 
@@ -155,10 +161,12 @@ constexpr Function kDivisors[] = {
     {"min_scale", {kNumeric}, kInteger, each<least_scale>, false},
     {"trim_scale", {kNumeric}, kNumeric, each<without_zeros>, false},
     {"width_bucket", {kNumeric, kNumeric, kNumeric, kInteger}, kInteger, each<numeric_bucket>},
-    {"width_bucket", {kFloat8, kFloat8, kFloat8, kInteger}, kInteger, each<float_bucket>},
+    {"width_bucket", {kFloat8, kFloat8, kFloat8, kInteger}, kInteger, each<float_bucket<false>>},
 };
 
 }  // namespace
+
+void width_bucket_v1(Frame& frame) { each<float_bucket<true>>(frame); }
 
 std::span<const Function> divisor_functions() { return kDivisors; }
 

@@ -5,6 +5,7 @@
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/pair_statistics.h"
+#include "weir/columnar/portable_nan.h"
 
 namespace weir::columnar {
 namespace {
@@ -14,13 +15,16 @@ using enum TypeKind;
 // The Youngs-Cramer algorithm, which needs one pass and is numerically stable.
 void add_pair(PairSums& s, double new_y, double new_x) {
   s.count += 1;
-  s.x += new_x;
-  s.y += new_y;
+  s.x = with_portable_nan(s.x + new_x, s.x, new_x);
+  s.y = with_portable_nan(s.y + new_y, s.y, new_y);
   if (s.count < 2) return;
-  const double from_x = new_x * s.count - s.x, from_y = new_y * s.count - s.y, scale = 1 / (s.count * (s.count - 1));
+  const double from_x = with_portable_nan(new_x * s.count - s.x, new_x, s.x);
+  const double from_y = with_portable_nan(new_y * s.count - s.y, new_y, s.y);
+  const double scale = 1 / (s.count * (s.count - 1));
   s.xx += from_x * from_x * scale;
   s.yy += from_y * from_y * scale;
-  s.xy += from_x * from_y * scale;
+  const double product = with_portable_nan(from_x * from_y * scale, from_x, from_y);
+  s.xy = with_portable_nan(s.xy + product, s.xy, product);
 }
 
 PairSums sums_of(const ArrayRow& row) {
@@ -37,16 +41,21 @@ void of_both(const ArrayRow& row) {
 }
 void count_of_pairs(const ArrayRow& row) { row.out.add(row.is_null(0) ? int64_t{0} : int64_t{row.elements(0)->rows}); }
 
+double ratio_of_sums(double a, double b) { return with_portable_nan(a / b, a, b); }
 std::optional<double> when(bool holds, double value) { return holds ? std::optional(value) : std::nullopt; }
 
-std::optional<double> correlation(const PairSums& s) { return when(s.xx != 0 && s.yy != 0, s.xy / std::sqrt(s.xx * s.yy)); }
+std::optional<double> correlation(const PairSums& s) {
+  return when(s.xx != 0 && s.yy != 0, ratio_of_sums(s.xy, std::sqrt(s.xx * s.yy)));
+}
 std::optional<double> covariance(const PairSums& s) { return when(s.count >= 1, s.xy / s.count); }
 std::optional<double> sample_covariance(const PairSums& s) { return when(s.count >= 2, s.xy / (s.count - 1)); }
 std::optional<double> average_x(const PairSums& s) { return when(s.count >= 1, s.x / s.count); }
 std::optional<double> average_y(const PairSums& s) { return when(s.count >= 1, s.y / s.count); }
-std::optional<double> slope(const PairSums& s) { return when(s.xx != 0, s.xy / s.xx); }
-std::optional<double> intercept(const PairSums& s) { return when(s.xx != 0, (s.y - s.x * s.xy / s.xx) / s.count); }
-std::optional<double> fit(const PairSums& s) { return when(s.xx != 0, s.yy == 0 ? 1.0 : s.xy * s.xy / (s.xx * s.yy)); }
+std::optional<double> slope(const PairSums& s) { return when(s.xx != 0, ratio_of_sums(s.xy, s.xx)); }
+std::optional<double> intercept(const PairSums& s) { return when(s.xx != 0, (s.y - ratio_of_sums(s.x * s.xy, s.xx)) / s.count); }
+std::optional<double> fit(const PairSums& s) {
+  return when(s.xx != 0, s.yy == 0 ? 1.0 : ratio_of_sums(s.xy * s.xy, s.xx * s.yy));
+}
 std::optional<double> sum_xx(const PairSums& s) { return when(s.count >= 1, s.xx); }
 std::optional<double> sum_yy(const PairSums& s) { return when(s.count >= 1, s.yy); }
 std::optional<double> sum_xy(const PairSums& s) { return when(s.count >= 1, s.xy); }

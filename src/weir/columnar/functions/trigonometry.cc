@@ -33,7 +33,12 @@ double of_ratio(double value, Row& row) {
 }
 double checked_acosh(double value, Row& row) {
   if (value < 1) row.fail(SqlState::kNumericValueOutOfRange, kOutOfRange);
-  return std::acosh(value);
+  // Forms of ln(x + sqrt(x^2 - 1)) without overflow or cancellation. They give the results of acosh() on x86-64, whereas the
+  // C library for ARM64 fuses the multiplications.
+  if (value >= 0x1p28) return std::log(value) + std::numbers::ln2;
+  if (value > 2) return std::log(2 * value - 1 / (value + std::sqrt(value * value - 1)));
+  const double excess = value - 1;
+  return std::log1p(excess + std::sqrt(2 * excess + excess * excess));
 }
 template <double (*function)(double)>
 double unchecked(double value) {
@@ -59,7 +64,6 @@ constexpr Function kTrigonometry[] = {
     {"asinh", {kFloat8}, kFloat8, each<unchecked<std::asinh>>, false},
     {"acosh", {kFloat8}, kFloat8, each<checked_acosh>},
     {"atanh", {kFloat8}, kFloat8, each<of_ratio<std::atanh>>},
-    {"cbrt", {kFloat8}, kFloat8, each<unchecked<std::cbrt>>, false},
 };
 
 }  // namespace

@@ -9,7 +9,9 @@
 #include "weir/columnar/expression/parameter.h"
 #include "weir/columnar/expression/unchecked_call.h"
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/functions/math_v1.h"
 #include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/function_scope.h"
 #include "weir/sql/binder/row_fields.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/planning_budget.h"
@@ -64,7 +66,9 @@ Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<Exp
 
 Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view function,
                                    std::vector<ExpressionPtr> arguments) const {
-  Result<ExpressionPtr> result = columnar::make_call(function, arguments);
+  const bool has_math_v1 = std::min(rules().version, FunctionScope::current_rules().version) <= columnar::kLastPlannerWithMathV1;
+  Result<ExpressionPtr> result =
+      has_math_v1 ? columnar::make_call_with_math_v1(function, arguments) : columnar::make_call(function, arguments);
   // A unit that the type does not have, as in extract(week FROM an_interval), fails an ad hoc query only for a value that is not
   // NULL.
   if (!result && result.error().sql_state() == SqlState::kFeatureNotSupported && context_ != nullptr &&

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/columnar/functions/math_v1.h"
 #include "weir/streams/shifted_watermark.h"
 
 namespace weir::sql {
@@ -52,6 +53,23 @@ bool outlives_ttl(const PlanNode& leaf, const PhysicalContext& context) {
   return view != nullptr && view->event_times.empty() && view->state_options.ttl_us > context.options.ttl_us;
 }
 
+// The releases with planner versions 1 to 5 ran only on x86-64.
+#if defined(__x86_64__)
+constexpr bool kReproducesMathV1 = true;
+#else
+constexpr bool kReproducesMathV1 = false;
+#endif
+
+bool step_depends_on_processor(const PlanNode& step) {
+  std::vector<columnar::ExpressionPtr> all = step.columns;
+  all.insert(all.end(), {step.condition, step.valid_from, step.valid_until});
+  for (const columnar::Aggregate& aggregate : step.aggregates) all.insert(all.end(), {aggregate.argument, aggregate.filter});
+  for (const streams::JoinKey& key : step.join_keys) all.insert(all.end(), {key.left, key.right});
+  for (const columnar::SortKey& key : step.order) all.push_back(key.value);
+  if (step.temporal) all.insert(all.end(), {step.temporal->left_time, step.temporal->right_time});
+  return std::ranges::any_of(all, [](const auto& one) { return one != nullptr && columnar::depends_on_processor(*one); });
+}
+
 void add_time_messages(const PlanNode& plan, const PhysicalContext& context, DataflowTimes& times) {
   constexpr std::string_view kCause =
       "can be further behind the watermark, as after a join without a time bound, a Top-N or an update";
@@ -82,6 +100,8 @@ void add_time_messages(const PlanNode& plan, const PhysicalContext& context, Dat
   if (!rules.delays_temporal_joins &&
       has_step_where(plan, [&](const PlanNode& step) { return joins_captured_versions(step, context.catalog); }))
     fault = "dates versions by their capture instead of their commit, so a row gets an older one if the source was behind";
+  if (!kReproducesMathV1 && has_step_where(plan, step_depends_on_processor))
+    fault = "computes roots, powers, logarithms or stddev with other last digits than on x86-64, so it may fail to retract a row";
   if (fault.empty()) return;
   times.outdated = fmt::format(
       "has the plan of an earlier release, which {}; to correct it, drop and recreate it, which reads its inputs again", fault);

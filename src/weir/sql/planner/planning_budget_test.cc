@@ -102,6 +102,17 @@ TEST(PlanningBudget, earlier_planner_versions_keep_their_stddev) {
   EXPECT_TRUE(explain(4).contains("abs(")) << explain(4);
 }
 
+// Property: planner version 5 keeps its numeric logarithm. Fails if the plan text or the digits of a stored view change.
+TEST(PlanningBudget, earlier_planner_versions_keep_their_logarithm) {
+  const auto explain = [](int version) {
+    const std::string query = "EXPLAIN SELECT ln(x::numeric) AS a, ln(2::numeric(38, 37)) AS b FROM s";
+    return std::get<TextResult>(prepared_by(version, query).value().back().what).text;
+  };
+  constexpr std::string_view kExact = "0.6931471805599453094172321214581765681";
+  EXPECT_TRUE(explain(5).contains("ln(") && !explain(5).contains(kExact)) << explain(5);
+  EXPECT_TRUE(explain(6).contains("ln_v2(") && explain(6).contains(kExact)) << explain(6);
+}
+
 // Property: planner versions 1 and 2 keep their definition of initcap(). Fails if the plan text of a stored view changes.
 TEST(PlanningBudget, earlier_planner_versions_keep_their_initcap) {
   const auto explain = [](int version) {

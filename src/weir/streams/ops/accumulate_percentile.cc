@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "weir/columnar/expression/aggregate_extension.h"
+#include "weir/columnar/portable_nan.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/accumulate_extended.h"
 
@@ -67,7 +68,8 @@ class PercentileCursor final : public Accumulator {
         continue;
       }
       const Found high = index + 1 < low.below + low.entry.count ? low : find(groups.keys[i], state, index + 1);
-      into.add(value + part * (double_of(high.entry.cell) - value));
+      const double next = double_of(high.entry.cell);
+      into.add(columnar::with_portable_nan(value + part * (next - value), value, next));
     }
   }
 
