@@ -65,6 +65,7 @@ std::optional<node::Configuration> load_config(const ConfigArgs& args) {
   input.environment = our_variables();
   input.overrides = args.overrides;
   input.data_dir = args.data_dir;
+  input.is_temporary = args.is_temporary;
   input.port = args.port;
   input.host = args.host;
   input.is_insecure = args.is_insecure;

@@ -23,6 +23,7 @@ struct ConfigArgs {
   bool is_insecure = false;
   std::optional<std::string> join;
   std::string secret_file;  // for join; empty: none
+  bool is_temporary = false;  // data_dir is a TemporaryDirectory
 };
 // Those that say where the data lies.
 void declare_config(OptionList& options, ConfigArgs& into);

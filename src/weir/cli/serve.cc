@@ -6,12 +6,16 @@
 #include <fmt/ranges.h>
 
 #include "weir/cli/load_config.h"
+#include "weir/cli/serve_temporary.h"
 #include "weir/cli/serving.h"
 #include "weir/cli/sql_child.h"
+#include "weir/cli/temporary_directory.h"
 #include "weir/command/command.h"
 #include "weir/command/own_process.h"
+#include "weir/command/report.h"
 #include "weir/node/node.h"
 #include "weir/runtime/real/process.h"
+#include "weir/runtime/real/sync_policy.h"
 #include "weir/storage/file_cache.h"
 
 namespace weir::cli {
@@ -32,6 +36,8 @@ configuration (Kafka's property names and defaults; later sources override earli
   --override KEY=VALUE      set one property; repeatable
   --data-dir DIR            data directory; logs are stored in DIR/log (default: see below)
   --port N                  port for Kafka clients; the controller uses N+1, and HTTP the next free port
+  --temporary               for tests: use free ports and a new directory, and print them as one JSON line when ready;
+                            also stop when a pipe on standard input closes; remove all data on exit
 
 clustering
   --join HOST[:PORT],...    join the Weir or Kafka cluster of these nodes; new nodes that all list each other form one
@@ -65,11 +71,13 @@ struct ServeArgs {
   int64_t started_ns = 0;
 };
 
-runtime::Task<Result<void>> run_node(runtime::Environment* environment, const node::Configuration* configuration,
+runtime::Task<Result<void>> run_node(runtime::RealProcess* process, const node::Configuration* configuration,
                                      runtime::StopToken stop) {
+  runtime::Environment* const environment = &process->environment();
   for (const std::string& warning : configuration->warnings) environment->log.warning("{}", warning);
   if (!configuration->notes.empty()) environment->log.info("ignoring options that have no effect in Weir: {}", fmt::join(configuration->notes, ", "));
   node::Node node(*environment, configuration->options);
+  if (configuration->input.is_temporary) co_return co_await run_temporary_node(process, &node, configuration, stop);
   co_return co_await node.run(stop);
 }
 
@@ -105,8 +113,31 @@ int serve(const ServeArgs& args) {
   configuration->options.server.busy_clock = [] { return Duration(command::monotonic_ns()); };
   const auto sql_launcher = make_sql_launcher(process, {configuration->input, level_of(args.log_level), log_format});
   configuration->options.sql_launcher = sql_launcher.get();
-  const Serve serve = [&](runtime::StopToken stop) { return run_node(&process.environment(), &*configuration, stop); };
+  const Serve serve = [&](runtime::StopToken stop) { return run_node(&process, &*configuration, stop); };
   return process.run(serve_until_signal, &process, &serve);
+}
+
+int serve_temporarily(ServeArgs args) {
+  if (args.config.data_dir) {
+    command::report("--temporary cannot be used with --data-dir\na temporary node creates its own directory in $TMPDIR");
+    return kUsage;
+  }
+  if (args.config.join || args.config.host || !args.config.secret_file.empty()) {
+    command::report("--temporary cannot be used with --host, --join or --secret-file\na temporary node is a single local node");
+    return kUsage;
+  }
+  reserve_standard_streams();
+  // From here on, no signal may end the process before the directory is removed.
+  ::signal(SIGPIPE, SIG_IGN);
+  runtime::block_signals();
+  const auto directory = TemporaryDirectory::create();
+  if (!directory) {
+    command::report(directory.error().message());
+    return command::kFailed;
+  }
+  args.config.data_dir = (*directory)->path();
+  runtime::skips_fsync = true;
+  return serve(args);
 }
 
 std::function<int()> declare_serve(OptionList& options) {
@@ -114,13 +145,14 @@ std::function<int()> declare_serve(OptionList& options) {
   args->started_ns = options.started_ns();
   declare_config(options, args->config);
   options.number("--port", args->config.port, 0, 65'534);
+  options.flag("--temporary", args->config.is_temporary);
   options.text("--host", args->config.host);
   options.flag("--insecure", args->config.is_insecure);
   options.text("--join", args->config.join);
   options.text("--secret-file", args->config.secret_file);
   options.one_of("--log-level", args->log_level, {"debug", "info", "warning", "error"});
   options.flag("--log-json", args->log_json);
-  return [args] { return serve(*args); };
+  return [args] { return args->config.is_temporary ? serve_temporarily(*args) : serve(*args); };
 }
 
 }  // namespace

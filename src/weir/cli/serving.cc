@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "weir/command/own_process.h"
 #include "weir/command/proc_files.h"
@@ -48,7 +49,7 @@ runtime::Task<void> watch_signals(runtime::Signals* signals, runtime::StopSource
     if (!signal) co_return;
     if (stop->stop_requested()) {
       log.warning("second {} received; exiting without a clean shutdown", runtime::signal_name(*signal));
-      _exit(128 + *signal);
+      std::quick_exit(128 + *signal);
     }
     log.info("{} received", runtime::signal_name(*signal));
     stop->request_stop();

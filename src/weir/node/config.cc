@@ -12,12 +12,14 @@
 #include "weir/node/service_listeners.h"
 #include "weir/node/settings.h"
 #include "weir/node/sql/engine_config.h"
+#include "weir/node/temporary_settings.h"
 #include "weir/storage/log_options.h"
 
 namespace weir::node {
 namespace {
 
 constexpr int64_t kJournalBytesMin = 1 << 20;
+constexpr Duration kTemporaryDrain = 100ms;  // tests often leave their clients connected
 
 std::string absolute(std::string_view path, std::string_view working_dir) {
   std::string whole = path.starts_with('/') ? std::string(path) : fmt::format("{}/{}", working_dir, path);
@@ -163,6 +165,8 @@ metadata::StaticConfig static_config_of(const Settings& settings, const ConfigIn
 
 std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   GatheredSettings gathered = gather_settings(input);
+  WEIR_ASSERT(!input.is_temporary || input.data_dir.has_value());
+  if (input.is_temporary) apply_temporary_settings(gathered);
   const Settings& settings = gathered.settings;
   Problems problems = std::move(gathered.problems);
   Configuration chosen;
@@ -223,6 +227,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   if (!rack.empty()) options.rack = rack;
   fill_server(settings, options.server);
   fill_storage(settings, options);
+  if (input.is_temporary) options.drain = kTemporaryDrain;
   options.heartbeat_interval = choose_heartbeat_interval(settings, chosen.warnings);
   warn_of_ignored_settings(settings, options, chosen.warnings);
   chosen.shards = choose_shards(settings, input, options);

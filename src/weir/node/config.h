@@ -40,6 +40,7 @@ struct ConfigInput {
   std::string host_name;    // advertised by a listener on every address
   uint64_t memory_bytes = 0;  // that the process can use (runtime/real/memory_limits.h); 0: unknown
   size_t cpus = 1;            // that the process can use (runtime/real/cpu_limit.h)
+  bool is_temporary = false;  // --temporary (temporary_settings.h); requires data_dir
 };
 
 // A value and where it comes from: "server.properties:14", "WEIR_LOG_DIRS", "--override".

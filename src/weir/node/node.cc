@@ -99,6 +99,7 @@ runtime::Endpoint Node::listener(size_t index) const {
 }
 
 std::optional<runtime::Endpoint> Node::http() const { return web_->endpoint(); }
+std::optional<runtime::Endpoint> Node::sql() const { return sql_door_->endpoint(); }
 metadata::MetadataService& Node::metadata() { return controller_->metadata(); }
 std::vector<std::string> Node::http_routes() const { return web_->routes(); }
 server::TxnVerifier& Node::txn_verifier() { return broker_->services().txn_verifier; }

@@ -58,6 +58,8 @@ class Node {
   // Where listener `index` of the options really listens; once ready.
   runtime::Endpoint listener(size_t index) const;
   std::optional<runtime::Endpoint> http() const;
+  std::optional<runtime::Endpoint> sql() const;
+  runtime::Endpoint bootstrap_server() const { return address_for_clients(around_.options); }
   const std::string& cluster_id() const { return around_.options.server.cluster_id; }
 
   // For tests; once ready.

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "weir/runtime/real/disk.h"
+#include "weir/runtime/real/sync_policy.h"
 
 namespace weir::runtime {
 namespace {
@@ -91,7 +92,7 @@ int remove_tree(const std::string& dir) {
 int sync_directory_now(const std::string& dir) {
   const int fd = ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return errno;
-  const int error = sync_error([fd] { return ::fsync(fd); });
+  const int error = sync_error([fd] { return skips_fsync ? 0 : ::fsync(fd); });
   ::close(fd);
   return error;
 }

@@ -10,6 +10,7 @@
 #include <cerrno>
 
 #include "weir/runtime/real/shard_pool.h"
+#include "weir/runtime/real/sync_policy.h"
 
 namespace weir::runtime {
 namespace {
@@ -215,7 +216,7 @@ Task<Result<void>> RealFile::sync_data() {
   SyncLine::Place place(accounts_->syncs, {descriptor_, &descriptor.fd}, *descriptor.device);
   const auto sync = [&place, fd = descriptor.fd] {
     place.begin();
-    return sync_error([fd] { return ::fdatasync(fd); });
+    return sync_error([fd] { return skips_fsync ? 0 : ::fdatasync(fd); });
   };
   const int error = co_await offload_.run(loop_, sync);
   const uint64_t settled = std::min(covered, descriptor.dirty_bytes);
