@@ -126,7 +126,8 @@ class Temporary(unittest.TestCase):
             self.assertNotEqual(ready["bootstrap_servers"], other)
             port = urllib.parse.urlsplit(ready["sql_url"]).port
             self.weir("topic", "create", "t", "-b", ready["bootstrap_servers"])
-            self.weir("sql", "--server", f"127.0.0.1:{port}", "-c", "CREATE VIEW v AS SELECT count(*) FROM topics.t")
+            self.weir("produce", "t", "-b", ready["bootstrap_servers"], text='{"n":7}\n')
+            self.weir("sql", "--server", f"127.0.0.1:{port}", "-c", "CREATE MATERIALIZED VIEW v AS SELECT n FROM topics.t")
             node.terminate()
             self.assert_leaves_nothing(node)
             self.assertEqual(os.listdir(data), ["kept"])
