@@ -27,7 +27,7 @@ balance:
   enabled: true
   # Bytes per second and node.
   throttle: 50m
-  # How long to wait for the new nodes to join, and then for all replicas to be in sync.
+  # How long to wait for the new nodes to join.
   waitSeconds: 600
 
 # An upgrade cannot change these; see "Resizing volumes" in docs/kubernetes.md.

@@ -5,12 +5,22 @@ if ((REPLICAS <= ${BALANCED_REPLICAS:-$REPLICAS})); then
 fi
 require_credentials
 
-for ((id = 0; id < REPLICAS; id++)); do
-  until read_brokers && [[ "${fenced[id]:-}" == false ]]; do
-    ((SECONDS < WAIT_SECONDS)) || fail "node $id did not join within $WAIT_SECONDS s; see kubectl -n $NAMESPACE logs $NAME-$id" \
-      "if it was removed earlier, delete the PersistentVolumeClaim data-$NAME-$id and the pod; then repeat the upgrade"
+await_brokers() {
+  local id deadline=$((SECONDS + WAIT_SECONDS))
+  while true; do
+    id=0
+    if read_brokers; then
+      while [[ "${fenced[id]:-}" == false ]]; do id=$((id + 1)); done
+    fi
+    ((id < REPLICAS)) || return 0
+    ((SECONDS < deadline)) || fail "node $id is not available after $WAIT_SECONDS s; see kubectl -n $NAMESPACE logs $NAME-$id" \
+      "if the log says that the node was removed, delete the claim data-$NAME-$id and the pod; then repeat the upgrade"
     sleep 2
   done
+}
+
+# A plan omits a broker that the same upgrade is just restarting. The second pass includes it.
+for _ in 1 2; do
+  await_brokers
+  weir cluster balance --yes --throttle "$THROTTLE" "${connection[@]}"
 done
-weir cluster wait --timeout "${WAIT_SECONDS}s" "${connection[@]}"
-exec weir cluster balance --yes --throttle "$THROTTLE" "${connection[@]}"
