@@ -8,7 +8,7 @@ FROM debian:12-slim
 
 COPY build/package/weir_*.deb /tmp/
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends adduser ca-certificates tzdata /tmp/weir_*.deb \
+    && apt-get install -y --no-install-recommends adduser ca-certificates tzdata /tmp/weir_*_"$(dpkg --print-architecture)".deb \
     && rm -rf /var/lib/apt/lists/* /tmp/weir_*.deb
 
 # The advertised address works for clients on the host. Change it for clients on other machines.

@@ -48,19 +48,32 @@ choose_listeners() {
   for entry in "${entries[@]^^}"; do
     [[ "$entry" == :* || -z "${protocols[${entry%%:*}]-}" ]] || protocols[${entry%%:*}]="${entry#*:}"
   done
+  # Kafka's default is PLAINTEXT, and Weir's is the first listener.
+  if [[ -n "${protocols[PLAINTEXT]-}" && -z "${options[inter.broker.listener.name]-}${options[security.inter.broker.protocol]-}" ]]; then
+    set_option inter.broker.listener.name PLAINTEXT
+  fi
 }
 
-is_port_free() {
-  [[ "${options[listeners]}," != *:"$1"[!0-9]* ]] && ! grep -Eqs ":$(printf %04X "$1") 0+:0000 0A" /proc/net/tcp /proc/net/tcp6
-}
-
-# SQL and HTTP leave their default, a free port on loopback, only if the network already has unrestricted access to all data.
-open_sql_and_http() {
+# True if other containers already have unrestricted access to all data.
+is_unrestricted() {
   local protocol
-  for protocol in "${protocols[@]}"; do [[ "$protocol" == PLAINTEXT ]] || return 0; done
-  if [[ -n "${options[authorizer.class.name]-}" || -z "$client_address" ]] || is_loopback "$client_address"; then return 0; fi
-  # In the host's network, the ports would be public without a mapping, and several nodes would compete for them.
-  ! grep -Eq '^ *(docker|podman|cni-podman)0:' /proc/net/dev || return 0
-  if ! has_option weir.http.listener && is_port_free 8080; then set_option weir.http.listener 0.0.0.0:8080; fi
-  if ! has_option weir.postgres.listener && is_port_free 5433; then set_option weir.postgres.listener 0.0.0.0:5433; fi
+  for protocol in "${protocols[@]}"; do [[ "$protocol" == PLAINTEXT ]] || return 1; done
+  [[ -z "${options[authorizer.class.name]-}" && -n "$client_address" ]] && ! is_loopback "$client_address"
+}
+
+# There, a port would be public without a mapping, and several nodes would compete for it.
+is_host_network() { grep -Eq '^ *(docker|podman|cni-podman)0:' /proc/net/dev; }
+
+is_port_in_use() { grep -Eqs ":$(printf %04X "$1") 0+:0000 0A" /proc/net/tcp /proc/net/tcp6; }
+
+# choose_service_listener OPTION PORT: without the option, the node takes the next free port on loopback.
+choose_service_listener() {
+  if has_option "$1"; then
+    return 0
+  elif [[ "${options[listeners]}," == *:"$2"[!0-9]* ]]; then
+    warn "$1 is disabled because a Kafka listener uses port $2; set it to another port"
+    set_option "$1" ''
+  elif is_unrestricted && ! is_host_network && ! is_port_in_use "$2"; then
+    set_option "$1" "0.0.0.0:$2"
+  fi
 }

@@ -57,7 +57,7 @@ format_directories() {
   fi
   # On success, the node repeats the warnings.
   output="$(weir format /dev/fd/3 --cluster-id="${id:-$default_cluster_id}" 2>&1 3< <(printf %s "$properties"))" && return 0
-  echo "$output" >&2
+  echo "${output//\/dev\/fd\/3:+([0-9]): /}" >&2
   exit 2
 }
 
