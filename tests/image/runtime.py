@@ -1,7 +1,7 @@
 """Runs the image with its own command, user, environment and volumes, without a container runtime. Needs root.
 
-A container has its own root directory and its own PID, mount, UTS and network namespaces. There are no cgroups and no seccomp filter,
-and /etc/hosts replaces DNS. The containers' bridge is in a further namespace, the host, which has no route to any other network.
+A container has its own root directory and its own PID, mount, UTS and network namespaces. It has no cgroup or seccomp filter,
+and /etc/hosts replaces DNS. The containers' bridge is in a further namespace, the host, which reaches no other network.
 """
 
 import contextlib
@@ -40,8 +40,8 @@ exec "$@"
 """
 
 
-def run(*command, text="", check=True):
-    done = subprocess.run(list(map(str, command)), input=text, capture_output=True, text=True, timeout=WAIT_SECONDS)
+def run(*command, text="", check=True, timeout=WAIT_SECONDS):
+    done = subprocess.run(list(map(str, command)), input=text, capture_output=True, text=True, timeout=timeout)
     if check and done.returncode != 0:
         raise Failure(f"{command} exited with status {done.returncode}:\n{done.stdout}{done.stderr}")
     return done
