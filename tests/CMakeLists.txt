@@ -26,6 +26,7 @@ weir_add_python_tests(data ci data FOLDER data)
 # A demo searches for free ports from the default ones, without a reservation.
 set_tests_properties(data_demo PROPERTIES RESOURCE_LOCK demo_ports)
 weir_add_python_tests(failover ci failover FOLDER failover)
+weir_add_python_tests(sqltest ci streaming FOLDER sqltest)
 weir_add_test(monitoring ci monitoring COMMAND ${PYTHON3} ${here}/monitoring/run ${WEIR_PROGRAM})
 if(WEIR_SANITIZE)
   set(sanitized --sanitized)

@@ -139,11 +139,12 @@ class RecipesTest(PostgresTest):
 
     def test_page_shows_the_files(self):
         """Property: the page has each file verbatim. Fails if one of them changes alone, or if a recipe has no test."""
-        files = {path.stem: path.read_text() for path in RECIPES.iterdir()}
+        files = {path.stem: path.read_text() for path in RECIPES.glob("*.sql")}
         self.assertEqual(dict(re.findall(r"`demo/recipes/([\w-]+)\.sql`.*?```sql\n(.*?)```", PAGE, re.DOTALL)), files)
         self.assertEqual(BLOCKS[len(files) :], BLOCKS[-2:], "only the two blocks that test_event_sourcing runs have no file")
         for name in files:
             self.assertIn(f"test_{name.replace('-', '_')}", dir(self))
+            self.assertIn(f"```yaml\n{(RECIPES / f'{name}.test.yaml').read_text()}```", PAGE)
 
     def test_deduplication(self):
         """Property: each payment counts once. Fails if a duplicate passes after a crash, or after its state has expired."""

@@ -30,7 +30,8 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
     kCertCommand, kCertShowCommand, kCertIssueCommand, kCertImportCommand, kCertTrustCommand, kAclCommand, kAclAllowCommand,
     kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand,
     kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
-    kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand;
+    kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand,
+    kSqlTestCommand;
 
 namespace {
 
@@ -64,6 +65,7 @@ SQL and alerts
   sql                         open a SQL shell; -c 'SELECT ...' runs one query
   sql load FILE               deploy the views and alerts of a SQL file to a running node
   sql run FILE                run the views and alerts of a SQL file against any Kafka cluster
+  sql test FILE...            check the views and alerts of SQL files against expected results
   sql jobs|move               show where SQL jobs run, or move one to another node
   sql export --to flink FILE  translate a SQL file to Flink SQL
   alert list|show             inspect alert firings and their source records
@@ -185,6 +187,7 @@ std::span<const Command> command_list() {
       kSqlRunCommand,
       kSqlLoadCommand,
       kSqlExportCommand,
+      kSqlTestCommand,
       shell::kSqlJobsCommand,
       shell::kSqlMoveCommand,
   };

@@ -37,6 +37,7 @@ usage: weir sql [options]                     open an interactive shell with his
        weir sql -f FILE [options]             run a file and exit
        weir sql load FILE [options]           deploy a file, replacing the objects of its previous version
        weir sql run FILE [options]            run the views and alerts of a file against any Kafka cluster
+       weir sql test FILE... [options]        check the views and alerts of files against expected results
        weir sql jobs [options]                show where each job runs
        weir sql move JOB NODE [options]       move a job to another node
 

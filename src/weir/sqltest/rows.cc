@@ -1,0 +1,193 @@
+#include "weir/sqltest/rows.h"
+
+#include <algorithm>
+#include <set>
+
+#include <fmt/core.h>
+
+#include "weir/codec/json.h"
+#include "weir/columnar/expression/expression.h"
+#include "weir/columnar/row.h"
+
+namespace weir::sqltest {
+namespace {
+
+using columnar::TypeKind;
+
+constexpr size_t kDiffRowsMax = 50;  // of each side
+constexpr size_t kUnpaired = SIZE_MAX;
+
+Result<std::string> array_literal(const Yaml& list, const columnar::Type& element) {
+  std::string literal;
+  for (const Yaml& item : list.children) {
+    WEIR_TRY(const columnar::Value value, typed_value(item, element));
+    std::string escaped;
+    for (const char c : columnar::text_of(value)) escaped.append(c == '"' || c == '\\' ? 1 : 0, '\\').push_back(c);
+    literal += (literal.empty() ? "" : ",") + (value.is_null() ? "NULL" : '"' + escaped + '"');
+  }
+  return "{" + literal + "}";
+}
+
+// The last digits of a floating-point sum depend on the order of its terms.
+void append_compared(std::string& key, const columnar::Value& value) {
+  key += value.is_null() ? 'n' : 'v';
+  if (const auto* const number = std::get_if<double>(&value.datum); number != nullptr && *number == *number)
+    key += fmt::format("{:.12g};", *number + 0.0);
+  else if (!value.is_null())
+    columnar::append_key(key, value);
+}
+
+// A maximum bipartite matching. Rows that omit different columns can compete for an actual row, so the first fit is not enough.
+class Pairing {
+ public:
+  Pairing(const std::vector<PartialRow>& expected, const std::vector<Row>& actual)
+      : actual_of(expected.size(), kUnpaired), expected_of(actual.size(), kUnpaired) {
+    for (const PartialRow& row : expected) candidates_.push_back(&find_candidates(row, actual));
+    for (size_t i = 0; i < expected.size(); ++i) augment(i);
+  }
+
+  std::vector<size_t> actual_of;
+  std::vector<size_t> expected_of;
+
+ private:
+  using Indexes = std::vector<size_t>;
+
+  const Indexes& find_candidates(const PartialRow& row, const std::vector<Row>& actual) {
+    Indexes columns;
+    std::string wanted;
+    for (const auto& [column, value] : row) {
+      columns.push_back(column);
+      append_compared(wanted, value);
+    }
+    const auto [index, is_new] = indexes_.try_emplace(columns);
+    for (size_t i = 0; is_new && i < actual.size(); ++i) {
+      std::string key;
+      for (const size_t column : columns) append_compared(key, actual[i][column]);
+      index->second[key].push_back(i);
+    }
+    return index->second[wanted];
+  }
+
+  void augment(size_t first) {
+    std::map<size_t, size_t> reached_from;  // actual row -> expected row
+    std::set<const Indexes*> searched;
+    Indexes queue{first};
+    for (size_t next = 0; next < queue.size(); ++next) {
+      const size_t from = queue[next];
+      const Indexes& rows = *candidates_[from];
+      if (!searched.insert(&rows).second) continue;
+      size_t& paired = paired_prefix_[&rows];
+      while (paired < rows.size() && expected_of[rows[paired]] != kUnpaired) ++paired;
+      if (paired < rows.size()) {
+        reached_from[rows[paired]] = from;
+        for (size_t row = rows[paired]; row != kUnpaired; std::swap(row, actual_of[expected_of[row]]))
+          expected_of[row] = reached_from[row];
+        return;
+      }
+      for (const size_t row : rows) {
+        if (reached_from.emplace(row, from).second) queue.push_back(expected_of[row]);
+      }
+    }
+  }
+
+  std::map<Indexes, std::map<std::string, Indexes>> indexes_;  // columns -> their values -> actual rows
+  std::vector<const Indexes*> candidates_;                     // by expected row
+  std::map<const Indexes*, size_t> paired_prefix_;
+};
+
+// As YAML that can be copied into a test.
+std::string row_text(const columnar::Schema& schema, const PartialRow& row) {
+  std::string text;
+  for (const auto& [column, value] : row) {
+    const std::string& name = schema.fields[column].name;
+    const bool is_plain = name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
+    text +=
+        fmt::format("{}{}: {}", text.empty() ? "" : ", ", is_plain ? name : codec::json_string(name), columnar::json_of(value));
+  }
+  return "{" + text + "}";
+}
+
+std::string marked_lines(char mark, std::vector<std::string> rows) {
+  std::sort(rows.begin(), rows.end());
+  std::string text;
+  for (size_t i = 0; i < std::min(rows.size(), kDiffRowsMax); ++i) text += fmt::format("\n  {} {}", mark, rows[i]);
+  if (rows.size() > kDiffRowsMax) text += fmt::format("\n  {} and {} more", mark, rows.size() - kDiffRowsMax);
+  return text;
+}
+
+}  // namespace
+
+Result<columnar::Value> typed_value(const Yaml& node, const columnar::Type& type) {
+  if (node.is_null()) return columnar::Value{type, {}};
+  std::string text = node.text;
+  if (type.kind == TypeKind::kJsonb) {
+    text = to_json(node);
+  } else if (type.kind == TypeKind::kArray && node.is_list()) {
+    WEIR_TRY(text, array_literal(node, columnar::element_of(type)));
+  } else if (!node.is_scalar()) {
+    return node.error(fmt::format("expected a single value of type {}", columnar::name_of(type)));
+  }
+  const auto cast = columnar::make_cast(columnar::make_literal({{TypeKind::kUnknown}, std::move(text)}), type);
+  if (!cast) return node.error(cast.error().message());
+  Result<columnar::Value> value = columnar::constant(**cast);
+  if (!value) return node.error(value.error().message());
+  return value;
+}
+
+Result<int64_t> time_ms_of(const Yaml& node) {
+  WEIR_TRY(const columnar::Value value, typed_value(node, {TypeKind::kTimestamptz}));
+  const int64_t* const time_us = std::get_if<int64_t>(&value.datum);
+  if (time_us == nullptr || *time_us < 0 || *time_us / 1000 > kTimeMaxMs)
+    return node.error("expected a time between 1970 and 2200");
+  return *time_us / 1000;
+}
+
+std::string time_text(int64_t time_ms) { return columnar::text_of(columnar::Value{{TypeKind::kTimestamptz}, time_ms * 1000}); }
+
+columnar::Value text_value(std::string text) { return {{TypeKind::kText}, std::move(text)}; }
+
+std::vector<std::string> column_names(const columnar::Schema& schema) {
+  std::vector<std::string> names;
+  for (const columnar::Field& field : schema.fields) names.push_back(field.name);
+  return names;
+}
+
+Result<std::vector<PartialRow>> bind_rows(const Yaml& list, const columnar::Schema& schema) {
+  std::vector<PartialRow> rows;
+  for (const Yaml& item : list.children) {
+    if (!item.is_map()) return item.error("expected a row, such as {column: value}");
+    PartialRow& row = rows.emplace_back();
+    for (const Yaml& cell : item.children) {
+      const std::optional<size_t> column = schema.find(cell.key);
+      if (!column) return cell.unknown_key("column", column_names(schema));
+      // The scale of the column would round a wrong number to the right one.
+      WEIR_TRY(row[*column], typed_value(cell, columnar::without_modifiers(schema.fields[*column].type)));
+    }
+  }
+  return rows;
+}
+
+std::string diff_rows(const columnar::Schema& schema, const std::vector<PartialRow>& expected, const std::vector<Row>& actual,
+                      size_t default_columns) {
+  const Pairing pairing(expected, actual);
+  std::set<size_t> compared;
+  std::vector<std::string> missing;
+  for (size_t i = 0; i < expected.size(); ++i) {
+    for (const auto& cell : expected[i]) compared.insert(cell.first);
+    if (pairing.actual_of[i] == kUnpaired) missing.push_back(row_text(schema, expected[i]));
+  }
+  std::vector<std::string> unexpected;
+  for (size_t i = 0; i < actual.size(); ++i) {
+    if (pairing.expected_of[i] != kUnpaired) continue;
+    PartialRow shown;
+    for (size_t column = 0; column < schema.fields.size(); ++column) {
+      if (compared.empty() ? column < default_columns : compared.contains(column)) shown[column] = actual[i][column];
+    }
+    unexpected.push_back(row_text(schema, shown));
+  }
+  if (missing.empty() && unexpected.empty()) return "";
+  return fmt::format("{} missing (-), {} unexpected (+), {} matching{}{}", missing.size(), unexpected.size(),
+                     expected.size() - missing.size(), marked_lines('-', missing), marked_lines('+', unexpected));
+}
+
+}  // namespace weir::sqltest
