@@ -5,6 +5,7 @@ from __future__ import annotations
 import atexit
 import json
 import os
+import re
 import selectors
 import shutil
 import signal
@@ -12,6 +13,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import warnings
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Literal, Union
@@ -163,7 +165,11 @@ def start(
         command += ["--override", f"{name}={_option_text(name, value)}"]
     process = _Process(command)
     try:
-        return Server(process, process.read_ready_line(timeout))
+        server = Server(process, process.read_ready_line(timeout))
+        # Nobody reads the log of a test that passes, so a misspelled option would go unnoticed.
+        for warning in re.findall(r" WARN .*? --override: (.*)", server.log()):
+            warnings.warn(f"weir: {warning}", stacklevel=2)
+        return server
     except BaseException:
         process.stop()
         raise
