@@ -189,3 +189,8 @@ class Kubelet(ContainerCluster):
                 self.start_pod(pod)
             elif node := self.running.get(pod["metadata"]["uid"]):
                 self.report(pod, node)
+
+    def end(self):
+        super().end()
+        for holder in self.holders.values():
+            holder.communicate()  # closes its pipes

@@ -12,7 +12,7 @@ if ! { has_credentials && read_brokers; }; then
     exit 0
   fi
   require_credentials
-  fail "cannot change replicas to $REPLICAS: the brokers cannot be listed; correct the error above and try again"
+  fail "cannot change replicas to $REPLICAS: the brokers cannot be listed; check the cluster and the credentials, then try again"
 fi
 
 commands=()

@@ -21,7 +21,8 @@ require_credentials() {
 read_brokers() {
   local rest pattern='\{"id":([0-9]+),[^{]*"fenced":(true|false)(.*)'
   fenced=()
-  rest="$(weir cluster --json "${connection[@]}")" || return 1
+  # With unresponsive brokers, the command could outlast Helm's timeout.
+  rest="$(timeout 120 weir cluster --json "${connection[@]}")" || return 1
   while [[ "$rest" =~ $pattern ]]; do
     fenced[BASH_REMATCH[1]]="${BASH_REMATCH[2]}"
     rest="${BASH_REMATCH[3]}"
