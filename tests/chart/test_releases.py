@@ -267,7 +267,7 @@ class Releases(unittest.TestCase):
         self.write_records()
         self.helm("uninstall")
         self.run_pods_until(lambda: not self.api.get("pods")["items"], "the pod is deleted")
-        self.upgrade(insecure=True, replicas=1)
+        self.helm("install", CHART, "--set=image.repository=weir,insecure=true,replicas=1", "--wait")
         self.await_rollout(1)
         self.upgrade(insecure=True)
         self.await_rollout(3)
