@@ -98,6 +98,9 @@ class SqlTest(unittest.TestCase):
             ("orders: [{total: 200}]", "firings: {large: []}", "does not process its input"),
             ("unread: [{id: x}]", "rows: {unread: []}", "skipped 1 record"),
             ("checked: [{id: x}]", "rows: {shares: []}", "has stopped"),
+            (one, "columns: {checks: id bigint}", "- id bigint\n      + id integer"),
+            (one, "columns: {large: id int}", "+ id integer, mail text"),
+            (one, "columns: {shares: 'id int, total numeric(6,1), share int'}", "total numeric(6,2)"),
         ]
         self.write("tests:\n" + "".join(case(number, given, expect) for number, (given, expect, _) in enumerate(cases)))
         output = self.run_tests(1)
@@ -113,6 +116,80 @@ class SqlTest(unittest.TestCase):
         self.write("tests:\n" + case("a", f"orders: [{ORDER}]", "firings: {hourly: []}"), sql)
         self.assertIn("hourly may yet fire", self.run_tests(0))
 
+    def test_held_rows(self):
+        """Property: "no rows" has a warning only while a window is open. Fails if it is absent, or remains afterwards."""
+        queries = {
+            "slices": "count(*) FROM TUMBLE(orders, at, INTERVAL '1 second') GROUP BY window_start",
+            "sessions": "count(*) FROM SESSION(orders, at, INTERVAL '1 second') GROUP BY window_start, window_end",
+            "held": "count(*) OVER (PARTITION BY window_end) FROM TUMBLE(orders, at, INTERVAL '1 second')",
+        }
+        sql = SHOP
+        for name, query in queries.items():
+            sql += f"CREATE MATERIALIZED VIEW {name} AS SELECT {query} EMIT ON WINDOW CLOSE;"
+            sql += f"CREATE SINK {name}_out AS SELECT * FROM {name} WHERE count > 1;"
+        test = "tests:\n" + case("a", f"orders: [{ORDER}]", "rows: {slices_out: [], sessions_out: [], held_out: []}")
+        self.write(test, sql)
+        self.assertEqual(re.findall(r"a window of (\w+) is still open", self.run_tests(0)), list(queries))
+        self.write(test.replace("    expect", "    advance: 4 minutes\n    expect"), sql)
+        self.assertNotIn("still open", self.run_tests(0))
+
+    def test_inexact_values(self):
+        """Property: a value matches only if its cast loses nothing. Fails if a wrong one passes, or a right one does not."""
+        cases = [
+            ("date", "2026-03-02", "2026-03-02 10:00"),
+            ("time", "10:00", "2026-03-02 10:00"),
+            ("time", "10:00", "10:00+05"),
+            ("timestamp", "2026-03-02T10:00:00Z", "2026-03-02 10:00+05"),
+            ("timestamptz", "2026-03-02 10:00:00.000001000", "2026-03-02 10:00:00.0000011"),
+            ("real", "12345679", "12345678.91"),
+            ("real", "0.1", "0.100000001"),
+            ("float8", "9007199254740992", "9007199254740993"),
+            ("int", "1234", '"1234"'),
+            ("int", "1234", "01234"),
+            ("bool", "True", "1"),
+            ("interval", "1 month", "30 days"),
+            ("interval[]", "[1 day]", "[24 hours]"),
+            ("date[]", "[2026-03-02, null]", "[2026-03-02 10:00, null]"),
+            ("date[]", "'{2026-03-02}'", "'{2026-03-02 10:00}'"),
+        ]
+        sql = "".join(f"CREATE TABLE t{i} (x {kind});" for i, (kind, _, _) in enumerate(cases))
+        right, wrong = (", ".join(f"t{i}: [{{x: {row[side]}}}]" for i, row in enumerate(cases)) for side in (1, 2))
+        self.write("tests:\n" + case("right", right, f"rows: {{{right}}}") + case("wrong", right, f"rows: {{{wrong}}}"), sql)
+        output = self.run_tests(1)
+        self.assertIn("ok    right", output)
+        self.assertEqual(output.count("1 missing (-), 1 unexpected (+)"), len(cases), output)
+        self.assertIn('- {x: "2026-03-02 10:00"}  # x has the type date', output)
+
+    def test_missed_firing(self):
+        """Property: a missed firing must be listed. Fails if it passes as "no message"."""
+        test = f"tests:\n- name: a\n  start: 2026-03-05\n  given: {{orders: [{ORDER}]}}\n  expect:\n    messages: {{large: []}}\n"
+        self.write(test)
+        self.assertIn("a firing of large was missed", self.run_tests(1))
+        self.write(test + "    firings: {large: [{_state: missed}]}")
+        self.run_tests(0)
+
+    def test_record_warnings(self):
+        """Property: renamed fields and unreachable times have warnings. Fails also if an additional field has one."""
+        sql = "CREATE SOURCE s (p ROW(x int), at timestamptz, WATERMARK FOR at AS at) WITH (topic = 's'); CREATE TABLE t (x int)"
+        for records, warning in [
+            ("{_value: {p: {x: 1}, time: 1}}", 'field "time", and none of these records has "at"\n'),
+            ("{_value: {p: {y: 1}, at: null}}", 'field "p.y", and none of these records has "p.x"\n'),
+            ("{at: 1969-03-02}", "1970 to 2199"),
+            ("{at: 9999-03-02}", "1970 to 2199"),
+            ("{_value: {P: {x: 1}, more: 1}}, {at: 2026-03-02}", "yaml\n  ok"),
+        ]:
+            with self.subTest(records):
+                self.write("tests:\n" + case("a", f"s: [{records}]", "rows: {t: []}"), sql)
+                self.assertIn(warning, self.run_tests(0))
+
+    def test_control_characters(self):
+        """Property: names, values and errors show controls as escapes. Fails if one is printed, or a letter is escaped."""
+        text = r"é\u001b\u007f\u009b\u202e"
+        self.write("tests:\n" + case(f'"{text}"', "unread: []", f'rows: {{orders: [{{mail: "{text}"}}]}}'))
+        self.assertEqual(self.run_tests(1).count(text), 2)
+        self.write(f'"{text}": 1')
+        self.assertIn(text, self.run_tests(2))
+
     def test_invalid_files(self):
         """Property: a mistake is reported with its line, and no test runs. Fails if one is ignored."""
         valid = "tests:\n" + case("a", "orders: [{id: 1}]", "rows: {shares: [{share: 100}]}")
@@ -127,7 +204,9 @@ class SqlTest(unittest.TestCase):
             ("shares", "share", '4: unknown relation or sink "share"'),
             ("share:", "shore:", '4: unknown column "shore"'),
             ("rows", "firings", '4: unknown alert "shares"'),
-            ("100", "many", "4: invalid input"),
+            ("100", "many", '4: column "share": invalid input'),
+            ("rows: {shares: [{share: 100}]}", "columns: {shares: id whole}", '4: type "whole"'),
+            ("id: 1", "_timestamp: 1969-01-01", "3: expected a time from 1970 to 2199"),
             ("[{share: 100}]", "", "4: expected a list"),
             ("shares: [{share: 100}]", "", '4: "rows" must be a mapping'),
             ("[{id: 1}]", "{file: absent.jsonl}", "3: "),
@@ -146,6 +225,8 @@ class SqlTest(unittest.TestCase):
         self.assertRegex(self.run_tests(2), 'shop.sql: column "ib" does not exist\n *line 4:')
         self.write(valid, (ROOT / "demo/recipes/enrichment.sql").read_text())
         self.assertIn('the columns of "crm.customers" come from another system', self.run_tests(2))
+        self.write(valid, "CREATE VIEW v AS SELECT * FROM topics.a")
+        self.assertIn("topics.a: id bigint", self.run_tests(2))
         self.assertIn("absent.test.yaml", self.run_tests(2, "absent.sql"))
 
     def test_nothing_is_sent(self):

@@ -6,10 +6,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/utf8.h"
 #include "weir/command/command.h"
 #include "weir/command/exit_code.h"
 #include "weir/command/report.h"
-#include "weir/command/terminal_output.h"
 #include "weir/command/whole_file.h"
 #include "weir/sqltest/runner.h"
 
@@ -55,10 +55,32 @@ struct SqlTestTotals {
   size_t invalid_files = 0;
 };
 
+// Controls, and characters that are invisible, look like a space or change the direction of text.
+constexpr std::pair<uint32_t, uint32_t> kInvisibleRanges[] = {{0, 0x1f},        {0x7f, 0xa0},     {0xad, 0xad},
+                                                              {0x61c, 0x61c},   {0x2000, 0x200b}, {0x200e, 0x200f},
+                                                              {0x2028, 0x202f}, {0x205f, 0x206f}, {0xfeff, 0xfeff}};
+
+// Uses YAML's escapes, so that a row can be copied into a test. A pipe gets them too, because CI logs interpret controls.
+std::string escape_invisible(std::string_view text, std::string_view kept = "\t\n") {
+  std::string escaped;
+  while (!text.empty()) {
+    const Character first = first_character(text);
+    const auto contains = [&](const auto& range) { return first.code >= range.first && first.code <= range.second; };
+    if (!first.is_valid)
+      escaped += fmt::format("\\x{:02x}", first.code);
+    else if (!kept.contains(text[0]) && std::ranges::any_of(kInvisibleRanges, contains))
+      escaped += fmt::format("\\u{:04x}", first.code);
+    else
+      escaped += text.substr(0, first.bytes);
+    text.remove_prefix(first.bytes);
+  }
+  return escaped;
+}
+
 void print_test_lines(size_t indent, std::string_view text) {
   std::string lines(indent, ' ');
   for (const char c : text) lines.append(1, c).append(c == '\n' ? indent : 0, ' ');
-  std::fputs(command::text_for_output(lines + "\n").c_str(), stdout);
+  std::fputs(escape_invisible(lines + "\n").c_str(), stdout);
   std::fflush(stdout);
 }
 
@@ -84,14 +106,15 @@ Result<void> run_sql_test_file(const std::string& path, const std::string& filte
   for (const std::string& note : file.pipeline.not_run) print_test_lines(2, "not run: " + note);
   std::set<std::string> warned;
   for (const sqltest::TestCase& test : file.tests) {
+    const std::string name = escape_invisible(test.name, "");
     if (const int64_t hours = test.duration_ms / 3'600'000; hours >= kLongSqlTestHours)
-      print_test_lines(2, fmt::format("note: \"{}\" simulates {} hours, at about a second each", test.name, hours));
+      print_test_lines(2, fmt::format("note: \"{}\" simulates {} hours, at about a second each", name, hours));
     WEIR_TRY(const sqltest::TestOutcome outcome, sqltest::run_test(file.pipeline, test));
     for (const std::string& warning : outcome.warnings) {
       if (warned.insert(warning).second) print_test_lines(2, "warning: " + warning);
     }
     ++(outcome.failures.empty() ? totals.passed : totals.failed);
-    print_test_lines(2, (outcome.failures.empty() ? "ok    " : "FAIL  ") + test.name);
+    print_test_lines(2, (outcome.failures.empty() ? "ok    " : "FAIL  ") + name);
     for (const std::string& failure : outcome.failures) print_test_lines(4, failure);
   }
   return {};
@@ -100,7 +123,7 @@ Result<void> run_sql_test_file(const std::string& path, const std::string& filte
 int run_sql_tests(const SqlTestArgs& args) {
   SqlTestTotals totals;
   const auto reject = [&](const Error& error) {
-    command::report(error.message(), true);
+    command::report(escape_invisible(error.message()), true);
     ++totals.invalid_files;
   };
   std::set<std::string> files;

@@ -1,5 +1,7 @@
 #include "weir/sqltest/firings.h"
 
+#include <algorithm>
+
 namespace weir::sqltest {
 
 using FiringState = alert::Firing::State;
@@ -65,6 +67,12 @@ std::vector<Row> FiringCursor::take_messages(const std::vector<alert::Firing>& a
     }
   }
   return rows;
+}
+
+bool FiringCursor::has_unlisted_miss(const std::vector<alert::Firing>& all) const {
+  return std::ranges::any_of(all, [&](const alert::Firing& firing) {
+    return firing.state == FiringState::kMissed && !firings_.contains({firing.id, firing.state});
+  });
 }
 
 }  // namespace weir::sqltest

@@ -28,6 +28,8 @@ class FiringCursor {
  public:
   std::vector<Row> take_firings(const std::vector<alert::Firing>& all, const columnar::Schema& query, bool with_undecided);
   std::vector<Row> take_messages(const std::vector<alert::Firing>& all);
+  // Whether a firing was missed, and take_firings() has not returned it.
+  bool has_unlisted_miss(const std::vector<alert::Firing>& all) const;
 
  private:
   std::set<std::pair<uint64_t, alert::Firing::State>> firings_;  // a silenced firing can be sent later

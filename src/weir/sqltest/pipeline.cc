@@ -91,7 +91,8 @@ class PipelineBuilder {
   Result<Pipeline> finish() {
     for (const Yaml& entry : columns_.children) {
       if (!declared_.contains(entry.key))
-        return entry.error(fmt::format("\"{}\" is neither a captured table nor a source without columns", entry.key));
+        return entry.error(
+            fmt::format("\"{}\" is neither a captured table, a topic that is read, nor a source without columns", entry.key));
     }
     for (const auto& [name, source] : pipeline_.sources) {
       for (const std::string& reader : pipeline_.catalog.dependents(name)) {
@@ -107,11 +108,11 @@ class PipelineBuilder {
   std::unexpected<Error> error(std::string_view message) const {
     return Yaml{.place = fmt::format("{}:{}", file_->path, line_)}.error(message);
   }
-  std::unexpected<Error> needs_columns(std::string_view name) const {
+  std::unexpected<Error> needs_columns(std::string_view name, std::string_view origin = "another system") const {
     return error(
-        fmt::format("the columns of \"{0}\" come from another system; declare them in the test file:\n"
+        fmt::format("the columns of \"{0}\" come from {1}; declare them in the test file:\n"
                     "columns:\n  {0}: id bigint, name text",
-                    name));
+                    name, origin));
   }
   void note(std::string_view what, std::string_view name, std::string_view instead) {
     pipeline_.not_run.push_back(fmt::format("{} \"{}\"; {}", what, name, instead));
@@ -120,11 +121,12 @@ class PipelineBuilder {
   Result<void> add_statement(const sql::Statement& statement) {
     sink_format_.clear();
     if (const auto* const dashboard = std::get_if<sql::CreateDashboardStatement>(&statement.what)) {
-      note("dashboard", dashboard->name.text, statement.topics.empty() ? "it is only validated" : "it is omitted");
-      if (!statement.topics.empty()) return {};
+      const bool is_declared =
+          std::ranges::all_of(statement.topics, [&](const auto& name) { return columns_.find(name) != nullptr; });
+      note("dashboard", dashboard->name.text, is_declared ? "it is only validated" : "it is omitted");
+      if (!is_declared) return {};
     }
-    if (!statement.topics.empty())
-      return error(fmt::format("cannot infer the columns of {} in a test; declare it with CREATE SOURCE", statement.topics[0]));
+    for (const std::string& name : statement.topics) WEIR_CHECK(add_topic(name));
     if (const auto* const connector = std::get_if<sql::CreateConnectorStatement>(&statement.what))
       return add_connector(*connector);
     if (const auto* const source = std::get_if<sql::CreateSourceStatement>(&statement.what)) return add_source(*source, false);
@@ -134,6 +136,21 @@ class PipelineBuilder {
       if (use_json(table->name.text, options)) return define(text_until(table->options_at.begin) + with_clause(options));
     }
     return define(text_until(at_.end));
+  }
+
+  // A source with the name "topics.NAME" takes the place of the inferred columns.
+  Result<void> add_topic(const std::string& name) {
+    if (pipeline_.catalog.all().contains(name)) return {};
+    const Yaml* const entry = columns_.find(name);
+    if (entry == nullptr) return needs_columns(name, "the topic");
+    declared_.insert(name);
+    note("the inference of the columns of", name, "the test file declares them");
+    const Result<void> defined =
+        bind(fmt::format("CREATE SOURCE {} ({}) WITH (topic = {}, format = '{}')", sql::print_quoted_name(name), entry->text,
+                         sql::print_string(name.substr(sql::kTopicsSchema.size())),
+                         sql::first_token(entry->text).is_word("_value") ? "text" : "json"));
+    if (!defined) return entry->error(sql::summary_of(defined.error()));
+    return {};
   }
 
   // Returns whether it has removed a binary format from `options`.
@@ -222,6 +239,7 @@ class PipelineBuilder {
   // The columns of the captured table shop.orders are qualified by "orders". Its substitute needs an alias for that.
   std::string with_table_aliases(std::string statement) const {
     for (const std::string& name : declared_) {
+      if (name.starts_with(sql::kTopicsSchema)) continue;
       const std::string table = name.substr(name.find('.') + 1);
       if (pipeline_.catalog.find(table) != nullptr || std::ranges::count(sql::outline_of(statement).creates, table) > 0) continue;
       const std::vector<sql::Token> tokens = sql::tokens_of(statement);

@@ -1,6 +1,7 @@
 #include "weir/sqltest/records.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/core.h>
 
@@ -32,6 +33,19 @@ std::optional<size_t> given_column(const streams::SourceDefinition& source, cons
   return found;
 }
 
+bool is_computed(const streams::SourceDefinition& source, size_t column) {
+  return source.fields != nullptr && column < source.fields->computed.size() && source.fields->computed[column] != nullptr;
+}
+
+bool is_row_column(const streams::SourceDefinition& source, const std::string& name) {
+  return source.schema->find(fmt::format("{}.{}", name, streams::kRowPresenceField)).has_value();
+}
+
+streams::FormatKind value_format(const streams::SourceDefinition& source) {
+  if (source.is_plain) return streams::FormatKind::kText;
+  return source.format == nullptr ? streams::FormatKind::kJson : source.format->value.kind;
+}
+
 // Checks the names of the fields, and makes the values of text columns strings.
 Result<void> bind_fields(Yaml& object, const streams::SourceDefinition& source, const std::string& prefix) {
   for (Yaml& field : object.children) {
@@ -45,12 +59,12 @@ Result<void> bind_fields(Yaml& object, const streams::SourceDefinition& source, 
       if (prefix.empty()) known.emplace_back("_value");
       return field.unknown_key("column", known);
     }
-    if (source.fields != nullptr && *column < source.fields->computed.size() && source.fields->computed[*column] != nullptr)
+    if (is_computed(source, *column))
       return field.error(fmt::format("column \"{}\" is computed; give the columns that it reads", field.key));
     const columnar::Field& declared = source.schema->fields[*column];
+    spell_special_numbers(field, declared.type);
     field.is_quoted = field.is_quoted || declared.type.kind == columnar::TypeKind::kText;
-    if (field.is_map() && source.schema->find(fmt::format("{}.{}", declared.name, streams::kRowPresenceField)))
-      WEIR_CHECK(bind_fields(field, source, declared.name + "."));
+    if (field.is_map() && is_row_column(source, declared.name)) WEIR_CHECK(bind_fields(field, source, declared.name + "."));
   }
   return {};
 }
@@ -60,7 +74,7 @@ Result<std::string> primary_key_of(const Yaml& fields, const streams::SourceDefi
   for (const Yaml& field : fields.children) {
     const std::optional<size_t> column = given_column(source, field.key);
     if (!column || std::ranges::count(source.key, *column) == 0) continue;
-    WEIR_TRY(row[*column], typed_value(field, source.schema->fields[*column].type));
+    WEIR_TRY(row[*column], column_value(field, source.schema->fields[*column]));
   }
   for (const size_t column : source.key) {
     if (row[column].is_null())
@@ -74,7 +88,7 @@ Result<std::string> insert_statement(const Yaml& fields, const streams::SourceDe
   std::string values;
   for (const Yaml& field : fields.children) {
     const columnar::Field& column = table.schema->fields[*given_column(table, field.key)];
-    WEIR_TRY(const columnar::Value value, typed_value(field, column.type));
+    WEIR_TRY(const columnar::Value value, column_value(field, column));
     names += (names.empty() ? "" : ", ") + sql::print_quoted_name(column.name);
     values += (values.empty() ? "" : ", ") + (value.is_null() ? "NULL" : sql::print_string(columnar::text_of(value)));
   }
@@ -96,15 +110,49 @@ std::optional<int64_t> decode_event_time_ms(const GivenRecord& given, const stre
   if (batch.rows.rows == 0) return std::nullopt;
   const columnar::Value time = batch.rows.columns[*source.time_column]->value(0);
   const int64_t* const time_us = std::get_if<int64_t>(&time.datum);
-  if (time_us == nullptr || *time_us < 0 || *time_us / 1000 > kTimeMaxMs) return std::nullopt;
+  if (time_us == nullptr) return std::nullopt;
   return *time_us / 1000;
 }
 
 std::optional<int64_t> event_time_ms(const GivenRecord& given, const streams::SourceDefinition& source) {
   if (!source.time_column || !given.value) return std::nullopt;
-  const std::optional<int64_t> time_ms = decode_event_time_ms(given, source, kTimeMaxMs);
+  constexpr int64_t kFarFutureMs = 1000 * kTimeMaxMs;  // the decoder rejects an event time long after the timestamp
+  const std::optional<int64_t> time_ms = decode_event_time_ms(given, source, kFarFutureMs);
   // A time that is computed from the timestamp cannot determine it.
-  return source.fields == nullptr || time_ms == decode_event_time_ms(given, source, kTimeMaxMs / 2) ? time_ms : std::nullopt;
+  return source.fields == nullptr || time_ms == decode_event_time_ms(given, source, kFarFutureMs / 2) ? time_ms : std::nullopt;
+}
+
+struct FieldUse {
+  std::set<size_t> columns;
+  std::optional<Yaml> first_undeclared;
+};
+
+void add_field_use(const Yaml& object, const streams::SourceDefinition& source, const std::string& prefix, FieldUse& use) {
+  if (!object.is_map()) return;
+  for (const Yaml& field : object.children) {
+    if (const std::optional<size_t> column = given_column(source, prefix + field.key)) {
+      use.columns.insert(*column);
+      const std::string& name = source.schema->fields[*column].name;
+      if (is_row_column(source, name)) add_field_use(field, source, name + ".", use);
+    } else if (!use.first_undeclared) {
+      use.first_undeclared = Yaml{.place = field.place, .key = prefix + field.key};
+    }
+  }
+}
+
+FieldUse field_use(const std::vector<GivenRecord>& records, const streams::SourceDefinition& source) {
+  const bool has_events = value_format(source) == streams::FormatKind::kDebezium;
+  FieldUse use{{source.key.begin(), source.key.end()}, {}};
+  if (!has_events && value_format(source) != streams::FormatKind::kJson) return use;
+  for (const GivenRecord& record : records) {
+    const Yaml value = parse_json_at(record.value.value_or(""), record.place).value_or(Yaml());
+    const Yaml* row = &value;
+    if (value.find("payload") != nullptr && (has_events || (value.find("schema") != nullptr && !given_column(source, "payload"))))
+      row = value.find("payload");
+    if (has_events) row = row->find("after");
+    if (row != nullptr) add_field_use(*row, source, "", use);
+  }
+  return use;
 }
 
 // Returns the other entries of `item`.
@@ -142,7 +190,7 @@ Result<GivenRecord> bind_record(const Yaml& item, const streams::SourceDefinitio
   GivenRecord record{item.place, source.topic};
   WEIR_TRY(Yaml fields, bind_metadata(item, record));
   WEIR_CHECK(bind_fields(fields, source, ""));
-  const streams::FormatKind format = source.is_plain ? kText : source.format == nullptr ? kJson : source.format->value.kind;
+  const streams::FormatKind format = value_format(source);
   if (const Yaml* const value = item.is_scalar() ? &item : item.find("_value")) {
     record.value = raw_text(*value);
     for (const Yaml& field : fields.children) {
@@ -167,7 +215,29 @@ Result<GivenRecord> bind_record(const Yaml& item, const streams::SourceDefinitio
     record.key = key.value_or("0");  // INSERT generates it
   }
   if (!record.time_ms) record.time_ms = event_time_ms(record, source);
+  if (record.time_ms && (*record.time_ms < 0 || *record.time_ms > kTimeMaxMs)) record.time_ms.reset();
   return record;
+}
+
+std::vector<std::string> record_warnings(const std::vector<GivenRecord>& records, const streams::SourceDefinition& source) {
+  std::vector<std::string> warnings;
+  const auto outside =
+      std::ranges::find_if(records, [&](const GivenRecord& one) { return !one.time_ms && event_time_ms(one, source); });
+  if (outside != records.end())
+    warnings.push_back(outside->place +
+                       ": the event time is outside the range of the simulated clock, 1970 to 2199; "
+                       "the record arrives at the current time of the test");
+  const FieldUse use = field_use(records, source);
+  std::string absent;
+  for (size_t i = 0; i < source.declared; ++i) {
+    const std::string& name = source.schema->fields[i].name;
+    if (!use.columns.contains(i) && !is_computed(source, i) && !name.ends_with(streams::kRowPresenceField))
+      absent += fmt::format("{}\"{}\"", absent.empty() ? "" : ", ", name);
+  }
+  if (use.first_undeclared && !absent.empty())
+    warnings.push_back(fmt::format("{}: {} does not declare the field \"{}\", and none of these records has {}",
+                                   use.first_undeclared->place, source.name, use.first_undeclared->key, absent));
+  return warnings;
 }
 
 }  // namespace weir::sqltest

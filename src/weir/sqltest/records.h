@@ -24,6 +24,9 @@ struct GivenRecord {
 // `item` is a mapping of columns and metadata, or a string with the record's value.
 Result<GivenRecord> bind_record(const Yaml& item, const streams::SourceDefinition& source);
 
+// The likely mistakes in one list of records: renamed fields, and times that the clock cannot reach. Each begins with a place.
+std::vector<std::string> record_warnings(const std::vector<GivenRecord>& records, const streams::SourceDefinition& source);
+
 Result<int64_t> count_of(const Yaml& node, int64_t max);
 
 }  // namespace weir::sqltest

@@ -16,13 +16,20 @@ inline constexpr int64_t kTimeMaxMs = 7'258'118'400'000;
 using Row = std::vector<columnar::Value>;
 using PartialRow = std::map<size_t, columnar::Value>;  // by column; the others are not compared
 
+// Gives YAML's .inf and .nan their SQL spelling, if `type` is a number or an array of numbers.
+void spell_special_numbers(Yaml& node, const columnar::Type& type);
 Result<columnar::Value> typed_value(const Yaml& node, const columnar::Type& type);
+// An error names the column.
+Result<columnar::Value> column_value(Yaml node, const columnar::Field& column);
 // A finite time, in milliseconds since 1970.
 Result<int64_t> time_ms_of(const Yaml& node);
 std::string time_text(int64_t time_ms);
 columnar::Value text_value(std::string text);
 std::vector<std::string> column_names(const columnar::Schema& schema);
+// As in CREATE TABLE, without the parentheses.
+std::string column_list(const columnar::Schema& schema);
 
+// A value that its column's type would change stays an untyped literal, which matches nothing.
 Result<std::vector<PartialRow>> bind_rows(const Yaml& list, const columnar::Schema& schema);
 
 // Pairs each expected row with a different actual row, in any order. Returns an empty string if none is left on either side;

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/sql/parser/print.h"
 #include "weir/sql/parser/source_text.h"
 #include "weir/sqltest/firings.h"
 #include "weir/sqltest/test_node.h"
@@ -34,12 +35,22 @@ const ExpectedRows* find_expected(const std::vector<ExpectedRows>& all, const st
   return found == all.end() ? nullptr : &*found;
 }
 
+bool has_open_window(const engine::ViewRows& statistics) {
+  const size_t operation = *statistics.schema.find("operation");
+  const size_t state_rows = *statistics.schema.find("state_rows");
+  // One row of such a step's state is its watermark.
+  return std::ranges::any_of(statistics.rows, [&](const Row& step) {
+    return columnar::text_of(step[operation]).contains("on window close") && std::get<int64_t>(step[state_rows].datum) > 1;
+  });
+}
+
 class TestRun {
  public:
   TestRun(const Pipeline& pipeline, const TestCase& test)
       : pipeline_(pipeline), test_(test), node_(std::max<int64_t>(0, test.start_ms - kStartupMs)), time_ms_(test.start_ms) {
     for (const Action& action : test.actions) {
       if (const auto* const expect = std::get_if<Expect>(&action.what)) {
+        for (const ExpectedRows& rows : expect->rows) last_check_[rows.name] = expect;
         for (const ExpectedRows& rows : expect->firings) last_check_[rows.name] = expect;
         for (const ExpectedRows& rows : expect->messages) last_check_[rows.name] = expect;
       }
@@ -119,6 +130,7 @@ class TestRun {
   }
 
   Result<void> perform(const Given& given) {
+    outcome_.warnings.insert(outcome_.warnings.end(), given.warnings.begin(), given.warnings.end());
     const std::string place = place_;
     const GivenRecord* previous = nullptr;
     for (const GivenRecord& record : given.records) {
@@ -155,7 +167,15 @@ class TestRun {
 
   Result<void> perform(const Expect& expect) {
     for (const auto& [counter, count] : expect.counters) counters_[counter] = count;
-    for (const ExpectedRows& rows : expect.rows) WEIR_CHECK(check_rows(rows));
+    for (const ExpectedColumns& columns : expect.columns) {
+      if (columns.expected != columns.actual)
+        add_failure(columns.place, fmt::format("columns of {}: expected (-), found (+)\n  - {}\n  + {}", columns.name,
+                                               columns.expected, columns.actual));
+    }
+    for (const ExpectedRows& rows : expect.rows) {
+      WEIR_CHECK(check_rows(rows));
+      if (rows.rows.empty() && last_check_[rows.name] == &expect) WEIR_CHECK(warn_of_held_rows(rows.name));
+    }
     std::set<std::pair<int64_t, std::string>> alerts;  // those with the shortest wait first
     for (const auto& [name, alert] : pipeline_.alerts) {
       if (find_expected(expect.firings, name) != nullptr || find_expected(expect.messages, name) != nullptr ||
@@ -210,9 +230,27 @@ class TestRun {
     } else if (is_last && std::ranges::any_of(all, is_undecided)) {
       add_failure(place_, fmt::format("a firing of {} is still waiting; advance the time, or list it under \"firings\"", name));
     }
-    if (const ExpectedRows* const messages = find_expected(expect.messages, name))
+    if (const ExpectedRows* const messages = find_expected(expect.messages, name)) {
       compare("messages", *messages, cursors_[name].take_messages(all), kPublicMessageColumns);
+      if (cursors_[name].has_unlisted_miss(all))
+        add_failure(messages->place, fmt::format("a firing of {} was missed, because it was due over an hour earlier; "
+                                                 "start the test earlier, or list it under \"firings\"",
+                                                 name));
+    }
     return is_last && all.empty() ? warn_of_open_windows(name) : Result<void>();
+  }
+
+  // The window may belong to the object, or to a view that it reads.
+  Result<void> warn_of_held_rows(const std::string& output) {
+    for (const auto& [name, object] : pipeline_.catalog.all()) {
+      if (!object->state_options.emits_on_window_close) continue;
+      if (name != output && std::ranges::count(pipeline_.catalog.dependents(name), output) == 0) continue;
+      WEIR_TRY(const auto results, node_.execute("SHOW STATISTICS FOR " + sql::print_quoted_name(name)));
+      if (has_open_window(*results.back().rows))
+        outcome_.warnings.push_back(
+            fmt::format("{}: {} may yet have rows: a window of {} is still open; advance the time", place_, output, name));
+    }
+    return {};
   }
 
   Result<void> warn_of_open_windows(const std::string& alert) {

@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
+#include "weir/sql/binder/binder.h"
+#include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sqltest/firings.h"
 
@@ -63,6 +65,31 @@ Result<Execute> bind_execute(const Yaml& node) {
         !std::holds_alternative<sql::SilenceStatement>(what))
       return node.error("\"execute\" accepts only INSERT, UPDATE, DELETE and ALTER ALERT ... SILENCE or UNSILENCE");
   }
+}
+
+Result<columnar::Schema> parse_column_list(const std::string& list) {
+  const sql::SourceText text(list);
+  sql::TokenStream tokens(text);
+  columnar::Schema schema;
+  while (schema.fields.empty() || tokens.peek().kind != sql::TokenKind::kEnd) {
+    if (!schema.fields.empty()) WEIR_CHECK(tokens.expect_symbol(","));
+    WEIR_TRY(const sql::Identifier name, tokens.expect_name("a column"));
+    WEIR_TRY(const sql::TypeName type_name, sql::parse_type_name(tokens));
+    WEIR_TRY(const columnar::Type type, sql::bind_type(text, type_name));
+    schema.fields.push_back({name.text, type});
+  }
+  return schema;
+}
+
+Result<ExpectedColumns> bind_expected_columns(const Yaml& entry, const Pipeline& pipeline) {
+  std::map<std::string, std::string> lists;
+  for (const auto& [name, output] : pipeline.outputs) lists[name] = column_list(output.schema);
+  for (const auto& [name, alert] : pipeline.alerts) lists[name] = column_list(alert.schema);
+  WEIR_TRY(const std::string* const actual, object_for(entry, "relation, sink or alert", lists));
+  if (!entry.is_scalar()) return entry.error("expected a column list, such as \"id bigint, name text\"");
+  const Result<columnar::Schema> expected = parse_column_list(entry.text);
+  if (!expected) return entry.error(sql::summary_of(expected.error()));
+  return ExpectedColumns{entry.place, entry.key, column_list(*expected), *actual};
 }
 
 // The first record that has a time arrives punctually.
@@ -174,18 +201,22 @@ class TestFileLoader {
   // Merges the lists by time, and keeps the order within each.
   Result<Given> bind_given(const Yaml& node) const {
     WEIR_CHECK(check_names(node));
+    Given given;
     std::multimap<int64_t, GivenRecord> by_arrival;
     for (const Yaml& entry : node.children) {
       WEIR_TRY(const auto* const source, object_for(entry, "source or table", file_.pipeline.sources));
       WEIR_TRY(const Yaml list, list_of(entry, false));
-      int64_t arrival_ms = -1;
+      std::vector<GivenRecord> records;
       for (const Yaml& item : list.children) {
-        WEIR_TRY(GivenRecord record, bind_record(item, *source));
+        WEIR_TRY(records.emplace_back(), bind_record(item, *source));
+      }
+      for (std::string& warning : record_warnings(records, *source)) given.warnings.push_back(std::move(warning));
+      int64_t arrival_ms = -1;
+      for (GivenRecord& record : records) {
         arrival_ms = std::max(arrival_ms, record.time_ms.value_or(-1));
         by_arrival.emplace(arrival_ms, std::move(record));
       }
     }
-    Given given;
     for (auto& entry : by_arrival) given.records.push_back(std::move(entry.second));
     return given;
   }
@@ -201,6 +232,8 @@ class TestFileLoader {
     if (section == "rows") {
       WEIR_TRY(const Output* const output, object_for(entry, "relation or sink", pipeline.outputs));
       WEIR_TRY(expect.rows.emplace_back(), bind_expected(entry, output->schema));
+    } else if (section == "columns") {
+      WEIR_TRY(expect.columns.emplace_back(), bind_expected_columns(entry, pipeline));
     } else if (section == "firings") {
       WEIR_TRY(const TestedAlert* const alert, object_for(entry, "alert", pipeline.alerts));
       WEIR_TRY(expect.firings.emplace_back(), bind_expected(entry, firing_schema(alert->schema)));
@@ -222,7 +255,7 @@ class TestFileLoader {
   }
 
   Result<Expect> bind_expect(const Yaml& node) const {
-    std::vector<std::string> sections{"rows", "firings", "messages"};
+    std::vector<std::string> sections{"rows", "columns", "firings", "messages"};
     for (const std::string_view counter : kCounterNames) sections.emplace_back(counter);
     WEIR_CHECK(check_keys(node, sections));
     Expect expect;

@@ -24,8 +24,17 @@ struct ExpectedRows {
   std::vector<PartialRow> rows;
 };
 
+struct ExpectedColumns {
+  std::string place;
+  std::string name;
+  // Both are written by column_list().
+  std::string expected;
+  std::string actual;
+};
+
 struct Given {
   std::vector<GivenRecord> records;  // in the order of their arrival
+  std::vector<std::string> warnings;
 };
 struct Execute {
   std::string sql;
@@ -34,6 +43,7 @@ struct Advance {
   int64_t by_ms = 0;
 };
 struct Expect {
+  std::vector<ExpectedColumns> columns;
   std::vector<ExpectedRows> rows;
   std::vector<ExpectedRows> firings;
   std::vector<ExpectedRows> messages;

@@ -13,3 +13,7 @@ CREATE SOURCE scans (scan ROW(depot text, at timestamptz), WATERMARK FOR scan.at
 CREATE VIEW scanned AS SELECT scan.depot, _timestamp AS at FROM scans;
 CREATE SOURCE lines (id int, word text) WITH (topic = 'lines', format = 'csv', on_error = 'dead_letter');
 CREATE MATERIALIZED VIEW words AS SELECT word FROM lines;
+
+CREATE MATERIALIZED VIEW chart AS
+  SELECT window_start, sum(amount) AS amount FROM TUMBLE(topics.shop.events, _timestamp, INTERVAL '1 minute') GROUP BY 1;
+CREATE VIEW logged AS SELECT "app-log"._value AS line FROM topics."app-log";

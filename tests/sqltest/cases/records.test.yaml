@@ -1,3 +1,6 @@
+columns:
+  topics.shop.events: amount numeric
+  topics.app-log: _value text
 tests:
   - name: values are compared by type
     given:
@@ -9,10 +12,27 @@ tests:
       rows:
         typed: &typed
           - {}
-          - {t: "007", n: 1.500, b: true, i: 24 hours, j: {y: [a], x: 1.0}, a: ['q"\', null, "b,c"], raw: '\x0102'}
+          - {t: "007", n: 1.500, b: true, i: P1D, j: {y: [a], x: 1.0}, a: ['q"\', null, "b,c"], raw: '\x0102'}
           - {t: "Grüße 'x'\n", n: null, j: null, a: []}
         typed_out: *typed
         total: [{f: 0.3}]
+
+  - name: special numbers, and columns
+    given:
+      typed: &special [{f: .inf, t: .inf}, {f: -.Inf}, {f: .nan}]
+    expect:
+      rows: {typed: *special, typed_out: [{f: "Infinity", t: ".inf"}, {f: -Infinity}, {f: NaN}]}
+      columns:
+        typed_out: t text, n decimal(6, 2), f double precision, b bool, i interval, j jsonb, a text[], "raw" bytea
+
+  - name: topics without a source
+    given:
+      topics.shop.events: [{amount: 1.5, _timestamp: 2026-03-02 10:00:10}, {amount: 2}]
+      topics.app-log: [started]
+    expect:
+      rows:
+        chart: [{window_start: 2026-03-02 10:00, amount: 3.5}]
+        logged: [{line: started}]
 
   - name: metadata
     given:
