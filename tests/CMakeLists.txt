@@ -64,6 +64,9 @@ weir_add_test(compat_kafka full compat SLOTS 3 LIMIT 5400 ENVIRONMENT ${three_sh
 weir_add_test(cluster_kafka full cluster SLOTS 3 ENVIRONMENT ${three_shards} COMMAND ${here}/cluster/run --smoke --no-skips --with-kafka)
 weir_add_test(story_kafka full story SLOTS 3 COMMAND ${here}/story/run --smoke --with-kafka)
 weir_add_test(soak full soak SLOTS 3 COMMAND ${here}/soak/run --smoke --no-skips)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  add_subdirectory(arm)
+endif()
 weir_add_test(flink_export full flink SLOTS 3 COMMAND ${here}/streaming/flink_export shop patterns q5 q9)
 weir_add_test(flink_patterns full flink SLOTS 3 COMMAND ${here}/streaming/flink_patterns)
 
