@@ -223,6 +223,8 @@ bool FetchPass::is_settled(const FetchedPartition& one) const {
   if (data.preferred_read_replica != kNoBroker) return false;
   const FetchWish& wish = one.cached->wish;
   if (!check_role(*one.partition, wish.current_leader_epoch)) return false;
+  // If the partition appeared while this request waited, the next one must record the follower's position.
+  if (replica_ && one.partition->follower_start_offset(replica_->id) == kNoOffset) return false;
   return wish.fetch_offset >= end_for_reader(*one.partition) &&
          one.cached->was_told(one.partition->high_watermark(), one.partition->log_start_offset());
 }

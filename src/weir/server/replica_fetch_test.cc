@@ -47,6 +47,20 @@ TEST(ReplicaCluster, follows_reassignments) {
   EXPECT_EQ(cluster.acknowledged().size(), 15u);
 }
 
+// Property: the replicas of an empty partition stay in sync. Fails if a leader that learns of the partition while a fetch is
+// waiting never records the follower's position.
+TEST(ReplicaCluster, keeps_new_idle_partitions_in_sync) {
+  ReplicaCluster cluster(3);
+  cluster.start_all();
+  cluster.world.run_for(10s);
+  for (size_t i = 0; i < 40; ++i) {
+    cluster.script.controller.add_partition_like(i % 3);
+    cluster.world.run_for(1s + cluster.script.some(1s));
+  }
+  cluster.world.run_for(60s);
+  EXPECT_EQ(cluster.difference(), "");
+}
+
 // Injects one temporary fault at a time: a restart or power failure, a network partition from the controller or another broker,
 // or a leader change.
 class FaultInjector {

@@ -82,6 +82,11 @@ class ScriptedController {
                                                                 std::string(kReplicatedTopic), std::move(option),
                                                                 std::move(value)});
   }
+  // Adds a partition with the replicas and the leader of another.
+  void add_partition_like(size_t index) {
+    partitions_.push_back(partitions_[index]);
+    commit();
+  }
   // Applies a completed reassignment.
   void assign(size_t index, std::vector<BrokerId> replicas) {
     metadata::Partition& state = partitions_[index];
