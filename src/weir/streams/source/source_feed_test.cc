@@ -45,6 +45,21 @@ TEST(SourceFeed, a_query_reads_each_topic_to_a_fixed_end) {
   EXPECT_EQ(dataflow->table.size(), kLarge + 10);
 }
 
+// Property: a query has all acknowledged records. Fails if it ends at the high watermark of a leader that was just elected.
+TEST(SourceFeed, a_query_waits_for_a_lagging_high_watermark) {
+  for (const int64_t lagging_end : {0, 2}) {
+    JobWorld at;
+    at.server.create("shop");
+    for (int i = 0; i < 2; ++i) at.server.append("shop", 0, user_records(2));
+    at.server.topic("shop").partitions[0].lagging_end = lagging_end;
+    const CountingDataflow* const dataflow = start_query(at, {"shop"});
+    at.world.run_for(1s);
+    EXPECT_EQ(at.status().records_lag, 4 - lagging_end);
+    at.server.topic("shop").partitions[0].lagging_end.reset();
+    EXPECT_TRUE(at.wait([&] { return at.status().records_lag == 0 && dataflow->table.size() == 4; }));
+  }
+}
+
 // Property: the end of a partition is its last stable offset. Fails when a reader waits for an open transaction.
 TEST(SourceFeed, an_open_transaction_is_not_lag) {
   JobWorld at;

@@ -38,7 +38,8 @@ class SourceServer {
     };
     int64_t start = 0;
     int64_t end = 0;
-    std::optional<int64_t> open_from;  // the first offset of an open transaction: reads stop there
+    std::optional<int64_t> open_from;    // the first offset of an open transaction: reads stop there
+    std::optional<int64_t> lagging_end;  // the high watermark in fetch responses, as from a new leader
     LeaderEpoch epoch{0};
     std::map<int64_t, Stored> batches;  // by first offset
   };
@@ -186,6 +187,8 @@ class SourceServer {
         const Log* const log = this->log(topic.name, requested.partition_index);
         if (log == nullptr)
           partition.error_code = ErrorCode::kUnknownTopicOrPartition;
+        else if (requested.timestamp == -1 && request.isolation_level == 1)
+          partition.offset = Offset(log->open_from.value_or(log->end));
         else
           partition.offset = offset_at(*log, requested.timestamp);
         // The largest timestamp is never returned, as if its record were above the high watermark.
@@ -218,8 +221,8 @@ class SourceServer {
     else if (from < log->start || from > log->end)
       partition.error_code = ErrorCode::kOffsetOutOfRange;
     if (partition.error_code != ErrorCode::kNone) return;
-    const int64_t stable = log->open_from.value_or(log->end);
-    partition.high_watermark = Offset(log->end);
+    partition.high_watermark = Offset(log->lagging_end.value_or(log->end));
+    const int64_t stable = log->open_from.value_or(partition.high_watermark.value());
     partition.last_stable_offset = Offset(stable);
     partition.log_start_offset = Offset(log->start);
     Bytes bytes;

@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/client/admin.h"
 
 namespace weir::streams {
 
@@ -57,9 +58,11 @@ Task<void> TopicConsumer::refresh_metadata(TopicConsumer* self) {
   while (!stop.stop_requested()) {
     const auto found = co_await self->cluster_.refresh(names, self->cluster_.one_attempt({Deadline::never(), stop}));
     if (found) {
-      self->metadata_error_.reset();
       const auto match = std::ranges::find(*found, names.front(), &client::Topic::name);
-      self->apply_metadata(match == found->end() ? nullptr : match->get());
+      const client::Topic* const metadata = match == found->end() ? nullptr : match->get();
+      const Result<void> listed = co_await self->list_initial_ends(metadata);
+      self->metadata_error_ = listed ? std::nullopt : std::optional(listed.error());
+      if (listed) self->apply_metadata(metadata);
     } else {
       self->metadata_error_ = found.error();
     }
@@ -69,6 +72,23 @@ Task<void> TopicConsumer::refresh_metadata(TopicConsumer* self) {
       (void)co_await self->refresh_wakeups_.wait(executor, Deadline::at(executor.now() + kMetadataRefreshInterval), stop);
     (void)co_await sleep_until(executor, executor.now() + kMetadataRetryInterval, stop);
   }
+}
+
+// In the fetch responses of a new leader, the high watermark can be below acknowledged records. ListOffsets waits until it is
+// not.
+Task<Result<void>> TopicConsumer::list_initial_ends(const client::Topic* metadata) {
+  if (metadata == nullptr || exists_ || !scan_.range.stops_at_log_end) co_return Result<void>();
+  std::vector<PartitionIndex> partitions;
+  for (const client::Partition& partition : metadata->partitions) {
+    if (!scan_.range.partition || *scan_.range.partition == partition.index.value()) partitions.push_back(partition.index);
+  }
+  if (partitions.empty()) co_return Result<void>();
+  client::Admin admin(cluster_);
+  const client::Patience patience = cluster_.one_attempt({Deadline::never(), stop_.token()});
+  WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(scan_.topic, std::move(partitions), client::kLatest, patience,
+                                                           client::Isolation::kReadCommitted));
+  for (const client::PartitionOffset& end : ends) initial_ends_[end.partition] = end.offset;
+  co_return Result<void>();
 }
 
 void TopicConsumer::apply_metadata(const client::Topic* metadata) {
@@ -211,7 +231,10 @@ void TopicConsumer::end(ErrorCode code, std::string reason) {
 Offset TopicConsumer::end_offset(PartitionIndex partition, const PartitionState& state) const {
   if (state.is_finished) return state.end.value_or(state.position.next);
   const Offset readable = consumer_.readable_end(scan_.topic, partition);
-  return readable == kNoOffset ? kNoOffset : std::min(readable, state.end.value_or(readable));
+  if (readable == kNoOffset) return kNoOffset;
+  const auto initial = initial_ends_.find(partition);
+  const Offset end = initial == initial_ends_.end() ? readable : std::max(readable, initial->second);
+  return std::min(end, state.end.value_or(end));
 }
 
 void TopicConsumer::update_ends(TopicProgress& progress) const {

@@ -88,6 +88,7 @@ class TopicConsumer {
     std::optional<Error> transient_error;
   };
   static runtime::Task<void> refresh_metadata(TopicConsumer* self);
+  runtime::Task<Result<void>> list_initial_ends(const client::Topic* metadata);
   void apply_metadata(const client::Topic* metadata);
   void add_new_partitions(const client::Topic& metadata);
   void assign(PartitionIndex partition, PartitionState& state);
@@ -109,6 +110,7 @@ class TopicConsumer {
   bool is_validated_ = false;
   size_t polls_with_ends_ = 0;  // the polls since every partition has had a response
   std::map<PartitionIndex, PartitionState> partitions_;
+  std::map<PartitionIndex, Offset> initial_ends_;  // a scan that stops at the log end reads at least this far
   client::Consumer consumer_;
   std::shared_ptr<client::ConsumedBatch> batch_;  // null unless it has records that next() has not returned
   size_t returned_ = 0;                           // the records of batch_ that next() has returned
