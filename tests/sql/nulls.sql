@@ -51,9 +51,19 @@ SELECT s.name, t.name FROM shoppers s JOIN shoppers t ON s.city IS NOT DISTINCT 
 --> Ada|Cem
 --> Dora|Eli
 SELECT city FROM shoppers WHERE id > 3 UNION SELECT NULL ORDER BY 1;
-SELECT 1, 1.5, DATE '2020-01-02' UNION ALL SELECT count(*), NULL, '2020-1-3' FROM shoppers ORDER BY 2;
-SELECT city, NULL FROM shoppers GROUP BY city UNION SELECT city, id FROM shoppers ORDER BY 2, 1;
 --> NULL
+SELECT 1, 1.5, DATE '2020-01-02' UNION ALL SELECT count(*), NULL, '2020-1-3' FROM shoppers ORDER BY 2;
+--> 1|1.5|2020-01-02
+--> 5|NULL|2020-01-03
+SELECT city, NULL FROM shoppers GROUP BY city UNION SELECT city, id FROM shoppers ORDER BY 2, 1;
+--> Berlin|1
+--> Paris|2
+--> Berlin|3
+--> NULL|4
+--> NULL|5
+--> Berlin|NULL
+--> Paris|NULL
+--> NULL|NULL
 SELECT city FROM shoppers INTERSECT SELECT NULL;
 --> NULL
 SELECT NULL::int + 1 > 0, (NULL::int > 1) IS NULL, NULL::text LIKE 'a', 'a' LIKE NULL, NULL::int BETWEEN 1 AND 2, 5 BETWEEN 1 AND NULL, 0 BETWEEN 1 AND NULL;
