@@ -159,7 +159,7 @@ const Function& math_v1_function(const Function& current) {
   for (const Function& earlier : kMathV1) {
     if (earlier.name == current.name && earlier.parameters == current.parameters) return earlier;
   }
-  return current;
+  return current;  // NOLINT(bugprone-return-const-ref-from-parameter): functions are entries of static tables
 }
 
 bool depends_on_processor(const Expression& expression) {
