@@ -4,6 +4,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { element, number, text, texts, until } from './fixture.mjs';
 import { panel, panel_shows, table_of } from './panels.mjs';
 import { open_shop } from './shop.mjs';
+import { eventually } from './waiting.mjs';
 
 const sum = (rows, column) => rows.reduce((total, row) => total + Number(row[column]), 0);
 
@@ -14,17 +15,20 @@ describe('facts', () => {
   after(() => fixture.close());
 
   // Property: a monotonic count on the page is between the API's values before and after it is read. Fails if the page shows the
-  // wrong view, the wrong row or a stale value.
+  // wrong view, the wrong row or a stale value. The first result of a panel can be one update behind, so the tests wait for it.
   test('shop: views per user', async () => {
     const earlier = await fixture.ask('/views/views_per_user?order=-views&limit=8');
     const page = await fixture.page('/dashboards/shop');
     await panel_shows(page, 'Product views per user', /(Shopper .*){8}/);
-    const shown = await table_of(page, panel('Product views per user'));
+    const least = (name) => earlier.rows.find((row) => row.user_id === number(name))?.views ?? 0;
+    const shown = await eventually(async () => {
+      const rows = await table_of(page, panel('Product views per user'));
+      return rows.every(([name, views]) => number(views) >= least(name)) && rows;
+    }, 'the counts have reached the earlier ones');
     for (const [name, views] of shown) {
       const id = number(name);
-      const least = earlier.rows.find((row) => row.user_id === id)?.views ?? 0;
       const [{ views: most }] = (await fixture.ask(`/views/views_per_user?user_id=${id}`)).rows;
-      assert.ok(least <= number(views) && number(views) <= most, `shopper ${id}: ${least} <= ${views} <= ${most}`);
+      assert.ok(number(views) <= most, `shopper ${id}: ${views} <= ${most}`);
     }
     assert.deepEqual(page.problems, []);
   });
@@ -35,13 +39,17 @@ describe('facts', () => {
     const earlier = await hours();
     const page = await fixture.page('/dashboards/shop');
     await until(page, () => document.querySelectorAll('.steps .fig').length === 4, 'there are four steps');
-    const shown = await texts(page, '.steps .fig');
+    const columns = ['views', 'clicks', 'carts', 'purchases'];
+    const is_rounded = (figure) => /[kMG]$/.test(figure);
+    const shown = await eventually(async () => {
+      const figures = await texts(page, '.steps .fig');
+      return columns.every((column, i) => is_rounded(figures[i]) || number(figures[i]) >= Number(earlier[0][column])) && figures;
+    }, 'the steps have reached the earlier counts');
     const later = await hours();
-    ['views', 'clicks', 'carts', 'purchases'].forEach((column, i) => {
+    columns.forEach((column, i) => {
       const most = sum(later, column);
-      if (/[kMG]$/.test(shown[i])) return; // rounded
+      if (is_rounded(shown[i])) return;
       assert.ok(number(shown[i]) <= most, `${column}: ${shown[i]} <= ${most}`);
-      assert.ok(number(shown[i]) >= Number(earlier[0][column]), `${column}: ${shown[i]} >= ${earlier[0][column]}`);
     });
   });
 
