@@ -64,6 +64,8 @@ struct PlannerRules {
   bool closes_window_functions = version >= 6;  // EMIT ON WINDOW CLOSE accepts functions that are ordered by event time
   bool has_exact_variance = version >= 6;       // the squares of floating-point values are not rounded
   bool has_named_sink_keys = version >= 6;      // the option `key`
+  bool has_portable_math = version >= 6;        // instead of columnar/functions/math_v1.h
+  bool keeps_literals_untyped = version >= 6;   // in the select list of a grouped query, until a set operation gives them a type
 
   // A stored function stays valid if a later version has a built-in function of the same name.
   bool reserves_function_names = version == kPlannerVersion;

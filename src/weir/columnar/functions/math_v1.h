@@ -6,8 +6,6 @@
 
 namespace weir::columnar {
 
-inline constexpr int kLastPlannerWithMathV1 = 5;
-
 // Like make_call(), with the earlier definition of the function if it has one.
 Result<ExpressionPtr> make_call_with_math_v1(std::string_view name, std::vector<ExpressionPtr> arguments);
 // Whether the expression contains a call whose result differs between x86-64 and ARM64.

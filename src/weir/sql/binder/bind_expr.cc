@@ -66,7 +66,7 @@ Result<ExpressionPtr> Binder::locate_error(const Expr& expr, Span at, Result<Exp
 
 Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view function,
                                    std::vector<ExpressionPtr> arguments) const {
-  const bool has_math_v1 = std::min(rules().version, FunctionScope::current_rules().version) <= columnar::kLastPlannerWithMathV1;
+  const bool has_math_v1 = !rules().has_portable_math || !FunctionScope::current_rules().has_portable_math;
   Result<ExpressionPtr> result =
       has_math_v1 ? columnar::make_call_with_math_v1(function, arguments) : columnar::make_call(function, arguments);
   // A unit that the type does not have, as in extract(week FROM an_interval), fails an ad hoc query only for a value that is not

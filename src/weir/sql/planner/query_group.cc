@@ -120,7 +120,7 @@ Result<Query> QueryPlanner::plan_grouped_query(const Select& query, const Input&
     clause->allow_grouping_calls({before, key_count, has_sets});
   Binder binder(text_, input.scope, "SELECT", &grouping, &select_clause);
   Query result;
-  if (rules().version >= 6) result.is_untyped.resize(items.visible);  // in earlier plans, such literals are text
+  if (rules().keeps_literals_untyped) result.is_untyped.resize(items.visible);
   std::vector<ExpressionPtr> columns;
   for (const Item& item : items.all) {
     if (item.key) {
