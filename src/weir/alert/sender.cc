@@ -10,7 +10,6 @@
 #include "weir/alert/webhook.h"
 #include "weir/http/outbound_dialer.h"
 #include "weir/runtime/semaphore.h"
-#include "weir/runtime/sim/executor.h"
 #include "weir/streams/job/job.h"
 
 namespace weir::alert {
@@ -114,8 +113,7 @@ Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
 
 Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt) {
   Result<TransferRequest> request = webhook_request(message, options);
-  // libcurl would use the real network. On a simulated machine, as in `weir sql test`, a valid request counts as delivered.
-  if (request && dynamic_cast<runtime::SimExecutor*>(&env.executor) != nullptr) co_return SendOutcome{};
+  if (request && !options.calls_webhooks) co_return SendOutcome{};
   for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
     const UrlParts url = parts_of(request->url);
     const std::optional<runtime::Endpoint> receiver = runtime::Endpoint::parse(url.host + ":" + url.port);

@@ -36,6 +36,7 @@ struct SenderOptions {
   http::OutboundRules outbound;    // weir.outbound.allow
   http::OutboundProxy proxy = {};  // weir.outbound.proxy.*; not used for e-mail
   Duration timeout = 30s;          // the timeout of one attempt
+  bool calls_webhooks = true;      // if false, a valid request counts as delivered
 };
 
 struct SendOutcome {

@@ -78,7 +78,9 @@ struct TestNode::State {
     client::Cluster cluster(env, {.bootstrap = {test_endpoint()}});
     client::Admin admin(cluster);
     client::Producer producer(cluster, {.linger = 0ms});
-    engine::Engine engine(env, cluster, {.dir = "/data/sql", .memory_max = kTestMemoryMax});
+    engine::EngineOptions options{.dir = "/data/sql", .memory_max = kTestMemoryMax};
+    options.sender.calls_webhooks = false;  // libcurl would use the real network
+    engine::Engine engine(env, cluster, std::move(options));
     self->outcome = co_await engine.open();
     self->admin = &admin;
     self->producer = &producer;
