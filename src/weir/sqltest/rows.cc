@@ -1,6 +1,7 @@
 #include "weir/sqltest/rows.h"
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 
 #include <fmt/core.h>
@@ -32,12 +33,17 @@ Result<std::string> array_literal(const Yaml& list, const columnar::Type& elemen
 
 bool is_inexact(const columnar::Value& value) { return value.type.kind == TypeKind::kUnknown && !value.is_null(); }
 
-// The last digits of a floating-point sum depend on the order of its terms.
+// The last digits of a computed number are arbitrary. Cents and epoch milliseconds must still be compared.
+std::string rounded(double number) {
+  const double size = std::abs(number);
+  return size >= 1e10 && size < 1e16 ? fmt::format("{:.2f};", number) : fmt::format("{:.12g};", number);
+}
+
 void append_compared(std::string& key, const columnar::Value& value) {
   if (is_inexact(value)) return key.push_back('x');
   key += value.is_null() ? 'n' : 'v';
   if (const auto* const number = std::get_if<double>(&value.datum); number != nullptr && *number == *number)
-    key += fmt::format("{:.12g};", *number + 0.0);
+    key += rounded(*number + 0.0);
   else if (!value.is_null() && (value.type.kind == TypeKind::kInterval || value.type.element == TypeKind::kInterval))
     key += columnar::text_of(value) + ';';  // SQL's equality counts a month as 30 days
   else if (!value.is_null())
