@@ -69,6 +69,10 @@ class Rendering(unittest.TestCase):
         rendered = self.render("--values=-", text='options: {a.b: false, c.d: 0, e.f: "", g.h: 0.5}')
         self.assertEqual(re.findall(r'--override\s+- "(.*)"', rendered), ["a.b=false", "c.d=0", "e.f=", "g.h=0.5"])
 
+    def test_default_request_does_not_exceed_a_limit(self):
+        self.assertIn("memory: 2Gi", self.render())
+        self.assertNotIn("memory: 2Gi", self.render("--set=resources.limits.memory=1Gi"))
+
     def test_examples_of_the_manual(self):
         examples = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/kubernetes.md").read_text(), re.DOTALL)
         rendered = self.render("--values=-", text="".join(examples))

@@ -36,8 +36,8 @@ storage:
   # Empty selects the default StorageClass.
   className: ""
 
-resources:
-  requests: {cpu: "1", memory: 2Gi}
+# Without a request or a limit, a node requests 1 CPU and 2Gi of memory.
+resources: {}
 
 # Options of docs/configuration.md, such as `log.retention.hours: 24`.
 options: {}

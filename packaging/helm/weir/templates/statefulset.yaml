@@ -127,7 +127,10 @@ spec:
             preStop:
               exec:
                 command: [weir, cluster, wait, {{ if not .Values.insecure }}--data-dir, /var/lib/weir, {{ end }}--timeout, {{ .Values.preStopMinutes }}m]
-          resources: {{- toYaml .Values.resources | nindent 12 }}
+          {{- $resources := deepCopy (.Values.resources | default dict) }}
+          {{- $requests := dict "cpu" "1" "memory" "2Gi" }}
+          {{- range $name, $_ := $resources.limits }}{{ $requests = omit $requests $name }}{{ end }}
+          resources: {{- toYaml (mergeOverwrite (dict "requests" $requests) $resources) | nindent 12 }}
           securityContext: {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/weir}
