@@ -133,7 +133,7 @@ class Container(Server):
         variables = [f"{key}={value}" for key, value in dict(environment).items()]
         self.environment = ["env", "-i", f"HOME={home}", f"HOSTNAME={self.hostname}", *config["Env"], *variables]
         self.mounts = {}
-        for volume in [*(f"{os.urandom(6).hex()}:{target}" for target in config["Volumes"]), *volumes]:
+        for volume in [*(f"{os.urandom(32).hex()}:{target}" for target in config["Volumes"]), *volumes]:
             source, target, mode = [*volume.split(":"), "rw"][:3]
             self.mounts[target] = [Path(source).resolve() if "/" in source else host.volume(source, target), target, mode]
         self.enter = host.new_network()

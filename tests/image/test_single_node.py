@@ -103,6 +103,18 @@ class Volumes(ImageTest):
     def test_kafkas_default_directory(self):
         self.assert_keeps_data(node(), volumes=[f"{self.directory()}:/tmp/kafka-logs"])
 
+    def test_volumes_of_other_images(self):
+        self.assert_keeps_data(node(), volumes=[f"{self.directory()}:/bitnami/kafka"])
+
+    def test_volume_at_another_path(self):
+        data = self.directory()
+        first = self.start(volumes=[f"{data}:/var/lib/kafka/data"])
+        self.sql(first, "CREATE TABLE kept (n int PRIMARY KEY); INSERT INTO kept VALUES (7)")
+        first.stop()
+        volumes = [f"{data}:/var/lib/weir"]
+        self.assert_rejected("set KAFKA_LOG_DIRS=/var/lib/weir,", {"KAFKA_LOG_DIRS": "/var/lib/weir/log"}, volumes=volumes)
+        self.assertEqual(self.sql(self.start(volumes=volumes), "SELECT n FROM kept"), "7")
+
     def test_any_user_and_read_only_root(self):
         (self.host.volume("data", "/var/lib/weir") / "lost+found").mkdir(0o700)
         self.assert_keeps_data(node(), volumes=["data:/var/lib/weir"], user="54321:54321", read_only=True)

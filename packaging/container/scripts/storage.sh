@@ -2,6 +2,7 @@
 # Chooses the directories so that all data is in the user's volume, and formats them.
 
 default_cluster_id=5L6g3nShT-eMCtK--X86sw # that of apache/kafka
+usual_log_dirs=(/tmp/kafka-logs /tmp/kraft-combined-logs /var/lib/weir/log /var/lib/weir /var/lib/kafka/data /bitnami/kafka/data)
 log_dirs=()
 metadata_dir=''
 
@@ -9,6 +10,44 @@ is_mount_point() {
   local path
   path="$(realpath "$1")"
   grep -qF " ${path// /'\040'} " /proc/mounts
+}
+
+# The runtime names an anonymous volume with 64 random digits, and a new container does not get it.
+is_persistent_volume() {
+  local root target
+  while read -r _ _ _ root target _; do
+    [[ "$target" != "$1" || "$root" =~ /[0-9a-f]{64}(/|$) ]] || return 0
+  done </proc/self/mountinfo
+  return 1
+}
+
+# Prefers existing data, then a volume that the user has mounted.
+default_log_dir() {
+  local dir
+  for dir in "${usual_log_dirs[@]}"; do
+    [[ ! -f "$dir/meta.properties" ]] || { echo "$dir" && return; }
+  done
+  # The defaults of other images exist only if a volume provides them.
+  for dir in /tmp/kafka-logs /tmp/kraft-combined-logs; do
+    [[ ! -d "$dir" ]] || { echo "$dir" && return; }
+  done
+  if [[ -d /bitnami ]]; then
+    echo /bitnami/kafka/data
+  elif is_persistent_volume /var/lib/kafka/data && ! is_persistent_volume /var/lib/weir; then
+    echo /var/lib/kafka/data
+  else
+    echo /var/lib/weir/log
+  fi
+}
+
+# An empty cluster would look as if the data were lost.
+reject_unused_data() {
+  local dir used
+  for dir in "${usual_log_dirs[@]}"; do
+    [[ -f "$dir/meta.properties" ]] || continue
+    for used in "${log_dirs[@]}"; do [[ ! "$used" -ef "$dir" ]] || continue 2; done
+    fail "$dir has the data of a node, but $metadata_dir would start an empty one; set KAFKA_LOG_DIRS=$dir, or remove that data"
+  done
 }
 
 require_writable() {
@@ -33,8 +72,7 @@ choose_state_dir() {
 choose_directories() {
   local entries dir list="${options[log.dirs]:-${options[log.dir]-}}"
   if [[ -z "$list" ]]; then
-    # The first two are the defaults of apache/kafka. They exist only if a volume provides them.
-    for list in /tmp/kafka-logs /tmp/kraft-combined-logs /var/lib/weir/log; do [[ ! -d "$list" ]] || break; done
+    list="$(default_log_dir)"
     set_option log.dirs "$list"
   fi
   [[ "${options[process.roles]-}" != controller ]] || list="${options[metadata.log.dir]:-$list}"
@@ -45,6 +83,7 @@ choose_directories() {
   done
   ((${#log_dirs[@]} > 0)) || fail "invalid value \"$list\" for log.dirs: expected a list of directories"
   metadata_dir="${options[metadata.log.dir]:-${log_dirs[0]}}"
+  [[ -f "$metadata_dir/meta.properties" ]] || reject_unused_data
   choose_state_dir "${metadata_dir%/}"
 }
 

@@ -39,7 +39,7 @@ std::string_view hint_for(ErrorCode code) {
   switch (code) {
     case ErrorCode::kAddressInUse: return "choose another port with --port N, or stop that process";
     case ErrorCode::kLocked: return "choose another directory with --data-dir DIR, or stop that process";
-    case ErrorCode::kPermissionDenied: return "choose a writable directory with --data-dir DIR, or change this directory's owner";
+    case ErrorCode::kPermissionDenied: return "choose a writable directory with --data-dir DIR, or change the owner with chown -R";
     case ErrorCode::kNoSpace: return "free some space on that disk, or choose another directory with --data-dir DIR";
     default: return "";
   }
