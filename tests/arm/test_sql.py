@@ -54,6 +54,13 @@ def inexact_calls():
         yield from (f"SELECT {call} FROM {rows} GROUP BY i % 10" for call in STATISTICS)
 
 
+def outcome_of(session, statement):
+    outcome = session.run(statement)
+    if outcome.state:  # whether a RowDescription precedes the error depends on how long the query runs
+        outcome.types = []
+    return outcome
+
+
 def difference(statement, host, arm):
     rows = [(ours, theirs) for ours, theirs in zip(host.rows, arm.rows, strict=False) if ours != theirs]
     host, arm = rows[0] if rows else (host, arm)
@@ -75,7 +82,7 @@ class SameResults(NodeTest):
         sessions = self.connect(is_on_arm=False), self.connect(is_on_arm=True)
         for source, successful_share in ((corpus, 0.7), (calls_with_edge_values, 0.7), (inexact_calls, 1)):
             with self.subTest(source.__name__):
-                results = [(statement, *(session.run(statement) for session in sessions)) for statement in source()]
+                results = [(statement, *(outcome_of(session, statement) for session in sessions)) for statement in source()]
                 successes = sum(not host.state for _, host, _ in results)
                 differences = [difference(statement, host, arm) for statement, host, arm in results if host != arm]
                 print(f"{source.__name__}: {len(results)} statements, {successes} without an error, {len(differences)} differ")
