@@ -101,7 +101,8 @@ class Host(contextlib.ExitStack):
 
     def volume(self, name, target):
         """A named volume, which starts as a copy of the image's directory."""
-        path, template = self.folder / f"volume-{name}", Path(f"{self.image.root}{target}")
+        path, template = self.folder / "volumes" / name, Path(f"{self.image.root}{target}")
+        path.parent.mkdir(exist_ok=True)
         if not path.exists() and template.exists():
             run("cp", "-a", template, path)
         path.mkdir(exist_ok=True)

@@ -1,5 +1,6 @@
 """One node starts from the settings, volumes and commands that people use with apache/kafka."""
 
+import os
 import signal
 
 from image_test import CLUSTER_ID, ImageTest, kafka, node
@@ -107,13 +108,18 @@ class Volumes(ImageTest):
         self.assert_keeps_data(node(), volumes=[f"{self.directory()}:/bitnami/kafka"])
 
     def test_volume_at_another_path(self):
-        data = self.directory()
-        first = self.start(volumes=[f"{data}:/var/lib/kafka/data"])
-        self.sql(first, "CREATE TABLE kept (n int PRIMARY KEY); INSERT INTO kept VALUES (7)")
-        first.stop()
-        volumes = [f"{data}:/var/lib/weir"]
-        self.assert_rejected("set KAFKA_LOG_DIRS=/var/lib/weir,", {"KAFKA_LOG_DIRS": "/var/lib/weir/log"}, volumes=volumes)
-        self.assertEqual(self.sql(self.start(volumes=volumes), "SELECT n FROM kept"), "7")
+        for before, after in (("/var/lib/kafka/data", "/var/lib/weir"), ("/var/lib/weir", "/var/lib/kafka/data")):
+            data = self.directory()
+            first = self.start(volumes=[f"{data}:{before}"])
+            self.sql(first, "CREATE TABLE kept (n int PRIMARY KEY); INSERT INTO kept VALUES (7)")
+            first.stop()
+            volumes = [f"{data}:{after}"]
+            self.assert_rejected(f"set KAFKA_LOG_DIRS={after}", {"KAFKA_LOG_DIRS": f"{after}/new"}, volumes=volumes)
+            second = self.start(volumes=volumes)
+            self.assertEqual(self.sql(second, "SELECT n FROM kept"), "7")
+            second.stop()
+        os.chown(data / "log/meta.properties", 0, 0)
+        self.assert_rejected("run chown -R 1000", volumes=volumes)
 
     def test_any_user_and_read_only_root(self):
         (self.host.volume("data", "/var/lib/weir") / "lost+found").mkdir(0o700)

@@ -2,7 +2,7 @@
 # Chooses the directories so that all data is in the user's volume, and formats them.
 
 default_cluster_id=5L6g3nShT-eMCtK--X86sw # that of apache/kafka
-usual_log_dirs=(/tmp/kafka-logs /tmp/kraft-combined-logs /var/lib/weir/log /var/lib/weir /var/lib/kafka/data /bitnami/kafka/data)
+usual_log_dirs=(/tmp/kafka-logs /tmp/kraft-combined-logs /var/lib/weir{/log,} /var/lib/kafka/data{/log,} /bitnami/kafka/data)
 log_dirs=()
 metadata_dir=''
 
@@ -56,6 +56,10 @@ require_writable() {
   [[ -d "$existing" && -w "$existing" ]] ||
     fail "user $EUID cannot write to $existing, which belongs to user $(stat -c %u "$existing"); mount a writable volume at $1," \
       "change its owner, or run the container as that user"
+  [[ ! -d "$1" ]] || for existing in "$1"/!(lost+found); do
+    [[ -w "$existing" || ! -e "$existing" ]] ||
+      fail "user $EUID cannot write to $existing, which belongs to user $(stat -c %u "$existing"); run chown -R $EUID on the volume"
+  done
 }
 
 # Views, tables and certificates are normally stored beside the log directory, which may be outside the volume.
@@ -64,8 +68,8 @@ choose_state_dir() {
     return 0
   elif [[ -d "$1" ]] && { [[ -d "$1/state" || ! -w "$1/.." ]] || is_mount_point "$1"; }; then
     set_option weir.state.dir "$1/state"
-  elif [[ "$1" == /var/lib/weir/log ]]; then
-    set_option weir.state.dir /var/lib/weir/state
+  elif [[ "$1" == /var/lib/@(weir|kafka/data)/log ]]; then
+    set_option weir.state.dir "${1%/log}/state"
   fi
 }
 
