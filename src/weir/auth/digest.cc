@@ -42,6 +42,19 @@ std::string md5_hex(std::string_view bytes) {
   return text;
 }
 
+Md5::Md5() : context_(EVP_MD_CTX_new()), is_available_(context_ != nullptr && EVP_DigestInit(context_, EVP_md5()) == 1) {}
+
+Md5::~Md5() { EVP_MD_CTX_free(context_); }
+
+bool Md5::add(ByteView bytes) { return is_available_ && EVP_DigestUpdate(context_, bytes.data(), bytes.size()) == 1; }
+
+Bytes Md5::finish() {
+  Bytes result(16);
+  const int done = EVP_DigestFinal(context_, raw(result), nullptr);
+  WEIR_ASSERT(done == 1, done);
+  return result;
+}
+
 Bytes hmac(Hash hash, ByteView key, ByteView message) {
   Bytes result(digest_bytes(hash));
   unsigned int size = 0;

@@ -41,7 +41,7 @@ void Client::add_proxy_credentials(Request& request) const {
   if (!options_.proxy.authorization().empty()) request.fields.push_back({"Proxy-Authorization", options_.proxy.authorization()});
 }
 
-Task<Result<Response>> Client::send(Request request, RequestLimits limits) {
+Task<Result<Response>> Client::send(Request request, RequestLimits limits, BulkBodies bulk) {
   WEIR_ASSERT(url_.is_secure == (tls_ != nullptr));
   if (limits.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
   if (request.field("Host") == nullptr) request.fields.push_back({"Host", url_.authority});
@@ -50,7 +50,7 @@ Task<Result<Response>> Client::send(Request request, RequestLimits limits) {
     request.target.insert(0, "http://" + url_.authority);
     add_proxy_credentials(request);
   }
-  Result<Response> response = co_await send_prepared(std::move(request), std::move(limits));
+  Result<Response> response = co_await send_prepared(std::move(request), std::move(limits), bulk);
   if (response && is_forwarded() && response->status == kProxyAuthenticationRequired)
     response = fail(ErrorCode::kUnavailable, proxy_rejection(response->status));
   if (response || !is_proxied_) co_return response;
@@ -58,13 +58,13 @@ Task<Result<Response>> Client::send(Request request, RequestLimits limits) {
 }
 
 // Makes at most two attempts: on an idle connection, and on a new one.
-Task<Result<Response>> Client::send_prepared(Request request, RequestLimits limits) {
+Task<Result<Response>> Client::send_prepared(Request request, RequestLimits limits, BulkBodies bulk) {
   for (std::unique_ptr<Stream> stream = take_idle();; stream = nullptr) {
     const bool was_idle = stream != nullptr;
     if (!was_idle) {
       WEIR_CO_TRY(stream, co_await connect(limits));
     }
-    Exchange exchange(env_.executor, *stream, url_.server.text(), request, limits);
+    Exchange exchange(env_.executor, *stream, url_.server.text(), request, limits, bulk);
     Result<Response> response = co_await exchange.run(was_idle);
     if (exchange.is_reusable() && !may_close_unannounced(request, *response)) keep_idle(std::move(stream), *response);
     const bool was_stale = was_idle && !response && response.error().code() == ErrorCode::kConnectionClosed;
@@ -120,7 +120,7 @@ void Client::keep_idle(std::unique_ptr<Stream> stream, const Response& response)
 }
 
 void Client::trim_idle() {
-  while (!idle_.empty() && (idle_.size() > kIdleConnectionsMax || idle_.front().expires <= env_.executor.now()))
+  while (!idle_.empty() && (idle_.size() > options_.idle_connections_max || idle_.front().expires <= env_.executor.now()))
     idle_.pop_front();
   if (!idle_.empty()) env_.executor.arm(*this, idle_.front().expires);
 }

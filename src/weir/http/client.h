@@ -31,11 +31,13 @@ namespace weir::http {
 class OutboundDialer;
 
 inline constexpr size_t kResponseBytesMax = 256 << 20;
+inline constexpr size_t kIdleConnectionsMax = 4;
 
 struct ClientOptions {
   OutboundDialer* outbound = nullptr;  // outlives the client; null allows any address
   OutboundProxy proxy = {};
   bool reuses_connections = true;
+  size_t idle_connections_max = kIdleConnectionsMax;
 };
 
 struct RequestLimits {
@@ -45,9 +47,27 @@ struct RequestLimits {
   runtime::StopToken stop = {};  // does not interrupt a DNS lookup or a TCP handshake
 };
 
+// A request body that is produced while it is sent.
+class RequestBody {
+ public:
+  virtual uint64_t size() const = 0;
+  // Called until size() bytes have been returned. A piece is not empty.
+  virtual runtime::Task<Result<SharedBytes>> next() = 0;
+
+ protected:
+  ~RequestBody() = default;
+};
+
+// Alternatives to the bodies of Request and Response. They outlive the request.
+struct BulkBodies {
+  // Not for GET. The time until the deadline is granted anew after each call of next().
+  RequestBody* request = nullptr;
+  // Receives, without a copy, the body of a response that has status 206 and a Content-Length.
+  SharedBytes* partial_content = nullptr;
+};
+
 class Client final : private runtime::Timer {
  public:
-  static constexpr size_t kIdleConnectionsMax = 4;
   // Many servers close a connection after five idle seconds. A request that crosses the close fails.
   static constexpr Duration kIdleTimeMax = 4s;
 
@@ -64,7 +84,7 @@ class Client final : private runtime::Timer {
   // Errors: kConnectionRefused, kConnectionClosed (before the response was complete), kDeadlineExceeded, kCancelled,
   // kMalformedFrame (not HTTP), kOutputTooLarge, kUnavailable (the proxy is unreachable or rejects the request); those of
   // OutboundDialer.
-  runtime::Task<Result<Response>> send(Request request, RequestLimits limits);
+  runtime::Task<Result<Response>> send(Request request, RequestLimits limits, BulkBodies bulk = {});
 
  private:
   struct IdleConnection {
@@ -75,7 +95,7 @@ class Client final : private runtime::Timer {
   // Whether the proxy reads the requests, as opposed to relaying a tunnel.
   bool is_forwarded() const { return is_proxied_ && !url_.is_secure; }
   void add_proxy_credentials(Request& request) const;
-  runtime::Task<Result<Response>> send_prepared(Request request, RequestLimits limits);
+  runtime::Task<Result<Response>> send_prepared(Request request, RequestLimits limits, BulkBodies bulk);
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect(RequestLimits limits);
   runtime::Task<Result<std::unique_ptr<runtime::Stream>>> connect_through_proxy(RequestLimits limits);
   std::unique_ptr<runtime::Stream> take_idle();

@@ -154,7 +154,7 @@ TEST_F(HttpClientTest, limits_idle_connections) {
   for (int i = 0; i < 10; ++i) node.spawn(get, client.get());
   world.run_for(1s);
   EXPECT_EQ(seen.size(), 10u);
-  EXPECT_EQ(open, int{Client::kIdleConnectionsMax});
+  EXPECT_EQ(open, int{kIdleConnectionsMax});
   world.run_for(Client::kIdleTimeMax);
   EXPECT_EQ(open, 0);
 }

@@ -15,8 +15,8 @@ class Exchange final : private runtime::StopCallback {
  public:
   // `peer` names the server in errors.
   Exchange(runtime::Executor& executor, runtime::Stream& stream, std::string peer, const Request& request,
-           const RequestLimits& limits)
-      : executor_(executor), stream_(stream), peer_(std::move(peer)), request_(request), limits_(limits) {}
+           const RequestLimits& limits, BulkBodies bulk = {})
+      : executor_(executor), stream_(stream), peer_(std::move(peer)), request_(request), limits_(limits), bulk_(bulk) {}
 
   // With `was_idle`, fails without sending anything if the server has closed the connection or has sent something on it.
   runtime::Task<Result<Response>> run(bool was_idle = false);
@@ -30,12 +30,17 @@ class Exchange final : private runtime::StopCallback {
   void on_stop() override { stream_.close(); }
   static runtime::Task<void> receive(Exchange* self, Result<Response>* response);
   runtime::Task<Result<Response>> read_response();
+  runtime::Task<Result<void>> read_partial_content(size_t size);
+  // Returns whether everything was written. Errors: those of RequestBody.
+  runtime::Task<Result<bool>> write_request(runtime::Timer& timeout);
+  Error incomplete_response() const;
 
   runtime::Executor& executor_;
   runtime::Stream& stream_;
   std::string peer_;
   const Request& request_;
   RequestLimits limits_;
+  BulkBodies bulk_;
   std::string unparsed_;
   bool has_sent_ = false;
   bool has_sent_all_ = false;

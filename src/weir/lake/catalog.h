@@ -23,7 +23,7 @@ class Catalog {
   // See TableMetadata::is_shared.
   virtual bool is_shared() const = 0;
   // That of a shared table exists once load() has found the table.
-  virtual ObjectStore& store() = 0;
+  virtual s3::ObjectStore& store() = 0;
 
   // Nullopt if the table does not exist. Changes nothing.
   virtual runtime::Task<Result<std::optional<TableMetadata>>> load() = 0;
@@ -49,7 +49,7 @@ class Catalog {
 
 // A commit creates the next metadata file, vN.metadata.json, unless it exists. Errors of load(): kUnsupportedFeature if another
 // program has written to the location; kInvalidConfig if the table was moved; kMalformedFile.
-std::unique_ptr<Catalog> make_file_catalog(std::unique_ptr<ObjectStore> store);
+std::unique_ptr<Catalog> make_file_catalog(std::unique_ptr<s3::ObjectStore> store);
 // `location` is for a new table. If it is empty, the service chooses one.
 std::unique_ptr<Catalog> make_shared_catalog(std::unique_ptr<RestCatalog> service, std::string location);
 

@@ -47,7 +47,7 @@ Task<Result<void>> commit_next_pair(Table* table, int64_t done) {
 }
 
 Task<Result<void>> commit_pairs(runtime::Environment env, int64_t commits) {
-  Table table(env, make_file_catalog(make_directory_store(env.disk, "/t")), {.snapshots = 2});
+  Table table(env, make_file_catalog(s3::make_directory_store(env, "/t")), {.snapshots = 2});
   WEIR_CO_CHECK(co_await table.load());
   for (int64_t done = table.metadata() != nullptr ? number_property(table.metadata()->properties, "done") : 0; done < commits;
        ++done) {

@@ -31,11 +31,11 @@ bool is_allowed_before_creation(const std::string& directory, const std::string&
 
 class FileCatalog final : public Catalog {
  public:
-  explicit FileCatalog(std::unique_ptr<ObjectStore> store) : store_(std::move(store)) {}
+  explicit FileCatalog(std::unique_ptr<s3::ObjectStore> store) : store_(std::move(store)) {}
 
   std::string name() const override { return store_->location(); }
   bool is_shared() const override { return false; }
-  ObjectStore& store() override { return *store_; }
+  s3::ObjectStore& store() override { return *store_; }
 
   Task<Result<std::optional<TableMetadata>>> load() override {
     WEIR_CO_TRY(const int64_t version, co_await list_metadata());
@@ -134,13 +134,13 @@ class FileCatalog final : public Catalog {
     co_return Result<void>();
   }
 
-  std::unique_ptr<ObjectStore> store_;
+  std::unique_ptr<s3::ObjectStore> store_;
   std::vector<std::string> metadata_names_;  // as last listed
 };
 
 }  // namespace
 
-std::unique_ptr<Catalog> make_file_catalog(std::unique_ptr<ObjectStore> store) {
+std::unique_ptr<Catalog> make_file_catalog(std::unique_ptr<s3::ObjectStore> store) {
   return std::make_unique<FileCatalog>(std::move(store));
 }
 

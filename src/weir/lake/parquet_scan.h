@@ -9,16 +9,16 @@
 #include <string>
 #include <utility>
 
-#include "weir/lake/object_store.h"
 #include "weir/lake/parquet_reader.h"
 #include "weir/runtime/environment.h"
+#include "weir/s3/object_store.h"
 
 namespace weir::lake {
 
 class ParquetScan {
  public:
   // `store` outlives the scan.
-  ParquetScan(const runtime::Environment& env, ObjectStore& store, std::string key, int64_t file_bytes,
+  ParquetScan(const runtime::Environment& env, s3::ObjectStore& store, std::string key, int64_t file_bytes,
               ParquetProjection projection)
       : env_(env), store_(store), key_(std::move(key)), reader_(file_bytes, std::move(projection)) {}
 
@@ -28,7 +28,7 @@ class ParquetScan {
 
  private:
   runtime::Environment env_;
-  ObjectStore& store_;
+  s3::ObjectStore& store_;
   std::string key_;
   ParquetReader reader_;
   size_t memory_bytes_ = 0;  // a copy, because another thread may be using reader_

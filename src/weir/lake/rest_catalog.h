@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "weir/lake/object_store.h"
+#include "weir/s3/object_store.h"
 
 namespace weir::lake {
 
@@ -41,7 +41,7 @@ class RestCatalog {
 
   // Opens the files below `location` (file:, s3:, s3a: or s3n:), with the settings and credentials that create_table() or
   // load_table() has received. The store renews the credentials, may outlive this object, and does not support create().
-  virtual runtime::Task<Result<std::unique_ptr<ObjectStore>>> open_store(std::string location) = 0;
+  virtual runtime::Task<Result<std::unique_ptr<s3::ObjectStore>>> open_store(std::string location) = 0;
 };
 
 }  // namespace weir::lake

@@ -245,7 +245,7 @@ class RestClient final : public RestCatalog {
     return session_->call(session_->table_path(), std::move(body), true);
   }
 
-  Task<Result<std::unique_ptr<ObjectStore>>> open_store(std::string location) override {
+  Task<Result<std::unique_ptr<s3::ObjectStore>>> open_store(std::string location) override {
     CatalogProperties properties = session_->properties_at(location);
     std::unique_ptr<s3::CredentialProvider> vended;
     if (session_->settings().uses_vended_credentials && vended_credentials(properties))

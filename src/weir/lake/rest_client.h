@@ -20,8 +20,8 @@ class StoreOpener {
  public:
   virtual ~StoreOpener() = default;
   // `vended` is null unless the catalog supplies credentials.
-  virtual runtime::Task<Result<std::unique_ptr<ObjectStore>>> open(std::string location, CatalogProperties properties,
-                                                                   std::unique_ptr<s3::CredentialProvider> vended) = 0;
+  virtual runtime::Task<Result<std::unique_ptr<s3::ObjectStore>>> open(std::string location, CatalogProperties properties,
+                                                                       std::unique_ptr<s3::CredentialProvider> vended) = 0;
 };
 
 struct RestClientSettings {

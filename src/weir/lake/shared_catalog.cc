@@ -76,7 +76,7 @@ class SharedCatalog final : public Catalog {
 
   std::string name() const override { return service_->qualified_name(); }
   bool is_shared() const override { return true; }
-  ObjectStore& store() override { return *store_; }
+  s3::ObjectStore& store() override { return *store_; }
 
   Task<Result<std::optional<TableMetadata>>> load() override {
     const Result<std::string> response = co_await service_->load_table();
@@ -125,7 +125,7 @@ class SharedCatalog final : public Catalog {
 
   std::unique_ptr<RestCatalog> service_;
   std::string new_location_;
-  std::unique_ptr<ObjectStore> store_;
+  std::unique_ptr<s3::ObjectStore> store_;
 };
 
 }  // namespace

@@ -32,7 +32,7 @@ Task<Result<void>> begin_one_row(Table* table) {
 
 // Commits single rows until the table has `rows`. `acknowledged` follows the commits that have succeeded.
 Task<Result<void>> fill_table(runtime::Environment env, int64_t rows, int64_t* acknowledged) {
-  Table table(env, make_file_catalog(make_directory_store(env.disk, "/t")), kSmallTableLimits);
+  Table table(env, make_file_catalog(s3::make_directory_store(env, "/t")), kSmallTableLimits);
   WEIR_CO_CHECK(co_await table.load());
   if (table.metadata() != nullptr) WEIR_CO_CHECK(co_await table.repair());
   const int64_t found = table.stored_rows();
@@ -51,8 +51,8 @@ struct SimulatedLake {
   std::vector<std::string> names(const char* directory) { return world.run(node, store->list(directory, "")).value(); }
   std::string read(const std::string& key) { return world.run(node, store->get(key)).value(); }
   Table& load() {
-    Table& table =
-        tables.emplace_back(node.environment(), make_file_catalog(make_directory_store(node.disk(), "/t")), kSmallTableLimits);
+    Table& table = tables.emplace_back(node.environment(), make_file_catalog(s3::make_directory_store(node.environment(), "/t")),
+                                       kSmallTableLimits);
     EXPECT_TRUE(world.run(node, table.load()).has_value());
     return table;
   }
@@ -81,7 +81,7 @@ struct SimulatedLake {
 
   runtime::SimWorld world;
   runtime::SimNode& node = world.add_node("writer");
-  std::unique_ptr<ObjectStore> store = make_directory_store(node.disk(), "/t");
+  std::unique_ptr<s3::ObjectStore> store = s3::make_directory_store(node.environment(), "/t");
   std::list<Table> tables;
   int64_t acknowledged = 0;
 };

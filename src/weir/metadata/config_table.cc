@@ -107,7 +107,8 @@ std::string_view reason_of(ConfigEffect effect) {
     case ConfigEffect::kHonoured: return "";
     case ConfigEffect::kNoTwoPhaseCommit: return "no stable Kafka API uses two-phase commit yet";
     case ConfigEffect::kFixed: return "Weir uses a fixed value";
-    case ConfigEffect::kNoTiering: return "tiered storage is not supported yet";
+    case ConfigEffect::kRefusedTiering:
+    case ConfigEffect::kNoTiering: return "tiered storage uses weir.tier.url instead of plug-ins";
     case ConfigEffect::kNoSasl: return "Weir's SASL implementation does not use it";
     case ConfigEffect::kNoConnectionLimits: return "per-address overrides are not supported yet";
     case ConfigEffect::kJvmOnly: return "it applies only to the JVM or to Java classes";
@@ -119,7 +120,6 @@ std::string_view reason_of(ConfigEffect effect) {
     case ConfigEffect::kNoAuthorizer: return "the order in which listeners start is fixed";
     case ConfigEffect::kDoneOtherwise: return "Weir implements this differently";
     case ConfigEffect::kRefusedPlugin: return "Java classes cannot be loaded";
-    case ConfigEffect::kRefusedTiering: return "tiered storage is not supported yet";
   }
   return "";
 }

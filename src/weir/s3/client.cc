@@ -6,6 +6,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/auth/md5.h"
+#include "weir/base/text.h"
 #include "weir/codec/percent.h"
 #include "weir/s3/response.h"
 #include "weir/s3/retry.h"
@@ -16,11 +18,11 @@ using runtime::Task;
 
 namespace {
 
-constexpr Duration kConnectTimeout = 10s;
 constexpr Duration kListTimeout = 15s;  // shorter, because a statement waits for the first listing
 constexpr Duration kRequestTimeout = 60s;
 constexpr Duration kTimeoutPerUploadedByte = 10us;  // 100 kB/s
 constexpr size_t kInlineHashBytesMax = 16 << 10;
+constexpr size_t kErrorBodyBytesMax = 64 << 10;
 
 bool is_host_name_text(std::string_view text, std::string_view punctuation) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [&](char c) {
@@ -35,7 +37,32 @@ bool has_session_expired(const http::Response& response, const Credentials& cred
          (code == "InvalidAccessKeyId" && !credentials.session_token.empty());
 }
 
+Result<std::string> etag_of(const http::Response& response) {
+  const std::string* const etag = http::find_field(response.fields, "ETag");
+  if (etag != nullptr && !etag->empty()) return *etag;
+  return fail(ErrorCode::kUnsupportedFeature, "the response has no ETag; use a store that supports conditional writes");
+}
+
 }  // namespace
+
+class Client::Upload final : public http::RequestBody {
+ public:
+  Upload(ObjectSource& source, uint64_t size) : source_(source), size_(size) {}
+
+  void rewind() { source_.rewind(); }
+  bool has_failed() const { return has_failed_; }
+  uint64_t size() const override { return size_; }
+  Task<Result<SharedBytes>> next() override {
+    Result<SharedBytes> piece = co_await source_.next();
+    has_failed_ = !piece;
+    co_return piece;
+  }
+
+ private:
+  ObjectSource& source_;
+  uint64_t size_;
+  bool has_failed_ = false;
+};
 
 Result<Address> bucket_address(std::string_view bucket, std::string_view region, std::string_view endpoint, bool is_path_style) {
   if (!is_host_name_text(bucket, "-._") || bucket.starts_with('.'))
@@ -94,14 +121,17 @@ Client::Call Client::make_put(std::string key, std::string body, PutMode mode) c
   return call;
 }
 
-Task<Result<http::Response>> Client::send_once(const http::Request& request, const Credentials& credentials) {
+Task<Result<http::Response>> Client::send_once(const Call& call, const Credentials& credentials) {
+  const http::Request& request = call.request;
   http::Request attempt{.method = request.method, .target = request.target, .fields = request.fields, .body = {}};
   const auto copy_and_hash = [&] {
     attempt.body = request.body;
     return payload_hash(attempt.body);
   };
   std::string hash;
-  if (request.body.size() <= kInlineHashBytesMax)
+  if (call.upload != nullptr)
+    hash = "UNSIGNED-PAYLOAD";  // the signature covers Content-MD5
+  else if (request.body.size() <= kInlineHashBytesMax)
     hash = copy_and_hash();
   else
     hash = co_await env_.offload.run(env_.executor, copy_and_hash);
@@ -110,9 +140,13 @@ Task<Result<http::Response>> Client::send_once(const http::Request& request, con
   const bool is_listing = request.target.contains('?');
   const Duration timeout =
       is_listing ? kListTimeout : kRequestTimeout + kTimeoutPerUploadedByte * static_cast<int64_t>(request.body.size());
-  const http::RequestLimits limits{
-      .deadline = Deadline::at(env_.executor.now() + timeout), .connect_timeout = kConnectTimeout, .stop = stop_};
-  co_return co_await http_->send(std::move(attempt), limits);
+  const http::RequestLimits limits{.deadline = Deadline::at(env_.executor.now() + timeout),
+                                   .connect_timeout = connect_timeout_,
+                                   .response_bytes_max = call.response_bytes_max,
+                                   .stop = stop_};
+  if (call.upload != nullptr) call.upload->rewind();
+  const http::BulkBodies bulk{.request = call.upload, .partial_content = call.partial_content};
+  co_return co_await http_->send(std::move(attempt), limits, bulk);
 }
 
 Task<Result<http::Response>> Client::send_with_retries(Call& call) {
@@ -120,7 +154,9 @@ Task<Result<http::Response>> Client::send_with_retries(Call& call) {
   for (RequestRetry retry(env_, stop_, has_responded_); !stop_.stop_requested();) {
     WEIR_CO_TRY(const Credentials credentials, co_await credentials_->get());
     ++call.attempts;
-    Result<http::Response> response = co_await send_once(call.request, credentials);
+    Result<http::Response> response = co_await send_once(call, credentials);
+    if (call.upload != nullptr && call.upload->has_failed()) co_return response;
+    call.status = response ? response->status : 0;
     if (!response) {
       WEIR_CO_CHECK(co_await retry.after_failure(response.error(), nullptr));
       continue;
@@ -174,6 +210,70 @@ Task<Result<void>> Client::put(std::string key, std::string body, PutMode mode) 
   if (written.error().code() == ErrorCode::kNoSpace && call.attempts > 1)
     co_return fail(ErrorCode::kUnavailable, written.error().message());
   co_return fail(written.error());
+}
+
+Task<Result<SharedBytes>> Client::read(std::string key, int64_t offset, int64_t bytes) {
+  SharedBytes content;
+  Call call = make_call("GET", std::move(key));
+  call.request.fields.push_back({"range", fmt::format("bytes={}-{}", offset, offset + bytes - 1)});
+  call.partial_content = &content;
+  call.response_bytes_max = std::max(static_cast<size_t>(bytes), kErrorBodyBytesMax);
+  const Result<http::Response> response = co_await perform(call);
+  if (call.status == 416) co_return SharedBytes();  // the object ends before `offset`
+  if (!response) co_return fail(response.error());
+  if (content.empty()) content = SharedBytes::copy_of(as_bytes(response->body));
+  const size_t start = call.status == 206 ? 0 : std::min(static_cast<size_t>(offset), content.size());
+  co_return content.slice(start, std::min(content.size() - start, static_cast<size_t>(bytes)));
+}
+
+Task<Result<VersionedObject>> Client::get_versioned(std::string key) {
+  Call call = make_call("GET", std::move(key));
+  WEIR_CO_TRY(http::Response response, co_await perform(call));
+  WEIR_CO_TRY(std::string version, etag_of(response));
+  co_return VersionedObject{std::move(response.body), std::move(version)};
+}
+
+Task<Result<std::string>> Client::replace(std::string key, std::string body, std::string version) {
+  Call call = make_put(std::move(key), std::move(body), version.empty() ? PutMode::kIfAbsent : PutMode::kReplace);
+  if (!version.empty()) call.request.fields.push_back({"if-match", std::move(version)});
+  // SeaweedFS does not verify the SHA-256 of the signature.
+  auth::Md5 md5;
+  const auto hash = [&] { return md5.add(as_bytes(call.request.body)); };
+  const bool has_md5 = co_await env_.offload.run(env_.executor, hash);
+  if (has_md5) call.request.fields.push_back({"content-md5", base64_encode(md5.finish())});
+
+  const Result<http::Response> written = co_await perform(call);
+  if (written) co_return etag_of(*written);
+  if (call.status == 501) co_return fail(ErrorCode::kUnsupportedFeature, written.error().message());
+  if (call.status != 409 && call.status != 412 && written.error().code() != ErrorCode::kNotFound) co_return fail(written.error());
+  if (call.attempts > 1) {
+    // The conflict may be with an earlier attempt, whose response was lost.
+    const Result<VersionedObject> found = co_await get_versioned(call.key);
+    if (found && found->content == call.request.body) co_return found->version;
+    if (!found && found.error().code() != ErrorCode::kNotFound) co_return fail(found.error());
+  }
+  co_return fail(ErrorCode::kAlreadyExists, written.error().message());
+}
+
+Task<Result<void>> Client::upload(std::string key, ObjectSource& source) {
+  auth::Md5 md5;
+  uint64_t size = 0;
+  source.rewind();
+  for (bool is_at_end = false; !is_at_end;) {
+    if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    WEIR_CO_TRY(const SharedBytes piece, co_await source.next());
+    const auto hash = [&] { return md5.add(piece); };
+    const bool has_md5 = co_await env_.offload.run(env_.executor, hash);
+    if (!has_md5) co_return fail(ErrorCode::kUnsupportedFeature, "uploads need MD5, which OpenSSL does not provide in FIPS mode");
+    size += piece.size();
+    is_at_end = piece.empty();
+  }
+  Upload body(source, size);
+  Call call = make_put(std::move(key), "", PutMode::kReplace);
+  call.request.fields.push_back({"content-md5", base64_encode(md5.finish())});
+  call.upload = &body;
+  WEIR_CO_CHECK(co_await perform(call));
+  co_return Result<void>();
 }
 
 Task<Result<void>> Client::remove(std::string key) {

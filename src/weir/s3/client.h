@@ -18,6 +18,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/stop.h"
 #include "weir/s3/credential_providers.h"
+#include "weir/s3/object_store.h"
 
 namespace weir::s3 {
 
@@ -27,6 +28,13 @@ struct Address {
   std::string bucket;
   std::string region;
 };
+
+inline constexpr char kDefaultRegion[] = "us-east-1";
+
+// Amazon's certificates do not cover bucket names with dots.
+inline bool prefers_path_style(std::string_view bucket, std::string_view endpoint) {
+  return !endpoint.empty() || bucket.contains('.');
+}
 
 // `endpoint` is "http[s]://HOST[:PORT][/PATH]", or empty for Amazon S3 in `region`. Without `is_path_style` the bucket becomes
 // part of the host name. Errors: kInvalidConfig.
@@ -47,6 +55,8 @@ class Client {
          std::vector<http::Field> put_headers, std::unique_ptr<http::Client> http, runtime::StopToken stop);
 
   const Address& address() const { return address_; }
+  // `stop` does not interrupt an attempt to connect.
+  void set_connect_timeout(Duration timeout) { connect_timeout_ = timeout; }
 
   runtime::Task<Result<std::string>> get(std::string key);
   // Returns fewer than `bytes`, which is positive, only at the end of the object.
@@ -59,22 +69,34 @@ class Client {
   // The keys that begin with `prefix`, cut after the next '/'. Errors: kOutputTooLarge above kListedKeysMax.
   runtime::Task<Result<std::vector<std::string>>> list(std::string prefix);
 
+  // As in ObjectStore. A version is an ETag.
+  runtime::Task<Result<SharedBytes>> read(std::string key, int64_t offset, int64_t bytes);
+  runtime::Task<Result<VersionedObject>> get_versioned(std::string key);
+  runtime::Task<Result<std::string>> replace(std::string key, std::string body, std::string version);
+  runtime::Task<Result<void>> upload(std::string key, ObjectSource& source);
+
   // Verifies that the store refuses to overwrite the object `key`, which is created if necessary and left in place. Errors:
   // kUnsupportedFeature if it ignores If-None-Match.
   runtime::Task<Result<void>> check_conditional_writes(std::string key);
 
  private:
+  class Upload;
+
   struct Call {
     std::string key;
     http::Request request;  // not signed
     int attempts = 0;
+    int status = 0;  // of the last response
+    Upload* upload = nullptr;
+    SharedBytes* partial_content = nullptr;
+    size_t response_bytes_max = http::kResponseBytesMax;
   };
 
   Call make_call(const char* method, std::string key, const std::vector<http::Field>& parameters = {}) const;
   Call make_put(std::string key, std::string body, PutMode mode) const;
   runtime::Task<Result<http::Response>> perform(Call& call);
   runtime::Task<Result<http::Response>> send_with_retries(Call& call);
-  runtime::Task<Result<http::Response>> send_once(const http::Request& request, const Credentials& credentials);
+  runtime::Task<Result<http::Response>> send_once(const Call& call, const Credentials& credentials);
 
   runtime::Environment env_;
   std::unique_ptr<http::Client> http_;
@@ -82,6 +104,7 @@ class Client {
   std::unique_ptr<CredentialProvider> credentials_;
   std::vector<http::Field> put_headers_;
   runtime::StopToken stop_;
+  Duration connect_timeout_ = 10s;
   bool has_responded_ = false;
 };
 

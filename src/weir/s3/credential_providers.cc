@@ -144,6 +144,13 @@ class MachineCredentials final : public CredentialProvider {
 
 }  // namespace
 
+std::optional<ProviderKind> provider_kind(std::string_view name) {
+  if (name == "web_identity") return ProviderKind::kWebIdentity;
+  if (name == "container") return ProviderKind::kContainer;
+  if (name == "instance") return ProviderKind::kInstance;
+  return std::nullopt;
+}
+
 Result<ProviderSettings> provider_settings(ProviderKind kind, VariableReader variables) {
   ProviderSettings settings;
   settings.kind = kind;

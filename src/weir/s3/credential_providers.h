@@ -19,6 +19,12 @@ using CredentialProvider = Renewable<Credentials>;
 
 enum class ProviderKind : uint8_t { kWebIdentity, kContainer, kInstance };
 
+// `name` is web_identity, container or instance.
+std::optional<ProviderKind> provider_kind(std::string_view name);
+
+// Through a proxy, a link-local address would return the identity of the proxy's machine.
+inline bool may_use_proxy(ProviderKind kind) { return kind == ProviderKind::kWebIdentity; }
+
 struct ProviderSettings {
   ProviderKind kind = ProviderKind::kWebIdentity;
   http::Url url;

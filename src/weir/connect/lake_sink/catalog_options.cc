@@ -87,19 +87,19 @@ class CatalogStoreOpener final : public lake::StoreOpener {
   CatalogStoreOpener(Context& context, S3Options options, runtime::StopToken stop)
       : context_(context), options_(std::move(options)), stop_(std::move(stop)) {}
 
-  Task<Result<std::unique_ptr<lake::ObjectStore>>> open(std::string location, lake::CatalogProperties properties,
-                                                        std::unique_ptr<s3::CredentialProvider> vended) override {
+  Task<Result<std::unique_ptr<s3::ObjectStore>>> open(std::string location, lake::CatalogProperties properties,
+                                                      std::unique_ptr<s3::CredentialProvider> vended) override {
     while (location.ends_with('/')) location.pop_back();
-    Result<LakeLocation> parsed = parse_lake_location(location);
+    Result<s3::Location> parsed = s3::parse_location(location);
     if (!parsed) co_return fail(parsed.error().within(fmt::format("cannot use the location \"{}\"", location)));
     if (parsed->bucket.empty()) {
       WEIR_CO_TRY(std::string path, co_await context_.allowed_path(parsed->path));
-      co_return lake::make_directory_store(context_.env().disk, std::move(path), std::move(location));
+      co_return s3::make_directory_store(context_.env(), std::move(path), std::move(location));
     }
     WEIR_CO_TRY(std::unique_ptr<s3::Client> client,
                 co_await open_s3_client(context_, parsed->bucket, with_catalog_properties(options_, properties),
                                         std::move(vended), stop_));
-    co_return lake::make_s3_store(std::move(client), std::move(parsed->path), std::move(location));
+    co_return s3::make_s3_store(std::move(client), std::move(parsed->path), std::move(location));
   }
 
  private:

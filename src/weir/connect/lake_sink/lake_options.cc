@@ -17,8 +17,6 @@
 namespace weir::connect {
 namespace {
 
-constexpr char kExpectedLakeUrl[] = "expected s3://BUCKET/PREFIX or file:///DIRECTORY";
-
 // Iceberg stores paths without escapes, and readers parse them as URLs or as patterns.
 bool is_portable_table_path(std::string_view path) {
   const auto is_special = [](char c) { return static_cast<unsigned char>(c) < ' ' || std::string_view("?#%*\\").contains(c); };
@@ -32,8 +30,8 @@ Result<void> read_lake_url(Options& options, LakeOptions& result) {
   if (url.starts_with("file:///"))
     url = codec::percent_decoded(url).value_or(url);
   else if (!url.starts_with("s3://"))
-    return options.invalid("url", kExpectedLakeUrl);
-  const Result<LakeLocation> location = parse_lake_location(url);
+    return options.invalid("url", s3::kExpectedLocation);
+  const Result<s3::Location> location = s3::parse_location(url);
   if (!location) return options.invalid("url", location.error().message());
   result.bucket = location->bucket;
   result.path = location->path;
@@ -62,22 +60,6 @@ Result<void> read_lake_partitioning(Options& options, const columnar::Schema& sc
 
 }  // namespace
 
-Result<LakeLocation> parse_lake_location(std::string_view url) {
-  if (url.starts_with("file:///")) return LakeLocation{"", std::string(url.substr(url.find('/') + 2))};
-  if (url.starts_with('/') || (url.starts_with("file:/") && !url.starts_with("file://")))
-    return LakeLocation{"", std::string(url.substr(url.find('/')))};
-  if (!url.starts_with("s3://") && !url.starts_with("s3a://") && !url.starts_with("s3n://"))
-    return fail(ErrorCode::kInvalidConfig, kExpectedLakeUrl);
-  url.remove_prefix(url.find('/') + 2);
-  LakeLocation location{std::string(url.substr(0, url.find('/'))), ""};
-  if (url.size() > location.bucket.size()) location.path = fmt::format("{}/", url.substr(location.bucket.size() + 1));
-  const std::string path = '/' + location.path;
-  if (location.bucket.empty() || path.contains("//") || path.contains("/./") || path.contains("/../"))
-    return fail(ErrorCode::kInvalidConfig, "the bucket and each part of the prefix must be a name");
-  WEIR_CHECK(s3::bucket_address(location.bucket, "region", "", true));
-  return location;
-}
-
 Result<LakeOptions> read_lake_options(Options& options, const columnar::Schema& schema) {
   LakeOptions result;
   WEIR_CHECK(options.text("catalog"));  // so that a misspelling gets a suggestion
@@ -94,14 +76,14 @@ Result<LakeOptions> read_lake_options(Options& options, const columnar::Schema& 
   return result;
 }
 
-Task<Result<std::unique_ptr<lake::ObjectStore>>> open_lake_store(Context& context, LakeOptions options, runtime::StopToken stop) {
+Task<Result<std::unique_ptr<s3::ObjectStore>>> open_lake_store(Context& context, LakeOptions options, runtime::StopToken stop) {
   if (options.bucket.empty()) {
     WEIR_CO_TRY(std::string path, co_await context.allowed_path(options.path));
-    co_return lake::make_directory_store(context.env().disk, std::move(path));
+    co_return s3::make_directory_store(context.env(), std::move(path));
   }
   WEIR_CO_TRY(std::unique_ptr<s3::Client> client,
               co_await open_s3_client(context, options.bucket, options.s3, nullptr, std::move(stop)));
-  co_return lake::make_s3_store(std::move(client), std::move(options.path));
+  co_return s3::make_s3_store(std::move(client), std::move(options.path));
 }
 
 }  // namespace weir::connect

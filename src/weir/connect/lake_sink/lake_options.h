@@ -11,8 +11,8 @@
 #include "weir/columnar/batch.h"
 #include "weir/connect/lake_sink/catalog_options.h"
 #include "weir/connect/lake_sink/s3_options.h"
-#include "weir/lake/object_store.h"
 #include "weir/runtime/stop.h"
+#include "weir/s3/object_store.h"
 
 namespace weir::connect {
 
@@ -32,20 +32,11 @@ struct LakeOptions {
   S3Options s3;
 };
 
-// The members are as in LakeOptions.
-struct LakeLocation {
-  std::string bucket;
-  std::string path;
-};
-
-// Also accepts Hadoop's spellings, which catalogs return. `url` has no escapes and no trailing slash. Errors: kInvalidConfig.
-Result<LakeLocation> parse_lake_location(std::string_view url);
-
 // Performs no I/O. Errors: those of Options.
 Result<LakeOptions> read_lake_options(Options& options, const columnar::Schema& schema);
 
 // For a table without a catalog. `stop` cancels the requests of the store. Errors: those of Context; kInvalidConfig.
-runtime::Task<Result<std::unique_ptr<lake::ObjectStore>>> open_lake_store(Context& context, LakeOptions options,
-                                                                          runtime::StopToken stop);
+runtime::Task<Result<std::unique_ptr<s3::ObjectStore>>> open_lake_store(Context& context, LakeOptions options,
+                                                                        runtime::StopToken stop);
 
 }  // namespace weir::connect

@@ -176,7 +176,7 @@ class LakeSink final : public SinkConnector {
       WEIR_CO_TRY(std::unique_ptr<lake::RestCatalog> service, co_await open_lake_catalog(context_, options_, stop));
       catalog = lake::make_shared_catalog(std::move(service), options_.url);
     } else {
-      WEIR_CO_TRY(std::unique_ptr<lake::ObjectStore> store, co_await open_lake_store(context_, options_, stop));
+      WEIR_CO_TRY(std::unique_ptr<s3::ObjectStore> store, co_await open_lake_store(context_, options_, stop));
       catalog = lake::make_file_catalog(std::move(store));
     }
     table_.emplace(context_.env(), std::move(catalog), write_.limits, std::move(stop));

@@ -11,8 +11,6 @@
 namespace weir::connect {
 namespace {
 
-constexpr char kDefaultS3Region[] = "us-east-1";
-
 Result<void> read_s3_credentials(Options& options, S3Options& result) {
   WEIR_TRY(result.provider, options.choice("credentials", {"static", "web_identity", "container", "instance"}));
   WEIR_TRY(result.access_key_id, options.secret("access_key_id"));
@@ -93,7 +91,7 @@ Result<S3Options> read_s3_options(Options& options) {
     return options.invalid("kms_key_id", headers.error().message());
 
   // The parts are added one at a time, so that the error points to the right option.
-  const std::string region = options.has("region") ? result.region : kDefaultS3Region;
+  const std::string region = options.has("region") ? result.region : s3::kDefaultRegion;
   Result<s3::Address> address = s3::bucket_address("bucket", region, "", true);
   if (!address) return options.invalid("region", address.error().message());
   address = s3::bucket_address("bucket", region, result.endpoint, true);
@@ -104,23 +102,18 @@ Result<S3Options> read_s3_options(Options& options) {
 
 Task<std::string> resolve_aws_region(Context& context, std::string region) {
   const std::string found = co_await or_aws_variable(context, std::move(region), "AWS_REGION", "AWS_DEFAULT_REGION");
-  co_return found.empty() ? kDefaultS3Region : found;
+  co_return found.empty() ? s3::kDefaultRegion : found;
 }
 
 Task<Result<std::unique_ptr<s3::CredentialProvider>>> open_aws_credentials(Context& context, S3Options options,
                                                                            runtime::StopToken stop) {
-  using s3::ProviderKind;
   if (options.provider == "static") co_return std::make_unique<StaticCredentials>(context, std::move(options));
   WEIR_CO_CHECK(context.check_credential_provider(options.provider));
-  const ProviderKind kind = options.provider == "web_identity" ? ProviderKind::kWebIdentity
-                            : options.provider == "container"  ? ProviderKind::kContainer
-                                                               : ProviderKind::kInstance;
+  const s3::ProviderKind kind = *s3::provider_kind(options.provider);
   Result<s3::ProviderSettings> settings = s3::provider_settings(kind, &runtime::environment_variable);
   if (!settings) co_return fail(settings.error().within(fmt::format("cannot use credentials = '{}'", options.provider)));
-  // Through a proxy, a link-local address would return the identity of the proxy's machine.
-  const bool uses_proxy = kind == ProviderKind::kWebIdentity;
   WEIR_CO_TRY(std::unique_ptr<http::Client> http,
-              co_await context.open_provider_client(settings->url, settings->ca_file, uses_proxy));
+              co_await context.open_provider_client(settings->url, settings->ca_file, s3::may_use_proxy(kind)));
   co_return s3::make_credential_provider(context.env(), std::move(*settings), std::move(http), std::move(stop));
 }
 
@@ -132,8 +125,7 @@ Task<Result<std::unique_ptr<s3::Client>>> open_s3_client(Context& context, std::
   }
   const std::string region = co_await resolve_aws_region(context, options.region);
   const std::string endpoint = co_await or_aws_variable(context, options.endpoint, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
-  // Amazon's certificates do not cover bucket names with dots.
-  const bool is_path_style = options.is_path_style.value_or(!endpoint.empty() || bucket.contains('.'));
+  const bool is_path_style = options.is_path_style.value_or(s3::prefers_path_style(bucket, endpoint));
   WEIR_CO_TRY(s3::Address address, s3::bucket_address(bucket, region, endpoint, is_path_style));
   WEIR_CO_TRY(std::vector<http::Field> put_headers, s3::encryption_headers(options.encryption, options.kms_key_id));
   WEIR_CO_TRY(std::unique_ptr<http::Client> http, co_await context.open_http_client(address.url, options.ca_file));

@@ -159,9 +159,12 @@ Task<Result<void>> RealDisk::rename(std::string from, std::string to) {
   co_return Result<void>();
 }
 
-// The blocks of a large file are freed inside the call: milliseconds.
+// The blocks of a large file are freed inside the call: milliseconds. A trailing slash names an empty directory.
 Task<Result<void>> RealDisk::remove(std::string path) {
-  const auto remove = [&path] { return ::unlink(path.c_str()) == 0 || errno == ENOENT ? 0 : errno; };
+  const auto remove = [&path] {
+    const int result = path.ends_with('/') ? ::rmdir(path.c_str()) : ::unlink(path.c_str());
+    return result == 0 || errno == ENOENT ? 0 : errno;
+  };
   const int error = co_await offload_.run(loop_, remove);
   if (error != 0) co_return disk_failure("remove", path, error);
   co_return Result<void>();

@@ -256,11 +256,15 @@ void SimDisk::remove_spot(const SimTree::Spot& at) {
 }
 
 Task<Result<void>> SimDisk::remove(std::string path) {
+  const bool names_directory = path.ends_with('/');
+  if (names_directory) path.pop_back();
   co_await SimDelay(executor_, how_long(Kind::kMetadata, 0));
   WEIR_CO_CHECK(outcome(Kind::kMetadata, path));
   const SimInodePtr inode = tree_.find(path);
   if (inode == nullptr) co_return Result<void>();
-  if (inode->is_directory) co_return fail(ErrorCode::kInvalidArgument, fmt::format("{}: is a directory", path));
+  if (inode->is_directory && !names_directory) co_return fail(ErrorCode::kInvalidArgument, fmt::format("{}: is a directory", path));
+  if (!inode->is_directory && names_directory) co_return fail(ErrorCode::kNotFound, fmt::format("{}: not a directory", path));
+  if (!inode->entries.empty()) co_return fail(ErrorCode::kAlreadyExists, fmt::format("{}: directory not empty", path));
   WEIR_CO_TRY(const SimTree::Spot spot, tree_.spot(path));
   remove_spot(spot);
   co_return Result<void>();
