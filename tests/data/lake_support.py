@@ -11,6 +11,7 @@ from support.downloads import require_program
 from support.node import NodeTest
 from support.pins import MINIO, require_pinned
 from support.ports import free_ports
+from support.s3 import KEY_ID, SECRET, Minio
 from support.waiting import Failure
 
 # Neither the node nor a reader may use the credentials or the endpoint of whoever runs the tests.
@@ -20,7 +21,6 @@ os.environ["AWS_EC2_METADATA_DISABLED"] = "true"
 
 require_pinned("pyarrow", "pyiceberg", "duckdb")
 
-KEY_ID, SECRET = "weir", "wJalr/K7MDENG+bPxRfi"
 MANUAL = Path(__file__).resolve().parents[2] / "docs/lake.md"
 
 
@@ -113,7 +113,7 @@ class LakeTest(NodeTest):
 class MinioTest(LakeTest):
     @classmethod
     def setUpClass(cls):
-        cls.program = require_program(*MINIO)
+        require_program(*MINIO)
 
     def setUp(self):
         super().setUp()
@@ -125,12 +125,8 @@ class MinioTest(LakeTest):
         (self.directory / "certs").mkdir()
 
     def start_minio(self, **settings):
-        settings |= {"ROOT_USER": KEY_ID, "ROOT_PASSWORD": SECRET, "UPDATE": "off", "BROWSER": "off", "CI_CD": "on"}
-        environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory)}
-        environment |= {f"MINIO_{name}": value for name, value in settings.items()}
-        options = ["--quiet", "--address", f"127.0.0.1:{self.port}", "--certs-dir", self.directory / "certs"]
-        command = [self.program, "server", *options, self.directory / "objects"]
-        return self.start_program(command, self.port, env=environment)
+        minio = Minio(self.directory, self.port, **settings)
+        return self.start_program(minio.command_line(), self.port, env=minio.environment)
 
     def make_certificate(self):
         certificate = self.directory / "certs/public.crt"

@@ -21,6 +21,7 @@ DATA = {
     "pyiceberg": ("0.12.0", "pyiceberg"),
 }
 MINIO = ("minio-server", "2025.01.20.14.49.07", "minio")  # for require_program()
+SEAWEEDFS = ("seaweedfs", "4.18", "weed")
 ICEBERG_JAVA = "1.10.1"  # for iceberg_classpath()
 POSTGRES = {18: ("postgresql", "18.6", "initdb")}  # by major version
 
