@@ -91,6 +91,9 @@ class Consumer {
   std::optional<Gap> take_gap();
   // Why brokers cannot be asked now; none when the last request was answered.
   const std::optional<Error>& trouble() const { return trouble_; }
+  // Set while a leader responds but has not delivered a partition's next record for `at_least`: it reports a storage error, or
+  // waits for tiered storage. The consumer keeps its position and retries.
+  std::optional<Error> stall(Duration at_least) const;
 
   // The offset of the next record that poll may return, also after an error: what could not be read is not behind us. None until
   // it is known.
@@ -125,6 +128,11 @@ class Consumer {
     std::vector<std::pair<Offset, ProducerId>> aborted;  // by first offset; those behind `at` are gone
     std::map<ProducerId, bool> aborting;
   };
+  struct Stall {
+    MonoTime since;
+    bool has_storage_error = false;
+    bool is_logged = false;
+  };
   // A partition since it was assigned: assigned anew it is another Place, and what was asked for this one changes nothing.
   struct Place {
     PartitionKey key;
@@ -145,6 +153,7 @@ class Consumer {
     MonoTime not_before;
     int failures = 0;
     std::optional<Error> error;
+    std::optional<Stall> stall;
     bool rests = false;
   };
   struct Fetcher {
@@ -181,6 +190,8 @@ class Consumer {
   void take_all(const Round& round, protocol::FetchResponse& answer);
   void take(const Asked& asked, protocol::FetchResponse::PartitionData& answer);
   void hear_end(Place& place);
+  void note_stall(Place& place, bool has_storage_error);
+  static Error stall_error(const Place& place);
   void take_records(Place& place, protocol::FetchResponse::PartitionData& answer);
   static Error not_in_the_log(const Place& place, Offset offset);
   void out_of_range(Place& place);
