@@ -139,6 +139,28 @@ void Log::set_options(const LogOptions& options) {
 void Log::note_high_watermark(Offset high_watermark) { core_->noted_high_watermark = high_watermark; }
 Offset Log::noted_high_watermark() const { return core_->noted_high_watermark; }
 
+Offset Log::local_start_offset() const { return core_->context().offsets.local_start(); }
+bool Log::is_tiered() const { return core_->context().tier_file.exists(); }
+Task<Result<void>> Log::set_tiered(bool is_tiered) {
+  return ask([=](Core& core) { return core.set_tiered(is_tiered); });
+}
+void Log::advance_local_start(Offset offset) { core_->advance_local_start(offset); }
+Task<Result<void>> Log::restart_after(TieredHistory history) {
+  WEIR_CO_CHECK(ProducerState().load(history.producers, history.end));
+  co_return co_await ask([&](Core& core) { return core.truncate_fully_and_start_at(history.end, &history); });
+}
+Task<Result<std::vector<SegmentSummary>>> Log::summarize_segments() {
+  return ask([=](Core& core) { return core.summarize_local_segments(); });
+}
+int64_t Log::bytes_from(Offset offset) const { return core_->segments().size_bytes(core_->segments().index_of(offset)); }
+Task<Result<void>> Log::roll() {
+  return ask([=](Core& core) { return core.roll_now(); });
+}
+Task<Result<Bytes>> Log::producer_snapshot(Offset offset) {
+  return ask([=](Core& core) { return core.snapshots().read(offset); });
+}
+const LeaderEpochCache& Log::epochs() const { return core_->epochs().cache(); }
+
 Task<Result<void>> Log::hold() { return core_->hold(); }
 void Log::release() { core_->release(); }
 void Log::directory_renamed(std::string path) { core_->context().files.set_path(std::move(path)); }

@@ -28,7 +28,9 @@
 #include "weir/codec/compression.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task.h"
+#include "weir/storage/leader_epoch_cache.h"
 #include "weir/storage/log_options.h"
+#include "weir/storage/retention.h"
 #include "weir/storage/transaction_guard.h"
 
 namespace weir::storage {
@@ -115,6 +117,14 @@ struct ProducerInfo {
   Offset transaction_start = kNoOffset;   // of the transaction that is open, -1 without
 };
 
+// What a log must know about the records in [start, end) if they are only in tiered storage.
+struct TieredHistory {
+  Offset start;
+  Offset end;
+  LeaderEpochCache epochs;
+  Bytes producers;  // the producer snapshot at `end`
+};
+
 // Told about progress on the shard, from inside the log's writer: do little, never destroy the log from here.
 class LogObserver {
  public:
@@ -184,7 +194,7 @@ class Log {
   // Whole batches from the one that holds `from` (or the next, after compaction) that end at or before `below`, up to
   // `bytes_max` bytes; with `at_least_one_batch` the first one even when it is larger. `below` above written_end() counts as
   // written_end(). Empty when from == below. Errors: kOffsetOutOfRange (from < start_offset() or > end_offset()),
-  // kCorruptMessage, kKafkaStorageError.
+  // kOffsetMovedToTieredStorage (from < local_start_offset()), kCorruptMessage, kKafkaStorageError.
   Task<Result<ReadResult>> read(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch);
   // The same without waiting: nullopt when the batches are not in the tail cache.
   Result<std::optional<ReadResult>> read_tail(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) const;
@@ -237,6 +247,26 @@ class Log {
   // What the replication checkpoint records for this log; replication::Partition keeps it up to date.
   void note_high_watermark(Offset high_watermark);
   Offset noted_high_watermark() const;
+
+  // --- Tiered storage --- Reads and lookups cover only the records from this offset on.
+  Offset local_start_offset() const;
+  // Whether the log is known to continue the partition's records in tiered storage. Durable; a full truncation clears it.
+  bool is_tiered() const;
+  // Errors: kInvalidArgument (it cannot be cleared while some records are not local).
+  Task<Result<void>> set_tiered(bool is_tiered);
+  // Deletes the segments of a tiered log that end at or before `offset`. The log start offset stays.
+  void advance_local_start(Offset offset);
+  // Drops all local records, and continues as a tiered log after `history`. Errors: kMalformedFile (nothing is dropped).
+  Task<Result<void>> restart_after(TieredHistory history);
+  // The segments from the local start offset on. The last one is the active segment.
+  Task<Result<std::vector<SegmentSummary>>> summarize_segments();
+  // The size of the segments that end after `offset`.
+  int64_t bytes_from(Offset offset) const;
+  // Starts a new segment, unless the active one is empty. Errors: kKafkaStorageError.
+  Task<Result<void>> roll();
+  // The producer state at the base offset of a segment.
+  Task<Result<Bytes>> producer_snapshot(Offset offset);
+  const LeaderEpochCache& epochs() const;
 
   // --- going on in another directory: LogManager::finish_move() ---
   // Until release() nothing is written, flushed, cut or removed. Appends are taken, and wait; reads go on.

@@ -5,6 +5,7 @@
 // Shard: runs on the log's shard.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -16,6 +17,7 @@
 #include "weir/storage/log.h"
 #include "weir/storage/log_files.h"
 #include "weir/storage/log_status.h"
+#include "weir/storage/tier_file.h"
 
 namespace weir::storage {
 
@@ -25,6 +27,9 @@ struct LogOffsets {
   Offset end{0};      // advanced by appends
   Offset written{0};  // advanced by LogWriter
   Offset durable{0};  // advanced by LogFlusher
+  Offset tiered{0};   // the records below it are not local; at most the base offset of the active segment
+
+  Offset local_start() const { return std::max(start, tiered); }
 };
 
 struct LogContext {
@@ -44,6 +49,7 @@ struct LogContext {
   LogObserver* observer = nullptr;
   LogOffsets offsets;
   LogFiles files;
+  TierFile tier_file;
   LogStatus status;
   // Serializes flush, truncation, segment deletion and replacement, index repair, hold and close. Appends and LogWriter never
   // take it: a holder that needs the writer idle waits for the writer.

@@ -26,6 +26,16 @@ Task<Result<void>> follow_truncations(const Log& log, Log& copy) {
   co_return Result<void>();
 }
 
+// Only the local records are copied.
+Task<Result<void>> skip_tiered_records(Log& log, Log& copy) {
+  TieredHistory history{log.start_offset(), log.local_start_offset(), log.epochs(), {}};
+  if (history.start == history.end || copy.end_offset() >= history.end) co_return Result<void>();
+  Result<Bytes> producers = co_await log.producer_snapshot(history.end);
+  if (log.local_start_offset() != history.end) co_return Result<void>();  // the next step tries again
+  WEIR_CO_TRY(history.producers, std::move(producers));
+  co_return co_await copy.restart_after(std::move(history));
+}
+
 // Makes the copy ready for the batch at `next`. The copy must end there, or earlier if the log has a gap.
 Task<Result<void>> begin_at(const Log& log, Log& copy, Offset next) {
   const bool is_empty = copy.start_offset() == copy.end_offset();
@@ -64,11 +74,12 @@ Offset common_prefix_end(const Log& log, const Log& copy) {
 
 Task<Result<CopyStep>> copy_some(Log& log, Log& copy, size_t bytes_max) {
   WEIR_CO_CHECK(co_await follow_truncations(log, copy));
+  WEIR_CO_CHECK(co_await skip_tiered_records(log, copy));
   const Offset below = log.written_end();
   const Offset from = std::max(copy.end_offset(), log.start_offset());
   const Result<ReadResult> read = co_await log.read(from, below, bytes_max, true);
   // If the log was truncated or trimmed during the read, the next step handles it.
-  const bool is_stale = common_prefix_end(log, copy) < copy.end_offset() || log.start_offset() > from;
+  const bool is_stale = common_prefix_end(log, copy) < copy.end_offset() || log.local_start_offset() > from;
   if (is_stale || (!read && read.error().code() == ErrorCode::kOffsetOutOfRange)) co_return CopyStep{};
   if (!read) co_return fail(read.error());
   if (read->bytes == 0) {

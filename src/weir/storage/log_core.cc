@@ -44,7 +44,7 @@ Task<Result<void>> Log::Core::load(LogRecovery recovery, std::optional<std::vect
     context_.logger().error("log {} ends at offset {}, below its last high watermark {}: the records in between are lost",
                             context_.path(), offsets.end, recovery.high_watermark);
   }
-  noted_high_watermark = std::clamp(recovery.high_watermark, offsets.start, offsets.end);
+  noted_high_watermark = std::clamp(recovery.high_watermark, offsets.local_start(), offsets.end);
   for (size_t i = 0; i + 1 < segments_.size(); ++i) segments_[i]->mark_sealed();
   if (recovery.clean) co_return Result<void>();
   // Recovered data may never have been fsynced, and must be before it is reported as durable. A log that ends at its recovery

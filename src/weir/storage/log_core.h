@@ -3,6 +3,7 @@
 // - log_append.cc, log_replicate.cc: appends on a leader and on a follower.
 // - log_truncate.cc: truncation.
 // - log_start.cc: the log start offset and retention.
+// - log_tier.cc: the local part of a tiered log.
 // - log_hold.cc: the switch to a copy in another log directory.
 //
 // Owner: Log, which shares it with the calls in progress.
@@ -48,7 +49,11 @@ class Log::Core final {
   Task<Result<void>> advance_start_offset(Offset offset, Offset high_watermark, Deadline deadline);
   Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now);
   Task<Result<void>> truncate_to(Offset offset);
-  Task<Result<void>> truncate_fully_and_start_at(Offset offset);
+  Task<Result<void>> truncate_fully_and_start_at(Offset offset, const TieredHistory* history = nullptr);
+  Task<Result<void>> set_tiered(bool is_tiered);
+  void advance_local_start(Offset offset);
+  Task<Result<std::vector<SegmentSummary>>> summarize_local_segments();
+  Task<Result<void>> roll_now();
   Task<Result<void>> flush();
   Task<Result<void>> close();
   Task<void> abandon();
@@ -95,7 +100,9 @@ class Log::Core final {
   std::unique_ptr<Bytes> roll(Offset base, TimestampMs now);
 
   Task<Result<void>> do_truncate_to(Offset offset);
-  Task<Result<void>> do_truncate_fully(Offset offset);
+  Task<Result<void>> do_truncate_fully(Offset offset, const TieredHistory* history = nullptr);
+  Task<Result<void>> save_history(const TieredHistory& history);
+  Task<Result<std::vector<SegmentSummary>>> summarize(const SegmentList::Segments& segments);
   Task<Result<void>> checkpoint_recovery_point();
   void move_start(Offset offset);
 

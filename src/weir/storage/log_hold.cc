@@ -39,6 +39,7 @@ void Log::Core::take_over_from(Core& old) {
   context_.options = old.context_.options;
   const TimestampMs now = context_.wall_ms();
   for (const QueuedBatch& queued : old.writer_.queue()) {
+    if (queued.bytes.empty()) continue;  // a roll that had to wait for disk space
     record::Batches rest(queued.bytes.view());
     const Result<std::optional<record::AnyBatch>> batch = rest.next();
     WEIR_ASSERT(batch && *batch && (*batch)->size_bytes() == queued.bytes.size(), queued.base_offset);

@@ -59,7 +59,10 @@ Task<Result<LoadedLog>> load_without_segments(LogContext& context, LogContents c
 Task<Result<LoadedLog>> load_segments(LogContext& context, LogContents contents, LogRecovery recovery) {
   const SegmentList& segments = contents.segments;
   LogOffsets& offsets = context.offsets;
-  offsets.start = std::max(offsets.start, segments.first_base_offset());
+  if (context.tier_file.exists())
+    offsets.tiered = segments.first_base_offset();
+  else
+    offsets.start = std::max(offsets.start, segments.first_base_offset());
   const Offset recovery_point = recovery.clean ? segments.active().base_offset() : recovery.recovery_point;
   if (const std::optional<Offset> missing = segments.first_missing_txn_index()) {
     // After a crash, the files of the segments that recovery reads may not have been durable.
@@ -105,6 +108,12 @@ Task<Result<LoadedLog>> load_log(LogContext& context, LogContents contents, LogR
     WEIR_CO_CHECK(co_await contents.segments.load_txn_index_list());
   WEIR_CO_CHECK(co_await contents.epochs.load(context.files));
   context.offsets.start = recovery.log_start;
+  if (std::ranges::find(files, kTierFile, &runtime::DirEntry::name) != files.end()) {
+    WEIR_CO_TRY(const TierFile::Offsets saved, co_await context.tier_file.load(context.files));
+    context.offsets.start = std::max(recovery.log_start, saved.start);
+    if (contents.segments.empty() && std::max(saved.first_segment, recovery.recovery_point) > context.offsets.start)
+      WEIR_CO_CHECK(co_await context.tier_file.remove(context.files));
+  }
   LoadedLog loaded;
   if (contents.segments.empty()) {
     WEIR_CO_TRY(loaded, co_await load_without_segments(context, contents));

@@ -12,8 +12,9 @@ namespace {
 
 constexpr size_t kDecompressedBytesMax = 64 << 20;  // of one batch during a timestamp lookup
 
-std::unexpected<Error> out_of_range(Offset from, Offset start, Offset end) {
-  return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is out of range [{}, {}]", from, start, end));
+std::unexpected<Error> out_of_range(Offset from, const LogOffsets& offsets) {
+  if (from >= offsets.start && from < offsets.local_start()) return fail(ErrorCode::kOffsetMovedToTieredStorage);
+  return fail(ErrorCode::kOffsetOutOfRange, fmt::format("offset {} is out of range [{}, {}]", from, offsets.start, offsets.end));
 }
 
 // Merges slices that are adjacent in memory, as batches from one arena or request are.
@@ -29,9 +30,10 @@ void add_slice(ReadResult& result, const SharedBytes& bytes) {
   result.slices.push_back(bytes);
 }
 
-// The first record of `batch` in [from, below) whose timestamp is at least `target`.
-Result<std::optional<TimestampOffset>> first_at(const record::AnyBatch& batch, TimestampMs target, Offset from, Offset below,
-                                                codec::Codecs& codecs) {
+}  // namespace
+
+Result<std::optional<TimestampOffset>> first_record_at(const record::AnyBatch& batch, TimestampMs target, Offset from,
+                                                       Offset below, codec::Codecs& codecs) {
   Bytes scratch;
   std::optional<TimestampOffset> found;
   const auto check = [&](const record::Record& record) {
@@ -56,13 +58,10 @@ Result<std::optional<TimestampOffset>> first_at(const record::AnyBatch& batch, T
   return found;
 }
 
-}  // namespace
-
 Result<std::optional<ReadResult>> LogReader::read_tail(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch) {
   tail_.note_read();
   if (const std::optional<Error>& failure = context_.status.failure()) return fail(*failure);
-  if (from < context_.offsets.start || from > context_.offsets.end)
-    return out_of_range(from, context_.offsets.start, context_.offsets.end);
+  if (from < context_.offsets.local_start() || from > context_.offsets.end) return out_of_range(from, context_.offsets);
   ReadResult result;
   result.next_offset = from;
   below = std::min(below, context_.offsets.written);
@@ -119,16 +118,15 @@ Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes
     Result<SegmentRead> found = co_await segment->reader().read(cursor, below, bytes_max, at_least_one_batch);
     repair_index_if_corrupt(segment);
     if (const std::optional<Error>& failure = context_.status.failure()) co_return fail(*failure);
-    if (from < context_.offsets.start || from > context_.offsets.end)
-      co_return out_of_range(from, context_.offsets.start, context_.offsets.end);  // deleted or truncated during the read
+    if (from < context_.offsets.local_start() || from > context_.offsets.end)
+      co_return out_of_range(from, context_.offsets);  // deleted or truncated during the read
     if (generation != segments_.generation()) co_return co_await read(from, below, bytes_max, at_least_one_batch);
     if (!found && segments_.is_renaming()) {
       co_await wait_for_maintenance();
       co_return co_await read(from, below, bytes_max, at_least_one_batch);
     }
     if (!found) {
-      if (segment->is_removed() || found.error().code() == ErrorCode::kNotFound)
-        co_return out_of_range(from, context_.offsets.start, context_.offsets.end);
+      if (segment->is_removed() || found.error().code() == ErrorCode::kNotFound) co_return out_of_range(from, context_.offsets);
       co_return fail(found.error());
     }
     if (found->result.bytes > 0) co_return std::move(found->result);
@@ -144,7 +142,7 @@ Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes
 
 Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, size_t bytes_max) {
   below = std::min(below, context_.offsets.written);
-  if (context_.status.has_failed() || segments_.is_truncating() || from < context_.offsets.start || from >= below ||
+  if (context_.status.has_failed() || segments_.is_truncating() || from < context_.offsets.local_start() || from >= below ||
       bytes_max < context_.services.range_bytes_min)
     co_return std::nullopt;
   const uint64_t generation = segments_.generation();
@@ -158,7 +156,7 @@ Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, s
   repair_index_if_corrupt(segment);
   // Deletion, truncation, corruption or lack of file descriptors: the caller falls back to read(), which reports the cause.
   if (!range || context_.status.has_failed() || segment->is_removed() || generation != segments_.generation() ||
-      from < context_.offsets.start)
+      from < context_.offsets.local_start())
     co_return std::nullopt;
   co_return std::move(*range);
 }
@@ -206,12 +204,13 @@ Task<Result<std::optional<TimestampOffset>>> LogReader::find_timestamp(Timestamp
     repair_index_if_corrupt(segment);
     if (largest.timestamp < target) continue;
     WEIR_CO_TRY(const Offset begin, co_await segment->reader().offset_before(target));
-    WEIR_CO_TRY(SegmentScan scan, co_await segment->reader().scan_from(std::max(context_.offsets.start, begin)));
+    WEIR_CO_TRY(SegmentScan scan, co_await segment->reader().scan_from(std::max(context_.offsets.local_start(), begin)));
     for (;;) {
       WEIR_CO_TRY(const std::optional<record::AnyBatch> batch, co_await scan.next());
       if (!batch || batch->first_offset() >= below) break;
-      if (batch->max_timestamp() < target || batch->last_offset() < context_.offsets.start) continue;
-      WEIR_CO_TRY(const std::optional<TimestampOffset> found, first_at(*batch, target, context_.offsets.start, below, codecs));
+      if (batch->max_timestamp() < target || batch->last_offset() < context_.offsets.local_start()) continue;
+      WEIR_CO_TRY(const std::optional<TimestampOffset> found,
+                  first_record_at(*batch, target, context_.offsets.local_start(), below, codecs));
       if (found) co_return found;
     }
   }
@@ -243,7 +242,7 @@ Task<Result<std::optional<TimestampOffset>>> LogReader::find_max_timestamp(codec
     if (!batch || batch->first_offset() > largest.offset) co_return std::nullopt;  // compacted or truncated meanwhile
     if (batch->last_offset() < largest.offset || batch->max_timestamp() < largest.timestamp) continue;
     WEIR_CO_TRY(const std::optional<TimestampOffset> found,
-                first_at(*batch, largest.timestamp, Offset(0), Offset(INT64_MAX), codecs));
+                first_record_at(*batch, largest.timestamp, Offset(0), Offset(INT64_MAX), codecs));
     if (found) co_return found;
   }
 }
@@ -266,7 +265,7 @@ Task<Result<std::vector<AbortedTransaction>>> LogReader::find_aborted(Offset fro
   const SegmentList::Segments segments = segments_.all();
   for (size_t i = segments_.index_of(from); i < segments.size(); ++i) {
     const Result<std::vector<AbortedTransaction>> entries = co_await segments[i]->load_aborted();
-    const bool is_expired = i + 1 < segments.size() && segments[i + 1]->base_offset() <= context_.offsets.start;
+    const bool is_expired = i + 1 < segments.size() && segments[i + 1]->base_offset() <= context_.offsets.local_start();
     if (!entries && is_expired && entries.error().code() == ErrorCode::kNotFound) continue;
     if (!entries) co_return fail(entries.error());
     bool complete = false;

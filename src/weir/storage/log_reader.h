@@ -29,6 +29,10 @@
 
 namespace weir::storage {
 
+// The first record of `batch` in [from, below) whose timestamp is at least `target`.
+Result<std::optional<TimestampOffset>> first_record_at(const record::AnyBatch& batch, TimestampMs target, Offset from,
+                                                       Offset below, codec::Codecs& codecs);
+
 class LogReader {
  public:
   // `tasks` runs the index repairs and must be destroyed before the reader.

@@ -38,14 +38,8 @@ void Log::Core::move_start(Offset offset) {
   remover_.start();
 }
 
-Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs now) {
-  WEIR_CO_CHECK(context_.status.check_open());
-  WEIR_CO_CHECK(co_await context_.maintenance.acquire(context_.executor()));
-  const runtime::HeldPermit lock(context_.maintenance);
-  WEIR_CO_CHECK(context_.status.check_open());
-  if (remover_.is_running()) co_return 0;  // the segments from the last call are still being removed
+Task<Result<std::vector<SegmentSummary>>> Log::Core::summarize(const SegmentList::Segments& segments) {
   std::vector<SegmentSummary> summaries;
-  const SegmentList::Segments segments = segments_.all();
   for (size_t i = 0; i < segments.size(); ++i) {
     WEIR_CO_TRY(const TimestampOffset largest, co_await segments[i]->load_largest_timestamp());
     SegmentSummary& summary = summaries.emplace_back();
@@ -53,6 +47,18 @@ Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs 
                segments[i]->size_bytes(), largest.timestamp};
     if (largest.timestamp < 0) summary.largest_timestamp = co_await segments[i]->last_write_ms();
   }
+  co_return summaries;
+}
+
+Task<Result<int>> Log::Core::apply_retention(Offset high_watermark, TimestampMs now) {
+  WEIR_CO_CHECK(context_.status.check_open());
+  WEIR_CO_CHECK(co_await context_.maintenance.acquire(context_.executor()));
+  const runtime::HeldPermit lock(context_.maintenance);
+  WEIR_CO_CHECK(context_.status.check_open());
+  if (context_.offsets.start < context_.offsets.local_start()) co_return 0;  // the age of the tiered records is unknown here
+  if (remover_.is_running()) co_return 0;  // the segments from the last call are still being removed
+  const SegmentList::Segments segments = segments_.all();
+  WEIR_CO_TRY(std::vector<SegmentSummary> summaries, co_await summarize(segments));
   const std::vector<RetentionRule> rules =
       expired_segments(summaries, context_.options, context_.offsets.start, high_watermark, now);
   size_t count = rules.size();

@@ -35,7 +35,9 @@ Task<Result<void>> Log::Core::truncate_to(Offset offset) {
 
 Task<Result<void>> Log::Core::do_truncate_to(Offset offset) {
   WEIR_ASSERT(segments_.is_truncating() && offset < context_.offsets.end, offset, context_.offsets.end);
-  if (offset < segments_.first_base_offset()) co_return co_await do_truncate_fully(offset);
+  // The log start offset must not advance, so the tiered records are forgotten too. The leader refers to them again.
+  if (offset < std::max(segments_.first_base_offset(), context_.offsets.tiered))
+    co_return co_await do_truncate_fully(std::min(offset, context_.offsets.start));
   const size_t index = segments_.index_of(offset);
   const std::shared_ptr<Segment> segment = segments_[index];
   WEIR_CO_TRY(TruncationPoint point, co_await segment->find_truncation_point(offset));
@@ -59,19 +61,27 @@ Task<Result<void>> Log::Core::do_truncate_to(Offset offset) {
   co_return co_await flusher_.sync_files(new_end);
 }
 
-Task<Result<void>> Log::Core::truncate_fully_and_start_at(Offset offset) {
+Task<Result<void>> Log::Core::truncate_fully_and_start_at(Offset offset, const TieredHistory* history) {
   WEIR_CO_CHECK(context_.status.check_open());
   WEIR_CO_CHECK(co_await context_.maintenance.acquire(context_.executor()));
   const runtime::HeldPermit lock(context_.maintenance);
   WEIR_CO_CHECK(co_await writer_.wait_idle_unless_stalled());
   const SegmentList::Truncation truncation(segments_);
   WEIR_CO_CHECK(co_await flusher_.leave_journal());
-  const Result<void> done = co_await do_truncate_fully(offset);
+  const Result<void> done = co_await do_truncate_fully(offset, history);
   if (!done) context_.status.on_io_error(done.error());
   co_return done;
 }
 
-Task<Result<void>> Log::Core::do_truncate_fully(Offset offset) {
+// These files take effect with the first segment: without one, loading the log discards them.
+Task<Result<void>> Log::Core::save_history(const TieredHistory& history) {
+  WEIR_CO_CHECK(co_await snapshots_.write(history.end, history.producers));
+  WEIR_CO_CHECK(co_await snapshots_.sync());
+  WEIR_CO_CHECK(co_await epochs_.save(context_.files));
+  co_return co_await context_.tier_file.save(context_.files, {history.start, history.end});
+}
+
+Task<Result<void>> Log::Core::do_truncate_fully(Offset offset, const TieredHistory* history) {
   WEIR_ASSERT(writer_.queue().empty());
   LogOffsets& offsets = context_.offsets;
   reader_.clear_cache();
@@ -85,8 +95,21 @@ Task<Result<void>> Log::Core::do_truncate_fully(Offset offset) {
   epochs_.restart_at(offset);
   producers_.clear();
   producers_.set_map_end(offset);
+  offsets.tiered = history != nullptr ? offset : Offset(0);
+  if (history != nullptr) {
+    offsets.start = history->start;
+    for (const auto& [epoch, start] : history->epochs.entries()) epochs_.assign(epoch, start);
+    epochs_.truncate_from_end(offset);
+    epochs_.truncate_from_start(offsets.start);
+    WEIR_CO_CHECK(producers_.load(history->producers, offset));
+  }
   WEIR_CO_CHECK(co_await segments_.delete_files(std::move(removed)));
   WEIR_CO_CHECK(co_await snapshots_.delete_above(kNoOffset));
+  if (history != nullptr) {
+    WEIR_CO_CHECK(co_await save_history(*history));
+  } else {
+    WEIR_CO_CHECK(co_await context_.tier_file.remove(context_.files));
+  }
   offsets.durable = offset;
   // The name of the empty file records where the log starts.
   WEIR_CO_TRY(const auto file, co_await segments_.writing()->log_file(runtime::OpenMode::kCreate));

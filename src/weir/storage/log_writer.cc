@@ -23,7 +23,6 @@ Error LogWriter::stalled_error() const {
 
 Task<void> LogWriter::write_roll(std::unique_ptr<Bytes> snapshot) {
   const Offset base = context_.offsets.end;
-  WEIR_ASSERT(queue_.empty() && context_.offsets.written == base, context_.offsets.written, base);
   WEIR_ASSERT(segments_.active().base_offset() == base, segments_.active().base_offset(), base);
   queue_.push_back({.bytes = {}, .base_offset = base, .next_offset = base, .roll_snapshot = std::move(snapshot)});
   context_.executor().at_turn_end(*this);

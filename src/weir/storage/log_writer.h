@@ -52,7 +52,7 @@ class LogWriter final : private runtime::TurnHook {
     queue_.push_back(std::move(batch));
     if (!running_) context_.executor().at_turn_end(*this);
   }
-  // Creates the file of the empty segment that was just rolled at the log end. All earlier batches must be written. Returns when
+  // Creates the file of the empty segment that was just rolled at the log end. Returns when
   // the writer has reached that segment, which later appends cannot delay, or when the log stalls, fails or closes.
   Task<void> write_roll(std::unique_ptr<Bytes> snapshot);
 

@@ -12,6 +12,7 @@ namespace weir::storage {
 namespace {
 
 constexpr uint64_t kSnapshotBytesMax = uint64_t{1} << 30;
+constexpr Duration kSnapshotLockTimeout = 10s;  // the caller may hold the log
 
 }  // namespace
 
@@ -109,6 +110,20 @@ Task<Result<void>> ProducerSnapshots::restore(ProducerState& producers, Offset u
   if (producers.map_end() < up_to) WEIR_CO_CHECK(co_await replay_producers(producers, segments_, up_to));
   producers.expire(context_.wall_ms() - context_.options.producer_id_expiration_ms);
   co_return Result<void>();
+}
+
+Task<Result<Bytes>> ProducerSnapshots::read(Offset offset) {
+  const LogFiles& files = context_.files;
+  ProducerState producers;
+  Result<Bytes> content = co_await runtime::read_file(files.disk(), files.path_of(offset, kSnapshotSuffix), kSnapshotBytesMax);
+  if (content && producers.load(*content, offset)) co_return content;
+  runtime::Executor& executor = context_.executor();
+  WEIR_CO_CHECK(co_await context_.maintenance.acquire(executor, 1, Deadline::at(executor.now() + kSnapshotLockTimeout)));
+  const runtime::HeldPermit lock(context_.maintenance);
+  WEIR_CO_CHECK(context_.status.check_open());
+  if (offset < segments_.first_base_offset() || offset > context_.offsets.written) co_return fail(ErrorCode::kOffsetOutOfRange);
+  WEIR_CO_CHECK(co_await restore(producers, offset));
+  co_return producers.snapshot();
 }
 
 }  // namespace weir::storage

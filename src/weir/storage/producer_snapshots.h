@@ -45,6 +45,8 @@ class ProducerSnapshots {
 
   // Rebuilds `producers` as of `up_to` from the newest readable snapshot and the batches after it. Deletes corrupt snapshots.
   Task<Result<void>> restore(ProducerState& producers, Offset up_to);
+  // Returns the snapshot at `offset`. Takes the maintenance lock only if the file is missing or corrupt.
+  Task<Result<Bytes>> read(Offset offset);
 
  private:
   LogContext& context_;

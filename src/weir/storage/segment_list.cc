@@ -25,9 +25,9 @@ Offset SegmentList::first_with_txn_index() const {
   return found == segments_.end() ? kNoOffset : (*found)->base_offset();
 }
 
-int64_t SegmentList::size_bytes() const {
+int64_t SegmentList::size_bytes(size_t first_index) const {
   int64_t size = 0;
-  for (const auto& segment : segments_) size += segment->size_bytes();
+  for (size_t i = first_index; i < segments_.size(); ++i) size += segments_[i]->size_bytes();
   return size;
 }
 

@@ -57,7 +57,7 @@ class SegmentList {
   // Whether the writer has moved on to a later segment.
   bool is_behind_writer(const Segment& segment) const { return segment.base_offset() < writing_->base_offset(); }
   size_t count_behind_writer() const { return index_of(writing_->base_offset()); }
-  int64_t size_bytes() const;
+  int64_t size_bytes(size_t first_index = 0) const;
   // Returns the base offset of the first segment that has a transaction index file, or kNoOffset.
   Offset first_with_txn_index() const;
   // See TxnIndexList. Saving requires the maintenance lock, except during loading.

@@ -9,7 +9,7 @@ namespace weir::storage {
 
 size_t SegmentRemover::removable_count() const {
   size_t count = 0;
-  while (count + 1 < segments_.size() && segments_[count + 1]->base_offset() <= context_.offsets.start) ++count;
+  while (count + 1 < segments_.size() && segments_[count + 1]->base_offset() <= context_.offsets.local_start()) ++count;
   return std::min(count, segments_.count_behind_writer());  // a later retention check removes the rest
 }
 
@@ -49,6 +49,12 @@ Task<Result<void>> SegmentRemover::remove_first() {
   // segments, so that a crash leaves neither a hole nor a directory that does not record the log's position.
   WEIR_CO_CHECK(co_await snapshots_.sync());
   WEIR_CO_CHECK(co_await context_.files.sync_changes());
+  if (context_.tier_file.exists()) {
+    // A full disk must not prevent the deletion. The checkpoint has the log start offset too.
+    const Result<void> saved =
+        co_await context_.tier_file.save(context_.files, {context_.offsets.start, segments_[1]->base_offset()});
+    if (!saved && !is_passing(saved.error())) co_return saved;
+  }
   if (!segment->is_removed()) WEIR_CO_CHECK(co_await segment->mark_deleted());
   WEIR_CO_CHECK(co_await context_.files.disk().sync_directory(context_.path()));
   segments_.pop_front(*segment);

@@ -6,7 +6,7 @@
 // Shard: runs on the log's shard.
 //
 // Invariants:
-// - Only segments entirely below the log start offset and behind the writer are removed.
+// - Only segments entirely below the local start offset and behind the writer are removed.
 // - Segments are removed oldest first, each under its own hold of the maintenance lock, so a flush never waits for many renames.
 #pragma once
 

@@ -25,7 +25,7 @@ void add_checkpoint_entry(Checkpoint& checkpoint, std::string_view file, const T
   } else if (file == kTxnIndexCheckpointFile) {
     const Offset base = log.oldest_txn_index();
     if (base != kNoOffset) checkpoint[partition] = base;
-  } else if (log.start_offset() > log.oldest_segment()) {
+  } else if (log.is_tiered() || log.start_offset() > log.oldest_segment()) {
     checkpoint[partition] = log.start_offset();
   }
 }
