@@ -103,6 +103,7 @@ void Partition::retire(ErrorCode reason) {
   retired_ = true;
   retired_reason_ = reason;
   log_.observe(nullptr);
+  if (const std::shared_ptr<RemoteLog> remote = std::exchange(remote_, nullptr)) remote->close();
   wake_all();
 }
 
@@ -114,6 +115,7 @@ Task<void> Partition::wait_unreferenced() {
 Result<void> Partition::check_usable() const {
   if (retired_) return fail(retired_reason_);
   if (log_.failure()) return fail(ErrorCode::kKafkaStorageError, log_.failure()->message());
+  if (awaits_remote_) return fail(ErrorCode::kKafkaStorageError, "the leader is recovering this partition from tiered storage");
   return {};
 }
 
@@ -187,38 +189,47 @@ Offset Partition::readable_end(Isolation isolation) const {
   return isolation == Isolation::kReadCommitted ? last_stable_offset() : high_watermark_;
 }
 
-Task<Result<FetchedRecords>> Partition::read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch) {
+FetchedRecords Partition::without_records(bool with_aborted) const {
   FetchedRecords fetched;
   fetched.high_watermark = high_watermark_;
   fetched.last_stable_offset = last_stable_offset();
   fetched.log_start_offset = log_start_offset();
-  if (bounds.with_aborted) fetched.aborted.emplace();
+  if (with_aborted) fetched.aborted.emplace();
+  return fetched;
+}
+
+void Partition::add_batches(FetchedRecords& fetched, Offset from, storage::ReadResult read, bool has_room) const {
+  if (read.bytes == 0 && read.next_offset > from && has_room) {
+    read.slices.push_back(record::batch_without_records(from, read.next_offset, log_.epoch_at(from)));
+    read.bytes = record::kHeaderBytes;
+  }
+  fetched.slices = std::move(read.slices);
+  fetched.bytes = read.bytes;
+}
+
+Task<Result<FetchedRecords>> Partition::read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch) {
+  FetchedRecords fetched = without_records(bounds.with_aborted);
   if (from < fetched.log_start_offset || from > log_end_offset()) co_return fail(ErrorCode::kOffsetOutOfRange);
   const Offset below = bounds.end;
   if (from >= below || (bytes_max == 0 && !at_least_one_batch)) co_return fetched;
 
-  storage::ReadResult read;
+  Offset next_offset;
   WEIR_CO_TRY(std::optional<storage::ReadResult> cached, log_.read_tail(from, below, bytes_max, at_least_one_batch));
   std::optional<storage::LogRange> range;
   if (!cached && from < bounds.file_range_end) range = co_await log_.find_range(from, bounds.file_range_end, bytes_max);
   if (range) {
     fetched.bytes = range->file.size;
     fetched.file = std::move(range->file);
-    read.next_offset = range->next_offset;
+    next_offset = range->next_offset;
   } else {
     if (!cached) {
       WEIR_CO_TRY(cached, co_await log_.read(from, below, bytes_max, at_least_one_batch));
     }
-    read = std::move(*cached);
-    if (read.bytes == 0 && read.next_offset > from && (at_least_one_batch || bytes_max >= record::kHeaderBytes)) {
-      read.slices.push_back(record::batch_without_records(from, read.next_offset, log_.epoch_at(from)));
-      read.bytes = record::kHeaderBytes;
-    }
-    fetched.slices = std::move(read.slices);
-    fetched.bytes = read.bytes;
+    next_offset = cached->next_offset;
+    add_batches(fetched, from, std::move(*cached), at_least_one_batch || bytes_max >= record::kHeaderBytes);
   }
   if (fetched.aborted && fetched.bytes > 0) {
-    WEIR_CO_TRY(fetched.aborted, co_await log_.aborted_transactions(from, read.next_offset));
+    WEIR_CO_TRY(fetched.aborted, co_await log_.aborted_transactions(from, next_offset));
   }
   co_return fetched;
 }

@@ -1,6 +1,7 @@
 // The local replica of a partition: its role, its high watermark, and the requests that wait for the high watermark to advance.
 // - partition.cc: the code common to all roles.
 // - partition_leader.cc: a leader with followers; see also LeaderState.
+// - partition_remote.cc: the records in tiered storage; see also RemoteLog.
 // - partition_follower.cc: a follower; see also FollowerState.
 //
 // Owner: PartitionManager, which sets the role from the metadata image. The partition is the only writer of its log.
@@ -30,6 +31,7 @@
 #include "weir/replication/initial_copy.h"
 #include "weir/replication/leader_state.h"
 #include "weir/replication/partition_config.h"
+#include "weir/replication/remote_log.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/wait_queue.h"
 #include "weir/storage/log.h"
@@ -101,6 +103,7 @@ struct FetchedRecords {
   Offset last_stable_offset;
   Offset log_start_offset;
   std::optional<std::vector<storage::AbortedTransaction>> aborted;  // set only for kReadCommitted
+  bool is_remote = false;  // the records are in tiered storage; if none is returned yet, the watches are notified
 };
 
 // Keeps a partition and its log from being destroyed while a request uses them; hold a PartitionRef across every co_await.
@@ -199,10 +202,26 @@ class Partition final : private storage::LogObserver {
   // Errors: kOffsetOutOfRange, kKafkaStorageError, kCorruptMessage.
   Task<Result<FetchedRecords>> fetch(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch,
                                      bool allow_file_range = false) {
+    if (log_.is_tiered()) return fetch_tiered(from, isolation, bytes_max, at_least_one_batch, allow_file_range);
     const Offset end = readable_end(isolation);
     return read(from, {end, allow_file_range ? end : Offset(0), isolation == Isolation::kReadCommitted}, bytes_max,
                 at_least_one_batch);
   }
+
+  // These two are like the functions of storage::Log, but include tiered storage. Errors: also kDeadlineExceeded.
+  Task<Result<std::optional<storage::TimestampOffset>>> offset_for_timestamp(TimestampMs target, Offset below,
+                                                                             codec::Codecs& codecs, Deadline deadline);
+  Task<Result<std::optional<storage::TimestampOffset>>> max_timestamp(codec::Codecs& codecs, Deadline deadline);
+
+  // --- Tiered storage --- Null if the partition does not use it.
+  const std::shared_ptr<RemoteLog>& remote() const { return remote_; }
+  void set_remote(std::shared_ptr<RemoteLog> remote) { remote_ = std::move(remote); }
+  bool is_only_remote(Offset offset) const { return offset < log_.local_start_offset() && offset >= log_.start_offset(); }
+  // While this is set, all requests fail with kKafkaStorageError, because tiered storage may be ahead of the leader's log.
+  void set_awaits_remote(bool awaits);
+  // Replaces the log of a follower, or of a leader that awaits tiered storage. Must not be called during a truncation.
+  Task<Result<void>> restart_after(storage::TieredHistory history);
+  void on_remote_loaded();
 
   // --- Leader with followers --- Fails with kOffsetNotAvailable while a new leader does not yet know which of its records are
   // committed.
@@ -265,6 +284,11 @@ class Partition final : private storage::LogObserver {
     bool with_aborted = false;
   };
   Task<Result<FetchedRecords>> read(Offset from, ReadBounds bounds, size_t bytes_max, bool at_least_one_batch);
+  Task<Result<FetchedRecords>> fetch_tiered(Offset from, Isolation isolation, size_t bytes_max, bool at_least_one_batch,
+                                            bool allow_file_range);
+  FetchedRecords without_records(bool with_aborted) const;
+  void add_batches(FetchedRecords& fetched, Offset from, storage::ReadResult read, bool has_room) const;
+  void end_truncation();
   void raise_high_watermark(Offset offset);
   void note_high_watermark();
   void update_initial_copy(const metadata::Partition& state, bool is_first_state);
@@ -296,6 +320,8 @@ class Partition final : private storage::LogObserver {
   IsrProposer* proposer_;
   std::unique_ptr<LeaderState> leader_state_;
   std::unique_ptr<FollowerState> follower_state_;
+  std::shared_ptr<RemoteLog> remote_;
+  bool awaits_remote_ = false;
   bool is_in_isr_ = true;
   bool truncating_ = false;
   bool retired_ = false;

@@ -57,6 +57,10 @@ Task<void> Partition::apply_response(FetchPosition requested, LeaderResponse res
   flush_offset_ = std::max(flush_offset_, response.flush_offset);
   update_flush_mode();
   LogUpdate update = follower_state_->handle_response(requested, response, high_watermark_);
+  if (remote_ != nullptr && requested.leader_epoch == leader_epoch_ && requested.offset == log_.end_offset()) {
+    if (response.error == ErrorCode::kOffsetMovedToTieredStorage) remote_->on_offset_moved();
+    if (update.change.is_accepted && response.high_watermark == log_.end_offset()) remote_->on_caught_up();
+  }
   const LeaderEpoch epoch = leader_epoch_;
   const BrokerId leader = leader_;
   const auto progress = [&] {
@@ -117,12 +121,16 @@ Task<Result<void>> Partition::truncate(Offset offset, bool restart) {
     }
     done = co_await log_.truncate_to(offset);
   }
-  high_watermark_ = std::clamp(high_watermark_, log_.start_offset(), log_.end_offset());
+  end_truncation();
+  co_return done;
+}
+
+void Partition::end_truncation() {
+  high_watermark_ = std::clamp(high_watermark_, log_.local_start_offset(), log_.end_offset());
   saved_start_offset_ = std::min(saved_start_offset_, log_.start_offset());
   note_high_watermark();
   truncating_ = false;
   truncation_waiters_.notify_all();
-  co_return done;
 }
 
 void Partition::on_start_offset_saved(Offset start) { saved_start_offset_ = std::min(start, log_.start_offset()); }

@@ -11,7 +11,10 @@ namespace {
 constexpr size_t kRetentionPerTurn = 16;   // partitions looked at before others run: some microseconds each
 
 Task<void> retain(runtime::Environment& environment, Partition& partition) {
-  const Result<int> removed = co_await partition.log().apply_retention(partition.high_watermark(), environment.clock.wall_ms());
+  const std::shared_ptr<RemoteLog> remote = partition.remote();
+  Task<Result<int>> removal = remote != nullptr ? remote->apply_retention()
+                                                : partition.log().apply_retention(partition.high_watermark(), environment.clock.wall_ms());
+  const Result<int> removed = co_await std::move(removal);
   if (removed) co_return;   // the log has said what went, and why
   const storage::TopicPartition& name = partition.name();
   environment.log.warning("cannot apply retention to {}-{}: {}", name.topic, name.partition, removed.error().describe());
@@ -320,6 +323,7 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
       if (partition->is_retired()) continue;
       partition->configure(config);
       partition->apply(*state, self_);
+      if (remote_logs_ != nullptr) remote_logs_->update(*partition, *state, *image);
       replication_.follow(*partition, *state, *image);
       continue;
     }
@@ -368,6 +372,7 @@ Task<void> PartitionManager::create_partitions(std::vector<NewPartition> missing
     if (retired_) {
       partition->retire(*retired_);
     } else {
+      if (remote_logs_ != nullptr) remote_logs_->update(*partition, state, *image);
       replication_.follow(*partition, state, *image);
     }
   }

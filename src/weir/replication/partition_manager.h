@@ -78,6 +78,8 @@ class PartitionManager final : public metadata::MetadataSubscriber {
   runtime::Task<void> stop_replication();
   // Instead of it, when the controller goes without a stop: a crash in the simulator.
   void abandon_replication() { replication_.abandon(); }
+  // Call before the first image, and with null before `remote_logs` is destroyed.
+  void set_remote_logs(RemoteLogs* remote_logs) { remote_logs_ = remote_logs; }
   LogMoves& moves() { return moves_; }
   // What this broker sends to followers, and what it fetches of leaders, where an operator throttles it.
   ReplicationQuota& sent() { return sent_; }
@@ -132,6 +134,7 @@ class PartitionManager final : public metadata::MetadataSubscriber {
   PartitionTraffic traffic_of_deleted_;
   ReplicationQuota sent_;
   ReplicationQuota fetched_;
+  RemoteLogs* remote_logs_ = nullptr;
   Replication replication_;
   LogMoves moves_;
 };

@@ -123,6 +123,8 @@ Task<void> FetchPass::look_at(FetchedPartition& one, size_t room) {
     const bool is_misdirected = may_be_ahead && error.code() == ErrorCode::kOffsetOutOfRange && rack_.empty() && !(*partition)->is_leader();
     one.answer = refused_fetch(cached.wish.key.partition, is_misdirected ? ErrorCode::kNotLeaderOrFollower : error.code());
   }
+  // While tiered storage fails, an immediate response would make the consumer retry without a pause.
+  if (one.answer.error_code == ErrorCode::kKafkaStorageError && (*partition)->is_only_remote(cached.wish.fetch_offset)) co_return;
   if (!read_now || has_diverged(one.answer) || one.answer.preferred_read_replica != kNoBroker) must_answer_now_ = true;
   // A DeleteRecords request may be waiting for this follower.
   if (fetch_.is_incremental && has_new_start_for_follower(one) && !cached.was_told_start(one.answer.log_start_offset)) {
@@ -210,6 +212,8 @@ Task<Result<FetchPartitionData>> FetchPass::read(replication::Partition& partiti
   Task<Result<replication::FetchedRecords>> reading = replica_ ? partition.fetch_for_follower(wish.fetch_offset, limit, bytes_ == 0)
                                                                : partition.fetch(wish.fetch_offset, isolation_, limit, bytes_ == 0, true);
   WEIR_CO_TRY(replication::FetchedRecords fetched, co_await std::move(reading));
+  // A read returns at most one block of tiered storage, so waiting for min_bytes would not add to it.
+  if (fetched.is_remote) (fetched.bytes > 0 ? must_answer_now_ : awaits_remote_) = true;
   FetchPartitionData data = data_of(std::move(fetched), index);
   if (replica_ && !data.records.empty() && from < partition.flush_offset()) data.weir_flush_offset = partition.flush_offset();
   // As Kafka says it: no list, rather than an empty one, where the first batch is larger than the room.
@@ -243,7 +247,7 @@ void FetchPass::give_back() {
   return_unsettled();
   partitions_.clear();
   bytes_ = unknown_ = 0;
-  must_answer_now_ = false;
+  must_answer_now_ = awaits_remote_ = false;
 }
 
 std::vector<FetchedPartition> FetchPass::finish() {

@@ -53,6 +53,8 @@ class FetchPass {
   size_t unknown() const { return unknown_; }
   // Any other error, or a divergence: the client must hear of it at once.
   bool must_answer_now() const { return must_answer_now_; }
+  // Some records are in tiered storage, and were not available.
+  bool awaits_remote() const { return awaits_remote_; }
 
  private:
   Task<void> look_at(FetchedPartition& one, size_t room);
@@ -78,6 +80,7 @@ class FetchPass {
   size_t bytes_ = 0;
   size_t unknown_ = 0;
   bool must_answer_now_ = false;
+  bool awaits_remote_ = false;
 };
 
 }  // namespace weir::server

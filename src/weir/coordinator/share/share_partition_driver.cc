@@ -101,7 +101,9 @@ Task<Result<Offset>> SharePartitionDriver::initial_start() {
   const Offset latest = partition->high_watermark();
   if (reset.strategy == OffsetReset::Strategy::kLatest) co_return latest;
   const TimestampMs from = services_.environment.clock.wall_ms() - reset.duration_ms;
-  WEIR_CO_TRY(const auto found, co_await partition->log().offset_for_timestamp(from, latest, services_.codecs));
+  constexpr Duration kLookupTimeout = 30s;
+  WEIR_CO_TRY(const auto found,
+              co_await partition->offset_for_timestamp(from, latest, services_.codecs, Deadline::at(now() + kLookupTimeout)));
   co_return found ? found->offset : latest;
 }
 

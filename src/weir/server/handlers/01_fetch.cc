@@ -72,17 +72,24 @@ Task<void> look_until_enough(HandlerContext& context, const FetchRequest& reques
   const auto bytes_asked = std::min(static_cast<size_t>(std::max(0, std::min(request.max_bytes, services.options.fetch_max_bytes))), bytes_of_quota);
   const auto bytes_max = [&] { return std::min(bytes_asked, services.bytes.answers.room()); };
   const auto bytes_min = std::min(bytes_asked, static_cast<size_t>(std::max(0, request.min_bytes)));
-  const Deadline deadline = context.deadline_in(request.max_wait_ms);
+  Deadline deadline = context.deadline_in(request.max_wait_ms);
   FetchWaiter waiter;
   session.await(waiter);
   std::optional<size_t> unknown_at_first;
+  bool is_extended = false;
   for (bool is_last = request.max_wait_ms <= 0;;) {
     waiter.progress.reset();
     co_await pass.look(bytes_max());
     if (!unknown_at_first) unknown_at_first = pass.unknown();
     const bool nothing_to_wait_for = pass.unknown() == session.size() || pass.unknown() != *unknown_at_first;
     const bool has_what_fits = pass.bytes() > 0 && pass.bytes() >= bytes_max();
-    if (is_last || pass.bytes() >= bytes_min || has_what_fits || pass.must_answer_now() || nothing_to_wait_for) co_return;
+    const bool awaits_remote = pass.awaits_remote() && pass.bytes() == 0;
+    if (awaits_remote && !std::exchange(is_extended, true)) {
+      const int64_t wait_ms = metadata::effective_broker_number(context.config(), "remote.fetch.max.wait.ms");
+      deadline.when = std::max(deadline.when, context.deadline_in(wait_ms).when);
+      is_last = false;
+    }
+    if (is_last || (pass.bytes() >= bytes_min && !awaits_remote) || has_what_fits || pass.must_answer_now() || nothing_to_wait_for) co_return;
     pass.give_back();   // too little to answer is not held while waiting, which may be long
     const Result<void> woken = co_await waiter.progress.wait(context.executor(), deadline, context.request().stop);
     is_last = !woken;

@@ -1,6 +1,6 @@
 // ListOffsets 1-11: offsets by timestamp or by a special mark.
 //   -1 latest: the end a reader of that isolation sees. -2 earliest. -3 (7+) the record with the largest timestamp. -4 (8+)
-//   earliest on local disk: as -2, nothing is tiered. -5 (9+) latest tiered and -6 (11+) earliest pending upload: none, offset
+//   earliest on local disk. -5 (9+) latest tiered and -6 (11+) earliest pending upload: without tiered records, offset
 //   -1. A mark that the version lacks, or that is none: UNSUPPORTED_VERSION for the partition. By time: the first record at or
 //   after it with its own timestamp; none: offset -1, timestamp -1, no error. A partition named twice: one INVALID_REQUEST.
 //   A leader that has just begun answers -1, and times beyond what it knows to be committed, with OFFSET_NOT_AVAILABLE. Any replica ID
@@ -8,7 +8,9 @@
 //   While a partition has no leader, -1 comes with the epoch of the replica's last record, by which weir cluster elect compares logs.
 #include <map>
 
+#include "weir/metadata/topic_config.h"
 #include "weir/protocol/list_offsets.h"
+#include "weir/runtime/task_group.h"
 #include "weir/server/handlers/handlers.h"
 
 namespace weir::server {
@@ -21,7 +23,6 @@ using replication::Isolation;
 constexpr int16_t kFirstOffsetsWithEpoch = 4;
 constexpr int16_t kFirstOffsetsNotAvailable = 5;
 constexpr int16_t kInNoVersion = INT16_MAX;
-constexpr int64_t kWrittenMs = 30'000;  // for the record with the largest timestamp, which may wait for space
 
 constexpr BrokerId kConsumerReplicaId{-1};
 constexpr BrokerId kDebugReplicaId{-2};
@@ -52,6 +53,7 @@ struct OffsetReader {
   Isolation isolation;
   bool is_replica;
   bool may_read_follower;
+  Deadline deadline;  // for tiered storage, and for the record with the largest timestamp, which may wait for space
 
   Offset end(const replication::Partition& partition) const {
     return is_replica ? partition.log().written_end() : partition.readable_end(isolation);
@@ -78,20 +80,24 @@ Task<Result<storage::TimestampOffset>> find(HandlerContext& context, replication
       }
       co_return latest;
     }
-    case kEarliest:
-    case kEarliestLocal: co_return at(*partition, partition->log_start_offset());
+    case kEarliest: co_return at(*partition, partition->log_start_offset());
+    case kEarliestLocal: co_return at(*partition, partition->log().local_start_offset());
     case kLatestTiered:
-    case kEarliestPendingUpload: co_return storage::TimestampOffset();
+    case kEarliestPendingUpload: {
+      const std::shared_ptr<replication::RemoteLog> remote = partition->remote();
+      if (remote == nullptr) co_return storage::TimestampOffset();
+      WEIR_CO_TRY(const replication::RemoteExtent extent, co_await remote->extent(reader.deadline));
+      if (extent.end == kNoOffset) co_return storage::TimestampOffset();
+      co_return at(*partition, timestamp == kLatestTiered ? extent.end.prev() : std::max(extent.end, partition->log_start_offset()));
+    }
     case kMaxTimestamp: {
-      const auto largest = co_await partition->log().max_timestamp(codecs, context.deadline_in(kWrittenMs));
-      if (!largest && largest.error().code() == ErrorCode::kDeadlineExceeded) co_return fail(ErrorCode::kRequestTimedOut);
-      WEIR_CO_TRY(found, largest);
+      WEIR_CO_TRY(found, co_await partition->max_timestamp(codecs, reader.deadline));
       // What a reader of that isolation cannot see is not there, as in Kafka.
       if (found && found->offset >= reader.end(*partition)) found.reset();
       break;
     }
     default: {
-      WEIR_CO_TRY(found, co_await partition->log().offset_for_timestamp(timestamp, reader.end(*partition), codecs));
+      WEIR_CO_TRY(found, co_await partition->offset_for_timestamp(timestamp, reader.end(*partition), codecs, reader.deadline));
       break;
     }
   }
@@ -108,6 +114,20 @@ Task<Result<storage::TimestampOffset>> look_up(HandlerContext& context, const st
   co_return co_await find(context, partition, wanted.timestamp, reader);
 }
 
+Task<void> answer_offset(HandlerContext* context, const std::string* topic, ListOffsetsRequest::ListOffsetsPartition wanted,
+                         OffsetReader reader, ListOffsetsResponse::ListOffsetsPartitionResponse* answer) {
+  const Result<storage::TimestampOffset> found = co_await look_up(*context, *topic, wanted, reader);
+  if (!found) {
+    const ErrorCode code = found.error().code();
+    const bool is_unknown_code = code == ErrorCode::kOffsetNotAvailable && context->version() < kFirstOffsetsNotAvailable;
+    answer->error_code = is_unknown_code ? ErrorCode::kLeaderNotAvailable : code == ErrorCode::kDeadlineExceeded ? ErrorCode::kRequestTimedOut : code;
+    co_return;
+  }
+  answer->timestamp = found->timestamp;
+  answer->offset = found->offset;
+  if (context->version() >= kFirstOffsetsWithEpoch) answer->leader_epoch = found->leader_epoch;
+}
+
 // How often each partition is named.
 std::map<std::pair<std::string_view, PartitionIndex>, size_t> count_names(const ListOffsetsRequest& request) {
   std::map<std::pair<std::string_view, PartitionIndex>, size_t> times;
@@ -121,29 +141,33 @@ std::map<std::pair<std::string_view, PartitionIndex>, size_t> count_names(const 
 
 Task<ListOffsetsResponse> list_offsets(HandlerContext& context, const ListOffsetsRequest& request) {
   ListOffsetsResponse response;
+  const int64_t timeout_ms = request.timeout_ms > 0 ? request.timeout_ms
+                                                    : metadata::effective_broker_number(context.config(), "remote.list.offsets.request.timeout.ms");
   const OffsetReader reader{request.isolation_level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted,
-                            request.replica_id != kConsumerReplicaId, request.replica_id == kDebugReplicaId};
+                            request.replica_id != kConsumerReplicaId, request.replica_id == kDebugReplicaId, context.deadline_in(timeout_ms)};
+  runtime::TaskGroup remote_lookups(context.executor());
+  response.topics.reserve(request.topics.size());
   auto unanswered = count_names(request);
   for (const auto& topic : request.topics) {
     auto& answered = response.topics.emplace_back();
     answered.name = topic.name;
+    answered.partitions.reserve(topic.partitions.size());  // the lookups point to the elements
     for (const auto& wanted : topic.partitions) {
       const size_t times = std::exchange(unanswered.at({topic.name, wanted.partition_index}), 0);
       if (times == 0) continue;
-      Result<storage::TimestampOffset> found = fail(ErrorCode::kInvalidRequest);
-      if (times == 1) found = co_await look_up(context, topic.name, wanted, reader);
       auto& answer = answered.partitions.emplace_back();
       answer.partition_index = wanted.partition_index;
-      if (!found) {
-        const bool is_unknown_code = found.error().code() == ErrorCode::kOffsetNotAvailable && context.version() < kFirstOffsetsNotAvailable;
-        answer.error_code = is_unknown_code ? ErrorCode::kLeaderNotAvailable : found.error().code();
-        continue;
+      const replication::PartitionRef partition = context.services().partitions.find(std::string_view(topic.name), wanted.partition_index);
+      if (times > 1) {
+        answer.error_code = ErrorCode::kInvalidRequest;
+      } else if (partition && partition->remote() != nullptr) {
+        remote_lookups.spawn(&answer_offset, &context, &topic.name, wanted, reader, &answer);
+      } else {
+        co_await answer_offset(&context, &topic.name, wanted, reader, &answer);
       }
-      answer.timestamp = found->timestamp;
-      answer.offset = found->offset;
-      if (context.version() >= kFirstOffsetsWithEpoch) answer.leader_epoch = found->leader_epoch;
     }
   }
+  (void)co_await remote_lookups.join();
   co_return response;
 }
 
