@@ -10,6 +10,8 @@
 #include "weir/node/auth/login_secret.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/quorum_waits.h"
+#include "weir/node/tier_store.h"
+#include "weir/tier/tier_manager.h"
 
 namespace weir::node {
 namespace {
@@ -68,6 +70,7 @@ Broker::Broker(NodeContext& context, Directories& directories, Controller& contr
       coordinator_environment_(context.named("coordinator")),
       server_environment_(context.named("server")),
       cleaner_environment_(context.named("cleaner")),
+      tier_environment_(context.named("tier")),
       byte_budgets_{.requests = server::ByteBudget(context.options.server.request_bytes_max),
                     .answers = server::ByteBudget(context.options.server.answer_bytes_max)},
       cleaner_config_(controller, context.options),
@@ -107,7 +110,12 @@ Task<Result<void>> Broker::open() {
   metadata::MetadataService& metadata = controller_.metadata();
   storage::LogManager& logs = directories_.logs();
   replication::PartitionManager& partitions = directories_.partitions();
+  WEIR_CO_TRY(auto store, co_await open_tier_store(tier_environment_, options.static_config, background_stop_.token()));
   WEIR_CO_CHECK(co_await init_authentication());  // first: stop() expects all of the following members, or none
+  tier_ =
+      std::make_unique<tier::TierManager>(tier::TierServices{tier_environment_, metadata, options.static_config, context_.codecs,
+                                                             self, options.server.cluster_id, background_stop_.token()},
+                                          partitions, std::move(store));
   fetch_sessions_ =
       std::make_unique<server::FetchSessionCache>(options.server.fetch_session_slots, context_.environment.random.word());
   peers_ = std::make_unique<NodePeers>(context_, metadata);
@@ -314,6 +322,7 @@ Task<Result<void>> Broker::join_cluster() {
   co_await metadata.subscribe(directories_.incarnation());  // before the partitions
   co_await metadata.subscribe(*authorizer_);                // before any request is served
   co_await metadata.subscribe(*server_);
+  tier_->start();
   co_await metadata.subscribe(directories_.partitions());
   directories_.partitions().start_replication(metadata, epoch_);
   co_await metadata.subscribe(*groups_);
@@ -418,6 +427,7 @@ Task<Result<void>> Broker::stop() {
   co_await shares_->stop();
   co_await share_states_->stop();
   co_await peers_->stop();
+  co_await tier_->join();
   controller_.metadata().unsubscribe(directories_.partitions());
   controller_.metadata().unsubscribe(directories_.incarnation());
   co_return Result<void>();

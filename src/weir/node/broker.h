@@ -24,6 +24,10 @@
 #include "weir/server/identity_provider.h"
 #include "weir/server/telemetry/client_telemetry.h"
 
+namespace weir::tier {
+class TierManager;
+}
+
 namespace weir::node {
 
 class Broker final : public Component, public metadata::RegistrationObserver, public CordonObserver {
@@ -39,6 +43,7 @@ class Broker final : public Component, public metadata::RegistrationObserver, pu
   // Returns the services used by the node's internal clients (loopback_transport.h). Valid after open().
   server::Services& services() const { return *services_; }
   const storage::Cleaner& cleaner() const { return *cleaner_; }
+  tier::TierManager& tier() const { return *tier_; }
 
  private:
   protocol::BrokerRegistrationRequest registration() const;
@@ -64,7 +69,9 @@ class Broker final : public Component, public metadata::RegistrationObserver, pu
   runtime::Environment coordinator_environment_;
   runtime::Environment server_environment_;
   runtime::Environment cleaner_environment_;
+  runtime::Environment tier_environment_;
   Bytes scratch_;
+  std::unique_ptr<tier::TierManager> tier_;
   std::unique_ptr<metadata::Membership> membership_;
   std::unique_ptr<DynamicConfig> dynamic_config_;
   BrokerEpoch epoch_ = kNoBrokerEpoch;

@@ -18,6 +18,7 @@
 #include "weir/storage/clean/metrics.h"
 #include "weir/storage/journal_metrics.h"
 #include "weir/storage/recovery_metrics.h"
+#include "weir/tier/tier_manager.h"
 
 namespace weir::node {
 runtime::Task<http::Response> Pages::handle(http::Request request) {
@@ -86,6 +87,7 @@ runtime::Task<std::string> Pages::metrics_text() const {
   if (of_.options.process != nullptr) add_process_metrics(text, of_.options.process->stats());
   if (of_.options.server.shards != nullptr) add_shard_metrics(text, *of_.options.server.shards);
   replication::add_metrics(text, of_.partitions);
+  of_.tier.add_metrics(text);
   const raft::QuorumDescription quorum = of_.metadata.quorum().describe();
   metadata::add_metrics(text, *of_.metadata.image(), of_.options.server.node_id, quorum.has_leader_contact ? quorum.leader : kNoBroker);
   storage::add_recovery_metrics(text, of_.partitions.logs());

@@ -13,6 +13,10 @@
 #include "weir/server/telemetry/client_telemetry.h"
 #include "weir/storage/clean/cleaner.h"
 
+namespace weir::tier {
+class TierManager;
+}
+
 namespace weir::node {
 
 class SqlService;
@@ -29,6 +33,7 @@ struct PageSources {
   const coordinator::share::ShareCoordinator& share_states;
   const coordinator::share::SharePartitionManager& shares;
   const storage::Cleaner& cleaner;
+  const tier::TierManager& tier;
   server::ClientTelemetry& telemetry;
   SqlService& sql;
 };

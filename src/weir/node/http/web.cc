@@ -40,6 +40,7 @@ Task<Result<void>> Web::open() {
                                                .share_states = broker_.services().share_states,
                                                .shares = broker_.services().shares,
                                                .cleaner = broker_.cleaner(),
+                                               .tier = broker_.tier(),
                                                .telemetry = broker_.services().telemetry,
                                                .sql = sql_});
   logouts_ = std::make_unique<SharedLogouts>(context_.named("http"), controller_.metadata());
