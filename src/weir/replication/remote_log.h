@@ -31,7 +31,9 @@ struct RemoteExtent {
 struct RemoteStatus {
   int64_t tiered_bytes = -1;  // known only to a leader that has read the manifest
   int64_t pending_bytes = 0;  // the local segments that are not known to be uploaded, including the active one
-  Duration waiting{0};        // how long the current work has made no progress
+  int64_t blocked_bytes = 0;  // of those, the ones that a long transaction holds back on the leader
+  int64_t write_rate = 0;     // the recent growth of the log, in bytes per second
+  Duration waiting{0};        // how long uploads or deletions have been pending without a pause
   std::string error;          // why segments are not uploaded or deleted
   std::string read_error;     // why tiered records could recently not be read
 };
