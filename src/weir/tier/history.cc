@@ -24,8 +24,10 @@ Offset first_difference(const LocalHistory& log, const Manifest& manifest) {
 }  // namespace
 
 bool is_behind(const LocalHistory& log, const Manifest& manifest) {
-  const bool has_newer_records = log.end > log.start && log.epochs.at(log.end.prev()) > manifest.leader_epoch;
-  return log.end < manifest.end() && !has_newer_records && first_difference(log, manifest) == log.end;
+  // As in replication, the history whose last record has the later epoch prevails.
+  const LeaderEpoch last_tiered = manifest.segments.empty() ? manifest.leader_epoch : manifest.epochs.latest();
+  const bool has_newer_records = log.end > log.start && log.epochs.at(log.end.prev()) > last_tiered;
+  return log.end < manifest.end() && !has_newer_records;
 }
 
 Manifest shared_part(const LocalHistory& log, Manifest manifest) {

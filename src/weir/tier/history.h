@@ -16,7 +16,7 @@ struct LocalHistory {
   const storage::LeaderEpochCache& epochs;
 };
 
-// Whether the manifest has further records, and the log has none of its own. The log can then restart at the manifest's end.
+// Whether the manifest has further records, and the log has no newer ones. The log can then restart at the manifest's end.
 bool is_behind(const LocalHistory& log, const Manifest& manifest);
 
 // The manifest without the segments that end after the log, or that have other records because of an unclean election.
