@@ -97,7 +97,7 @@ Task<Result<void>> lead_once(Bucket& bucket, PartitionObjects& objects, LeaderEp
   EmptySource source;
   WEIR_CO_CHECK(co_await objects.upload(segment, source));
   manifest.append(segment, {});
-  if (segment.random % 3 == 0) manifest.advance_start(std::min(manifest.start + 15, manifest.end()));
+  if (segment.random % 3 == 0) manifest.advance_start(std::min(manifest.start + 15, segment.base));
   WEIR_CO_CHECK(co_await objects.commit(std::move(manifest)));
   co_return co_await objects.delete_some_garbage();
 }
