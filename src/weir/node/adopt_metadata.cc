@@ -25,8 +25,9 @@ void judge_topics(const metadata::MetadataImage& image, AdoptReport& report) {
     }
   }
   if (!tiered.empty()) {
-    report.problems.push_back({fmt::format("topics use tiered storage, which is not supported: {}", fmt::join(tiered, ", ")),
-                               "disable it in Kafka first: remote.storage.enable=false and remote.log.delete.on.disable=true"});
+    report.problems.push_back({fmt::format("topics use Kafka's tiered storage, which Weir cannot read: {}", fmt::join(tiered, ", ")),
+                               "copy them with MirrorMaker, or delete their tiered records in Kafka first: "
+                               "remote.storage.enable=false and remote.log.delete.on.disable=true"});
   }
   if (!elsewhere.empty()) {
     report.problems.push_back({fmt::format("topics have replicas on other brokers: {}", fmt::join(elsewhere, ", ")),

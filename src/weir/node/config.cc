@@ -12,6 +12,7 @@
 #include "weir/node/service_listeners.h"
 #include "weir/node/settings.h"
 #include "weir/node/sql/engine_config.h"
+#include "weir/node/tier_store.h"
 #include "weir/node/temporary_settings.h"
 #include "weir/storage/log_options.h"
 
@@ -233,6 +234,8 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
   chosen.shards = choose_shards(settings, input, options);
   chosen.sockets = choose_sockets(settings);
   options.static_config = static_config_of(settings, input, options);
+  if (const Result<void> tier = check_tier_options(options.static_config); !tier)
+    return std::unexpected(Problems{std::string(tier.error().message())});
   name_listeners(options);
   if (!among_brokers.empty()) options.static_config["inter.broker.listener.name"] = among_brokers;
   return chosen;

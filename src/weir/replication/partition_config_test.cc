@@ -78,6 +78,7 @@ std::map<std::string, std::string> company_of(std::string_view name) {
 
 // Honoured, and neither by the controller nor by what copies between nodes (copy_throttle_test.cc).
 bool is_for_partitions(const ConfigOption& option) {
+  if (option.name.starts_with("remote.") || option.name.starts_with("local.retention.")) return false;  // read by the module tier
   return metadata::status_of(option.effect) == metadata::ConfigStatus::kHonoured &&
          option.name != "unclean.leader.election.enable" && !option.name.ends_with(".replication.throttled.replicas");
 }

@@ -7,6 +7,7 @@
 
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/tier_configs.h"
 #include "weir/metadata/console_state.h"
 
 namespace weir::metadata {
@@ -108,6 +109,7 @@ Result<std::vector<MetadataRecord>> change_resource(const ControllerContext& con
   ConfigMap after = replace_all ? kept_in_any_case(before) : before;
   for (const Change& change : changes) WEIR_CHECK(apply_change(context, resource, change, after));
   WEIR_CHECK(check_together(context, resource, after));
+  WEIR_CHECK(check_tier_configs(context.configs(), resource, after));
   std::vector<MetadataRecord> records;
   add_differences(resource, before, after, records);
   for (const MetadataRecord& record : records) WEIR_CHECK(check_min_insync(context.image, *record.as<protocol::ConfigRecord>()));

@@ -7,6 +7,7 @@
 #include "weir/metadata/controller/assignments.h"
 #include "weir/metadata/controller/configs.h"
 #include "weir/metadata/controller/placement.h"
+#include "weir/metadata/controller/tier_configs.h"
 #include "weir/metadata/controller/topic_names.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/delta.h"
@@ -41,6 +42,7 @@ Result<ConfigMap> overrides_of(const ControllerContext& context, const Wanted& w
     overrides.set(config.name, *config.value);
   }
   WEIR_CHECK(check_topic_overrides(context, overrides));
+  WEIR_CHECK(check_tier_configs(context.configs(), {ConfigResourceType::kTopic, wanted.name}, overrides));
   return overrides;
 }
 

@@ -39,9 +39,10 @@ constexpr std::string_view kReadFromTheImage[] = {
     "weir.sql.drain",                                  // node/sql/registered_nodes.cc
 };
 
-// Dynamic options without effect that concern only performance. Those of tiered storage, which cannot be enabled, are left out.
+// Dynamic options without effect that concern only performance.
 constexpr std::string_view kOnlyTuning[] = {
     "background.threads",
+    "follower.fetch.last.tiered.offset.enable",
     "group.coordinator.cached.buffer.max.bytes",
     "internal.segment.bytes",
     "log.cleaner.threads",
@@ -51,12 +52,20 @@ constexpr std::string_view kOnlyTuning[] = {
     "num.network.threads",
     "num.replica.fetchers",
     "preallocate",
+    "remote.log.index.file.cache.total.size.bytes",
+    "remote.log.manager.copier.thread.pool.size",
+    "remote.log.manager.expiration.thread.pool.size",
+    "remote.log.manager.follower.thread.pool.size",
+    "remote.log.reader.threads",
     "share.coordinator.cached.buffer.max.bytes",
 };
 
-bool may_lack_effect(const ConfigOption& option) {
-  return option.effect == ConfigEffect::kNoTiering || std::ranges::find(kOnlyTuning, option.name) != std::end(kOnlyTuning);
+// Tiered storage reads its options from the image, and not through TopicConfig.
+bool is_tier_option(const ConfigOption& option) {
+  return option.name.starts_with("remote.") || option.name.contains("local.retention.") || option.name == "weir.tier.roll.ms";
 }
+
+bool may_lack_effect(const ConfigOption& option) { return std::ranges::find(kOnlyTuning, option.name) != std::end(kOnlyTuning); }
 
 // A valid value that differs from the default, where the option allows one.
 std::string audit_value(const ConfigOption& option) {
@@ -95,7 +104,7 @@ TEST(DynamicAudit, an_accepted_broker_option_is_applied) {
         EXPECT_EQ(value, option.default_value) << option.name;
       } else if (status_of(option.effect) == ConfigStatus::kAccepted) {
         EXPECT_TRUE(may_lack_effect(option) && is_harmless_to_ignore(option)) << option.name;
-      } else if (std::ranges::find(kReadFromTheImage, option.name) == std::end(kReadFromTheImage)) {
+      } else if (!is_tier_option(option) && std::ranges::find(kReadFromTheImage, option.name) == std::end(kReadFromTheImage)) {
         EXPECT_FALSE(effective_topic_config(cluster.context().configs(), {}) == before) << option.name;
       }
     }
@@ -109,7 +118,7 @@ TEST(DynamicAudit, an_accepted_topic_option_is_applied) {
   const TopicConfig before = effective_topic_config(cluster.context().configs(), {});
   for (const ConfigOption& option : options_of(ConfigScope::kTopic)) {
     if (status_of(option.effect) == ConfigStatus::kAccepted) EXPECT_TRUE(may_lack_effect(option)) << option.name;
-    if (status_of(option.effect) != ConfigStatus::kHonoured) continue;
+    if (status_of(option.effect) != ConfigStatus::kHonoured || is_tier_option(option)) continue;
     if (option.name.ends_with(".throttled.replicas")) continue;  // ReplicationQuota's tests cover them
     ConfigMap overrides;
     overrides.set(std::string(option.name), audit_value(option));
