@@ -31,7 +31,7 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
     kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand,
     kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
     kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand,
-    kSqlTestCommand;
+    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRestoreCommand;
 
 namespace {
 
@@ -75,6 +75,7 @@ operations
   log dump FILE|DIR...        print log segments, indexes, checkpoints and snapshots
   backup --to DIR             back up topics, committed offsets and SQL objects
   restore DIR                 restore a backup
+  tier check|restore URL      check tiered storage, or rebuild a cluster from it
   bench COMMAND               run a benchmark: produce, consume, e2e, connections, groups
 
 demos
@@ -177,6 +178,9 @@ std::span<const Command> command_list() {
       bench::kBenchGroupsCommand,
       backup::kBackupCommand,
       backup::kRestoreCommand,
+      kTierCommand,
+      kTierCheckCommand,
+      kTierRestoreCommand,
       kDoctorCommand,
       kCompletionCommand,
       kVersionCommand,

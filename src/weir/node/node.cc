@@ -9,6 +9,7 @@
 #include "weir/node/mqtt/mqtt_service.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/sql/pg_service.h"
+#include "weir/node/tier/cluster_saver.h"
 #include "weir/node/version.h"
 #include "weir/node/http/web.h"
 
@@ -30,6 +31,7 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   const BrokerAccessControl& gatekeeper = add<BrokerAccessControl>(around_, broker);
   entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption);
   add<AuditWriter>(around_, broker);
+  parts_.push_back(make_cluster_saver(around_, broker));
   sql_ = &add<SqlService>(around_, broker, gatekeeper);
   const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
   sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);

@@ -1,0 +1,231 @@
+#include "weir/node/tier/cluster_saver.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/metadata/controller/features.h"
+#include "weir/node/broker.h"
+#include "weir/node/inter_broker_listener.h"
+#include "weir/node/loopback_transport.h"
+#include "weir/node/tier/saved_parts.h"
+#include "weir/node/tier_store.h"
+#include "weir/server/context.h"
+#include "weir/tier/cluster/cluster_store.h"
+#include "weir/tier/cluster/generation.h"
+#include "weir/tier/tier_manager.h"
+
+namespace weir::node {
+namespace {
+
+BrokerId saving_broker(const metadata::MetadataImage& image) {
+  if (image.is_alive(image.controller_id)) return image.controller_id;
+  for (const auto& [id, broker] : image.brokers) {
+    if (!broker->fenced) return id;
+  }
+  return kNoBroker;
+}
+
+bool changes_saved_metadata(const metadata::MetadataDelta& delta) {
+  const auto is_resized = [&](Uuid id) {
+    const metadata::Topic* const before = delta.before().topic(id);
+    const metadata::Topic* const after = delta.after().topic(id);
+    return before == nullptr || after == nullptr || before->partition_count() != after->partition_count();
+  };
+  return delta.acls_changed() || delta.scram_changed() || std::ranges::any_of(delta.touched_topics(), is_resized) ||
+         std::ranges::count(delta.changed_configs(), metadata::ConfigResourceType::kTopic, &metadata::ConfigResource::type) > 0;
+}
+
+class ClusterSaver final : public Component, private metadata::MetadataSubscriber {
+ public:
+  ClusterSaver(NodeContext& context, const Broker& broker)
+      : context_(context),
+        broker_(broker),
+        env_(context.named("tier")),
+        writes_(context.metrics.counter("weir_tier_cluster_writes_total", "Writes of the cluster object to tiered storage.")),
+        errors_(context.metrics.counter("weir_tier_cluster_errors_total",
+                                        "Failures to save the cluster object completely, or to remove deleted topics.")),
+        tasks_(env_.executor) {}
+
+  Task<Result<void>> serve() override {
+    const NodeOptions& options = context_.options;
+    if (!options.is_broker || broker_.tier().bucket().is_read_only) co_return Result<void>();
+    // Requests to the broker's store are canceled only after this component has stopped.
+    WEIR_CO_TRY(objects_, co_await open_tier_store(env_, options.static_config, stop_.token()));
+    if (objects_ == nullptr) co_return Result<void>();
+    store_.emplace(env_, *objects_, options.server.cluster_id);
+    client::ClientOptions client =
+        transport_.emplace(env_.executor, broker_.services(), inter_broker_address(options), "weir-tier").client();
+    client.identity = options.to_brokers.identity;
+    cluster_.emplace(context_.named("tier", context_.to_brokers), std::move(client));
+    co_await service().subscribe(*this);
+    tasks_.spawn(&run, this);
+    co_return Result<void>();
+  }
+
+  Task<Result<void>> stop() override {
+    if (!cluster_) co_return Result<void>();
+    service().unsubscribe(*this);
+    stop_.request_stop();
+    (void)co_await tasks_.join();
+    co_await cluster_->shut_down();
+    co_return Result<void>();
+  }
+
+ private:
+  static constexpr int64_t kIntervalMinMs = 500;
+  static constexpr int64_t kIntervalMaxMs = 60'000;
+  static constexpr Duration kRetryPause = 5s;
+  static constexpr Duration kPartTimeout = 15s;
+  static constexpr size_t kPendingDeletionsMax = 100'000;
+  // A former leader can complete an upload after the sweep.
+  static constexpr int64_t kMarkLifetimeMs = 7 * 86'400'000;
+
+  metadata::MetadataService& service() const { return broker_.services().metadata; }
+  metadata::ConfigContext config_of(const metadata::MetadataImage& image) const {
+    return {image, context_.options.static_config, context_.options.server.node_id};
+  }
+  bool is_active(const metadata::MetadataImage& image) const {
+    return saving_broker(image) == context_.options.server.node_id && metadata::is_led_by_weir(image) != false;
+  }
+  std::chrono::milliseconds interval() const {
+    const int64_t task_ms =
+        metadata::effective_broker_number(config_of(*service().image()), "remote.log.manager.task.interval.ms");
+    return std::chrono::milliseconds(2 * std::clamp(task_ms, kIntervalMinMs / 2, kIntervalMaxMs / 2));
+  }
+
+  Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override {
+    for (const Uuid id : delta.deleted_topics()) {
+      if (!delta.before().topic_config(delta.before().topic(id)->name).contains("remote.storage.enable")) continue;
+      if (deleted_.size() == kPendingDeletionsMax) deleted_.erase(deleted_.begin());
+      deleted_.insert(id);
+    }
+    if (is_active(*image) && (!is_active(delta.before()) || changes_saved_metadata(delta))) {
+      changed_at_ = image->offset;
+      has_work_.set();
+    }
+    co_return;
+  }
+
+  static Task<void> run(ClusterSaver* self) {
+    runtime::Executor& executor = self->env_.executor;
+    const runtime::StopToken stop = self->stop_.token();
+    while (!stop.stop_requested()) {
+      const MonoTime began = executor.now();
+      MonoTime due = began + self->interval();
+      if (self->service().image()->offset >= self->changed_at_) self->has_work_.reset();
+      if (self->is_active(*self->service().image())) {
+        const Result<void> done = co_await self->save_and_sweep(due);
+        if (stop.stop_requested()) break;
+        self->report(done);
+        if (!done) due = std::min(due, executor.now() + kRetryPause);
+      }
+      // Continuous changes of a large cluster must not keep the node busy.
+      const MonoTime now = executor.now();
+      const MonoTime earliest =
+          std::max(began + std::chrono::milliseconds(kIntervalMinMs), std::min(due, now + 4 * (now - began)));
+      (void)co_await runtime::sleep_until(executor, earliest, stop);
+      (void)co_await self->has_work_.wait(executor, Deadline::at(due), stop);
+    }
+  }
+
+  void report(const Result<void>& outcome) {
+    const ErrorCode code = outcome ? ErrorCode::kNone : outcome.error().code();
+    if (!outcome) errors_.add();
+    if (std::exchange(last_error_, code) == code) return;
+    if (outcome)
+      env_.log.info("the cluster object is up to date again");
+    else
+      env_.log.warning("cannot update the cluster object in {}: {}", objects_->location(), outcome.error().describe());
+  }
+
+  Task<Result<tier::ClusterObject>> load() {
+    const Error superseded(ErrorCode::kFencedLeaderEpoch,
+                           "weir tier restore has given the objects to another cluster; stop this cluster");
+    if (is_superseded_) co_return fail(superseded);
+    Result<tier::ClusterObject> object = co_await store_->load();
+    if (!object && object.error().code() == ErrorCode::kNotFound) co_return tier::ClusterObject();
+    if (!object) co_return object;
+    const Offset own = service().image()->offset;
+    is_superseded_ = tier::generation_of(object->metadata_offset) > tier::generation_of(own);
+    if (is_superseded_) co_return fail(superseded);
+    if (object->metadata_offset > own) co_return fail(ErrorCode::kStaleControllerEpoch, "it has newer metadata than this node");
+    co_return object;
+  }
+
+  Task<Result<void>> read_parts(tier::ClusterObject& object) {
+    Result<void> outcome;
+    const auto patience = [&] { return client::Patience{Deadline::at(env_.executor.now() + kPartTimeout), stop_.token()}; };
+    const auto update = [&](auto& part, auto& content, std::string_view name) {
+      if (content)
+        part = {object.written_at, std::move(*content)};
+      else
+        outcome = fail(content.error().within(fmt::format("it keeps the previous {}", name)));
+    };
+    SavedPartReader reader(*cluster_, service());
+    auto groups = co_await reader.groups(patience());
+    auto schemas = co_await reader.schemas(patience());
+    auto sql = co_await reader.sql(context_.options.engine.dir, object.sql.content, patience());
+    object.written_at = env_.clock.wall_ms();
+    update(object.groups, groups, "committed offsets");
+    update(object.schemas, schemas, "schemas");
+    update(object.sql, sql, "SQL definitions");
+    co_return outcome;
+  }
+
+  Task<Result<void>> save_and_sweep(MonoTime until) {
+    WEIR_CO_TRY(tier::ClusterObject object, co_await load());
+    WEIR_CO_TRY(const std::set<Uuid> topics, co_await store_->topics());
+    const Result<void> parts = co_await read_parts(object);
+    if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    const metadata::ImageRef image = service().image();
+    const std::set<Uuid> deleted = deleted_;
+    const auto set_image = [&] { return object.set_image(config_of(*image), deleted, object.written_at); };
+    WEIR_CO_CHECK(co_await env_.offload.run(env_.executor, set_image));
+    std::erase_if(object.deleted_topics, [&](const auto& mark) {
+      return !topics.contains(mark.first) && object.written_at - mark.second > kMarkLifetimeMs;
+    });
+    object.interval_ms = interval().count();
+    WEIR_CO_CHECK(co_await store_->replace(object));
+    writes_.add();
+    std::erase_if(deleted_, [&](Uuid id) { return object.deleted_topics.contains(id); });
+
+    for (const Uuid id : topics) {
+      if (object.deleted_topics.contains(id)) {
+        const Result<bool> is_done = co_await store_->sweep(id, until, stop_.token());
+        if (!is_done) co_return fail(is_done.error().within("removing the objects of the deleted topic " + id.text()));
+        if (!*is_done) break;
+      } else if (image->topic(id) == nullptr && ++unknown_[id] == 2) {  // at first, the image may be behind
+        env_.log.warning("keeping the objects of the unknown topic ID {}; see weir tier check", id.text());
+      }
+    }
+    std::erase_if(unknown_, [&](const auto& one) { return !topics.contains(one.first); });
+    co_return parts;
+  }
+
+  NodeContext& context_;
+  const Broker& broker_;
+  runtime::Environment env_;
+  Counter& writes_;
+  Counter& errors_;
+  runtime::StopSource stop_;
+  std::unique_ptr<s3::ObjectStore> objects_;
+  std::optional<tier::ClusterStore> store_;
+  std::optional<LoopbackTransport> transport_;
+  std::optional<client::Cluster> cluster_;
+  std::set<Uuid> deleted_;           // the stored object may never have listed these topics
+  std::map<Uuid, int64_t> unknown_;  // how often each was seen
+  runtime::Event has_work_;
+  Offset changed_at_ = kNoOffset;
+  ErrorCode last_error_ = ErrorCode::kNone;
+  bool is_superseded_ = false;
+  runtime::TaskGroup tasks_;
+};
+
+}  // namespace
+
+std::unique_ptr<Component> make_cluster_saver(NodeContext& context, const Broker& broker) {
+  return std::make_unique<ClusterSaver>(context, broker);
+}
+
+}  // namespace weir::node
