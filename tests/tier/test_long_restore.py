@@ -1,0 +1,85 @@
+"""weir tier restore after the loss of several nodes."""
+
+import signal
+import subprocess
+
+from restoring import FEW_PARTITIONS, RestoreTest, commit, numbers
+from support.cluster import Cluster
+from support.secure_node import AUTHORIZER, OwnedNode
+from support.waiting import WAIT_SECONDS
+from tiered import connect, create_tiered_topic, retry, wait_until_tiered
+
+BROKER_LOGIN = (
+    "super.users=User:node",
+    "inter.broker.listener.name=SASL_PLAINTEXT",
+    "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
+    "sasl.mechanism.inter.broker.protocol=PLAIN",
+    "listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
+    'username="node" password="test" user_node="test";',
+)
+
+
+class RestoreClusters(RestoreTest):
+    def test_three_nodes(self):
+        """Fails if a new controller does not save, the shared catalog is omitted, or the restored node cannot grow again."""
+        old = self.start_tiered_cluster(3, *FEW_PARTITIONS)
+        create_tiered_topic(old, "events")
+        old[0].produce_lines("events", ['{"n":1}', '{"n":2}'])
+        wait_until_tiered(old, "events")
+        old[1].sql("CREATE SOURCE events (n int); CREATE MATERIALIZED VIEW total AS SELECT sum(n) FROM events")
+        commit(old[0], "a", "events", 1)
+        old.wait_for_replicas()
+        old[0].stop(signal.SIGTERM)
+        commit(old[1], "b", "events", 2)
+        self.wait_until_saved()
+        for node in old.running():
+            node.kill()
+
+        cluster = self.manage(Cluster(self.bucket.overrides))
+        first = cluster.add()
+        self.tier("restore", "--data-dir", first.work / "data")
+        first.start()
+        with connect(first) as connection:
+            retry(lambda: [connection.committed(group, "events", [0])[0] for group in "ab"], [(1, 0), (2, 0)])
+        cluster.grow(2)
+        first.command("cluster", "balance", "--replicas", "3", "--yes")
+        retry(lambda: cluster[1].rows("total"), ["[3]"])
+        cluster.wait_for_replicas()
+        first.stop(signal.SIGTERM)
+        self.assertEqual(numbers(cluster[1], "events"), [1, 2])
+        self.wait_until_saved()
+        self.assertEqual(self.tier("check", "--verify")["generation"], 1)
+
+    def test_secured_cluster_with_a_dedicated_controller(self):
+        """Fails if the offsets on another broker cannot be read, or a password or an ACL does not return."""
+        nodes = [self.new_node(*self.bucket.overrides, *FEW_PARTITIONS, f"node.id={n}", node_class=OwnedNode) for n in (1, 2, 3)]
+        controller, broker, _ = nodes
+        controller.overrides += ["process.roles=controller", AUTHORIZER, "super.users=User:ANONYMOUS;User:node"]
+        controller.start()
+        for node in nodes[1:]:
+            node.require_login()
+            node.overrides += [
+                *BROKER_LOGIN,
+                "process.roles=broker",
+                f"controller.quorum.bootstrap.servers=localhost:{controller.port + 1}",
+            ]
+            node.start()
+        broker.command("topic", "create", "events", "--config", "remote.storage.enable=true")
+        broker.command("produce", "events", text="one\n")
+        broker.command("user", "add", "alice", "--read", "events", "--password-file", "-", text="not a secret\n")
+        for group in "ab":
+            commit(broker, group, "events", 1)
+        retry(lambda: self.tier("check")["segments"])
+        self.wait_until_saved()
+        for node in nodes:
+            node.stop(signal.SIGKILL)
+
+        node, report = self.restore(node_class=OwnedNode)
+        self.assertEqual((report["groups"], report["warnings"]), (2, []))
+        node.require_login()
+        node.start()
+        (node.work / "alice").write_text(
+            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.username=alice\nsasl.password=not a secret\n"
+        )
+        line = [node.weir, "consume", "events", "-b", node.bootstrap, "--command-config", node.work / "alice"]
+        self.assertEqual(subprocess.check_output(line, env=node.environment, timeout=WAIT_SECONDS), b"one\n")

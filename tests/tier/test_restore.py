@@ -1,0 +1,226 @@
+"""weir tier restore, weir tier check, and the removal of deleted topics."""
+
+import json
+import shutil
+import signal
+import struct
+from concurrent.futures import ThreadPoolExecutor
+
+from crash.protocol import array, batch, crc32c, string
+from restoring import FEW_PARTITIONS, RestoreTest, commit, fill, numbers
+from support.waiting import eventually
+from tiered import EARLIEST_PENDING, alter_topic, connect, create_tiered_topic, metric, offset_at, retry, wait_until_tiered
+
+ERRORS = "weir_tier_cluster_errors_total"
+SQL = """
+CREATE SOURCE events (n int) WITH (topic = 'events');
+CREATE MATERIALIZED VIEW total AS SELECT sum(n) AS n FROM events;
+CREATE SINK copied AS SELECT n FROM events;
+CREATE ALERT large AS SELECT n FROM events WHERE n > 1 KEY (n) NOTIFY email(to => 'a@shop.example', subject => 's', body => 'b');
+CREATE ALERT hook AS SELECT n FROM events WHERE n < 0 KEY (n) NOTIFY webhook(url => '{url}/hunter2', header_x_key => ')hunter2');
+CREATE SOURCE lines WITH (connector = 'file', path = '{file}');
+CREATE TABLE notes (id int PRIMARY KEY);
+"""
+
+
+def stop_rolling(node):
+    node.command("config", "set", "broker", "1", "weir.tier.roll.ms=86400000")
+
+
+def register(node, subject, kind):
+    return node.request(f"/subjects/{subject}/versions", json.dumps({"schema": json.dumps(kind)}))["id"]
+
+
+def begin_transaction(connection, topic):
+    """Writes one record. Returns the start of an EndTxn request."""
+
+    def initialize():
+        connection.call(10, 1, string(topic) + b"\1")
+        error, *producer = connection.call(22, 0, string(topic) + struct.pack(">i", 900000)).take("4xhqh")
+        return error == 0 and producer
+
+    producer = eventually(initialize)
+    identity = string(topic) + struct.pack(">qh", *producer)
+    connection.call(24, 0, identity + array([string(topic) + array([bytes(4)])]))
+    content = bytearray(batch([b'{"n":7}'], producer, 0))
+    content[22] |= 0x10  # transactional
+    content[17:21] = struct.pack(">I", crc32c(bytes(content[21:])))
+    response = connection.call(0, 7, string(topic) + connection.produce_body(topic, [(0, bytes(content))])[2:])
+    assert connection.produce_answer(response) == [(0, 0, 0)]
+    return identity
+
+
+def flip_bit(path, position):
+    content = bytearray(path.read_bytes())
+    content[position] ^= 1
+    path.write_bytes(content)
+
+
+class Restore(RestoreTest):
+    def test_everything_returns(self):
+        """Fails if a part is missing, a secret is stored, default retention applies, or an object runs before it is resumed."""
+        old = self.start_tiered_node(*FEW_PARTITIONS)
+        fill(old, "events")
+        stop_rolling(old)
+        old.produce("events", [{"value": {"n": 100}}])
+        commit(old, "zoë's group", "events", 2)
+        commit(old, "ahead", "events", 4)
+        schema_id = register(old, "first", "string")
+        (old.work / "lines").write_text("one\n")
+        old.sql(SQL.format(url=old.url, file=old.work / "lines"))
+        self.wait_until_saved()
+        old.stop(signal.SIGKILL)
+        self.assertNotIn(b"hunter2", self.cluster_object().read_bytes())
+
+        node, report = self.restore()
+        self.assertEqual([(one["topic"], one["end"]) for one in report["partitions"]], [("events", 3)])
+        self.assertIn("copied", report["empty_topics"])
+        self.assertRegex(" ".join(report["warnings"]), 'weir.tier.roll.ms.*alert "hook".*"ahead".*events-0 from 4 to 3')
+        node.overrides.append("log.retention.ms=1")
+        node.start()
+        self.assertRegex(node.command("config", "get", "topic", "events"), r"(?m)^ *retention.ms[ =]+-1")
+        with connect(node) as connection:
+            eventually(lambda: connection.committed("ahead", "events", [0]), {0: (3, 0)})
+        self.assertRegex(node.command("group", "describe", "zoë's group"), r"events +0 +2 ")
+        self.assertEqual(node.request(f"/schemas/ids/{schema_id}")["schema"], '"string"')
+        self.assertEqual(register(node, "second", "long"), schema_id + 1)
+        node.produce("events", [{"value": {"n": 10}}])
+        wait_until_tiered(node, "events")
+        self.assertEqual(numbers(node, "events"), [0, 1, 2, 10])
+        retry(lambda: node.rows("total"), ["[13]"])
+        node.sql("INSERT INTO notes VALUES (1)")
+        self.assertEqual((numbers(node, "copied"), node.mails(), node.rows("lines")), ([], [], []))
+        self.assertEqual([statement.split()[2] for statement in report["paused"]], ["copied", "large", "hook", "lines"])
+        node.sql(";".join(report["paused"]))
+        node.produce("events", [{"value": {"n": 20}}])
+        retry(lambda: (numbers(node, "copied"), bool(node.mails()), len(node.rows("lines"))), ([0, 1, 2, 10, 20], True, 1))
+
+    def test_transactions_and_producers(self):
+        """Fails if a lost marker hides or shows the wrong records, or the ID of a producer newer than `cluster` is reused."""
+        old = self.start_tiered_node(*FEW_PARTITIONS)
+        topics = ("aborted", "committed")
+        for topic in topics:
+            create_tiered_topic(old, topic)
+        self.wait_until_saved()
+        early = self.cluster_object().read_bytes()
+        fill(old, "newer")
+        with connect(old) as connection:
+            transactions = [begin_transaction(connection, topic) for topic in topics]
+            eventually(lambda: all((old.work / f"data/log/{topic}-0/{1:020}.log").exists() for topic in topics), what="the rolls")
+            stop_rolling(old)
+            for commits, identity in enumerate(transactions):
+                self.assertEqual(connection.call(26, 0, identity + bytes([commits])).take("4xh"), 0)
+        eventually(lambda: [offset_at(old, topic, EARLIEST_PENDING) for topic in topics], [1, 1])
+        old.stop(signal.SIGKILL)
+        self.cluster_object().write_bytes(early)
+
+        node, report = self.restore()
+        self.assertIn("newer-0: not restored", report["warnings"][0])
+        node.start()
+        for topic in topics:
+            node.produce_lines(topic, ['{"n":8}'])
+        self.assertEqual([numbers(node, topic) for topic in topics], [[8], [7, 8]])
+        with connect(node) as connection:
+            self.assertGreaterEqual(connection.call(22, 0, string(None) + bytes(4)).take("6xq"), 10**9)
+        eventually(lambda: "unknown topic ID" in node.log)
+        self.assertEqual([one["name"] for one in self.tier("check", "--verify")["unknown_topics"]], ["newer"])
+
+    def test_old_cluster_and_drill_change_nothing(self):
+        """Fails if a dry run, a read-only restore or a superseded cluster uploads, deletes or saves anything."""
+        old = self.start_tiered_node()
+        fill(old, "events")
+        self.wait_until_saved()
+        old.stop(signal.SIGKILL)
+        before = self.contents()
+        self.assertFalse((self.restore("--dry-run")[0].work / "data").exists())
+        self.assertIn("is not empty", self.run_tier("restore", "--data-dir", old.work / "data").stderr)
+        drill, _ = self.restore("--read-only")
+        drill.start()
+        drill.produce_lines("events", ['{"n":3}'])
+        drill.restart(signal.SIGTERM)
+        self.assertEqual(numbers(drill, "events"), [0, 1, 2, 3])
+        drill.command("topic", "delete", "events")
+        self.assertEqual(self.contents(), before)
+
+        node, _ = self.restore()
+        before = self.contents()
+        old.start()
+        old.produce_lines("events", ['{"n":4}'])
+        alter_topic(old, "events", "retention.ms=1")
+        eventually(lambda: "a restored cluster has taken over" in old.log and "stop this cluster" in old.log)
+        old.command("topic", "delete", "events")
+        errors = metric(old, ERRORS)
+        eventually(lambda: metric(old, ERRORS) > errors + 1)
+        self.assertEqual(self.contents(), before)
+
+        # The state before the last step of a restore.
+        (node.work / "data/log/meta.properties").rename(node.work / "data/log/weir-tier-restore-incomplete")
+        self.assertEqual(self.tier("restore", "--data-dir", node.work / "data")["generation"], 2)
+        node.start()
+        self.assertEqual(numbers(node, "events"), [0, 1, 2])
+
+    def test_running_cluster_is_refused(self):
+        """Also fails if a topic change does not cause a write long before the next interval."""
+        old = self.start_node(f"weir.tier.url={self.bucket.url}")
+        old.create_topic("t")
+        eventually(lambda: metric(old, "weir_tier_cluster_writes_total"))
+        with ThreadPoolExecutor() as pool:
+            restore = pool.submit(self.run_tier, "restore", "--data-dir", old.work / "new")
+            values = iter(range(1, 10**6))
+            eventually(lambda: alter_topic(old, "t", f"retention.ms={next(values)}") or restore.done())
+        self.assertIn("still running", restore.result().stderr)
+        self.assertEqual((self.tier("check")["generation"], (old.work / "new").exists()), (0, False))
+
+    def test_deleted_topics_are_removed(self):
+        """Fails if a deletion during an outage is forgotten at a restart, a late upload stays, or another topic loses objects."""
+        node = self.start_tiered_node()
+        fill(node, "events")
+        [segment] = self.bucket.segments()
+        self.wait_until_saved()
+        self.bucket.set_available(False)
+        node.command("topic", "delete", "events")
+        eventually(lambda: metric(node, ERRORS) and "cannot update the cluster object" in node.log)
+        node.stop(signal.SIGKILL)
+        self.bucket.set_available(True)
+        late = shutil.copytree(segment.parents[1], self.bucket.path.parent / "late")
+        node.start()
+        fill(node, "events", count=2)
+        eventually(segment.parents[1].exists, False)
+        late.rename(segment.parents[1])
+        eventually(segment.parents[1].exists, False)
+        self.assertEqual(numbers(node, "events"), [0, 1])
+
+    def test_check(self):
+        """Each kind of damage gives exit code 1 and names its object. An orphan does not."""
+        self.assertIn("has no cluster", self.run_tier("check").stderr)
+        node = self.start_tiered_node()
+        fill(node, "events")
+        self.wait_until_saved()
+        node.stop(signal.SIGKILL)
+        [segment] = self.bucket.segments()
+        manifest, orphan = segment.with_name("manifest"), segment.with_name(f"{0:020}-0-1.segment")
+        orphan.touch()
+        self.assertEqual([self.bucket.path / key for key in self.tier("check", "--verify")["orphans"]], [orphan])
+
+        def assert_damage(path, problem, *words):
+            [found] = self.tier("check", *words, code=1)["damage"]
+            self.assertEqual((self.bucket.path / found["object"], found["problem"].split()[-1]), (path, problem))
+
+        for path in (segment, manifest, self.cluster_object()):
+            content = path.read_bytes()
+            flip_bit(path, -10)
+            assert_damage(path, "corrupt")
+            path.write_bytes(content[:5])
+            assert_damage(path, "corrupt")
+            path.unlink()
+            assert_damage(path, "missing")
+            path.write_bytes(content)
+        flip_bit(segment, 3)
+        self.tier("check")
+        assert_damage(segment, "corrupt", "--verify")
+        manifest.unlink()
+        self.assertIn("events-0: the manifest is missing", self.restore()[1]["warnings"][0])
+        self.assertFalse(manifest.exists())
+        shutil.copytree(segment.parents[2], self.bucket.path / "second")
+        self.assertEqual(self.run_tier("check").returncode, 2)
+        self.assertEqual(self.tier("check", "--cluster-id", "second", code=1)["cluster"], "second")
