@@ -3,6 +3,7 @@
 #include "weir/base/metric_text.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/topic_config.h"
+#include "weir/tier/cluster/generation.h"
 #include "weir/tier/tiered_partition.h"
 
 namespace weir::tier {
@@ -58,6 +59,10 @@ int64_t TierManager::option(std::string_view name) const {
 }
 
 void TierManager::start() {
+  if (is_read_only_restore(services_.metadata.image()->offset)) {
+    bucket_.is_read_only = true;
+    services_.env.log.info("tiered storage is read-only, because this cluster was restored with --read-only");
+  }
   partitions_.set_remote_logs(this);
   if (store_ == nullptr) return;
   tasks_.spawn(&maintain, this);
