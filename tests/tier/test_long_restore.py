@@ -1,5 +1,6 @@
 """weir tier restore after the loss of several nodes."""
 
+import functools
 import signal
 import subprocess
 
@@ -9,14 +10,28 @@ from support.secure_node import AUTHORIZER, OwnedNode
 from support.waiting import WAIT_SECONDS
 from tiered import connect, create_tiered_topic, retry, wait_until_tiered
 
-BROKER_LOGIN = (
+PASSWORD = "not-a-secret"
+BROKER_OPTIONS = (
+    AUTHORIZER,
+    "process.roles=broker",
     "super.users=User:node",
+    "controller.listener.names=CONTROLLER",
+    "listener.security.protocol.map=CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
     "inter.broker.listener.name=SASL_PLAINTEXT",
     "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256",
     "sasl.mechanism.inter.broker.protocol=PLAIN",
     "listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required "
-    'username="node" password="test" user_node="test";',
+    f'username="node" password="{PASSWORD}" user_node="{PASSWORD}";',
 )
+
+
+def run_as(node, mechanism, user, *words, text=""):
+    module = "plain.PlainLoginModule" if mechanism == "PLAIN" else "scram.ScramLoginModule"
+    login = f'org.apache.kafka.common.security.{module} required username="{user}" password="{PASSWORD}";'
+    file = node.work / user
+    file.write_text(f"security.protocol=SASL_PLAINTEXT\nsasl.mechanism={mechanism}\nsasl.jaas.config={login}\n")
+    line = [node.weir, *words, "-b", node.bootstrap, "--command-config", file]
+    return subprocess.check_output(line, input=text, text=True, env=node.environment, timeout=WAIT_SECONDS)
 
 
 class RestoreClusters(RestoreTest):
@@ -26,7 +41,8 @@ class RestoreClusters(RestoreTest):
         create_tiered_topic(old, "events")
         old[0].produce_lines("events", ['{"n":1}', '{"n":2}'])
         wait_until_tiered(old, "events")
-        old[1].sql("CREATE SOURCE events (n int); CREATE MATERIALIZED VIEW total AS SELECT sum(n) FROM events")
+        old[1].sql("CREATE SOURCE events (n int) WITH (topic = 'events')")
+        old[1].sql("CREATE MATERIALIZED VIEW total AS SELECT sum(n) FROM events")
         commit(old[0], "a", "events", 1)
         old.wait_for_replicas()
         old[0].stop(signal.SIGTERM)
@@ -57,20 +73,17 @@ class RestoreClusters(RestoreTest):
         controller.overrides += ["process.roles=controller", AUTHORIZER, "super.users=User:ANONYMOUS;User:node"]
         controller.start()
         for node in nodes[1:]:
-            node.require_login()
-            node.overrides += [
-                *BROKER_LOGIN,
-                "process.roles=broker",
-                f"controller.quorum.bootstrap.servers=localhost:{controller.port + 1}",
-            ]
+            node.overrides += [*BROKER_OPTIONS, f"listeners=SASL_PLAINTEXT://localhost:{node.port}"]
+            node.overrides.append(f"controller.quorum.bootstrap.servers=localhost:{controller.port + 1}")
             node.start()
+        broker.command = functools.partial(run_as, broker, "PLAIN", "node")
         broker.command("topic", "create", "events", "--config", "remote.storage.enable=true")
         broker.command("produce", "events", text="one\n")
-        broker.command("user", "add", "alice", "--read", "events", "--password-file", "-", text="not a secret\n")
+        broker.command("user", "add", "alice", "--read", "events", "--password-file", "-", text=PASSWORD)
         for group in "ab":
             commit(broker, group, "events", 1)
-        retry(lambda: self.tier("check")["segments"])
         self.wait_until_saved()
+        retry(lambda: "1 segment" in self.run_tier("check").stdout)
         for node in nodes:
             node.stop(signal.SIGKILL)
 
@@ -78,8 +91,4 @@ class RestoreClusters(RestoreTest):
         self.assertEqual((report["groups"], report["warnings"]), (2, []))
         node.require_login()
         node.start()
-        (node.work / "alice").write_text(
-            "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-256\nsasl.username=alice\nsasl.password=not a secret\n"
-        )
-        line = [node.weir, "consume", "events", "-b", node.bootstrap, "--command-config", node.work / "alice"]
-        self.assertEqual(subprocess.check_output(line, env=node.environment, timeout=WAIT_SECONDS), b"one\n")
+        self.assertEqual(run_as(node, "SCRAM-SHA-256", "alice", "consume", "events"), "one\n")

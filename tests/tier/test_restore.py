@@ -1,5 +1,7 @@
 """weir tier restore, weir tier check, and the removal of deleted topics."""
 
+import contextlib
+import http.client
 import json
 import shutil
 import signal
@@ -23,12 +25,17 @@ CREATE TABLE notes (id int PRIMARY KEY);
 """
 
 
-def stop_rolling(node):
+def stop_rolling(node, *topics):
     node.command("config", "set", "broker", "1", "weir.tier.roll.ms=86400000")
+    for topic in topics:
+        alter_topic(node, topic, "local.retention.bytes=-2")
 
 
 def register(node, subject, kind):
-    return node.request(f"/subjects/{subject}/versions", json.dumps({"schema": json.dumps(kind)}))["id"]
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", node.port + 2)) as connection:
+        body = json.dumps({"schema": json.dumps(kind)})
+        connection.request("POST", f"/registry/subjects/{subject}/versions", body, {"Content-Type": "application/json"})
+        return json.load(connection.getresponse())["id"]
 
 
 def begin_transaction(connection, topic):
@@ -61,7 +68,7 @@ class Restore(RestoreTest):
         """Fails if a part is missing, a secret is stored, default retention applies, or an object runs before it is resumed."""
         old = self.start_tiered_node(*FEW_PARTITIONS)
         fill(old, "events")
-        stop_rolling(old)
+        stop_rolling(old, "events")
         old.produce("events", [{"value": {"n": 100}}])
         commit(old, "zoë's group", "events", 2)
         commit(old, "ahead", "events", 4)
@@ -82,10 +89,10 @@ class Restore(RestoreTest):
         with connect(node) as connection:
             eventually(lambda: connection.committed("ahead", "events", [0]), {0: (3, 0)})
         self.assertRegex(node.command("group", "describe", "zoë's group"), r"events +0 +2 ")
-        self.assertEqual(node.request(f"/schemas/ids/{schema_id}")["schema"], '"string"')
+        self.assertEqual(node.request(f"/registry/schemas/ids/{schema_id}")["schema"], '"string"')
         self.assertEqual(register(node, "second", "long"), schema_id + 1)
         node.produce("events", [{"value": {"n": 10}}])
-        wait_until_tiered(node, "events")
+        wait_until_tiered(node, "events", mark=EARLIEST_PENDING)
         self.assertEqual(numbers(node, "events"), [0, 1, 2, 10])
         retry(lambda: node.rows("total"), ["[13]"])
         node.sql("INSERT INTO notes VALUES (1)")
@@ -107,7 +114,7 @@ class Restore(RestoreTest):
         with connect(old) as connection:
             transactions = [begin_transaction(connection, topic) for topic in topics]
             eventually(lambda: all((old.work / f"data/log/{topic}-0/{1:020}.log").exists() for topic in topics), what="the rolls")
-            stop_rolling(old)
+            stop_rolling(old, *topics)
             for commits, identity in enumerate(transactions):
                 self.assertEqual(connection.call(26, 0, identity + bytes([commits])).take("4xh"), 0)
         eventually(lambda: [offset_at(old, topic, EARLIEST_PENDING) for topic in topics], [1, 1])
@@ -115,6 +122,7 @@ class Restore(RestoreTest):
         self.cluster_object().write_bytes(early)
 
         node, report = self.restore()
+        self.assertEqual([one["end"] for one in report["partitions"]], [1, 1])
         self.assertIn("newer-0: not restored", report["warnings"][0])
         node.start()
         for topic in topics:
