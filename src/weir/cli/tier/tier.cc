@@ -42,7 +42,8 @@ Task<int> tier_exit_code(runtime::Environment& env, const TierArgs* args, const 
   const Result<int> code = co_await act_on_tier(env, *args, *options, *action);
   if (code) co_return *code;
   command::report(code.error());
-  co_return code.error().code() == ErrorCode::kInvalidArgument ? command::kUsage : command::kFailed;
+  const ErrorCode cause = code.error().code();
+  co_return cause == ErrorCode::kInvalidArgument || cause == ErrorCode::kInvalidConfig ? command::kUsage : command::kFailed;
 }
 
 }  // namespace
