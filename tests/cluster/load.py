@@ -194,10 +194,10 @@ def read_back(bootstrap, load):
     return sum(expected), wrong
 
 
-def begin_writing(cluster, partitions):
+def begin_writing(cluster, partitions, **options):
     """Starts a load on a new topic "numbers"."""
     make_topic(cluster.bootstrap(), "numbers", partitions)
-    writing = Load(cluster.bootstrap(), "numbers", partitions)
+    writing = Load(cluster.bootstrap(), "numbers", partitions, **options)
     writing.start()
     writing.await_progress()
     return writing

@@ -66,10 +66,11 @@ class Cluster:
     """The base class for Weir and Kafka clusters. A subclass's `command` starts a node."""
 
     starts_kafka = False
+    nodes_max = NODES_MAX
 
     def __init__(self, folder, is_short):
         self.folder, self.is_short = folder, is_short
-        self.first_port, self.made = free_ports(NODES_MAX * PORTS_PER_NODE), []  # also the nodes that were removed
+        self.first_port, self.made = free_ports(self.nodes_max * PORTS_PER_NODE), []  # also the nodes that were removed
         self.nodes = []
         for _ in range(FIRST_NODES):
             self.add()

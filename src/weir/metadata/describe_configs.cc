@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/metadata/dynamic_options.h"
+#include "weir/metadata/balance_state.h"
 #include "weir/metadata/console_state.h"
 
 namespace weir::metadata {
@@ -129,7 +130,7 @@ std::vector<DescribedConfig> describe_broker_config(const ConfigContext& context
   }
   const ConfigMap& own = context.image.config({ConfigResourceType::kBroker, std::to_string(context.broker.value())});
   for (const auto& [name, value] : own) {
-    if (find_option(ConfigScope::kBroker, name) != nullptr) continue;
+    if (find_option(ConfigScope::kBroker, name) != nullptr || is_balance_state(name)) continue;
     const std::optional<ListenerKey> key = dynamic_tls_key(name);
     const ConfigOption* option = key ? find_option(ConfigScope::kBroker, key->option) : nullptr;
     if (option == nullptr) {
@@ -151,7 +152,9 @@ std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& conte
     const ConfigOption* option = find_option(ConfigScope::kBroker, name);
     if (is_console_state(name)) continue;
     if (option == nullptr) {
-      rows.push_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
+      DescribedConfig& row = rows.emplace_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
+      row.sensitive = !is_balance_state(name);
+      if (!row.sensitive) row.value = row.synonyms.front().value = value;
       continue;
     }
     DescribedConfig row = row_of(*option);

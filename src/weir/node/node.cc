@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/node/auth/audit_writer.h"
+#include "weir/node/auto_balance.h"
 #include "weir/node/broker.h"
 #include "weir/node/auth/encryption.h"
 #include "weir/node/auth/broker_access_control.h"
@@ -38,6 +39,7 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   sql_->advertise(*sql_door_);
   web_ = &add<Web>(around_, *directories_, *controller_, broker, *sql_, *entrance_);
   if (around_.options.mqtt) parts_.push_back(make_mqtt_service(around_, broker, *entrance_));
+  parts_.push_back(make_auto_balance(around_, *directories_, *controller_));
 }
 
 Node::~Node() {

@@ -4,9 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/balance/throttle.h"
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/state.h"
-#include "weir/cli/cluster/throttle.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
@@ -60,7 +60,7 @@ struct ClusterBalanceArgs {
 };
 
 struct BalancePlan {
-  PlacementPlan placement;
+  balance::PlacementPlan placement;
   Moves moves;
   size_t replica_count = 1;         // minimum replication factor
   std::vector<std::string> raised;  // topics below it
@@ -80,7 +80,7 @@ std::vector<std::string> topics_to_raise(const ClusterState& state, size_t repli
 }
 
 // Counts the partitions whose preferred leader after the plan is not their current leader.
-size_t count_new_leaders(const ClusterState& state, const PlacementPlan& plan) {
+size_t count_new_leaders(const ClusterState& state, const balance::PlacementPlan& plan) {
   std::map<std::pair<std::string_view, PartitionIndex>, BrokerId> first;
   for (const client::Placement& one : plan.reassignments) first[{one.topic, one.partition}] = one.replicas.front();
   size_t count = 0;
@@ -112,7 +112,7 @@ Task<Result<std::vector<std::string>>> find_pairs(ClientContext& context, Cluste
 
 Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, Moves moves,
                                     std::optional<int16_t> replica_count) {
-  const std::vector<PlacementNode> nodes = co_await exclude_cordoned(context, state.unfenced_nodes());
+  const std::vector<balance::PlacementNode> nodes = co_await exclude_cordoned(context, state.unfenced_nodes());
   BalancePlan plan;
   plan.replica_count =
       replica_count ? static_cast<size_t>(*replica_count) : std::min(state.default_replication_factor, nodes.size());
@@ -121,7 +121,7 @@ Task<Result<BalancePlan>> make_plan(ClientContext& context, ClusterState state, 
                    fmt::format("--replicas {} exceeds the number of available brokers ({})", *replica_count, nodes.size()));
   }
   moves.current = state.placements();
-  plan.placement = plan_balance(nodes, target_placements(moves.current, moves.running), plan.replica_count);
+  plan.placement = balance::plan_balance(nodes, balance::target_placements(moves.current, moves.running), plan.replica_count);
   moves.planned = plan.placement.reassignments;
   plan.moves = std::move(moves);
   plan.raised = topics_to_raise(state, plan.replica_count);

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/cli/cluster/auto_balance.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
 #include "weir/cli/doctor/findings.h"
@@ -14,6 +15,7 @@
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/output.h"
+#include "weir/command/report.h"
 #include "weir/command/table.h"
 
 namespace weir::cli {
@@ -95,6 +97,7 @@ struct ClusterReport {
   std::map<BrokerId, Counts> counts;
   size_t partitions = 0;
   admin::SqlJobs sql;
+  AutoBalanceState balancing;
 };
 
 std::string broker_list(const std::vector<BrokerId>& ids) { return fmt::format("{}", fmt::join(ids, ",")); }
@@ -134,6 +137,7 @@ void print_json(const ClusterReport& report) {
     json.begin_object().field("topic", topic).field("replicas", replica_count).end_object();
   }
   write_sql_jobs(report.sql, json.end_array());
+  write_auto_balance(report.balancing, json);
   command::print_json_line(json.end_object());
 }
 
@@ -262,6 +266,11 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
     co_return fail(state.error());
   }
   report.state = std::move(*state);
+  Result<AutoBalanceState> balancing = co_await fetch_auto_balance(context);
+  if (balancing)
+    report.balancing = std::move(*balancing);
+  else
+    command::report_warning("cannot read the state of automatic balancing: " + balancing.error().describe());
   report.cluster_id = context.cluster.cluster_id();
   // Metadata responses name an arbitrary broker as the controller, because admin requests go to brokers.
   const BrokerId leader = report.state.quorum.leader;
@@ -296,6 +305,7 @@ Task<Result<void>> describe_cluster(ClientContext& context, ClusterArgs args) {
   print_nodes(report);
   print_dirs(report);
   print_sql_jobs(report.sql);
+  print_auto_balance(report.balancing);
   print_problems(report.state);
   co_return Result<void>();
 }

@@ -7,8 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/balance/throttle.h"
 #include "weir/cli/cluster/state.h"
-#include "weir/cli/cluster/throttle.h"
 #include "weir/client/reaction.h"
 #include "weir/command/amounts.h"
 #include "weir/command/output.h"
@@ -32,7 +32,7 @@ constexpr Duration kMovesPollInterval = 50ms;
 struct ThrottleSetting {
   client::Resource resource;
   uint64_t rate = 0;
-  ThrottledReplicas replicas = {};
+  balance::ThrottledReplicas replicas = {};
 
   bool is_broker() const { return resource.type == client::ResourceType::kBroker; }
   std::string text() const { return fmt::format("{} {}", is_broker() ? "broker" : "topic", resource.name); }
@@ -43,8 +43,8 @@ client::Resource broker_config_resource(BrokerId id) { return {client::ResourceT
 // Returns true if the resource already has the setting; otherwise requests the changes.
 Task<Result<bool>> request_setting(ClientContext& context, ThrottleSetting setting) {
   WEIR_CO_TRY(const auto config, co_await context.admin.describe_configs(setting.resource, context.patience()));
-  std::vector<client::ConfigChange> changes =
-      setting.is_broker() ? broker_throttle_changes(config, setting.rate) : topic_throttle_changes(config, setting.replicas);
+  std::vector<client::ConfigChange> changes = setting.is_broker() ? balance::broker_throttle_changes(config, setting.rate)
+                                                                  : balance::topic_throttle_changes(config, setting.replicas);
   if (changes.empty()) co_return true;
   WEIR_CO_CHECK(co_await context.admin.alter_configs(setting.resource, std::move(changes), context.patience()));
   co_return false;
@@ -90,7 +90,7 @@ Task<Result<void>> apply_settings(ClientContext& context, std::vector<ThrottleSe
 }
 
 // Gives the brokers and topics of `scope` the `rate`, or removes their throttle if it is 0.
-Task<Result<void>> apply_throttle(ClientContext& context, ThrottleScope scope, uint64_t rate) {
+Task<Result<void>> apply_throttle(ClientContext& context, balance::ThrottleScope scope, uint64_t rate) {
   std::vector<ThrottleSetting> brokers;
   brokers.reserve(scope.brokers.size());
   for (const BrokerId id : scope.brokers) brokers.push_back({.resource = broker_config_resource(id), .rate = rate});
@@ -105,7 +105,7 @@ Task<Result<void>> apply_throttle(ClientContext& context, ThrottleScope scope, u
 }
 
 // Removing a throttle reads these configurations too, so none may be set without that permission.
-Task<Result<void>> check_topics_readable(ClientContext& context, ThrottleScope scope) {
+Task<Result<void>> check_topics_readable(ClientContext& context, balance::ThrottleScope scope) {
   for (const auto& [name, replicas] : scope.topics) {
     const ThrottleSetting topic{.resource = {client::ResourceType::kTopic, name}};
     const auto config = co_await context.admin.describe_configs(topic.resource, context.patience());
@@ -165,7 +165,7 @@ Task<Result<Moves>> fetch_unfinished_moves(ClientContext& context, uint64_t rate
   for (const client::Broker& broker : brokers) {
     const auto config = co_await context.admin.describe_configs(broker_config_resource(broker.id),
                                                                 context.cluster.one_attempt(context.patience()));
-    if (config && has_saved_rate(*config)) moves.has_earlier_throttle = true;
+    if (config && balance::has_saved_rate(*config)) moves.has_earlier_throttle = true;
   }
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_TRY(moves.running, co_await admin.reassignments(context.patience()));
@@ -174,14 +174,14 @@ Task<Result<Moves>> fetch_unfinished_moves(ClientContext& context, uint64_t rate
 
 void show_throttle_plan(const Moves& moves) {
   if (moves.takes_over_running()) fmt::print("wait for {} in progress\n", command::counted(moves.running.size(), "reassignment"));
-  if (moves.rate > 0 && !throttle_scope(moves.current, moves.running, moves.planned).topics.empty())
+  if (moves.rate > 0 && !balance::throttle_scope(moves.current, moves.running, moves.planned).topics.empty())
     fmt::print("throttle replication to {}/s per broker\n", command::bytes_text(static_cast<double>(moves.rate)));
   else if (moves.has_earlier_throttle)
     fmt::print("remove the replication throttle of an earlier run\n");
 }
 
 Task<Result<void>> remove_earlier_throttle(ClientContext& context) {
-  ThrottleScope everything;
+  balance::ThrottleScope everything;
   WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context.cluster.all_topics(context.patience()));
   for (const client::TopicPtr& topic : topics) everything.topics.try_emplace(topic->name);
   for (const client::Broker& broker : context.cluster.brokers()) everything.brokers.insert(broker.id);
@@ -194,7 +194,7 @@ Task<Result<void>> run_moves(ClientContext& context, Moves moves) {
     if (moves.has_earlier_throttle) WEIR_CO_CHECK(co_await remove_earlier_throttle(context));
     co_return co_await reassign_and_wait(context, std::move(moves.planned));
   }
-  ThrottleScope scope = throttle_scope(moves.current, moves.running, moves.planned);
+  balance::ThrottleScope scope = balance::throttle_scope(moves.current, moves.running, moves.planned);
   std::erase_if(scope.brokers, [&](BrokerId id) {  // fenced brokers cannot describe their configuration
     return std::ranges::count(context.cluster.brokers(), id, &client::Broker::id) == 0;
   });

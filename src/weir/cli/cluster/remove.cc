@@ -3,10 +3,11 @@
 
 #include <fmt/format.h>
 
+#include "weir/balance/throttle.h"
+#include "weir/cli/cluster/auto_balance.h"
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
-#include "weir/cli/cluster/throttle.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
@@ -103,7 +104,7 @@ Result<void> check_vote(const ClusterState& state, BrokerId id) {
 }
 
 // Checks that every affected partition has a destination node and a leader to replicate from.
-Result<void> check_replicas(const ClusterState& state, const PlacementPlan& plan, BrokerId id) {
+Result<void> check_replicas(const ClusterState& state, const balance::PlacementPlan& plan, BrokerId id) {
   if (!plan.unplaceable.empty()) {
     return fail(ErrorCode::kInvalidRequest,
                 fmt::format("{} would lose a replica: no other broker can replace node {} for {}\n"
@@ -160,17 +161,46 @@ Task<Result<void>> execute_removal(ClientContext& context, Moves moves, BrokerId
   co_return Result<void>();
 }
 
-Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
-  const BrokerId id(args.id);
-  WEIR_CO_TRY(Moves moves, co_await fetch_unfinished_moves(context, args.throttle));
-  WEIR_CO_TRY(const ClusterState state, co_await fetch_cluster_state(context, context.patience()));
+struct RemovalPlan {
+  ClusterState state;
+  balance::PlacementPlan placement;
+  Moves moves;
+};
+
+Task<Result<RemovalPlan>> make_removal_plan(ClientContext& context, BrokerId id, uint64_t throttle) {
+  WEIR_CO_TRY(Moves moves, co_await fetch_unfinished_moves(context, throttle));
+  WEIR_CO_TRY(ClusterState state, co_await fetch_cluster_state(context, context.patience()));
   WEIR_CO_CHECK(check_member(state, id));
   WEIR_CO_CHECK(check_vote(state, id));
-  const std::vector<PlacementNode> others = co_await exclude_cordoned(context, state.unfenced_nodes(id));
+  const std::vector<balance::PlacementNode> others = co_await exclude_cordoned(context, state.unfenced_nodes(id));
   moves.current = state.placements();
-  const PlacementPlan plan = plan_removal(others, target_placements(moves.current, moves.running), id);
+  balance::PlacementPlan plan = balance::plan_removal(others, balance::target_placements(moves.current, moves.running), id);
   moves.planned = plan.reassignments;
   WEIR_CO_CHECK(check_replicas(state, plan, id));
+  co_return RemovalPlan{std::move(state), std::move(plan), std::move(moves)};
+}
+
+// Automatic balancing would refill the node, and may have moved replicas since the plan was confirmed.
+Task<Result<void>> execute_marked_removal(ClientContext& context, BrokerId id, uint64_t throttle, bool is_voter, bool has_jobs) {
+  WEIR_CO_CHECK(co_await mark_as_removing(context, id, true));
+  Result<RemovalPlan> plan = co_await make_removal_plan(context, id, throttle);
+  Result<void> done;
+  if (plan)
+    done = co_await execute_removal(context, std::move(plan->moves), id, true, is_voter, has_jobs);
+  else
+    done = fail(plan.error());
+  if (done) co_return done;  // the controller deletes the mark
+  const Result<void> unmarked = co_await mark_as_removing(context, id, false);
+  if (!unmarked)
+    command::report_warning(fmt::format("node {} stays excluded from automatic balancing: {}", id, unmarked.error().describe()));
+  co_return done;
+}
+
+Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
+  const BrokerId id(args.id);
+  WEIR_CO_TRY(const RemovalPlan removal, co_await make_removal_plan(context, id, args.throttle));
+  const ClusterState& state = removal.state;
+  const balance::PlacementPlan& plan = removal.placement;
   const bool is_voter = state.quorum.voter(id) != nullptr;
   JobRemoval jobs;
   if (state.broker(id) != nullptr && admin::has_shared_sql(state.topics))
@@ -181,14 +211,19 @@ Task<Result<void>> remove_node(ClientContext& context, ClusterRemoveArgs args) {
     if (const size_t shrunk = plan.reassignments.size() - plan.new_replicas; shrunk > 0)
       fmt::print("reduce the replication factor of {} of internal topics until another node joins\n",
                  counted(shrunk, "partition"));
-    show_throttle_plan(moves);
+    show_throttle_plan(removal.moves);
     print_job_removal(jobs, id);
     if (is_voter && state.quorum.voters.size() == kFaultTolerantVoters)
       fmt::print("only 2 voters will remain; the quorum cannot tolerate a failure until another node becomes a voter\n");
   }
   WEIR_CO_TRY(const bool is_wanted, command::confirm(fmt::format("Remove node {}?", id), args.yes));
   if (!is_wanted) co_return Result<void>();
-  WEIR_CO_CHECK(co_await execute_removal(context, std::move(moves), id, state.broker(id) != nullptr, is_voter, jobs.is_member));
+  WEIR_CO_TRY(const AutoBalanceState balancing, co_await fetch_auto_balance(context));
+  if (balancing.status && state.broker(id) != nullptr) {
+    WEIR_CO_CHECK(co_await execute_marked_removal(context, id, args.throttle, is_voter, jobs.is_member));
+  } else {
+    WEIR_CO_CHECK(co_await execute_removal(context, removal.moves, id, state.broker(id) != nullptr, is_voter, jobs.is_member));
+  }
   if (args.cluster.json) {
     codec::JsonWriter json;
     json.begin_object().field("removed", id).field("replicas_copied", plan.new_replicas);

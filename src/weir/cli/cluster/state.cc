@@ -26,10 +26,11 @@ constexpr Duration kReassignmentPollInterval = 500ms;
 constexpr Duration kElectionWaitMax = 8s;  // an election takes up to 3 s
 
 // Tries the brokers in turn, because one that has just failed is not fenced yet.
-Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext& context, std::vector<PlacementNode> serving,
+Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext& context,
+                                                                   std::vector<balance::PlacementNode> serving,
                                                                    Patience patience) {
   Result<std::vector<client::ConfigEntry>> options = fail(ErrorCode::kBrokerNotAvailable, "no broker is available");
-  for (const PlacementNode& node : serving) {
+  for (const balance::PlacementNode& node : serving) {
     const client::Resource one{client::ResourceType::kBroker, fmt::to_string(node.id)};
     options = co_await context.admin.describe_configs(one, patience);
     if (options || !client::is_transport_failure(options.error().code())) break;
@@ -39,7 +40,7 @@ Task<Result<std::vector<client::ConfigEntry>>> options_of_a_broker(ClientContext
 
 // Weir's default grows with the number of brokers; Kafka's is fixed.
 Task<Result<size_t>> fetch_default_replication_factor(ClientContext& context, const ClusterState& state, Patience patience) {
-  const std::vector<PlacementNode> serving = state.unfenced_nodes();
+  const std::vector<balance::PlacementNode> serving = state.unfenced_nodes();
   WEIR_CO_TRY(const auto options, co_await options_of_a_broker(context, serving, patience));
   const auto named = [&](std::string_view name) { return std::ranges::find(options, name, &client::ConfigEntry::name); };
   const auto factor = named("default.replication.factor");
@@ -73,8 +74,8 @@ const client::RegisteredBroker* ClusterState::broker(BrokerId id) const {
   return found == brokers.end() ? nullptr : &*found;
 }
 
-std::vector<PlacementNode> ClusterState::unfenced_nodes(BrokerId excluded) const {
-  std::vector<PlacementNode> nodes;
+std::vector<balance::PlacementNode> ClusterState::unfenced_nodes(BrokerId excluded) const {
+  std::vector<balance::PlacementNode> nodes;
   for (const client::RegisteredBroker& broker : brokers) {
     if (!broker.is_fenced && broker.id != excluded) nodes.push_back({broker.id, broker.rack.value_or("")});
   }
@@ -107,9 +108,9 @@ Task<Result<ClusterState>> fetch_cluster_state(ClientContext& context, Patience 
   co_return state;
 }
 
-Task<std::vector<PlacementNode>> exclude_cordoned(ClientContext& context, std::vector<PlacementNode> nodes) {
-  std::vector<PlacementNode> open;
-  for (const PlacementNode& node : nodes) {
+Task<std::vector<balance::PlacementNode>> exclude_cordoned(ClientContext& context, std::vector<balance::PlacementNode> nodes) {
+  std::vector<balance::PlacementNode> open;
+  for (const balance::PlacementNode& node : nodes) {
     const Patience once = context.cluster.one_attempt(context.patience());
     const auto connection = co_await context.cluster.broker(node.id, rpc::Lane::kQuick, once);
     Result<std::vector<client::LogDir>> dirs;

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/cli/cluster/placement.h"
+#include "weir/balance/placement.h"
 #include "weir/client/admin_cluster.h"
 #include "weir/command/client_command.h"
 
@@ -21,7 +21,7 @@ struct ClusterState {
 
   const client::RegisteredBroker* broker(BrokerId id) const;
   // Returns the unfenced brokers except `excluded`.
-  std::vector<PlacementNode> unfenced_nodes(BrokerId excluded = kNoBroker) const;
+  std::vector<balance::PlacementNode> unfenced_nodes(BrokerId excluded = kNoBroker) const;
   std::vector<client::Placement> placements() const;
 };
 
@@ -33,7 +33,8 @@ runtime::Task<Result<client::QuorumState>> fetch_quorum(command::ClientContext& 
 runtime::Task<Result<ClusterState>> fetch_cluster_state(command::ClientContext& context, client::Patience patience);
 
 // Removes the brokers whose log directories are all cordoned, such as Weir nodes in an Apache Kafka cluster.
-runtime::Task<std::vector<PlacementNode>> exclude_cordoned(command::ClientContext& context, std::vector<PlacementNode> nodes);
+runtime::Task<std::vector<balance::PlacementNode>> exclude_cordoned(command::ClientContext& context,
+                                                                    std::vector<balance::PlacementNode> nodes);
 
 // A partition that has no leader or has replicas outside the ISR.
 struct UnderReplicatedPartition {

@@ -131,6 +131,10 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
     return invalid_request(fmt::format("{} would apply only while node {} is the active controller; set it cluster-wide or on topics",
                                        key, resource.name));
   }
+  if (key.starts_with("weir.balance.") && !resource.name.empty()) {
+    return invalid_request(
+        fmt::format("{} would apply only while node {} is the active controller; set it cluster-wide", key, resource.name));
+  }
   if (key == "log.cleaner.threads" && std::get<int64_t>(*parsed) == 0)
     return invalid_request("invalid value 0 for log.cleaner.threads: a running cleaner cannot be stopped; use 1 or more");
   if (resource.type == ConfigResourceType::kGroup) return check_group_bounds(context, key, *parsed);

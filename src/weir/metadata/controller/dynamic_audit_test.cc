@@ -36,6 +36,11 @@ constexpr std::string_view kReadFromTheImage[] = {
     "producer.id.expiration.ms",                       // replication/partition_config.cc
     "replica.alter.log.dirs.io.max.bytes.per.second",  // replication/log_moves.cc
     "transaction.partition.verification.enable",       // server/handlers/00_produce.cc
+    "weir.balance.auto",                               // balance/balancer.cc
+    "weir.balance.disk.percent",                       // balance/survey.cc
+    "weir.balance.down.ms",                            // balance/balancer.cc
+    "weir.balance.replicas.min",                       // balance/survey.cc
+    "weir.balance.throttle.bytes",                     // balance/round.cc
     "weir.sql.drain",                                  // node/sql/registered_nodes.cc
 };
 

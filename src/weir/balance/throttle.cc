@@ -1,4 +1,4 @@
-#include "weir/cli/cluster/throttle.h"
+#include "weir/balance/throttle.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-namespace weir::cli {
+namespace weir::balance {
 
 using client::ConfigChange;
 using client::ConfigEntry;
@@ -17,10 +17,7 @@ using client::ConfigSource;
 namespace {
 
 constexpr std::string_view kSavedRatePrefix = "weir.saved.";
-constexpr std::string_view kRateOptions[] = {"leader.replication.throttled.rate", "follower.replication.throttled.rate"};
 constexpr std::string_view kNoPreviousRate = "unset";
-constexpr std::string_view kAddedReplicasBegin = "2147483647:0";
-constexpr std::string_view kAddedReplicasEnd = "2147483647:1";
 
 using ReassignedPartition = std::pair<std::string_view, PartitionIndex>;
 
@@ -65,25 +62,29 @@ std::vector<std::string_view> replica_list_entries(std::string_view list) {
 }
 
 void add_replica_list_changes(const std::vector<ConfigEntry>& config, std::string_view option,
-                              const std::vector<std::string>& replicas, std::vector<ConfigChange>& changes) {
+                              const std::vector<std::string>& replicas, ThrottleOwner owner, std::vector<ConfigChange>& changes) {
+  const std::string_view begin_mark = owner == ThrottleOwner::kCommand ? "2147483647:0" : "2147483647:2";
+  const std::string_view end_mark = owner == ThrottleOwner::kCommand ? "2147483647:1" : "2147483647:3";
   const std::string text = own_value(config, option, ConfigSource::kTopic).value_or("");
   const std::vector<std::string_view> current = replica_list_entries(text);
   if (current.size() == 1 && current.front() == "*") return;
   std::vector<std::string_view> wanted;
   bool is_added = false;
   for (const std::string_view entry : current) {
-    if (entry == kAddedReplicasBegin || entry == kAddedReplicasEnd)
-      is_added = entry == kAddedReplicasBegin;
+    if (entry == begin_mark || entry == end_mark)
+      is_added = entry == begin_mark;
     else if (!is_added)
       wanted.push_back(entry);
   }
-  const std::set<std::string_view> of_operator(wanted.begin(), wanted.end());
+  // Entries after the other owner's mark may be removed at any time.
+  const auto is_mark = [](std::string_view entry) { return entry.starts_with("2147483647:"); };
+  const std::set<std::string_view> of_operator(wanted.begin(), std::ranges::find_if(wanted, is_mark));
   if (!replicas.empty()) {
-    wanted.push_back(kAddedReplicasBegin);
+    wanted.push_back(begin_mark);
     for (const std::string& replica : replicas) {
       if (!of_operator.contains(replica)) wanted.emplace_back(replica);
     }
-    wanted.push_back(kAddedReplicasEnd);
+    wanted.push_back(end_mark);
   }
   if (wanted == current) return;
   changes.push_back({std::string(option), std::nullopt});
@@ -134,11 +135,12 @@ std::vector<ConfigChange> broker_throttle_changes(const std::vector<ConfigEntry>
   return changes;
 }
 
-std::vector<ConfigChange> topic_throttle_changes(const std::vector<ConfigEntry>& config, const ThrottledReplicas& replicas) {
+std::vector<ConfigChange> topic_throttle_changes(const std::vector<ConfigEntry>& config, const ThrottledReplicas& replicas,
+                                                 ThrottleOwner owner) {
   std::vector<ConfigChange> changes;
-  add_replica_list_changes(config, "leader.replication.throttled.replicas", replicas.leaders, changes);
-  add_replica_list_changes(config, "follower.replication.throttled.replicas", replicas.followers, changes);
+  add_replica_list_changes(config, "leader.replication.throttled.replicas", replicas.leaders, owner, changes);
+  add_replica_list_changes(config, "follower.replication.throttled.replicas", replicas.followers, owner, changes);
   return changes;
 }
 
-}  // namespace weir::cli
+}  // namespace weir::balance

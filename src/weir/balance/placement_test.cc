@@ -1,4 +1,4 @@
-#include "weir/cli/cluster/placement.h"
+#include "weir/balance/placement.h"
 
 #include <algorithm>
 #include <map>
@@ -9,7 +9,7 @@
 
 #include "weir/base/prng.h"
 
-namespace weir::cli {
+namespace weir::balance {
 namespace {
 
 using client::Placement;
@@ -160,4 +160,4 @@ TEST(Placement, invariants_hold_for_random_layouts) {
 }
 
 }  // namespace
-}  // namespace weir::cli
+}  // namespace weir::balance

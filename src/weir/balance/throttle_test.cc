@@ -1,9 +1,9 @@
 // Tests the configuration changes behind --throttle.
-#include "weir/cli/cluster/throttle.h"
+#include "weir/balance/throttle.h"
 
 #include <gtest/gtest.h>
 
-namespace weir::cli {
+namespace weir::balance {
 namespace {
 
 using ThrottleOptions = std::map<std::string, std::string>;
@@ -104,4 +104,4 @@ TEST(Throttle, covers_running_and_planned_moves) {
 }
 
 }  // namespace
-}  // namespace weir::cli
+}  // namespace weir::balance

@@ -1,4 +1,4 @@
-// Computes the configuration changes that set and remove the replication throttle (KIP-73) of `--throttle`. Performs no I/O.
+// Computes the configuration changes that set and remove the replication throttle (KIP-73) of moves. Performs no I/O.
 //
 // Each change records how to undo it in the resource that it changes (decision 30):
 // - A broker gets the option weir.saved.OPTION.RATE.PREVIOUS next to each rate. DescribeConfigs hides the values of unknown
@@ -19,7 +19,12 @@
 #include "weir/client/admin.h"
 #include "weir/client/admin_cluster.h"
 
-namespace weir::cli {
+namespace weir::balance {
+
+inline constexpr std::string_view kRateOptions[] = {"leader.replication.throttled.rate", "follower.replication.throttled.rate"};
+
+// Each owner marks its entries in a list differently, and keeps those of the other.
+enum class ThrottleOwner : uint8_t { kCommand, kController };
 
 // The throttled replicas of one topic, as "partition:broker".
 struct ThrottledReplicas {
@@ -48,6 +53,7 @@ std::vector<client::ConfigChange> broker_throttle_changes(const std::vector<clie
 
 // Returns the changes that throttle `replicas` of a topic. Empty lists remove the throttle.
 std::vector<client::ConfigChange> topic_throttle_changes(const std::vector<client::ConfigEntry>& config,
-                                                         const ThrottledReplicas& replicas);
+                                                         const ThrottledReplicas& replicas,
+                                                         ThrottleOwner owner = ThrottleOwner::kCommand);
 
-}  // namespace weir::cli
+}  // namespace weir::balance
