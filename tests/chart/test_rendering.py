@@ -73,6 +73,11 @@ class Rendering(unittest.TestCase):
         self.assertIn("memory: 2Gi", self.render())
         self.assertNotIn("memory: 2Gi", self.render("--set=resources.limits.memory=1Gi"))
 
+    def test_balancing(self):
+        self.assertIn('WEIR_BALANCE_AUTO, value: "true"', self.render())
+        self.assertIn('WEIR_BALANCE_THROTTLE_BYTES, value: "3221225472"', self.render("--set=balance.throttle=3g"))
+        self.assertNotIn("WEIR_BALANCE", self.render("--set=balance.enabled=false"))
+
     def test_examples_of_the_manual(self):
         examples = re.findall(r"```yaml\n(.*?)```", (ROOT / "docs/kubernetes.md").read_text(), re.DOTALL)
         rendered = self.render("--values=-", text="".join(examples))

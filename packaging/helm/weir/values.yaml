@@ -22,13 +22,11 @@ insecure: false
 
 # 1, or at least 3.
 replicas: 3
-# The rebalancing that follows an increase of `replicas`.
+# Automatic balancing; see docs/cluster.md. Set the other weir.balance.* options in `options`.
 balance:
   enabled: true
   # Bytes per second and node.
   throttle: 50m
-  # How long to wait for the new nodes to join.
-  waitSeconds: 600
 
 # An upgrade cannot change these; see "Resizing volumes" in docs/kubernetes.md.
 storage:
@@ -91,7 +89,7 @@ preStopMinutes: 3
 
 podLabels: {}
 podAnnotations: {}
-# For the pods of the hooks, for example to disable the injection of a sidecar.
+# For the pod of the hook, for example to disable the injection of a sidecar.
 hookPodAnnotations: {}
 priorityClassName: ""
 nodeSelector: {}

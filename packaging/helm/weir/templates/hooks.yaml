@@ -1,6 +1,6 @@
 {{- /*
 A rollback runs the hooks as they were rendered for the old revision, so `lookup` cannot tell them the current state. They read it
-from two ConfigMaps instead. NAME-installed changes after the check, and NAME-balanced after a successful rebalancing.
+from this ConfigMap instead, which changes after the check.
 */ -}}
 apiVersion: v1
 kind: ConfigMap
@@ -11,35 +11,17 @@ data:
   INSTALLED_REPLICAS: {{ quote .Values.replicas }}
   INSTALLED_INSECURE: {{ quote .Values.insecure }}
 ---
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: {{ include "weir.name" . }}-balanced
-  {{- include "weir.metadata" . | nindent 2 }}
-  annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
-    helm.sh/hook-weight: "1"
-    helm.sh/hook-delete-policy: before-hook-creation
-data:
-  BALANCED_REPLICAS: {{ quote .Values.replicas }}
-{{- $hooks := list (dict "name" "check" "when" "pre" "state" "installed" "retries" 0) }}
-{{- if .Values.balance.enabled }}
-{{- /* A rollout of the same upgrade can interrupt it. */}}
-{{- $hooks = append $hooks (dict "name" "balance" "when" "post" "state" "balanced" "retries" 2) }}
-{{- end }}
-{{- range $hooks }}
----
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "weir.name" $ }}-{{ .name }}
+  name: {{ include "weir.name" $ }}-check
   {{- include "weir.metadata" $ | nindent 2 }}
   annotations:
-    helm.sh/hook: {{ .when }}-upgrade,{{ .when }}-rollback
+    helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
-  backoffLimit: {{ .retries }}
+  backoffLimit: 0
   template:
     metadata:
       labels:
@@ -60,15 +42,15 @@ spec:
         nodeAffinity: {{- toYaml . | nindent 10 }}
       {{- end }}
       containers:
-        - name: {{ .name }}
+        - name: check
           {{- include "weir.image" $ | nindent 10 }}
           command:
             - bash
             - -c
             - |
-              {{- print ($.Files.Get "hooks/common.sh") ($.Files.Get (printf "hooks/%s.sh" .name)) | include "weir.literal" | trim | nindent 14 }}
+              {{- $.Files.Get "hooks/check.sh" | include "weir.literal" | trim | nindent 14 }}
           envFrom:
-            - configMapRef: {name: {{ include "weir.name" $ }}-{{ .state }}, optional: true}
+            - configMapRef: {name: {{ include "weir.name" $ }}-installed, optional: true}
           env:
             - {name: NAME, value: {{ quote (include "weir.name" $) }}}
             - {name: NAMESPACE, value: {{ quote $.Release.Namespace }}}
@@ -78,7 +60,6 @@ spec:
             - {name: LOCAL_ACCESS, value: {{ ternary "" " --data-dir /var/lib/weir" $.Values.insecure | quote }}}
             - {name: ADMIN_SECRET, value: {{ include "weir.adminSecret" $ | quote }}}
             - {name: THROTTLE, value: {{ quote $.Values.balance.throttle }}}
-            - {name: WAIT_SECONDS, value: {{ quote $.Values.balance.waitSeconds }}}
           terminationMessagePolicy: FallbackToLogsOnError
           resources:
             requests: {cpu: 50m, memory: 64Mi}
@@ -89,4 +70,3 @@ spec:
       volumes:
         - name: admin
           secret: {secretName: {{ include "weir.adminSecret" $ | quote }}, optional: true}
-{{- end }}

@@ -98,6 +98,11 @@ spec:
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['{{ .Values.zones.topologyKey }}']"}
             {{- end }}
+            {{- if .Values.balance.enabled }}
+            {{- $unit := get (dict "k" 1024 "m" 1048576 "g" 1073741824) (trunc -1 .Values.balance.throttle) }}
+            - {name: WEIR_BALANCE_AUTO, value: "true"}
+            - {name: WEIR_BALANCE_THROTTLE_BYTES, value: {{ trimAll "kmg" .Values.balance.throttle | atoi | mul $unit | quote }}}
+            {{- end }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - {name: kafka, containerPort: 9092}

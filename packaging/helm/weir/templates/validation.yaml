@@ -37,6 +37,7 @@
   "listeners" "advertised.listeners" "listener.security.protocol.map" "controller.listener.names" "weir.http.listener"
   "weir.postgres.listener" "controller.quorum.voters" "controller.quorum.bootstrap.servers" "weir.join.secret" }}
 {{- if .zones.rackAware }}{{ $reserved = append $reserved "broker.rack" }}{{ end }}
+{{- if .balance.enabled }}{{ $reserved = concat $reserved (list "weir.balance.auto" "weir.balance.throttle.bytes") }}{{ end }}
 {{- range $option := $reserved }}
 {{- if hasKey $.Values.options $option }}
 {{- fail (printf "the chart sets %s; remove it from options" $option) }}
