@@ -222,11 +222,28 @@ bool changes_defaults(const metadata::MetadataDelta& delta, const metadata::Meta
   const auto has_more = [](const metadata::ConfigMap& one, const metadata::ConfigMap& other) {
     return std::ranges::any_of(one, [&](const auto& option) {
       const auto& [name, value] = option;
+      if (name.ends_with(".replication.throttled.rate")) return false;
       const std::string* const same = other.find(name);
       return (same == nullptr || *same != value) && find_option(metadata::ConfigScope::kBroker, name) != nullptr;
     });
   };
   return has_more(before, after) || has_more(after, before);
+}
+
+// All partitions of the topic if its configuration on this broker may have changed, otherwise only the changed ones.
+std::vector<PartitionIndex> partitions_to_update(const metadata::MetadataDelta* delta, const metadata::Topic& topic, BrokerId self) {
+  using enum metadata::ConfigResourceType;
+  const auto has_changed = [&](const metadata::ConfigResource& resource) { return delta->changed_configs().contains(resource); };
+  std::vector<PartitionIndex> indexes;
+  if (delta == nullptr || has_changed({kTopic, topic.name}) || has_changed({kBroker, ""}) ||
+      has_changed({kBroker, std::to_string(self.value())})) {
+    for (int32_t i = 0; i < topic.partition_count(); ++i) indexes.emplace_back(i);
+    return indexes;
+  }
+  const auto& changed = delta->changed_partitions();
+  const auto end = changed.lower_bound({topic.id, PartitionIndex(topic.partition_count())});
+  for (auto at = changed.lower_bound({topic.id, PartitionIndex(0)}); at != end; ++at) indexes.push_back(at->second);
+  return indexes;
 }
 
 }  // namespace
@@ -290,6 +307,8 @@ Task<void> PartitionManager::set_aside(storage::TopicPartition found) {
 // Brings a topic's partitions here up to date; those that need a log first go to `missing`. No delta: it is the first image.
 Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, metadata::ImageRef image, metadata::TopicRef described,
                                           std::vector<NewPartition>* missing) {
+  const std::vector<PartitionIndex> indexes = partitions_to_update(delta, *described, self_);
+  if (indexes.empty()) co_return;
   const PartitionConfig config = config_of(*image, *described);
   const metadata::ConfigMap& overrides = image->topic_config(described->name);
   const auto throttled = [&](std::string_view option) {
@@ -308,8 +327,8 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
   Topic* const topic = slot.get();
   WEIR_ASSERT(topic->id == described->id, topic->id, described->id);
   topic->partitions.resize(std::max(topic->partitions.size(), static_cast<size_t>(described->partition_count())));
-  for (int32_t i = 0; i < described->partition_count(); ++i) {
-    const PartitionIndex index(i);
+  for (const PartitionIndex index : indexes) {
+    const int32_t i = index.value();
     const metadata::Partition* state = described->partition(index);
     WEIR_ASSERT(state != nullptr, i);
     std::unique_ptr<Partition>& held = topic->partitions[static_cast<size_t>(i)];

@@ -89,9 +89,12 @@ void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uu
   });
 }
 
-void remove_full_replicas(Draft& draft, BrokerId broker) {
+void remove_full_replicas(Draft& draft, BrokerId broker, const MetadataImage* checked) {
+  const bool has_same_rules = checked != nullptr && checked->brokers.same_tree(draft.image().brokers) &&
+                              checked->configs.same_tree(draft.image().configs);
   const auto topics = draft.image().topics_by_id;
   for (const auto& [id, topic] : topics) {
+    if (has_same_rules && checked->topic(id) == topic.get()) continue;
     std::optional<PartitionRules> known;
     for (const auto& [index, partition] : topic->partitions) {
       if (partition->isr.size() < 2 || !is_listed(partition->isr, broker)) continue;

@@ -23,7 +23,8 @@ void remove_from_partitions(Draft& draft, BrokerId broker, RemovalReason reason,
 void remove_offline_replicas(Draft& draft, BrokerId broker, const std::vector<Uuid>& directories);
 // Handles the broker's replicas in full log directories, for partitions that have an in-sync replica with space. The leadership
 // moves to that replica, and the full one leaves the ISR unless the ISR would fall below min.insync.replicas.
-void remove_full_replicas(Draft& draft, BrokerId broker);
+// `checked` is null, or the result of an earlier call with the same full directories; topics unchanged since then are skipped.
+void remove_full_replicas(Draft& draft, BrokerId broker, const MetadataImage* checked);
 // For a broker whose directories were all replaced. A replica whose directory was never reported would otherwise count as intact.
 void mark_unassigned_replicas_lost(Draft& draft, BrokerId broker);
 // Elects leaders for leaderless partitions, treating the broker `unfencing` as unfenced.

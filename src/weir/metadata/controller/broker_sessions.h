@@ -88,6 +88,8 @@ class BrokerSessions {
     Offset registration_offset = kNoOffset;         // offset of the broker's latest registration record
     Offset applied_offset = kNoOffset;              // metadata offset in the broker's last heartbeat
     Offset controlled_shutdown_offset = kNoOffset;  // offset of the last leader change for its shutdown
+    std::vector<Uuid> full_dirs = {};               // in the broker's last heartbeat
+    ImageRef full_checked = {};                     // the result of the last remove_full_replicas()
   };
   class Heartbeat;
 

@@ -29,7 +29,10 @@ class BrokerSessions::Heartbeat {
       when_unfenced();
     }
     // On every such heartbeat, because another replica may have caught up since the last one.
-    if (!request_.weir_full_log_dirs.empty() && !broker().fenced) remove_full_replicas(draft_, request_.broker_id);
+    if (!request_.weir_full_log_dirs.empty() && !broker().fenced) {
+      remove_full_replicas(draft_, request_.broker_id, session_.full_checked.get());
+      session_.full_checked = std::make_shared<const MetadataImage>(draft_.image());
+    }
     response_.is_fenced = broker().fenced;
     return {std::move(draft_).take(), response_, false};
   }
@@ -124,6 +127,10 @@ Result<Decision<protocol::BrokerHeartbeatResponse>> BrokerSessions::heartbeat(co
   session.disconnected_at.reset();
   session.grace_deadline.reset();
   session.applied_offset = std::max(session.applied_offset, request.current_metadata_offset);
+  if (session.full_dirs != request.weir_full_log_dirs) {
+    session.full_dirs = request.weir_full_log_dirs;
+    for (auto& [id, other] : sessions_) other.full_checked.reset();
+  }
   full_.set(request.broker_id, request.weir_full_log_dirs);
   ControllerContext current = context;
   current.full = &full_;

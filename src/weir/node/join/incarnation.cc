@@ -14,9 +14,12 @@ namespace {
 constexpr std::string_view kIncarnationVersion = "0";
 constexpr size_t kIncarnationHeaderLines = 4;
 
-std::vector<const metadata::Topic*> topics_to_check(const metadata::MetadataDelta& delta, bool is_default_changed) {
+std::vector<const metadata::Topic*> topics_to_check(const metadata::MetadataDelta& delta, bool is_default_changed,
+                                                    BrokerId self) {
   const metadata::MetadataImage& image = delta.after();
-  const auto is_of_broker = [](const metadata::ConfigResource& one) { return one.type == metadata::ConfigResourceType::kBroker; };
+  const auto is_of_broker = [&](const metadata::ConfigResource& one) {
+    return one.type == metadata::ConfigResourceType::kBroker && (one.name.empty() || one.name == std::to_string(self.value()));
+  };
   std::vector<const metadata::Topic*> topics;
   if (is_default_changed || std::ranges::any_of(delta.changed_configs(), is_of_broker)) {
     for (const auto& [id, topic] : image.topics_by_id) topics.push_back(topic.get());
@@ -40,7 +43,7 @@ bool track_flush_policies(Incarnation& incarnation, const metadata::MetadataDelt
   };
   const bool by_default = flushes(metadata::Topic());
   bool is_changed = by_default != incarnation.flushes_by_default;
-  for (const metadata::Topic* topic : topics_to_check(delta, is_changed)) {
+  for (const metadata::Topic* topic : topics_to_check(delta, is_changed, self)) {
     const bool is_new = delta.before().topic(topic->id) == nullptr;
     const bool has_flushed = flushes(*topic) && (is_new || incarnation.has_flushed(topic->id));
     is_changed |=
