@@ -12,6 +12,7 @@ from support.cluster import ClusterTest, Members
 from support.node import temporary_directory
 from support.waiting import WAIT_SECONDS, Failure, eventually
 
+TOPIC = "events"
 LATEST, EARLIEST, MAX_TIMESTAMP, EARLIEST_LOCAL, LATEST_TIERED, EARLIEST_PENDING = -1, -2, -3, -4, -5, -6
 SHORT_INTERVALS = (
     "remote.log.manager.task.interval.ms=100",
@@ -66,9 +67,9 @@ def compact_string(text):
     return bytes([len(text) + 1]) + text.encode()
 
 
-def list_offset(node, topic, timestamp, partition=0):
+def list_offset(node, topic, timestamp, partition=0, replica=-1):
     """(error code, offset) from ListOffsets version 11."""
-    head = struct.pack(">xibb", -1, 0, 2) + compact_string(topic)
+    head = struct.pack(">xibb", replica, 0, 2) + compact_string(topic)
     with connect(node) as connection:
         response = connection.call(2, 11, head + struct.pack(">biiqxxix", 2, partition, -1, timestamp, WAIT_SECONDS * 1000))
     return response.take(f"{12 + len(topic)}xh8xq")
