@@ -5,6 +5,7 @@
     streams        Kafka Streams and its examples
     streams-tests  the self-checking drivers of Kafka Streams, which are published as a test jar
     core-tests     LogCompactionTester, from the newest release whose published jars have it
+    storage-tests  LocalTieredStorage, a plug-in that tiers to a directory
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
@@ -123,6 +124,23 @@
           <groupId>org.junit.jupiter</groupId>
           <artifactId>junit-jupiter-api</artifactId>
           <version>5.12.2</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>storage-tests</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-storage</artifactId>
+          <version>${kafka.version}</version>
+          <classifier>test</classifier>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <version>${kafka.version}</version>
+          <classifier>test</classifier>
         </dependency>
       </dependencies>
     </profile>
