@@ -19,7 +19,9 @@ class BucketCheck {
 
   // Repeats the checks that have not succeeded.
   Task<void> update();
-  // Must succeed before the store is used. Waits for the first update().
+  // Must succeed before the store is read.
+  Result<void> configured() const { return bucket_.store == nullptr ? usable_ : Result<void>(); }
+  // Must succeed before the store is written to. Waits for the first update().
   Task<Result<void>> usable(runtime::StopToken stop);
   // Must succeed before local segments are deleted.
   Result<void> shared() const;

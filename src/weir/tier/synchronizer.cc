@@ -57,6 +57,7 @@ Task<Result<void>> Synchronizer::claim(ReplicaRole role) {
   const LeaderEpoch epoch = partition->leader_epoch();
   const std::string path = partition->log().path();
   partition = {};
+  WEIR_CO_CHECK(co_await check_.usable(role.stop()));
   WEIR_CO_CHECK(co_await objects_.claim(manifest, epoch));
   if (manifest.segments.size() < stored.segments.size() && !bucket_.is_read_only) {
     bucket_.env.log.error(
@@ -140,7 +141,7 @@ Result<void> Synchronizer::delete_local(const ReplicaRole& role, Offset end) {
 }
 
 Task<Result<Synchronizer::Next>> Synchronizer::lead(ReplicaRole role) {
-  WEIR_CO_CHECK(co_await check_.usable(role.stop()));
+  WEIR_CO_CHECK(check_.configured());
   if (objects_.manifest() == nullptr || !claimed_in_ || claimed_in_->stop_requested()) WEIR_CO_CHECK(co_await claim(role));
   WEIR_CO_CHECK(co_await expire_objects(role));
   std::optional<storage::SegmentSummary> next;
@@ -162,9 +163,12 @@ Task<Result<Synchronizer::Next>> Synchronizer::lead(ReplicaRole role) {
 
 Task<Result<Synchronizer::Next>> Synchronizer::follow(ReplicaRole role, FollowerNeeds needs) {
   objects_.end_claim();
-  WEIR_CO_CHECK(co_await check_.usable(role.stop()));
+  WEIR_CO_CHECK(check_.configured());
   WEIR_CO_TRY(Offset expired, co_await local_.expired_end(role, nullptr));
-  if (expired == kNoOffset && !needs.manifest && !needs.restart && config_.is_enabled()) co_return Next::kWait;
+  if (expired == kNoOffset && !needs.manifest && !needs.restart && config_.is_enabled()) {
+    WEIR_CO_CHECK(co_await check_.usable(role.stop()));
+    co_return Next::kWait;
+  }
   WEIR_CO_TRY(const std::optional<Manifest> stored, co_await objects_.load());
   WEIR_CO_TRY(PartitionRef partition, role.pin());
   const bool is_all_local = !partition->is_only_remote(partition->log_start_offset());
@@ -181,6 +185,8 @@ Task<Result<Synchronizer::Next>> Synchronizer::follow(ReplicaRole role, Follower
   const auto manifest = std::make_shared<const Manifest>(shared_part(history_of(partition->log()), *stored));
   observer_.on_manifest(manifest);
   if (!is_current) co_return Next::kWait;
+  partition = {};
+  WEIR_CO_CHECK(co_await check_.usable(role.stop()));
   WEIR_CO_TRY(expired, co_await local_.expired_end(role, manifest.get()));
   WEIR_CO_CHECK(delete_local(role, expired));
   co_return Next::kWait;
