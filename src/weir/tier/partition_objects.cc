@@ -92,6 +92,8 @@ Task<Result<void>> PartitionObjects::find_orphans() {
   if (bucket_.is_read_only) co_return Result<void>();
   WEIR_CO_TRY(garbage_, co_await limited(bucket_.store->list(directory_, "")));
   std::erase_if(garbage_, [&](const std::string& name) {
+    // A temporary file of a directory store. If another broker is still writing it, that write fails and is repeated.
+    if (name.starts_with(kManifestName) && name.ends_with(".tmp")) return false;
     const std::optional<RemoteSegment> segment = RemoteSegment::parse_name(name);
     return !segment || segment->term > manifest_->term || lists(*manifest_, *segment);
   });
