@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/record/batch.h"
+#include "weir/replication/follower_state.h"
 #include "weir/replication/partition.h"
 
 namespace weir::replication {
@@ -67,6 +68,12 @@ Task<Result<void>> Partition::restart_after(storage::TieredHistory history) {
   truncating_ = true;
   const Result<void> done = co_await log_.restart_after(std::move(history));
   if (done && is_leader()) log_.begin_epoch(leader_epoch_);
+  if (done && follower_state_ != nullptr) {
+    // Resets the backoff. During a longer one, a busy leader would delete the next segment too.
+    follower_state_ = std::make_unique<FollowerState>(environment_.executor, log_, leader_epoch_);
+    follower_state_->set_required(is_required_follower());
+    follower_state_->mark_initialized();
+  }
   end_truncation();
   wake_all();
   co_return done;
