@@ -25,14 +25,14 @@ std::vector<std::string_view> split(std::string_view text, char separator) {
   return parts;
 }
 
-// def name(t):  below  @case(...), other decorators in between
+// def name(t):  below  @case(...), other decorators in between; or the method test_name
 void find_cases(const std::vector<std::string_view>& lines, Tests& tests) {
   bool is_case = false;
   for (std::string_view line : lines) {
     if (line.starts_with("@case")) {
       is_case = true;
     } else if (!line.starts_with("@")) {
-      if (is_case && line.starts_with("def ")) tests.emplace(line.substr(4, line.find('(') - 4));
+      if (line.starts_with(is_case ? "def " : "def test_")) tests.emplace(line.substr(4, line.find('(') - 4));
       is_case = false;
     }
   }
@@ -137,7 +137,8 @@ std::string page(const std::vector<Row>& rows) {
       "are not listed. Those libraries run against Weir unchanged (see `streams_*`, `connect_*` and `mirror_*` in\n"
       "[compatibility](compatibility.md)).\n\n"
       "*Supported* and *partial* KIPs name the tests that cover them. A name with a dot is a unit test, and one that starts with `cli:` is\n"
-      "a command-line check. The others are cases of `./dev compat`, which also runs against Apache Kafka, or of `./dev cluster`.\n"
+      "a command-line check. Those that start with `test_` are in `tests/tier`.\n"
+      "The others are cases of `./dev compat`, which also runs against Apache Kafka, or of `./dev cluster`.\n"
       "*Not yet* means that a KIP is not implemented, or is implemented but has no test.\n\n"
       "This page is generated from `tools/kips/kips.txt` by `build/release/weir_kips . > docs/kips.md`. A test keeps it current and\n"
       "fails if a row names a test that does not exist.\n\n";
