@@ -107,7 +107,6 @@ std::string_view reason_of(ConfigEffect effect) {
     case ConfigEffect::kHonoured: return "";
     case ConfigEffect::kNoTwoPhaseCommit: return "no stable Kafka API uses two-phase commit yet";
     case ConfigEffect::kFixed: return "Weir uses a fixed value";
-    case ConfigEffect::kRefusedTiering:
     case ConfigEffect::kNoTiering: return "tiered storage uses weir.tier.url instead of plug-ins";
     case ConfigEffect::kNoSasl: return "Weir's SASL implementation does not use it";
     case ConfigEffect::kNoConnectionLimits: return "per-address overrides are not supported yet";

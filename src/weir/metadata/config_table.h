@@ -58,7 +58,6 @@ enum class ConfigEffect : uint8_t {
   kDoneOtherwise,
   // Any value but the default is refused:
   kRefusedPlugin,
-  kRefusedTiering,
 };
 
 enum class ConfigStatus : uint8_t { kHonoured, kAccepted, kRefused };

@@ -91,7 +91,7 @@ class Disk {
   virtual Task<Result<void>> create_directory(std::string dir) = 0;
   // Replaces `to` when it exists. Durable only after sync_directory of the parent.
   virtual Task<Result<void>> rename(std::string from, std::string to) = 0;
-  // A file; success when it is gone already.
+  // A file, or an empty directory if the path ends in a slash; success when it is gone already.
   virtual Task<Result<void>> remove(std::string path) = 0;
   // A directory and all below it; success when it is gone already.
   virtual Task<Result<void>> remove_all(std::string dir) = 0;
