@@ -52,6 +52,8 @@ std::optional<storage::CleaningRules> NodeCleanerConfig::rules_of(std::string_vi
   const metadata::ConfigMap& overrides = image->topic_config(topic);
   const metadata::ConfigOption& policy = *metadata::find_option(metadata::ConfigScope::kTopic, "cleanup.policy");
   if (!metadata::effective_topic_value(context, overrides, policy).value_or("").contains("compact")) return std::nullopt;
+  // The policy can come from this node's file. Without its tombstones, a key's tiered values would count again.
+  if (metadata::effective_topic_number(context, overrides, "remote.storage.enable") != 0) return std::nullopt;
   return replication::partition_config(context, *found).cleaning;
 }
 

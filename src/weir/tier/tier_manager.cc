@@ -102,6 +102,9 @@ void TierManager::update(replication::Partition& partition, const metadata::Part
   if (partition.remote() == nullptr) {
     const std::string directory = partition_directory(services_.cluster_id, partition.topic_id(), partition.name().partition);
     const auto tiered = std::make_shared<TieredPartition>(partition, bucket_, check_, cache_, services_.codecs, directory);
+    if (partition.rules().keys_required && config.is_enabled())
+      services_.env.log.error("log {}: a tiered topic is not compacted; set its cleanup.policy to delete",
+                              partition.log().path());
     partition.set_remote(tiered);
     tasks_.spawn(&TieredPartition::run, tiered);
   }
