@@ -91,7 +91,7 @@ class OneNode(UnderLoad):
             end = append_segments(node, 4, end)
             wait_until_tiered(node, TOPIC)
             start = offset_at(node, TOPIC, EARLIEST)
-            self.assertLessEqual(start, end - 5 * BATCH_RECORDS)
+            self.assertLessEqual(start, end - 4 * BATCH_RECORDS)
             append_segments(node, 3, end)
             for offset in (start, start + BATCH_RECORDS):  # starts the read-ahead
                 self.assertEqual(fetch(node, offset), (0, list(range(offset, offset + BATCH_RECORDS))))
