@@ -133,6 +133,7 @@ Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& par
     if (is_closed()) co_return fail(close_reason_);
     if (!fetched && fetched.error().code() == ErrorCode::kOffsetOutOfRange) continue;  // the log start offset has advanced
     if (!fetched) co_return fail(fetched.error());
+    downloading_ = fetched->is_remote && fetched->slices.empty() && params.at_least_one_batch ? *from : kNoOffset;
     if (fetched->slices.empty()) break;
     WEIR_CO_TRY(const FetchedBatches read, parse_batches(*fetched));
     const SharePartition::AcquireParams acquire_params{.holder = params.holder,
@@ -220,7 +221,7 @@ bool SharePartitionDriver::has_available() {
   const auto isolation =
       current.is_read_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
   const std::optional<Offset> from = state_ ? state_->next_read(current.limits) : std::nullopt;
-  return from && *from < (*partition)->readable_end(isolation);
+  return from && *from != downloading_ && *from < (*partition)->readable_end(isolation);
 }
 
 void SharePartitionDriver::wake_next() {
@@ -230,7 +231,10 @@ void SharePartitionDriver::wake_next() {
   first.waiter->progress.set();
 }
 
-void SharePartitionDriver::on_progress() { wake_next(); }
+void SharePartitionDriver::on_progress() {
+  downloading_ = kNoOffset;
+  wake_next();
+}
 
 void SharePartitionDriver::close(ErrorCode reason) {
   if (is_closed()) return;

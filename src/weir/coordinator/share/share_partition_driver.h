@@ -119,6 +119,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   int32_t state_epoch_ = 0;
   std::optional<SharePartition> state_;              // set once loaded
   const replication::Partition* watched_ = nullptr;  // only compared, never dereferenced
+  Offset downloading_ = kNoOffset;                   // not available until tiered storage calls on_progress()
   bool is_reading_ = false;
   bool is_saving_ = false;
   std::shared_ptr<Save> next_save_ = std::make_shared<Save>();
