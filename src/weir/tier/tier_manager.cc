@@ -118,10 +118,12 @@ void TierManager::add_metrics(std::string& text) const {
   };
   std::map<std::string, TopicBytes> topics;
   int64_t failing = 0;
+  Duration lag{0};
   partitions_.for_each([&](const replication::Partition& partition) {
     if (partition.remote() == nullptr) return;
     const replication::RemoteStatus status = partition.remote()->status();
     failing += status.error.empty() && status.read_error.empty() ? 0 : 1;
+    lag = std::max(lag, status.waiting);
     if (!partition.is_leader()) return;
     TopicBytes& bytes = topics[fmt::format("topic=\"{}\"", partition.name().topic)];
     bytes.tiered += std::max<int64_t>(0, status.tiered_bytes);
@@ -144,6 +146,7 @@ void TierManager::add_metrics(std::string& text) const {
   counter("deleterequests", "Deletions of tiered segments.", bucket_.deletions.requests);
   counter("deleteerrors", "Failed deletions of tiered segments.", bucket_.deletions.errors);
   add_metric(text, "weir_tier_failing_partitions", "gauge", "Replicas with an error of tiered storage.", failing);
+  add_metric(text, "weir_tier_lag_seconds", "gauge", "The longest time for which a replica has had work pending.", lag / 1s);
   add_metric(text, "weir_tier_cache_bytes", "gauge", "Memory for downloads from tiered storage.", cache_.used_bytes());
 }
 

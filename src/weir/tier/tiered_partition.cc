@@ -10,6 +10,7 @@ using Next = Synchronizer::Next;
 constexpr Duration kStepBackoffMin = 100ms;
 constexpr Duration kStepBackoffMax = 10s;
 constexpr Duration kReadErrorLifetime = 10min;
+constexpr Duration kLongTransaction = 5min;
 
 }  // namespace
 
@@ -19,7 +20,8 @@ TieredPartition::TieredPartition(replication::Partition& partition, Bucket& buck
       bucket_(bucket),
       codecs_(codecs),
       synchronizer_(bucket, check, codecs, config_, directory, *this),
-      reader_(cache, directory) {}
+      reader_(cache, directory),
+      trend_(partition, bucket.env.executor.now()) {}
 
 void TieredPartition::update(const TierConfig& config, const metadata::Partition& state) {
   const TierConfig before = std::exchange(config_, config);
@@ -111,7 +113,7 @@ void TieredPartition::report(const Result<Next>& outcome) {
   if (outcome) {
     if (error_ && *outcome == Next::kWait) bucket_.env.log.info("{}-{}: tiered storage works again", name.topic, name.partition);
     error_.reset();
-    working_since_.reset();
+    if (*outcome != Next::kRepeat) working_since_.reset();
     return;
   }
   if (outcome.error().code() == ErrorCode::kCancelled) return;
@@ -130,9 +132,12 @@ Task<void> TieredPartition::run(std::shared_ptr<TieredPartition> self) {
     self->has_work_.reset();
     self->reader_.drop_idle(executor.now());
     if (!self->working_since_) self->working_since_ = executor.now();
+    const bool may_skip_offsets = self->needs_.restart || self->recovery_ != Recovery::kNone;
     const Result<Next> next = co_await self->step(role);
     if (role.stop().stop_requested()) continue;
     self->report(next);
+    if (may_skip_offsets) self->trend_ = {*self->partition_, executor.now()};
+    self->trend_.sample(*self->partition_, executor.now());
     const Duration interval = self->config_.task_interval;
     backoff = next ? kStepBackoffMin : std::min({2 * backoff, kStepBackoffMax, std::max(interval, kStepBackoffMin)});
     if (!next) {
@@ -218,6 +223,11 @@ replication::RemoteStatus TieredPartition::status() const {
   replication::RemoteStatus status;
   if (manifest_ != nullptr && partition_->is_leader()) status.tiered_bytes = manifest_->bytes();
   status.pending_bytes = partition_->log().bytes_from(manifest_ != nullptr ? manifest_->end() : Offset(0));
+  const Offset stable = partition_->last_stable_offset();
+  if (partition_->is_leader() && config_.mode == TierMode::kCopy &&
+      trend_.held_for(stable, now) > std::min(config_.roll_interval, kLongTransaction))
+    status.blocked_bytes = partition_->log().bytes_from(stable);
+  status.write_rate = trend_.write_rate(partition_->log(), now);
   status.waiting = now - working_since_.value_or(now);
   if (error_) status.error = error_->describe();
   if (read_error_ && now - read_error_->at <= kReadErrorLifetime && read_error_->offset >= partition_->log_start_offset())

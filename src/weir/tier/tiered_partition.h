@@ -8,6 +8,7 @@
 // local traffic is independent of the object store.
 #pragma once
 
+#include "weir/tier/log_trend.h"
 #include "weir/tier/remote_reader.h"
 #include "weir/tier/synchronizer.h"
 
@@ -58,6 +59,7 @@ class TieredPartition final : public replication::RemoteLog, public DownloadObse
   TierConfig config_;
   Synchronizer synchronizer_;
   RemoteReader reader_;
+  LogTrend trend_;
 
   LeaderEpoch epoch_ = kNoLeaderEpoch;
   runtime::StopSource role_stop_;

@@ -41,6 +41,16 @@ PartitionRow& add_row(std::map<std::string, TopicRow>& directory, const storage:
   return row;
 }
 
+void add_tier_status(const replication::RemoteStatus& status, PartitionRow& row) {
+  row.weir_tier_pending_bytes = status.pending_bytes;
+  row.weir_tier_bytes = status.tiered_bytes;
+  row.weir_tier_waiting_ms = status.waiting / 1ms;
+  row.weir_tier_blocked_bytes = status.blocked_bytes;
+  row.weir_tier_write_rate = status.write_rate;
+  if (!status.error.empty()) row.weir_tier_error = status.error;
+  if (!status.read_error.empty()) row.weir_tier_read_error = status.read_error;
+}
+
 // Partitions on their way into a directory, with what their copy lacks; one whose turn has not come lacks everything.
 void add_moves(Services& services, const std::optional<std::set<storage::TopicPartition>>& wanted, Rows& rows) {
   for (const auto& [partition, directory] : services.partitions.moves().targets()) {
@@ -68,6 +78,7 @@ Task<DescribeLogDirsResponse> describe_log_dirs(HandlerContext& context, const D
     const size_t directory = services.logs.directory_of(partition.name().topic, partition.name().partition);
     PartitionRow& row = add_row(by_directory[directory], partition.name());
     row.partition_size = partition.log().size_bytes();
+    if (partition.remote() != nullptr) add_tier_status(partition.remote()->status(), row);
   });
   add_moves(services, wanted, by_directory);
   const std::vector<Uuid> cordoned = cordoned_directories(context);
