@@ -34,6 +34,8 @@ runtime::Task<Result<void>> StallWatch::check(const client::Consumer* consumer, 
   } else if (!topics || consumer->trouble()) {
     reason =
         fmt::format("cannot fetch {}-{}: {}", key.topic, key.index, (topics ? *consumer->trouble() : topics.error()).describe());
+  } else if (const std::optional<Error> stall = consumer->stall(0s)) {
+    reason = stall->message();
   } else if (readable_end != kNoOffset && consumer->position(key.topic, key.index) >= readable_end) {
     const auto ends = co_await context_.admin.list_offsets(key.topic, {key.index}, client::kLatest, patience);
     if (ends && !ends->empty() && ends->front().offset.value() >= end) {

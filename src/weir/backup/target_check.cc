@@ -119,6 +119,15 @@ class TargetCheck {
     return limit;
   }
 
+  bool frees_disk_by_tiering(const TopicConfigs& configs) const {
+    const auto is_limited = [&](const std::string& name) {
+      return configs.contains(name) ? !configs.at(name).starts_with('-') : broker_limit("log." + name) != UINT64_MAX;
+    };
+    const auto enabled = configs.find("remote.storage.enable");
+    return enabled != configs.end() && enabled->second == "true" &&
+           (is_limited("local.retention.ms") || is_limited("local.retention.bytes"));
+  }
+
   Task<Result<void>> check_topic_permissions() {
     WEIR_CO_TRY(const client::ConnectionPtr broker, co_await context_.cluster.any_broker(context_.patience()));
     const bool is_supported = broker->version_of(protocol::ApiKey::kMetadata).value_or(0) >= kMetadataOperationsVersion;
@@ -332,9 +341,17 @@ class TargetCheck {
       }
     }
     uint64_t needed = 0;
+    uint64_t tiered = 0;
     for (const BackupTopic& topic : input_.manifest.topics) {
       const size_t replicas = std::min(static_cast<size_t>(plan_.topics.at(topic.name).replicas), live_brokers_.size());
-      for (const BackupPartition& partition : topic.partitions) needed += partition.bytes * replicas;
+      uint64_t& sum = frees_disk_by_tiering(plan_.topics.at(topic.name).loading) ? tiered : needed;
+      for (const BackupPartition& partition : topic.partitions) sum += partition.bytes * replicas;
+    }
+    for (const auto& [name, plan] : plan_.topics) {
+      if (needed + tiered <= available || !frees_disk_by_tiering(plan.loading)) continue;
+      messages_.warnings.add(name,
+                             "the records fit on the disks only if uploads and local retention keep up with the restore\n"
+                             "if a disk fills up, continue later with --resume");
     }
     if (needed <= available) co_return Result<void>();
     co_return fail(ErrorCode::kKafkaStorageError,

@@ -177,6 +177,9 @@ TopicConfigs loading_configs(const TopicPlan& plan, const TargetDefaults& defaul
   configs["retention.ms"] = "-1";
   configs["retention.bytes"] = "-1";
   configs["message.timestamp.type"] = "CreateTime";
+  // Without uploads, the local retention must equal the total retention.
+  if (const auto found = configs.find("remote.log.copy.disable"); found != configs.end() && found->second == "true")
+    configs["local.retention.ms"] = configs["local.retention.bytes"] = "-2";
   // The others are overridden only if necessary, because a provider may forbid that.
   const auto require = [&](std::string_view name, std::string value, auto is_sufficient) {
     const std::set<std::string> values = effective_values(configs, defaults, name);

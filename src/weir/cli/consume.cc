@@ -11,6 +11,7 @@
 #include "weir/cli/consume_range.h"
 #include "weir/cli/record_filter.h"
 #include "weir/cli/record_format.h"
+#include "weir/cli/stall_report.h"
 #include "weir/client/consumer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
@@ -228,10 +229,12 @@ class Printer {
   Task<Result<void>> print_all() {
     uint64_t printed = 0;
     uint64_t examined = 0;
+    StallReport stalls;
     while (!is_at_end()) {
       co_await look_for_partitions();
       const auto batch = co_await consumer_.poll({Deadline::at(context_.env.executor.now() + 200ms), {}});
       report_gaps(consumer_);
+      stalls.update(consumer_, context_.env.executor.now());
       if (!batch && is_partition_gone(batch.error())) continue;
       if (!batch) {
         (void)write_out();

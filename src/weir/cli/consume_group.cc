@@ -10,6 +10,7 @@
 #include "weir/cli/consume_output.h"
 #include "weir/cli/record_filter.h"
 #include "weir/cli/record_format.h"
+#include "weir/cli/stall_report.h"
 #include "weir/client/group_consumer.h"
 #include "weir/command/gaps.h"
 #include "weir/command/output.h"
@@ -92,6 +93,7 @@ class GroupPrinter {
 
   Task<Result<void>> print_all() {
     uint64_t count = 0;
+    StallReport stalls;
     MonoTime last = context_.env.executor.now();
     const std::optional<Duration> idle = args_.idle_ms ? std::optional(Duration(*args_.idle_ms * 1'000'000)) : std::nullopt;
     for (;;) {
@@ -99,6 +101,7 @@ class GroupPrinter {
       report_gaps(*consumer_);
       if (!batch) co_return fail(batch.error());
       const MonoTime now = context_.env.executor.now();
+      stalls.update(*consumer_, now);
       if (*batch) {
         last = now;
         WEIR_CO_CHECK(co_await output_.prepare((*batch)->records));
@@ -121,6 +124,7 @@ class GroupPrinter {
       }
       if (now >= next_commit_) WEIR_CO_CHECK(co_await commit());
       if (!consumer_->member().is_stable()) last = now;  // it has nothing to read yet
+      if (!*batch && consumer_->stall(0s)) last = now;
       if (idle && now - last >= *idle) co_return Result<void>();
     }
   }

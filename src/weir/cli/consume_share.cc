@@ -8,6 +8,7 @@
 #include "weir/cli/consume_group.h"
 #include "weir/cli/consume_output.h"
 #include "weir/cli/record_format.h"
+#include "weir/cli/stall_report.h"
 #include "weir/client/share_consumer.h"
 #include "weir/command/output.h"
 
@@ -24,13 +25,16 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
   uint64_t count = 0;
   MonoTime last = executor.now();
   std::string out;
+  StallReport stalls;
   for (;;) {
     const auto found = co_await consumer.poll({Deadline::at(executor.now() + kSharePollMax), context.stop});
     if (!found && found.error().code() == ErrorCode::kGroupAuthorizationFailed)
       co_return fail(found.error().within(fmt::format("group \"{}\"", *args.share_group)));
     if (!found) co_return fail(found.error());
     const MonoTime now = executor.now();
+    stalls.update(consumer, now);
     if (!*found) {
+      if (consumer.stall(0s)) last = now;
       if (command::is_reader_gone(STDOUT_FILENO)) co_return Result<void>();
       if (args.idle_ms && consumer.is_assigned() && now - last >= std::chrono::milliseconds(*args.idle_ms))
         co_return Result<void>();

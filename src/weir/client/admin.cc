@@ -25,6 +25,38 @@ std::unexpected<Error> said(ErrorCode code, const std::optional<std::string>& me
   return message && !message->empty() ? fail(code, *message) : fail(code);
 }
 
+// ListOffsets can wait for tiered storage, which must not delay the other requests on the shared connection. It waits there only
+// briefly, and is then repeated on a connection of its own.
+class LookupLane {
+ public:
+  explicit LookupLane(Cluster& cluster) : cluster_(cluster) {}
+  LookupLane(const LookupLane&) = delete;
+  LookupLane& operator=(const LookupLane&) = delete;
+  ~LookupLane() {
+    if (lane_ != rpc::Lane::kQuick) cluster_.give_back(lane_);
+  }
+
+  static rpc::Lane prepare(const protocol::DeleteRecordsRequest& /*request*/) { return rpc::Lane::kQuick; }
+  rpc::Lane prepare(protocol::ListOffsetsRequest& request) {
+    constexpr int32_t kSharedWaitMs = 500;
+    if (timeout_.empty()) request.timeout_ms = kSharedWaitMs;
+    else if (lane_ == rpc::Lane::kQuick) lane_ = cluster_.own_lane();
+    return lane_;
+  }
+  void on_error(const Error& error) {
+    if (error.code() == ErrorCode::kRequestTimedOut) timeout_ = error.message();
+  }
+  Error explain(const Error& error) const {
+    if (lane_ == rpc::Lane::kQuick || error.code() != ErrorCode::kDeadlineExceeded) return error;
+    return {error.code(), timeout_ + "; the broker may be waiting for tiered storage"};
+  }
+
+ private:
+  Cluster& cluster_;
+  rpc::Lane lane_ = rpc::Lane::kQuick;
+  std::string timeout_;
+};
+
 }  // namespace
 
 Task<Result<CreatedTopic>> Admin::create_topic(NewTopic topic, bool validate_only, Patience patience) {
@@ -147,6 +179,7 @@ Task<Result<void>> Admin::alter_configs(Resource resource, std::vector<ConfigCha
 template <typename Request, typename Add, typename Take>
 Task<Result<void>> Admin::ask_leaders(const std::string& name, std::set<PartitionIndex>& left, std::string_view what, Patience patience,
                                       const Request& blank, const Add& add, const Take& take) {
+  LookupLane lane(cluster_);
   for (int attempt = 0; !left.empty(); ++attempt) {
     WEIR_CO_TRY(const TopicPtr topic, co_await cluster_.topic(name, patience));
     Error last(ErrorCode::kLeaderNotAvailable, fmt::format("topic \"{}\" has no leader", name));
@@ -161,21 +194,22 @@ Task<Result<void>> Admin::ask_leaders(const std::string& name, std::set<Partitio
       if (request.topics.empty()) request.topics.emplace_back().name = name;
       add(request.topics.front().partitions, *partition);
     }
-    for (const auto& [leader, request] : requests) {
-      const auto connection = co_await cluster_.broker(leader, rpc::Lane::kQuick, patience);
+    for (auto& [leader, request] : requests) {
+      const auto connection = co_await cluster_.broker(leader, lane.prepare(request), patience);
       if (!connection) {
         last = connection.error();
         continue;
       }
       const auto answer = co_await (*connection)->call(request, cluster_.one_attempt(patience));
       if (!answer) {
-        last = answer.error();
+        last = lane.explain(answer.error());
         continue;
       }
       for (const auto& of : answer->topics) {
         for (const auto& row : of.partitions) {
           if (row.error_code != ErrorCode::kNone) {
             last = Error(row.error_code, fmt::format("{} of {}-{}: {}", what, name, row.partition_index, name_of(row.error_code)));
+            lane.on_error(last);
           } else if (left.erase(row.partition_index) > 0) {
             take(row);
           }

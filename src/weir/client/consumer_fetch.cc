@@ -12,6 +12,8 @@ namespace {
 constexpr int kHalvingsMax = 16;
 constexpr int kAnswersBeforeDoubling = 16;
 constexpr int32_t kAskedBytesMin = 1 << 10;
+constexpr size_t kSmallResponseBytes = 256 << 10;  // a larger one may have had no room for some partitions
+constexpr Duration kStallLogDelay = 10s;
 
 int32_t halved(int32_t bytes, int times) { return std::max(bytes >> times, std::min(bytes, kAskedBytesMin)); }
 }  // namespace
@@ -205,6 +207,7 @@ void Consumer::take_all(const Round& round, protocol::FetchResponse& answer) {
   for (const auto& [key, one] : round.asked) {
     if (is_current(one.place) && one.place->fetch_from == one.offset) hear_end(*one.place);
   }
+  const size_t buffered_before = stock_bytes_;
   for (auto& topic : answer.responses) {
     std::string name = topic.topic;
     if (round.version >= FetchSession::kTopicIdVersion) {
@@ -217,6 +220,37 @@ void Consumer::take_all(const Round& round, protocol::FetchResponse& answer) {
       if (one != round.asked.end()) take(one->second, row);
     }
   }
+  const bool had_room = answer.throttle_time_ms == 0 && stock_bytes_ - buffered_before < kSmallResponseBytes;
+  for (const auto& [key, one] : round.asked) {
+    Place& place = *one.place;
+    const bool has_moved = place.fetch_from != one.offset;
+    if (place.failures > 0 && !has_moved) continue;
+    if (has_moved || one.offset >= place.readable_end || !had_room) place.stall.reset();
+    else note_stall(place, false);
+  }
+}
+
+void Consumer::note_stall(Place& place, bool has_storage_error) {
+  const MonoTime now = env_.executor.now();
+  Stall& stall = place.stall ? *place.stall : place.stall.emplace(Stall{now});
+  stall.has_storage_error = stall.has_storage_error || has_storage_error;
+  if (now - stall.since >= kStallLogDelay && !std::exchange(stall.is_logged, true)) env_.log.warning("{}", stall_error(place).message());
+}
+
+Error Consumer::stall_error(const Place& place) {
+  const std::string record = fmt::format("offset {} of {}-{}", place.fetch_from.value_or(kNoOffset), place.key.topic, place.key.index);
+  if (place.stall && place.stall->has_storage_error)
+    return {ErrorCode::kKafkaStorageError, fmt::format("the broker cannot read {} from its disk or tiered storage; run weir doctor", record)};
+  return {ErrorCode::kRequestTimedOut, fmt::format("the broker has not returned {} yet; tiered storage may be slow or throttled", record)};
+}
+
+std::optional<Error> Consumer::stall(Duration at_least) const {
+  if (stock_bytes_ >= options_.prefetch_bytes) return std::nullopt;  // nothing is being fetched
+  for (const auto& [key, place] : places_) {
+    const std::optional<Stall>& stalled = place->stall;
+    if (stalled && !place->rests && env_.executor.now() - stalled->since >= at_least) return stall_error(*place);
+  }
+  return std::nullopt;
 }
 
 void Consumer::hear_end(Place& place) {
@@ -232,6 +266,7 @@ void Consumer::take(const Asked& asked, protocol::FetchResponse::PartitionData& 
   const ErrorCode code = answer.error_code;
   place.end_heard.reset();
   if (code == ErrorCode::kOffsetOutOfRange) return out_of_range(place);
+  if (code == ErrorCode::kKafkaStorageError) note_stall(place, true);
   if (code != ErrorCode::kNone) {
     const Reaction reaction = reaction_to(code);
     if (reaction != Reaction::kFail) return again_later(place, reaction == Reaction::kRefresh);

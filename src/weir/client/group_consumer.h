@@ -90,6 +90,7 @@ class GroupConsumer {
   Committer committer() const;
   // As of Consumer, with GroupOptions::consumer.passes_gaps.
   std::optional<Gap> take_gap() { return consumer_.take_gap(); }
+  std::optional<Error> stall(Duration at_least) const { return consumer_.stall(at_least); }
 
  private:
   static Task<void> duty_loop(GroupConsumer* self);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 #include "weir/protocol/share_fetch.h"
 #include "weir/protocol/share_group_heartbeat.h"
 #include "weir/record/batch.h"
@@ -183,9 +185,13 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
   for (auto& topic : response->responses) {
     for (auto& partition : topic.partitions) {
       if (partition.error_code != ErrorCode::kNone) outcome = fail(partition.error_code);
+      const PartitionId id{topic.topic_id, partition.partition_index};
+      const MonoTime now = env_.executor.now();
+      if (partition.error_code == ErrorCode::kKafkaStorageError)
+        storage_errors_.try_emplace(id, now, now).first->second.last = now;
       if (partition.acquired_records.empty()) continue;
-      FetchedRecords one{
-          .from = broker, .key = {topic.topic_id, partition.partition_index}, .bytes = partition.records.joined(), .ranges = {}};
+      storage_errors_.erase(id);
+      FetchedRecords one{.from = broker, .key = id, .bytes = partition.records.joined(), .ranges = {}};
       for (const auto& range : partition.acquired_records)
         one.ranges.push_back({range.first_offset, range.last_offset, range.delivery_count});
       fetched_.push_back(std::move(one));
@@ -193,6 +199,19 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
     }
   }
   co_return outcome;
+}
+
+std::optional<Error> ShareConsumer::stall(Duration at_least) const {
+  constexpr Duration kErrorLifetime = 10s;  // another member may have received the records
+  const MonoTime now = env_.executor.now();
+  for (const auto& [id, errors] : storage_errors_) {
+    const auto topic = topics_.find(id.first);
+    if (topic == topics_.end() || now - errors.first < at_least || now - errors.last > kErrorLifetime) continue;
+    return Error(ErrorCode::kKafkaStorageError,
+                 fmt::format("the broker cannot read {}-{} from its disk or tiered storage; run weir doctor", topic->second->name,
+                             id.second));
+  }
+  return std::nullopt;
 }
 
 void ShareConsumer::acknowledge(const Ack& ack) {

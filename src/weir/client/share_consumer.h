@@ -49,6 +49,8 @@ class ShareConsumer {
 
   // Returns whether the member has an assignment.
   bool is_assigned() const { return !assigned_.empty(); }
+  // Like Consumer::stall(), but only for storage errors: a response does not tell whether records are pending.
+  std::optional<Error> stall(Duration at_least) const;
 
  private:
   static constexpr int8_t kAccept = 1;
@@ -108,6 +110,11 @@ class ShareConsumer {
   std::vector<Ack> last_poll_acks_;  // pending acknowledgments for the last poll's records
   BrokerId last_poll_broker_ = kNoBroker;
   Offset release_from_{INT64_MAX};
+  struct StorageErrors {
+    MonoTime first;
+    MonoTime last;
+  };
+  std::map<PartitionId, StorageErrors> storage_errors_;  // since the partition last returned records
   std::optional<Error> fatal_;
   rpc::Lane lane_;
   runtime::WaitQueue changed_;

@@ -39,18 +39,24 @@ namespace {
 constexpr Duration kSampleTimeout = 30s;
 constexpr size_t kSampledSchemaIdsMax = 100;
 constexpr size_t kMessageIndexBytesMax = 256;
-constexpr Duration kQuiet = 500ms;  // after this long without a record, only transaction markers remain
+constexpr Duration kSamplePoll = 100ms;  // a poll does not return for transaction markers
 
 Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, std::vector<client::PartitionOffset> ends,
                                runtime::Executor* executor, TopicSample* sample) {
   const auto is_at_end = [&](const client::PartitionOffset& end) {
     const std::optional<Offset> position = consumer->position(topic, end.partition);
-    return position && *position >= end.offset;
+    return position && (*position >= end.offset || consumer->end_heard(topic, end.partition));
   };
+  MonoTime progressed_at = executor->now();
   while (!sample->is_enough() && !std::ranges::all_of(ends, is_at_end)) {
     WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch,
-                co_await consumer->poll({Deadline::at(executor->now() + kQuiet), {}}));
-    if (!batch) break;
+                co_await consumer->poll({Deadline::at(executor->now() + kSamplePoll), {}}));
+    if (!batch && executor->now() - progressed_at < kSampleTimeout) continue;
+    if (!batch) {
+      const Error cause = consumer->stall(0s).value_or(consumer->trouble().value_or(Error(ErrorCode::kDeadlineExceeded)));
+      co_return fail(cause.within(fmt::format("cannot sample topic \"{}\"", topic)));
+    }
+    progressed_at = executor->now();
     for (const record::Record& record : batch->records) {
       if (!record.value || sample->is_enough()) continue;
       if (record.key && record.timestamp >= sample->newest_at) {

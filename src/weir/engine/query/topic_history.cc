@@ -51,6 +51,11 @@ Task<Result<SharedBytes>> fetch_batches_once(client::Cluster* cluster, std::stri
   if (response.responses.empty() || response.responses.front().partitions.empty()) co_return fail(ErrorCode::kUnavailable);
   auto& found = response.responses.front().partitions.front();
   if (found.error_code != ErrorCode::kNone) co_return fail(found.error_code);
+  if (found.records.empty() && offset < found.high_watermark) {
+    co_return fail(
+        ErrorCode::kRequestTimedOut,
+        fmt::format("timed out reading offset {} of {}-{}; tiered storage may be slow or throttled", offset, known->name, index));
+  }
   co_return found.records.empty() ? SharedBytes() : found.records.joined();
 }
 

@@ -277,7 +277,8 @@ std::optional<Error> TopicConsumer::transient_error() const {
       brokers->code() != ErrorCode::kTopicAuthorizationFailed)
     return brokers;
   if (metadata_error_) return metadata_error_;
-  if (!has_metadata_ || exists_) return std::nullopt;
+  constexpr Duration kStallDelay = 5s;
+  if (!has_metadata_ || exists_) return consumer_.stall(kStallDelay);
   return Error(ErrorCode::kUnknownTopicOrPartition,
                fmt::format("topic \"{}\" does not exist; waiting for it to be created", scan_.topic));
 }
