@@ -71,6 +71,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} rejects records because {{ $labels.dir }} is full"
 
+      - alert: WeirTieredStorageFailing
+        expr: weir_tier_failing_partitions > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Tiered storage fails for {{ $value }} replicas on {{ $labels.instance }}"
+
+      - alert: WeirTieredStorageBehind
+        expr: weir_tier_lag_seconds > 900
+        labels: {severity: warning}
+        annotations:
+          summary: "The uploads of {{ $labels.instance }} have been behind for {{ $value | humanizeDuration }}"
+
       - alert: WeirJournalCorrupt
         expr: weir_journal_corrupt == 1
         labels: {severity: warning}

@@ -7,6 +7,10 @@ tests:
       - {series: 'kafka_server_metadataloader_currentcontrollerid{instance="electing"}', values: "1x19 -1"}
       - {series: 'weir_disk_full{instance="full"}', values: "1x20"}
       - {series: 'weir_disk_full{instance="fine"}', values: "0x20"}
+      - {series: 'weir_tier_failing_partitions{instance="failing"}', values: "2x20"}
+      - {series: 'weir_tier_failing_partitions{instance="fine"}', values: "0x18 1 1"}
+      - {series: 'weir_tier_lag_seconds{instance="slow"}', values: "0+60x20"}
+      - {series: 'weir_tier_lag_seconds{instance="fine"}', values: "30x20"}
       - {series: 'weir_journal_corrupt{instance="corrupt"}', values: "1x20"}
       - {series: 'weir_journal_corrupt{instance="fine"}', values: "0x20"}
       - {series: 'kafka_network_requestmetrics_errors_total{error="UNKNOWN_SERVER_ERROR"}', values: "0x15 1x5"}
@@ -27,6 +31,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="WeirNoActiveController",instance="lost"}', value: 1}
           - {labels: '{alertname="WeirDiskFull",instance="full"}', value: 1}
+          - {labels: '{alertname="WeirTieredStorageFailing",instance="failing"}', value: 1}
+          - {labels: '{alertname="WeirTieredStorageBehind",instance="slow"}', value: 1}
           - {labels: '{alertname="WeirJournalCorrupt",instance="corrupt"}', value: 1}
           - {labels: '{alertname="WeirRequestErrors",error="UNKNOWN_SERVER_ERROR"}', value: 1}
           - {labels: '{alertname="WeirViewSkipsRecords",name="skips"}', value: 1}

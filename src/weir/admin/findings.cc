@@ -100,11 +100,17 @@ Options options_to_check(const std::vector<client::ConfigEntry>& entries) {
   return options;
 }
 
-bool is_disk_full(const client::LogDir& dir, const Options& options) {
-  if (dir.total_bytes <= 0 || dir.usable_bytes < 0) return false;
+bool has_tiered_storage(const Options& options) { return !value_of(options, "weir.tier.url").empty(); }
+
+int64_t disk_reserve(const client::LogDir& dir, const Options& options) {
   // Only Weir keeps a part of the disk free.
   const int64_t configured = std::strtoll(value_of(options, "weir.disk.reserve.bytes.max", "0").c_str(), nullptr, 10);
-  const int64_t reserve = configured >= 0 ? configured : default_disk_reserve(dir.total_bytes);
+  return configured >= 0 ? configured : default_disk_reserve(dir.total_bytes);
+}
+
+bool is_disk_full(const client::LogDir& dir, const Options& options) {
+  if (dir.total_bytes <= 0 || dir.usable_bytes < 0) return false;
+  const int64_t reserve = disk_reserve(dir, options);
   return dir.usable_bytes - reserve <= std::min(reserve / 8, kFullDiskSlackMax);
 }
 
@@ -166,12 +172,12 @@ void check_disk(std::string about, const client::LogDir& dir, const Options& opt
   const double share = static_cast<double>(usable_bytes) / static_cast<double>(dir.total_bytes);
   const std::string text = fmt::format("{}: {} of {} free ({:.0f} %)", dir.path, bytes_text(static_cast<double>(usable_bytes)),
                                        bytes_text(static_cast<double>(dir.total_bytes)), share * 100);
-  constexpr std::string_view kAdvice =
-      "free disk space, add a disk, or reduce retention: weir config set topic NAME retention.bytes=N";
+  std::string advice = "free disk space, add a disk, or reduce retention: weir config set topic NAME retention.bytes=N";
+  if (has_tiered_storage(options)) advice += "; for a tiered topic, set local.retention.bytes instead, which loses no records";
   if (is_disk_full(dir, options))
-    say(findings, Severity::kError, about, text + ": writes are rejected", std::string(kAdvice));
+    say(findings, Severity::kError, about, text + ": writes are rejected", advice);
   else if (share < kLowDiskShare)
-    say(findings, Severity::kWarning, about, text, std::string(kAdvice));
+    say(findings, Severity::kWarning, about, text, advice);
   else
     say(findings, Severity::kOk, about, text);
 }

@@ -39,6 +39,9 @@ Options options_of(const std::vector<client::ConfigEntry>& entries);
 // or replicas, and auto.create.topics.enable.
 Options options_to_check(const std::vector<client::ConfigEntry>& entries);
 
+bool has_tiered_storage(const Options& options);
+// The space that the broker with these options keeps free.
+int64_t disk_reserve(const client::LogDir& dir, const Options& options);
 // Whether the broker with these options rejects writes to the directory.
 bool is_disk_full(const client::LogDir& dir, const Options& options);
 

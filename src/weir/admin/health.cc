@@ -45,7 +45,7 @@ std::string_view unknown_lag_cause(const Group& group) {
     if (!partition.end) return "this needs a leader for each partition";
     if (partition.committed && !partition.lag_ms)
       return "the timestamp of the first unread record is missing or in the future, or the record could not be read, which needs "
-             "the Read permission on its topic";
+             "the Read permission on its topic and, for a tiered record, the object store";
   }
   if (count_uncommitted(group) == 0) return {};
   return "assigned partitions have records but no committed offset; check that the consumers commit their offsets";

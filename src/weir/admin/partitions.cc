@@ -16,6 +16,7 @@ constexpr Duration kContactTimeouts[] = {1s, 1s, 2s, 2s};
 Task<void> read_offsets_at(client::Cluster* cluster, BrokerId leader, protocol::ListOffsetsRequest request,
                            PartitionOffsets* found) {
   request.replica_id = kNoBroker;
+  request.timeout_ms = static_cast<int32_t>((kRequestTimeout - 500ms) / 1ms);  // for tiered storage
   protocol::ListOffsetsResponse response;
   const Result<void> done = co_await call_broker(cluster, leader, {request, response}, within(*cluster));
   if (!done) co_return;

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/replica_storage.h"
 #include "weir/base/sink_id.h"
-#include "weir/protocol/describe_log_dirs.h"
 
 namespace weir::admin {
 namespace {
@@ -80,23 +80,12 @@ class RetentionProbe {
   }
 
   Task<Result<void>> add_sizes(client::TopicPtr topic, RetainedTopic* retained) {
-    std::map<BrokerId, std::vector<PartitionIndex>> by_leader;
-    for (const client::Partition& partition : topic->partitions) {
-      if (partition.leader != kNoBroker) by_leader[partition.leader].push_back(partition.index);
-    }
-    for (const auto& [leader, partitions] : by_leader) {
-      protocol::DescribeLogDirsRequest request;
-      request.topics.emplace().push_back({topic->name, partitions});
-      WEIR_CO_TRY(const auto connection, co_await cluster_.broker(leader, rpc::Lane::kQuick, patience()));
-      WEIR_CO_TRY(const auto response, co_await connection->call(std::move(request), patience()));
-      if (response.error_code != ErrorCode::kNone) co_return fail(response.error_code);
-      for (const auto& directory : response.results) {
-        for (const auto& listed : directory.topics) {
-          for (const auto& row : listed.partitions) {
-            if (!row.is_future_key) retained->partitions[row.partition_index].bytes = row.partition_size;
-          }
-        }
-      }
+    const TopicStorage storage = co_await read_topic_storage(&cluster_, std::move(topic), patience());
+    if (storage.error) co_return fail(*storage.error);
+    for (const auto& [index, replica] : storage.leaders) {
+      const std::optional<int64_t> bytes = replica.retained_bytes();
+      if (!bytes) co_return fail(ErrorCode::kKafkaStorageError, "the size of its tiered records is unknown");
+      retained->partitions[index].bytes = *bytes;
     }
     co_return Result<void>();
   }

@@ -115,6 +115,7 @@ Result<void> RecordReader::check_deadline() const {
 }
 
 runtime::Task<Result<void>> RecordReader::read(RecordSelection selection, Visitor visit) {
+  std::string_view advice = "try again later, or use weir consume";
   for (int failures = 0; selection.range.begin < selection.range.end && selection.count > 0;) {
     const Result<void> fetched = co_await fetch(selection, visit);
     if (fetched) continue;
@@ -124,8 +125,9 @@ runtime::Task<Result<void>> RecordReader::read(RecordSelection selection, Visito
                           code == ErrorCode::kUnknownTopicOrPartition;
     if (is_final || client::reaction_to(code) == client::Reaction::kFail) co_return fetched;
     source_.cluster.forget(topic_);
-    const Error timeout(code, fmt::format("timed out reading partition {} of topic \"{}\"; try again later, or use weir consume",
-                                          selection.partition, topic_));
+    if (code == ErrorCode::kKafkaStorageError) advice = "its disk or tiered storage has failed; run weir doctor";
+    const Error timeout(code,
+                        fmt::format("timed out reading partition {} of topic \"{}\"; {}", selection.partition, topic_, advice));
     WEIR_CO_CHECK(co_await source_.cluster.back_off(failures++, timeout, patience_));
   }
   co_return Result<void>();

@@ -11,6 +11,7 @@
 #include "weir/admin/quorum.h"
 #include "weir/admin/record_times.h"
 #include "weir/admin/retention_probe.h"
+#include "weir/admin/tier_health.h"
 #include "weir/base/internal_topics.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
@@ -51,7 +52,8 @@ Checks the controller quorum, advertised addresses, versions, clocks, offline an
 space, lost records, risky configuration, unauthenticated listeners and ACLs that can never match. For a local broker it
 also checks resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows,
 stalled groups, and the groups and views whose unread records retention is about to delete. It also checks that every
-SQL job has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated.
+SQL job has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated. If tiered
+storage fails or falls behind, it estimates how long the disks will last.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
@@ -113,6 +115,8 @@ class Doctor {
       admin::report_lost_quorum(topics_, reachable, lost);
       findings_.insert(findings_.begin(), lost.begin(), lost.end());
     }
+    const Findings of_tier = co_await admin::check_tiered_storage(&context_.cluster, options_);
+    findings_.insert(findings_.end(), of_tier.begin(), of_tier.end());
     compare_features();
     const auto log = std::ranges::find(topics_, kAuditTopic, [](const client::TopicPtr& topic) { return std::string_view(topic->name); });
     for (const auto& [id, options] : options_) {

@@ -3,10 +3,13 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/replica_storage.h"
+#include "weir/base/amounts.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
 #include "weir/command/table.h"
+#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
@@ -27,6 +30,8 @@ constexpr std::string_view kTopicDescribePage = R"(weir topic describe: show eac
 
 usage: weir topic describe NAME... [options]
 
+For a tiered topic, it also shows the bytes on the leader's disk and in tiered storage. An unknown value is shown as ?.
+
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
@@ -45,6 +50,42 @@ std::string ids_text(const std::vector<BrokerId>& ids) {
   std::string text;
   for (const BrokerId id : ids) text += fmt::format("{}{}", text.empty() ? "" : ",", id);
   return text.empty() ? "-" : text;
+}
+
+struct TieredSize {
+  std::optional<int64_t> local_bytes;
+  admin::TierStatus tier;
+};
+using TieredSizes = std::map<PartitionIndex, TieredSize>;  // of all partitions, or empty if the topic is not tiered
+
+Task<TieredSizes> read_tiered_sizes(client::Cluster* cluster, TopicPtr topic, std::vector<client::ConfigEntry> configs) {
+  TieredSizes sizes;
+  const auto option = std::ranges::find(configs, "remote.storage.enable", &client::ConfigEntry::name);
+  if (option == configs.end() || option->value == "false") co_return sizes;
+  for (const client::Partition& one : topic->partitions) sizes[one.index] = {};
+  const admin::TopicStorage storage = co_await admin::read_topic_storage(cluster, topic, admin::within(*cluster));
+  for (const auto& [index, replica] : storage.leaders) sizes[index] = {replica.local_bytes, replica.tier.value_or(admin::TierStatus())};
+  co_return sizes;
+}
+
+void print_tiered_sizes(const TieredSizes& sizes) {
+  if (sizes.empty()) return;
+  const auto text = [](std::optional<int64_t> bytes) { return bytes ? bytes_text(static_cast<double>(*bytes)) : "?"; };
+  Table table({">PARTITION", ">LOCAL", ">TIERED"});
+  for (const auto& [index, size] : sizes) table.add({fmt::to_string(index), text(size.local_bytes), text(size.tier.bytes)});
+  fmt::print("\n");
+  table.print();
+  for (const auto& [index, size] : sizes) {
+    const std::string& error = size.tier.first_error();
+    if (!error.empty()) fmt::print("tiered storage fails for partition {}: {}\n", index, command::printable(error));
+  }
+}
+
+std::string tiered_size_fields(const TieredSize& size) {
+  const auto number = [](std::optional<int64_t> bytes) { return bytes ? fmt::to_string(*bytes) : "null"; };
+  const std::string& error = size.tier.first_error();
+  return fmt::format(R"(,"local_bytes":{},"tiered_bytes":{},"tier_error":{})", number(size.local_bytes), number(size.tier.bytes),
+                     error.empty() ? "null" : json_string(error));
 }
 
 void print_description(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
@@ -67,7 +108,8 @@ void print_description(const client::Topic& topic, const std::vector<client::Par
 }
 
 void print_description_json(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
-                            const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs) {
+                            const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs,
+                            const TieredSizes& sizes) {
   std::string config_text;
   for (const client::ConfigEntry& one : configs) {
     if (one.source != client::ConfigSource::kTopic) continue;
@@ -80,9 +122,10 @@ void print_description_json(const client::Topic& topic, const std::vector<client
   };
   const auto list = [](const std::vector<BrokerId>& ids) { return ids.empty() ? std::string() : ids_text(ids); };
   for (const client::Partition& one : topic.partitions) {
-    partitions += fmt::format("{}{{\"partition\":{},\"leader\":{},\"leader_epoch\":{},\"start\":{},\"end\":{},\"replicas\":[{}],\"isr\":[{}]}}",
+    partitions += fmt::format("{}{{\"partition\":{},\"leader\":{},\"leader_epoch\":{},\"start\":{},\"end\":{},\"replicas\":[{}],\"isr\":[{}]{}}}",
                               partitions.empty() ? "" : ",", one.index, one.leader, one.leader_epoch, offset_of(starts, one.index),
-                              offset_of(ends, one.index), list(one.replicas), list(one.isr));
+                              offset_of(ends, one.index), list(one.replicas), list(one.isr),
+                              sizes.empty() ? "" : tiered_size_fields(sizes.at(one.index)));
   }
   fmt::print("{{\"topic\":{},\"id\":\"{}\",\"configs\":{{{}}},\"partitions\":[{}]}}\n", json_string(topic.name), topic.id, config_text, partitions);
 }
@@ -103,11 +146,13 @@ Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs arg
     }
     const auto configs = co_await context.admin.describe_configs({client::ResourceType::kTopic, name}, context.patience());
     const auto& known = configs.value_or(std::vector<client::ConfigEntry>());
+    const TieredSizes sizes = co_await read_tiered_sizes(&context.cluster, topic, known);
     if (args.cluster.json) {
-      print_description_json(*topic, starts, ends, known);
+      print_description_json(*topic, starts, ends, known, sizes);
     } else {
       if (!first) fmt::print("\n");
       print_description(*topic, starts, ends, known);
+      print_tiered_sizes(sizes);
     }
     first = false;
   }

@@ -5,12 +5,12 @@
 #include <fmt/format.h>
 
 #include "weir/admin/groups.h"
+#include "weir/admin/replica_storage.h"
 #include "weir/admin/uncommitted.h"
 #include "weir/client/admin.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/admin/management_call.h"
 #include "weir/protocol/describe_configs.h"
-#include "weir/protocol/describe_log_dirs.h"
 
 namespace weir::console {
 namespace {
@@ -47,6 +47,7 @@ struct PartitionDetails {
   std::optional<std::string> first;
   std::optional<std::string> next;
   std::optional<int64_t> bytes;
+  std::optional<admin::TierStatus> tier;
 };
 using TopicPartitionDetails = std::map<PartitionIndex, PartitionDetails>;
 
@@ -75,26 +76,11 @@ runtime::Task<Result<void>> read_partition_offsets(client::Cluster* cluster, cli
 
 // The size of each leader's replica. It remains unknown without DESCRIBE on the cluster.
 runtime::Task<void> read_partition_sizes(client::Cluster* cluster, client::TopicPtr topic, TopicPartitionDetails* details) {
-  std::map<BrokerId, protocol::DescribeLogDirsRequest> requests;
-  for (const client::Partition& partition : topic->partitions) {
-    if (partition.leader == kNoBroker) continue;
-    auto& topics = requests[partition.leader].topics;
-    if (!topics || topics->empty()) topics.emplace().emplace_back().topic = topic->name;
-    topics->front().partitions.emplace_back(partition.index.value());
-  }
-  const client::Patience patience = partition_details_patience(*cluster);
-  for (auto& [leader, request] : requests) {
-    const auto broker = co_await cluster->broker(leader, rpc::Lane::kQuick, patience);
-    if (!broker) continue;
-    const auto response = co_await (*broker)->call(std::move(request), patience);
-    if (!response) continue;
-    for (const auto& directory : response->results) {
-      for (const auto& stored : directory.topics) {
-        for (const auto& replica : stored.partitions) {
-          if (!replica.is_future_key) (*details)[replica.partition_index].bytes = replica.partition_size;
-        }
-      }
-    }
+  const admin::TopicStorage storage =
+      co_await admin::read_topic_storage(cluster, std::move(topic), partition_details_patience(*cluster));
+  for (const auto& [index, replica] : storage.leaders) {
+    (*details)[index].bytes = replica.local_bytes;
+    (*details)[index].tier = replica.tier;
   }
 }
 
@@ -175,7 +161,12 @@ ManagementResult get_topic_partitions(const ManagementCall* call) {
     json.begin_object().field("partition", partition.index);
     json.field("leader", partition.leader == kNoBroker ? std::nullopt : std::optional(partition.leader));
     json.key("replicas").array(partition.replicas).key("isr").array(partition.isr);
-    json.field("first", known.first).field("next", known.next).field("bytes", known.bytes).end_object();
+    json.field("first", known.first).field("next", known.next).field("bytes", known.bytes);
+    if (known.tier) {
+      const std::string& error = known.tier->first_error();
+      json.field("tiered_bytes", known.tier->bytes).field("tier_error", error.empty() ? std::nullopt : std::optional(error));
+    }
+    json.end_object();
   }
   json.end_array();
   if (!offsets) json.field("warning", "cannot read the offsets: " + offsets.error().describe());

@@ -9,6 +9,7 @@
 #include "weir/admin/health.h"
 #include "weir/admin/retention_probe.h"
 #include "weir/admin/sql_jobs.h"
+#include "weir/admin/tier_health.h"
 #include "weir/base/internal_topics.h"
 #include "weir/console/cluster/cluster_json.h"
 #include "weir/console/cluster/group_actions.h"
@@ -107,6 +108,12 @@ Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
   HealthReport report;
   admin::Findings& findings = report.findings;
   admin::check_cluster(snapshot, findings);
+  std::map<BrokerId, admin::Options> options;
+  for (const admin::Node& node : snapshot.nodes) {
+    if (node.configs) options[node.id] = admin::options_of(*node.configs);
+  }
+  const admin::Findings of_tier = co_await admin::check_tiered_storage(&cluster_, std::move(options));
+  findings.insert(findings.end(), of_tier.begin(), of_tier.end());
   if (!snapshot.has_lost_quorum()) {
     const Result<admin::GroupsSnapshot> groups = co_await admin::read_groups(&cluster_, &record_times_);
     admin::check_groups(groups, findings);

@@ -79,7 +79,8 @@ Task<Result<std::string>> preview_reset(client::Cluster* cluster, const admin::G
     admin::PartitionOffsets offsets = co_await admin::read_offsets(cluster, &snapshot->topics, std::move(queries));
     for (const client::PartitionKey& key : selected) {
       if (!offsets.contains(key))
-        co_return fail(ErrorCode::kUnavailable, fmt::format("the leader of {}-{} is unavailable", key.topic, key.index));
+        co_return fail(ErrorCode::kUnavailable, fmt::format("the leader of {}-{} is unavailable{}", key.topic, key.index,
+                                                            timestamp >= 0 ? ", or cannot read tiered storage" : ""));
     }
     found.push_back(std::move(offsets));
   }

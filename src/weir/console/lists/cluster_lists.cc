@@ -7,11 +7,11 @@
 #include <fmt/format.h>
 
 #include "weir/admin/groups.h"
+#include "weir/admin/replica_storage.h"
 #include "weir/admin/uncommitted.h"
 #include "weir/client/admin.h"
 #include "weir/console/lists/list_rows.h"
 #include "weir/protocol/describe_configs.h"
-#include "weir/protocol/describe_log_dirs.h"
 
 namespace weir::console {
 
@@ -37,34 +37,55 @@ bool is_deleted_by_age(const protocol::DescribeConfigsResponse::DescribeConfigsR
   });
 }
 
+// Of a topic or partition. A negative size is unknown.
+struct StoredSize {
+  int64_t local_bytes = 0;
+  int64_t tiered_bytes = -1;
+  bool is_tiered = false;
+  std::string tier_error = {};
+
+  void add_replica(const admin::ReplicaStorage& replica) {
+    local_bytes = std::max(local_bytes, replica.local_bytes);
+    if (!replica.tier) return;
+    is_tiered = true;
+    tiered_bytes = std::max(tiered_bytes, replica.tier->bytes.value_or(-1));
+    if (tier_error.empty()) tier_error = replica.tier->first_error();
+  }
+};
+using PartitionSizes = std::map<PartitionKey, StoredSize>;
+
+// Counts the largest replica of each partition. Empty if a broker does not respond.
+Task<PartitionSizes> read_stored_sizes(client::Cluster* cluster) {
+  PartitionSizes sizes;
+  const std::vector<client::Broker> brokers = cluster->brokers();
+  for (const client::Broker& broker : brokers) {
+    const auto directories = co_await admin::read_broker_storage(cluster, broker.id);
+    if (!directories) co_return PartitionSizes();
+    for (const admin::DirectoryStorage& directory : *directories) {
+      for (const auto& [key, replica] : directory.replicas) sizes[key].add_replica(replica);
+    }
+  }
+  co_return sizes;
+}
+
+StoredSize stored_size_of(const client::Topic& topic, const PartitionSizes& sizes) {
+  if (sizes.empty()) return {.local_bytes = -1};
+  StoredSize sum{.tiered_bytes = 0};
+  for (const client::Partition& partition : topic.partitions) {
+    const auto found = sizes.find({topic.name, partition.index});
+    const StoredSize one = found == sizes.end() ? StoredSize() : found->second;
+    sum.local_bytes += one.local_bytes;
+    sum.tiered_bytes = sum.tiered_bytes < 0 || one.tiered_bytes < 0 ? -1 : sum.tiered_bytes + one.tiered_bytes;
+    sum.is_tiered = sum.is_tiered || one.is_tiered;
+    if (sum.tier_error.empty()) sum.tier_error = one.tier_error;
+  }
+  return sum;
+}
+
 }  // namespace
 
 client::Patience ClusterLists::patience() const {
   return {Deadline::at(cluster_.environment().executor.now() + kClusterTimeout), {}};
-}
-
-// The size of each topic, counting the largest replica of each partition. Empty if it is unknown.
-Task<Result<std::map<std::string, int64_t>>> ClusterLists::sizes() {
-  std::map<PartitionKey, int64_t> largest;
-  const std::vector<client::Broker> brokers = cluster_.brokers();
-  for (const client::Broker& broker : brokers) {
-    protocol::DescribeLogDirsRequest request;
-    request.topics.reset();
-    protocol::DescribeLogDirsResponse response;
-    const Result<void> done = co_await admin::call_broker(&cluster_, broker.id, {request, response}, admin::within(cluster_));
-    if (!done) co_return std::map<std::string, int64_t>();
-    for (const auto& dir : response.results) {
-      for (const auto& topic : dir.topics) {
-        for (const auto& partition : topic.partitions) {
-          int64_t& bytes = largest[{topic.name, partition.partition_index}];
-          bytes = std::max(bytes, partition.partition_size);
-        }
-      }
-    }
-  }
-  std::map<std::string, int64_t> by_topic;
-  for (const auto& [partition, bytes] : largest) by_topic[partition.topic] += bytes;
-  co_return by_topic;
 }
 
 Task<void> ClusterLists::refresh_retention(const std::vector<TopicPtr>* topics) {
@@ -108,10 +129,10 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
   admin::OffsetQueries answered;
   for (const auto& [key, begin] : begins) answered[key] = client::kLatest;
   const auto ends = co_await admin::read_offsets(&cluster_, &topics, std::move(answered));
-  WEIR_CO_TRY(const auto bytes, co_await sizes());
+  const PartitionSizes sizes = co_await read_stored_sizes(&cluster_);
   co_await refresh_retention(&topics);
 
-  ListRows rows({"name", "partitions", "records", "bytes", "rate", "retention_ms"});
+  ListRows rows({"name", "partitions", "records", "bytes", "rate", "retention_ms", "storage", "tiered_bytes", "tier_error"});
   std::set<std::string> names;
   for (const TopicPtr& topic : topics) {
     names.insert(topic->name);
@@ -128,11 +149,11 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
     }
     TopicState& state = topic_states_[topic->name];
     const double rate = rate_of(state, is_complete ? written : -1);
-    const auto size = bytes.find(topic->name);
+    const StoredSize size = stored_size_of(*topic, sizes);
     rows.text(topic->name)
         .integer(static_cast<int64_t>(topic->partitions.size()))
         .integer_or_null(is_complete ? records : -1)
-        .integer_or_null(size == bytes.end() ? (bytes.empty() ? -1 : 0) : size->second);
+        .integer_or_null(size.local_bytes);
     if (rate < 0)
       rows.integer_or_null(-1);
     else
@@ -141,6 +162,8 @@ Task<Result<engine::ViewRows>> ClusterLists::topics() {
       rows.integer(*state.retention_ms);
     else
       rows.integer_or_null(-1);
+    rows.text_or_null(size.is_tiered ? "tiered" : sizes.empty() ? "" : "local");
+    rows.integer_or_null(size.tiered_bytes).text_or_null(size.tier_error);
   }
   std::erase_if(topic_states_, [&](const auto& topic) { return !names.contains(topic.first); });
   co_return std::move(rows).take({{"retention_ms", "keeps"}});

@@ -37,7 +37,6 @@ class ClusterLists {
   };
 
   client::Patience patience() const;
-  Task<Result<std::map<std::string, int64_t>>> sizes();
   Task<void> refresh_retention(const std::vector<client::TopicPtr>* topics);
   double rate_of(TopicState& state, int64_t written) const;
 

@@ -19,6 +19,7 @@ namespace weir::console {
 namespace {
 
 constexpr Duration kTopicTimeout = 10s;
+constexpr int64_t kEarliestLocalOffset = -4;  // for ListOffsets
 
 Result<int64_t> parse_number(std::string_view name, std::string_view text) {
   int64_t number = 0;
@@ -257,6 +258,11 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
   TimestampMs until = 0;
   if (!times) {
     client::Admin admin(cluster_);
+    // Each edge would download a block of every partition, and fail while the object store is unavailable.
+    const auto local_starts = co_await admin.list_offsets(topic, {}, kEarliestLocalOffset, patience());
+    WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic, {}, client::kEarliest, patience()));
+    const auto is_local = [](const auto& local, const auto& start) { return local.offset <= start.offset; };
+    if (local_starts && !std::ranges::equal(*local_starts, starts, is_local)) co_return "null";
     WEIR_CO_TRY(const std::vector<client::PartitionOffset> oldest, co_await admin.list_offsets(topic, {}, 0, patience()));
     WEIR_CO_TRY(until, co_await time_after_all(topic, spans));
     for (const client::PartitionOffset& one : oldest) since = one.timestamp >= 0 ? std::min(since, one.timestamp) : since;

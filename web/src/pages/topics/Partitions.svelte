@@ -20,6 +20,8 @@
     first: string | null;
     next: string | null;
     bytes: number | null;
+    tiered_bytes?: number | null;
+    tier_error?: string | null;
   }
 
   let { name }: { name: string } = $props();
@@ -27,6 +29,8 @@
   const path = $derived(topic_path(name) + '/partitions');
   const resource = poll<{ partitions: Partition[]; warning?: string }>(() => path);
   const partitions = $derived(resource.value?.partitions ?? []);
+  const is_tiered = $derived(partitions.some((one) => 'tiered_bytes' in one));
+  const sizes = $derived(is_tiered ? ['Local', 'Tiered'] : ['Size']);
   const is_degraded = ({ leader, replicas, isr }: Partition) => leader == null || isr.length < replicas.length;
   const degraded = $derived(partitions.filter(is_degraded));
   let only_degraded = $state(false);
@@ -50,16 +54,17 @@
     <button class="b" onclick={() => (dialog = 'delete')}>Delete records</button>
   </div>
   <Warning text={resource.value.warning} />
-  <VirtualTable label="Partitions" count={shown.length} widths={[80, 80, 130, null, 150, 150, 100]} {chosen} choose={(at) => (chosen = at)}>
+  <VirtualTable label="Partitions" count={shown.length} widths={[80, 80, 130, null, 150, 150, ...sizes.map(() => 100)]} {chosen} choose={(at) => (chosen = at)}>
     {#snippet head()}
       {#each ['Partition', 'Leader', 'Replicas', 'ISR'] as title (title)}<th scope="col">{title}</th>{/each}
-      {#each ['Start offset', 'End offset', 'Size'] as title (title)}<th class="n" scope="col">{title}</th>{/each}
+      {#each ['Start offset', 'End offset', ...sizes] as title (title)}<th class="n" scope="col">{title}</th>{/each}
     {/snippet}
     {#snippet row(at)}
       {@const one = shown[at]!}
       <td>{one.partition}</td><td class:bad={one.leader == null}>{one.leader ?? 'offline'}</td><td>{one.replicas.join(', ')}</td>
       <td>{one.isr.join(', ')} {#if one.isr.length < one.replicas.length}<span class="warn">under-replicated</span>{/if}</td>
       <td class="n">{offset_text(one.first)}</td><td class="n">{offset_text(one.next)}</td><td class="n">{bytes(one.bytes)}</td>
+      {#if is_tiered}<td class="n" class:bad={one.tier_error} title={one.tier_error}>{bytes(one.tiered_bytes)}</td>{/if}
     {/snippet}
   </VirtualTable>
 {/if}

@@ -5,7 +5,7 @@
   import Tabs from '../../parts/Tabs.svelte';
   import { error_of, send_json } from '../../lib/api.js';
   import { named_command } from '../../lib/command.js';
-  import { count, number_of, short } from '../../lib/format.js';
+  import { bytes, count, number_of, short } from '../../lib/format.js';
   import { href_of, route } from '../../lib/route.svelte.js';
   import { topic_path } from '../../lib/topic.js';
   import type { Row } from '../../live/panels.js';
@@ -17,6 +17,9 @@
   import { editable_sql_of, parse_search_params } from './search_params.js';
 
   let { name, now }: { name: string; now: Row | undefined } = $props();
+
+  const tiered = $derived(now?.tiered_bytes == null ? 'tiered size unknown' : `${bytes(now.tiered_bytes)} tiered`);
+  const sizes = $derived(now?.storage === 'tiered' ? ` (${bytes(now.bytes)} local, ${tiered})` : '');
 
   const tabs = $derived(
     ['Records', 'Partitions', 'Groups', 'History', 'Configuration'].map((title, i) => {
@@ -38,7 +41,7 @@
 
 <div class="head">
   <h1><a href={href_of('topics')}>Topics</a> / <code>{name}</code></h1>
-  {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained.</p>
+  {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained{sizes}.</p>
   {:else}<p class="say">Topic <code>{name}</code></p>{/if}
   <div class="actions">
     <button class="b main" onclick={() => route.set_query({ chart: '' })}>Chart this</button>
@@ -47,6 +50,7 @@
     <button class="b" onclick={() => (dialog = 'delete')}>Delete topic</button>
   </div>
 </div>
+{#if now?.tier_error}<p class="note warn">Tiered storage fails: {now.tier_error}</p>{/if}
 
 <Tabs label="Parts of the topic" {tabs} current={tab} />
 {#if tab === 'partitions'}<Partitions {name} />

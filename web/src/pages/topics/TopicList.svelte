@@ -1,7 +1,7 @@
 <!-- The topics, with a filter and a choice of order. -->
 <script lang="ts">
   import VirtualTable from '../../parts/VirtualTable.svelte';
-  import { bytes, count, duration, number_of } from '../../lib/format.js';
+  import { bytes, count, duration, number_of, plural } from '../../lib/format.js';
   import { href_of } from '../../lib/route.svelte.js';
   import type { Row } from '../../live/panels.js';
   import { kTopicsMax } from '../sql/relations.js';
@@ -14,6 +14,9 @@
   let chosen = $state<number | null>(null);
   let width = $state(0); // of the window
   const is_wide = $derived(width > 760);
+  const has_tiered = $derived(topics.some(({ storage }) => storage === 'tiered'));
+  const failing = $derived(topics.filter(({ tier_error }) => tier_error));
+  const widths = $derived(is_wide ? [null, 100, 130, 100, 100, ...(has_tiered ? [100] : []), 120] : [null, 100]);
   const shown = $derived.by(() => {
     const found = topics.filter(({ name }) => String(name).toLowerCase().includes(filter.trim().toLowerCase()));
     return order === 'name' ? found : found.sort((a, b) => (number_of(b[order]) ?? -1) - (number_of(a[order]) ?? -1));
@@ -36,17 +39,28 @@
 {#if topics.length >= kTopicsMax}
   <p class="note warn">Only the first {count(kTopicsMax)} topics are listed. <code>weir topic list</code> shows all of them.</p>
 {/if}
-<VirtualTable label="Topics" count={shown.length} widths={is_wide ? [null, 100, 130, 100, 100, 120] : [null, 100]} {chosen} choose={(at) => (chosen = at)}>
+{#if failing[0]}
+  <p class="note warn">Tiered storage fails for {plural(failing.length, 'topic')}. <code>{failing[0].name}</code>: {failing[0].tier_error}</p>
+{/if}
+<VirtualTable label="Topics" count={shown.length} {widths} {chosen} choose={(at) => (chosen = at)}>
   {#snippet head()}
     <th scope="col">Name</th>{#if is_wide}<th class="n" scope="col">Partitions</th>{/if}<th class="n" scope="col">Records</th>
-    {#if is_wide}<th class="n" scope="col">Records/s</th><th class="n" scope="col">Size</th><th scope="col">Retention</th>{/if}
+    {#if is_wide}
+      <th class="n" scope="col">Records/s</th>
+      {#each has_tiered ? ['Local', 'Tiered'] : ['Size'] as title (title)}<th class="n" scope="col">{title}</th>{/each}
+      <th scope="col">Retention</th>
+    {/if}
   {/snippet}
   {#snippet row(at)}
     {@const topic = shown[at]!}
     <td class="m"><a href={href_of('topics', String(topic.name))}>{topic.name}</a></td>
     {#if is_wide}<td class="n">{count(topic.partitions)}</td>{/if}
     <td class="n">{count(topic.records)}</td>
-    {#if is_wide}<td class="n">{count(topic.rate)}</td><td class="n">{bytes(topic.bytes)}</td><td class="muted">{retention(topic)}</td>{/if}
+    {#if is_wide}
+      <td class="n">{count(topic.rate)}</td><td class="n">{bytes(topic.bytes)}</td>
+      {#if has_tiered}<td class="n" class:bad={topic.tier_error}>{topic.storage === 'tiered' ? bytes(topic.tiered_bytes) : ''}</td>{/if}
+      <td class="muted">{retention(topic)}</td>
+    {/if}
   {/snippet}
 </VirtualTable>
 

@@ -1,0 +1,140 @@
+#include "weir/admin/tier_health.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/admin/replica_storage.h"
+#include "weir/base/amounts.h"
+
+namespace weir::admin {
+namespace {
+
+constexpr int64_t kTaskIntervalsBehindMax = 4;
+constexpr Duration kUploadLagMin = 2s;
+constexpr int64_t kSecondsPerDay = 86'400;
+
+// The replicas of one broker that have the same kind of problem.
+struct AffectedReplicas {
+  std::vector<std::string> names;
+  int64_t pending_bytes = 0;
+  TierStatus oldest;
+
+  void add(const PartitionKey& key, const TierStatus& status) {
+    if (names.empty() || status.waiting > oldest.waiting) oldest = status;
+    names.push_back(fmt::format("{}-{}", key.topic, key.index));
+    pending_bytes += status.pending_bytes;
+  }
+  std::string backlog() const { return bytes_text(static_cast<double>(pending_bytes)) + " not uploaded"; }
+};
+
+struct TierProblems {
+  AffectedReplicas failing;
+  AffectedReplicas behind;
+  AffectedReplicas unreadable;
+  AffectedReplicas blocked;
+};
+
+// The partitions whose local segments accumulate. A problem of the object store reaches all of them with their next upload.
+struct StalledUploads {
+  bool is_everywhere = false;
+  std::set<PartitionKey> partitions;
+};
+
+bool is_upload_late(Duration waiting, const Options& options) {
+  int64_t interval_ms = 30'000;
+  if (const auto found = options.find("remote.log.manager.task.interval.ms"); found != options.end())
+    std::from_chars(found->second.data(), found->second.data() + found->second.size(), interval_ms);
+  return waiting >= kUploadLagMin && waiting / 1ms / kTaskIntervalsBehindMax >= interval_ms;
+}
+
+TierProblems find_tier_problems(const std::vector<DirectoryStorage>& directories, const Options& options,
+                                StalledUploads& stalled) {
+  TierProblems problems;
+  for (const DirectoryStorage& directory : directories) {
+    for (const auto& [key, replica] : directory.replicas) {
+      const TierStatus status = replica.tier.value_or(TierStatus());
+      if (!status.error.empty())
+        problems.failing.add(key, status);
+      else if (is_upload_late(status.waiting, options))
+        problems.behind.add(key, status);
+      if (!status.read_error.empty()) problems.unreadable.add(key, status);
+      if (status.blocked_bytes == 0) continue;
+      problems.blocked.add(key, status);
+      stalled.partitions.insert(key);
+    }
+  }
+  if (!problems.failing.names.empty() || !problems.behind.names.empty()) stalled.is_everywhere = true;
+  return problems;
+}
+
+void report_tier_problems(const std::string& about, const TierProblems& problems, Findings& findings) {
+  const auto report = [&](Severity severity, const AffectedReplicas& replicas, std::string_view what, const std::string& detail,
+                          std::string advice) {
+    if (replicas.names.empty()) return;
+    findings.push_back({severity, about, fmt::format("{} {}: {}", what, some_names(replicas.names), detail), std::move(advice)});
+  };
+  const auto& [failing, behind, unreadable, blocked] = problems;
+  report(Severity::kError, failing, "tiered storage fails for", fmt::format("{} ({})", failing.oldest.error, failing.backlog()),
+         "check weir.tier.url, its credentials and the object store; the broker keeps its local segments and retries");
+  report(Severity::kWarning, behind, "tiered storage is slow or does not respond for",
+         fmt::format("behind for {} ({})", duration_text(behind.oldest.waiting), behind.backlog()),
+         "check the object store, the network and remote.log.manager.copy.max.bytes.per.second");
+  report(Severity::kError, unreadable, "cannot read tiered records of", unreadable.oldest.read_error,
+         "consumers wait at these records; if the object store is available, weir tier check finds missing and corrupt objects");
+  report(Severity::kWarning, blocked, "an open transaction holds back the uploads of", blocked.backlog(),
+         "see weir txn list, and end the transaction or wait for it");
+}
+
+void forecast_disk(const std::string& about, const DirectoryStorage& directory, const Options& options,
+                   const StalledUploads& stalled, Findings& findings) {
+  std::optional<int64_t> rate;
+  for (const auto& [key, replica] : directory.replicas) {
+    if (replica.tier && (stalled.is_everywhere || stalled.partitions.contains(key)))
+      rate = rate.value_or(0) + std::max<int64_t>(replica.tier->write_rate, 0);
+  }
+  const client::LogDir& dir = directory.dir;
+  if (!rate || dir.usable_bytes < 0 || is_disk_full(dir, options)) return;
+  const int64_t room = dir.usable_bytes - disk_reserve(dir, options);
+  std::string forecast = "its tiered partitions have received no records recently";
+  if (*rate > 0) {
+    const int64_t seconds = room / *rate;
+    forecast = fmt::format("without uploads, it is full in about {} at the recent {}/s of its tiered partitions",
+                           seconds < 2 * kSecondsPerDay ? duration_text(std::chrono::seconds(seconds))
+                                                        : counted(static_cast<uint64_t>(seconds / kSecondsPerDay), "day"),
+                           bytes_text(static_cast<double>(*rate)));
+  }
+  findings.push_back({Severity::kWarning, about,
+                      fmt::format("{} has room for {}; {}", dir.path, bytes_text(static_cast<double>(room)), forecast),
+                      "local retention deletes only uploaded segments; restore the uploads, or add disk space"});
+}
+
+}  // namespace
+
+Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId, Options> brokers) {
+  Findings findings;
+  if (std::ranges::none_of(brokers, [](const auto& broker) { return has_tiered_storage(broker.second); })) co_return findings;
+  std::map<BrokerId, std::vector<DirectoryStorage>> storage;
+  StalledUploads stalled;
+  for (const auto& [id, options] : brokers) {
+    const std::string about = fmt::format("broker {}", id);
+    auto directories = co_await read_broker_storage(cluster, id);
+    if (!directories) {
+      findings.push_back(not_checked(about, "cannot check tiered storage: " + reason_of(directories.error())));
+      continue;
+    }
+    report_tier_problems(about, find_tier_problems(*directories, options, stalled), findings);
+    storage[id] = std::move(*directories);
+  }
+  for (const auto& [id, directories] : storage) {
+    for (const DirectoryStorage& directory : directories)
+      forecast_disk(fmt::format("broker {}", id), directory, brokers.at(id), stalled, findings);
+  }
+  if (findings.empty()) findings.push_back({Severity::kOk, "cluster", "no broker reports a problem with tiered storage"});
+  co_return findings;
+}
+
+}  // namespace weir::admin

@@ -1,0 +1,105 @@
+"""What weir doctor, weir topic describe, the console's API and the metrics say about tiered storage."""
+
+import json
+import subprocess
+
+from support.cluster import Cluster
+from support.waiting import WAIT_SECONDS, eventually
+from tiered import TierTest, alter_topic, create_tiered_topic, metric, retry, wait_until_tiered
+
+FORECAST = "without uploads, it is full in about"
+HEALTHY = "no broker reports a problem with tiered storage"
+
+
+def doctor(node):
+    command = [node.weir, "doctor", "--json", "-b", node.bootstrap]
+    done = subprocess.run(command, capture_output=True, text=True, env=node.environment, timeout=WAIT_SECONDS, check=False)
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def wait_for_finding(node, text):
+    return eventually(
+        lambda: next((one for one in doctor(node) if text in one["what"]), None), what=lambda: f"{text!r} in {doctor(node)}"
+    )
+
+
+def describe(node, topic="t"):
+    return json.loads(node.command("topic", "describe", topic, "--json"))["partitions"][0]
+
+
+def append(node):
+    node.produce("t", [{"value": "x" * 1000}] * 100)
+
+
+class DoctorTest(TierTest):
+    def start(self, *configs):
+        node = self.start_tiered_node()
+        create_tiered_topic(node, "t", *configs)
+        append(node)
+        wait_until_tiered(node, "t")
+        return node
+
+    def test_sizes_and_an_outage(self):
+        node = self.start()
+        node.create_topic("plain")
+        self.assertNotIn("tiered_bytes", describe(node, "plain"))
+        eventually(lambda: describe(node)["local_bytes"] == 0)
+        tiered = describe(node)["tiered_bytes"]
+        self.assertGreater(tiered, 100_000)
+        self.assertEqual(node.request("/api/topics/t/partitions")["partitions"][0]["tiered_bytes"], tiered)
+        self.assertEqual(metric(node, "kafka_server_brokertopicmetrics_remotelogsizebytes"), tiered)
+
+        self.bucket.set_available(False)
+        append(node)
+        self.assertEqual(wait_for_finding(node, "tiered storage fails for t-0")["severity"], "error")
+        wait_for_finding(node, FORECAST)
+        eventually(lambda: FORECAST in str(node.request("/api/health")))
+        self.assertEqual(metric(node, "weir_tier_failing_partitions"), 1)
+
+        node.restart()
+        retry(lambda: describe(node)["tier_error"])
+        self.assertIsNone(describe(node)["tiered_bytes"])
+        self.assertRegex(node.command("topic", "describe", "t"), r"KiB +\?\ntiered storage fails for partition 0")
+        self.bucket.set_available(True)
+        wait_for_finding(node, HEALTHY)
+
+    def test_slow_uploads(self):
+        node = self.start()
+        node.command("config", "set", "broker", "", "remote.log.manager.copy.max.bytes.per.second=1")
+
+        def is_behind():
+            append(node)
+            return metric(node, "weir_tier_lag_seconds") >= 2
+
+        eventually(is_behind)
+        wait_for_finding(node, "tiered storage is slow or does not respond for t-0")
+        wait_for_finding(node, FORECAST)
+
+    def test_a_corrupt_object(self):
+        node = self.start()
+        segment = self.bucket.segments()[-1]
+        segment.write_bytes(segment.read_bytes().replace(b"xxx", b"xyx"))
+        self.assertEqual(wait_for_finding(node, "cannot read tiered records of t-0")["severity"], "error")
+
+    def test_an_unshared_directory(self):
+        cluster = self.manage(Cluster(self.bucket.overrides))
+        for bucket in (self.bucket, self.new_bucket()):
+            cluster.add().overrides.append(f"weir.tier.url={bucket.url}")
+            cluster[-1].start()
+        create_tiered_topic(cluster.grow(0), "t")
+        append(cluster[0])
+        wait_for_finding(cluster[0], "all brokers must share")
+
+    def test_an_open_transaction(self):
+        node = self.start()
+        command = [node.weir, "produce", "t", "--transactional-id", "open", "-b", node.bootstrap]
+        with subprocess.Popen(command, stdin=subprocess.PIPE, env=node.environment, bufsize=0) as producer:
+            producer.stdin.write(b"uncommitted\n")
+            wait_for_finding(node, "an open transaction holds back the uploads of t-0")
+        wait_for_finding(node, HEALTHY)
+
+    def test_retention_counts_tiered_bytes(self):
+        node = self.start()
+        node.command("consume", "t", "--group", "late", "--from", "beginning", "--max", "1")
+        alter_topic(node, "t", "retention.bytes=110000")
+        wait_for_finding(node, "the lag exceeds 80% of retention.bytes")
