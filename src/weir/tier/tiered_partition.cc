@@ -9,6 +9,7 @@ using Next = Synchronizer::Next;
 
 constexpr Duration kStepBackoffMin = 100ms;
 constexpr Duration kStepBackoffMax = 10s;
+constexpr Duration kRecoveryAttemptTimeout = 30s;
 constexpr Duration kReadErrorLifetime = 10min;
 constexpr Duration kLongTransaction = 5min;
 
@@ -52,7 +53,12 @@ void TieredPartition::close() {
 
 void TieredPartition::set_recovery(Recovery recovery) {
   recovery_ = recovery;
+  if (recovery == Recovery::kAttempt) bucket_.env.executor.arm(*this, bucket_.env.executor.now() + kRecoveryAttemptTimeout);
   partition_->set_awaits_remote(recovery != Recovery::kNone);
+}
+
+void TieredPartition::on_fire() {
+  if (partition_ != nullptr && recovery_ == Recovery::kAttempt) set_recovery(Recovery::kNone);
 }
 
 void TieredPartition::on_recovery(bool is_recovering) {

@@ -14,7 +14,10 @@
 
 namespace weir::tier {
 
-class TieredPartition final : public replication::RemoteLog, public DownloadObserver, private SyncObserver {
+class TieredPartition final : public replication::RemoteLog,
+                              public DownloadObserver,
+                              private SyncObserver,
+                              private runtime::Timer {
  public:
   TieredPartition(replication::Partition& partition, Bucket& bucket, BucketCheck& check, DownloadCache& cache,
                   codec::Codecs& codecs, const std::string& directory);
@@ -38,10 +41,11 @@ class TieredPartition final : public replication::RemoteLog, public DownloadObse
   // Why the leader accepts no requests.
   enum class Recovery : uint8_t {
     kNone,
-    kAttempt,  // after an unclean election, until the first attempt has ended
+    kAttempt,  // after an unclean election, until the first attempt has ended or timed out
     kRequired,
   };
 
+  void on_fire() override;
   void on_downloaded() override;
   void on_manifest(std::shared_ptr<const Manifest> manifest) override;
   void on_recovery(bool is_recovering) override;
