@@ -1,11 +1,17 @@
 // The state of automatic balancing is stored in the metadata log as broker configuration; balance/state.h defines it.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace weir::metadata {
 
 // AlterConfigs keeps such entries. DescribeConfigs shows the cluster-wide ones, and omits those of a single broker.
 constexpr bool is_balance_state(std::string_view name) { return name.starts_with("weir.balance.state."); }
+
+// The cluster-wide entry with the value that a round has set temporarily. `topic` is empty for a cluster-wide option.
+inline std::string temporary_value_key(std::string_view topic, std::string_view option) {
+  return std::string("weir.balance.state.set.").append(topic).append(":").append(option);
+}
 
 }  // namespace weir::metadata

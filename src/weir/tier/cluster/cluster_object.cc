@@ -9,6 +9,7 @@
 #include "weir/base/text.h"
 #include "weir/base/weir_topics.h"
 #include "weir/base/writer.h"
+#include "weir/metadata/balance_state.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
 #include "weir/raft/quorum_state.h"
@@ -39,10 +40,20 @@ void read_saved_list(Reader& in, const auto& read) {
   for (int64_t count = in.varlong(); count > 0 && !in.failed(); --count) read();
 }
 
+bool is_set_by_balancer(const metadata::MetadataImage& image, std::string_view topic, std::string_view option,
+                        const std::string& value) {
+  const std::string* const own =
+      image.config({metadata::ConfigResourceType::kBroker, ""}).find(metadata::temporary_value_key(topic, option));
+  return own != nullptr && *own == value;
+}
+
 metadata::ConfigMap saved_topic_config(const metadata::ConfigContext& context, const std::string& topic) {
   metadata::ConfigMap config = context.image.topic_config(topic);
   config.erase("leader.replication.throttled.replicas");
   config.erase("follower.replication.throttled.replicas");
+  for (const auto& [name, value] : context.image.topic_config(topic)) {
+    if (is_set_by_balancer(context.image, topic, name, value)) config.erase(name);
+  }
   if (has_managed_replicas(topic)) return config;
   for (const std::string_view name :
        {"cleanup.policy", "retention.ms", "retention.bytes", "local.retention.ms", "local.retention.bytes"}) {
@@ -61,6 +72,7 @@ void omit_broker_options(metadata::MetadataImage& image, std::set<std::string>& 
     if (resource.type != metadata::ConfigResourceType::kBroker) continue;
     metadata::ConfigMap kept;
     for (const auto& [name, value] : options) {
+      if (resource.name.empty() && is_set_by_balancer(image, "", name, value)) continue;
       const metadata::ConfigOption* const option = metadata::find_option(metadata::ConfigScope::kBroker, name);
       if (option != nullptr && !option->is_sensitive() && resource.name.empty())
         kept.set(name, value);
