@@ -88,7 +88,7 @@ class ReadersTest(TierTest):
         records = node.request("/api/topics/t/records?since=1")["records"]
         self.assertEqual(numbers_of(record["value"] for record in records), list(range(COUNT)))
         backtest = "BACKTEST ALERT AS SELECT n FROM s WHERE n % 10 = 0 KEY (n) NOTIFY email(to => 'ops@example.com')"
-        self.assertEqual(len(node.sql(backtest)["rows"]), 3)
+        self.assertEqual([row[3]["n"] for row in node.sql(backtest)["rows"] if row[1] == "firing"], [0, 10, 20])
 
     def test_backup_and_restore(self):
         node = self.start()
