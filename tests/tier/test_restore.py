@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import itertools
 import json
 import shutil
 import signal
@@ -197,6 +198,28 @@ class Restore(RestoreTest):
         late.rename(segment.parents[1])
         eventually(segment.parents[1].exists, False)
         self.assertEqual(numbers(node, "events"), [0, 1])
+
+    def test_an_empty_cluster_with_the_same_id_changes_nothing(self):
+        """Fails if it takes the topics of the lost cluster for deleted ones, once its metadata log is longer."""
+        lost = self.start_tiered_node()
+        fill(lost, "events")
+        self.wait_until_saved()
+        lost.stop(signal.SIGKILL)
+        [segment] = self.bucket.segments()
+        saved = segment.parents[2] / "cluster"
+        before = saved.read_bytes()
+        empty = self.new_node(*self.bucket.overrides)
+        empty.run("format", f"--cluster-id={saved.parent.name}", "--data-dir", str(empty.work / "data"))
+        empty.start()
+
+        def has_noticed():
+            empty.create_topic(f"t{next(names)}", 20)
+            return "another cluster with the same ID" in empty.log or saved.read_bytes() != before
+
+        names = itertools.count()
+        eventually(has_noticed, poll_seconds=(0.5, 1))
+        self.assertEqual(saved.read_bytes(), before)
+        self.assertTrue(segment.exists())
 
     def test_check(self):
         """Each kind of damage gives exit code 1 and names its object. An orphan does not."""

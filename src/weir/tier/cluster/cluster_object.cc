@@ -13,6 +13,7 @@
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
 #include "weir/raft/quorum_state.h"
+#include "weir/tier/cluster/generation.h"
 #include "weir/tier/envelope.h"
 
 namespace weir::tier {
@@ -92,6 +93,18 @@ bool has_tiering_enabled(const metadata::MetadataImage& image, std::string_view 
 
 Result<void> ClusterObject::set_image(const metadata::ConfigContext& context, const std::set<Uuid>& deleted, TimestampMs now) {
   const metadata::MetadataImage& current = context.image;
+  std::set<Uuid> current_directories;
+  for (const auto& [id, broker] : current.brokers) current_directories.insert(broker->log_dirs.begin(), broker->log_dirs.end());
+  // Containers have a fixed cluster ID, so they format an empty cluster with that ID after the loss of their volumes.
+  const bool is_same_cluster =
+      generation_of(current.offset) > 0 ||
+      std::ranges::any_of(directories, [&](Uuid id) { return current_directories.contains(id); }) ||
+      std::ranges::any_of(stored_topics, [&](Uuid id) { return current.topic(id) != nullptr || deleted.contains(id); });
+  if (!is_same_cluster && !stored_topics.empty()) {
+    return fail(ErrorCode::kInconsistentClusterId,
+                "it belongs to another cluster with the same ID; run weir tier restore, or choose another weir.tier.url");
+  }
+  directories = std::move(current_directories);
   // After weir cluster recover, the image can lack topics that nobody has deleted.
   if (current.epoch - metadata_epoch <= raft::kEpochJumpMax) {
     for (const Uuid id : stored_topics) deleted_topics.emplace(id, now);
@@ -154,6 +167,7 @@ std::string ClusterObject::encode() const {
   write_saved_id(out, writer);
   write_saved_list(out, metadata_records, [&](const Bytes& value) { write_saved_text(out, as_text(value)); });
   write_saved_list(out, omitted_options, [&](const std::string& name) { write_saved_text(out, name); });
+  write_saved_list(out, directories, [&](Uuid id) { write_saved_id(out, id); });
   write_saved_list(out, stored_topics, [&](Uuid id) { write_saved_id(out, id); });
   write_saved_list(out, deleted_topics, [&](const auto& mark) {
     write_saved_id(out, mark.first);
@@ -190,6 +204,7 @@ Result<ClusterObject> ClusterObject::decode(std::string_view content) {
   object.writer = read_saved_id(in);
   read_saved_list(in, [&] { object.metadata_records.push_back(to_bytes(read_saved_text(in))); });
   read_saved_list(in, [&] { object.omitted_options.insert(read_saved_text(in)); });
+  read_saved_list(in, [&] { object.directories.insert(read_saved_id(in)); });
   read_saved_list(in, [&] { object.stored_topics.insert(read_saved_id(in)); });
   read_saved_list(in, [&] {
     const Uuid id = read_saved_id(in);

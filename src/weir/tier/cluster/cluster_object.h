@@ -44,6 +44,7 @@ struct ClusterObject {
   ProducerId next_producer_id{0};
   std::vector<Bytes> metadata_records;
   std::set<std::string> omitted_options;
+  std::set<Uuid> directories;                  // the log directories of all brokers
   std::set<Uuid> stored_topics;                // those that may have objects
   std::map<Uuid, TimestampMs> deleted_topics;  // whose objects may be removed, and since when
   SavedPart<SavedGroups> groups;
@@ -51,7 +52,8 @@ struct ClusterObject {
   SavedPart<std::string> sql;
 
   // Stores the image without nodes and secrets, and with the effective retention of each topic. Marks the topics that have been
-  // deleted since the previous image, and those of `deleted`.
+  // deleted since the previous image, and those of `deleted`. Errors: kInconsistentClusterId (the object belongs to
+  // another cluster with the same ID).
   Result<void> set_image(const metadata::ConfigContext& context, const std::set<Uuid>& deleted, TimestampMs now);
   Result<metadata::MetadataImage> image() const;
   // A warning for each part that the last write could not read.
