@@ -7,6 +7,7 @@ import json
 import shutil
 import signal
 import struct
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
 from crash.protocol import array, batch, crc32c, string
@@ -209,7 +210,8 @@ class Restore(RestoreTest):
         saved = segment.parents[2] / "cluster"
         before = saved.read_bytes()
         empty = self.new_node(*self.bucket.overrides)
-        empty.run("format", f"--cluster-id={saved.parent.name}", "--data-dir", str(empty.work / "data"))
+        command = [empty.weir, "format", f"--cluster-id={saved.parent.name}", "--data-dir", empty.work / "data"]
+        subprocess.run(command, env=empty.environment, capture_output=True, check=True)
         empty.start()
 
         def has_noticed():
