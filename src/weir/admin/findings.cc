@@ -226,9 +226,12 @@ void check_topic_options(const client::Topic& topic, const Options& options, Fin
   }
   const std::string insync = value_of(options, "min.insync.replicas");
   if (copies >= 3 && insync == "1") {
+    const bool would_block =
+        std::ranges::any_of(topic.partitions, [](const client::Partition& one) { return one.isr.size() == 1; });
     say(findings, Severity::kWarning, about,
         fmt::format("{} replicas, but min.insync.replicas=1: a write with acks=all may reach only one replica", copies),
-        fmt::format("weir config set topic {} min.insync.replicas=2", topic.name));
+        fmt::format("{}weir config set topic {} min.insync.replicas=2",
+                    would_block ? "if this remains when all replicas are in sync: " : "", topic.name));
   }
   if (!insync.empty() && insync != "1" && static_cast<size_t>(std::atoi(insync.c_str())) > copies) {
     say(findings, Severity::kWarning, about,
