@@ -138,6 +138,7 @@ std::optional<std::string> Balancer::supervise(const metadata::ConfigContext& co
   const bool is_wanted = is_enabled(config);
   bool has_completed = false;
   std::vector<Move> blocked;
+  std::set<std::string_view> moving_topics;
   for (const Move& move : moves) {
     const metadata::Partition* const partition = partition_of(config.image, move.target);
     if (partition == nullptr || target_replicas(*partition) != move.target.replicas) continue;
@@ -151,6 +152,7 @@ std::optional<std::string> Balancer::supervise(const metadata::ConfigContext& co
     }
     if (cancellations_[move.key()] >= kCancellationsMax) continue;
     ++step.moving;
+    moving_topics.insert(move.target.topic);
     const bool has_destinations =
         std::ranges::all_of(partition->adding_replicas, [&](BrokerId id) { return usable.contains(id); });
     if (!is_wanted || !has_destinations || partition->leader == kNoBroker) blocked.push_back(move);
@@ -169,10 +171,16 @@ std::optional<std::string> Balancer::supervise(const metadata::ConfigContext& co
     if (!has_completed) next_plan_ = now + kIdleInterval;
     return "planning";
   }
+  // A slow move must not keep the temporary min.insync.replicas of other topics.
+  std::vector<Move> ended;
+  std::vector<Move> remaining;
+  for (const Move& move : moves) (moving_topics.contains(move.target.topic) ? remaining : ended).push_back(move);
+  if (!ended.empty()) end_round(config.image, ended, step.configs);
   update_round(config, step.configs);
   round_since_ = std::min(round_since_, now);
-  if (now - round_since_ < kSlowRoundTime) return std::nullopt;
-  return moving_status(moves) + "; slow: check that weir.balance.throttle.bytes exceeds their replication traffic";
+  if (now - round_since_ < kSlowRoundTime) return moving_status(remaining);
+  return moving_status(remaining) +
+         "; slow: check that weir.balance.throttle.bytes exceeds their replication traffic, and run weir doctor";
 }
 
 std::optional<std::string> Balancer::plan(const metadata::ConfigContext& config, const std::set<BrokerId>& lost, MonoTime now,

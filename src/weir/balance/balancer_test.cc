@@ -105,6 +105,22 @@ TEST(Balancer, adds_replicas_without_suspending_writes) {
   EXPECT_THAT(model.entries(), IsEmpty());
 }
 
+TEST(Balancer, restores_the_options_of_a_topic_while_another_one_stalls) {
+  Model model(3);
+  model.fixed["min.insync.replicas"] = "2";
+  model.create("t", 3, 1);
+  model.create("stalled", 1, 1);
+  model.steps_without_progress(2);
+  ASSERT_EQ(model.get(kTopicT, "min.insync.replicas"), "1");
+  model.catch_up("stalled");
+  model.step();
+  EXPECT_EQ(model.get(kTopicT, "min.insync.replicas"), "");
+  EXPECT_NE(model.get(kAllBrokers, "leader.replication.throttled.rate"), "");
+  EXPECT_THAT(model.status(), testing::StartsWith("moving partitions: 1 for"));
+  ASSERT_TRUE(model.settle());
+  EXPECT_THAT(model.entries(), IsEmpty());
+}
+
 // Property: a filling disk gives up only what it must. Fails if the lower replica count then attracts the replicas back.
 TEST(Balancer, frees_a_filling_disk) {
   Model model(4);

@@ -99,10 +99,11 @@ struct Model : metadata::Cluster {
     return report;
   }
 
-  void catch_up() {
+  void catch_up(std::string_view stalled_topic = {}) {
     std::map<BrokerId, protocol::AlterPartitionRequest> requests;
     for_each([&](const metadata::Topic& topic, PartitionIndex index, const metadata::Partition& partition) {
-      if (partition.leader == kNoBroker || partition.isr.size() == partition.replicas.size()) return;
+      if (topic.name == stalled_topic || partition.leader == kNoBroker || partition.isr.size() == partition.replicas.size())
+        return;
       std::vector<BrokerId> alive = partition.replicas;
       std::erase_if(alive, [&](BrokerId id) { return !image->is_alive(id); });
       if (alive.size() == partition.isr.size()) return;

@@ -104,6 +104,7 @@ void update_round(const metadata::ConfigContext& config, ConfigEdits& edits) {
   set_rates(config.image, fmt::to_string(effective_broker_number(config, "weir.balance.throttle.bytes")), edits);
 }
 
+// `moves` may be those of only some topics.
 void end_round(const MetadataImage& image, const std::vector<Move>& moves, ConfigEdits& edits) {
   std::map<std::string, bool> was_pair;  // by topic
   for (const Move& move : moves) {
@@ -115,7 +116,7 @@ void end_round(const MetadataImage& image, const std::vector<Move>& moves, Confi
     set_temporarily(image, {ConfigResourceType::kTopic, topic}, kMinInsync, std::nullopt, edits);
     if (has_grown) remove_override_of_pair(image, topic, edits);
   }
-  set_rates(image, std::nullopt, edits);
+  if (moves.size() == recorded_moves(image).size()) set_rates(image, std::nullopt, edits);
 }
 
 }  // namespace weir::balance
