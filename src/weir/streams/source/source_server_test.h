@@ -169,7 +169,7 @@ class SourceServer {
   }
 
   static Offset offset_at(const Log& log, int64_t timestamp_ms) {
-    if (timestamp_ms < 0) return Offset(timestamp_ms == -2 ? log.start : log.end);
+    if (timestamp_ms < 0) return Offset(timestamp_ms == -2 || timestamp_ms == -4 ? log.start : log.end);
     for (const auto& [first, stored] : log.batches) {
       if (first >= log.start && stored.timestamp_ms >= timestamp_ms) return Offset(first);
     }
