@@ -67,9 +67,6 @@ class Streams:
 
     def finish(self):
         count = self.rows.stop()
-        totals = [[part, count, sum(range(count))] for part in range(PARTITIONS)]
-        for node in self.cluster.nodes:
-            expect(lambda node=node: query(node, "SELECT * FROM totals ORDER BY part"), totals, f"the view at node {node.number}")
         rows = [(part, number) for part in range(PARTITIONS) for number in range(count)]
         for topic in "numbers", "plain_copy", "atomic_copy":
             expect(
@@ -77,6 +74,9 @@ class Streams:
                 rows,
                 f"each row is in {topic} once",
             )
+        totals = [[part, count, sum(range(count))] for part in range(PARTITIONS)]
+        for node in self.cluster.nodes:
+            expect(lambda node=node: query(node, "SELECT * FROM totals ORDER BY part"), totals, f"the view at node {node.number}")
         firings = list(range(0, count, ALERT_EVERY))
         expect(lambda: sorted(number for number, _ in self.mails()), firings, "one Message-ID for each firing")
         repeated = len(self.cluster.mail.messages) - len(firings)
