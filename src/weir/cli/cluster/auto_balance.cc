@@ -7,6 +7,7 @@
 
 #include "weir/command/output.h"
 #include "weir/command/table.h"
+#include "weir/command/text_width.h"
 
 namespace weir::cli {
 
