@@ -4,7 +4,7 @@
 //
 // Invariants:
 // - The members are only timers and caches. All that a failover must not lose is in the metadata log (state.h).
-// - A reassignment that somebody else has started is never replaced or canceled.
+// - A reassignment that an operator has started is never replaced or canceled.
 #pragma once
 
 #include <map>

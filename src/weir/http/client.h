@@ -60,7 +60,7 @@ class RequestBody {
 
 // Alternatives to the bodies of Request and Response. They outlive the request.
 struct BulkBodies {
-  // Not for GET. The time until the deadline is granted anew after each call of next().
+  // Not for GET. The timeout restarts after each call of next().
   RequestBody* request = nullptr;
   // Receives, without a copy, the body of a response that has status 206 and a Content-Length.
   SharedBytes* partial_content = nullptr;
