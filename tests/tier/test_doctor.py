@@ -4,23 +4,11 @@ import json
 import subprocess
 
 from support.cluster import Cluster
-from support.waiting import WAIT_SECONDS, eventually
-from tiered import TierTest, alter_topic, create_tiered_topic, metric, retry, wait_until_tiered
+from support.waiting import eventually
+from tiered import TierTest, alter_topic, create_tiered_topic, metric, retry, wait_for_finding, wait_until_tiered
 
 FORECAST = "without uploads, it is full in about"
 HEALTHY = "no broker reports a problem with tiered storage"
-
-
-def doctor(node):
-    command = [node.weir, "doctor", "--json", "-b", node.bootstrap]
-    done = subprocess.run(command, capture_output=True, text=True, env=node.environment, timeout=WAIT_SECONDS, check=False)
-    return [json.loads(line) for line in done.stdout.splitlines()]
-
-
-def wait_for_finding(node, text):
-    return eventually(
-        lambda: next((one for one in doctor(node) if text in one["what"]), None), what=lambda: f"{text!r} in {doctor(node)}"
-    )
 
 
 def describe(node, topic="t"):
@@ -54,12 +42,19 @@ class DoctorTest(TierTest):
         self.assertEqual(wait_for_finding(node, "tiered storage fails for t-0")["severity"], "error")
         wait_for_finding(node, FORECAST)
         eventually(lambda: FORECAST in str(node.request("/api/health")))
-        self.assertEqual(metric(node, "weir_tier_failing_partitions"), 1)
+        eventually(lambda: metric(node, "weir_tier_failing_partitions"), 1)
 
         node.restart()
         retry(lambda: describe(node)["tier_error"])
         self.assertIsNone(describe(node)["tiered_bytes"])
         self.assertRegex(node.command("topic", "describe", "t"), r"KiB +\?\ntiered storage fails for partition 0")
+        self.bucket.set_available(True)
+        wait_for_finding(node, HEALTHY)
+
+    def test_an_outage_without_transfers(self):
+        node = self.start_tiered_node()
+        self.bucket.set_available(False)
+        self.assertEqual(wait_for_finding(node, "cannot update the cluster object")["severity"], "error")
         self.bucket.set_available(True)
         wait_for_finding(node, HEALTHY)
 
@@ -88,7 +83,7 @@ class DoctorTest(TierTest):
             cluster[-1].start()
         create_tiered_topic(cluster.grow(0), "t")
         append(cluster[0])
-        wait_for_finding(cluster[0], "all brokers must share")
+        wait_for_finding(cluster[0], "the store must be available, and all brokers must share")
 
     def test_an_open_transaction(self):
         node = self.start()

@@ -53,7 +53,7 @@ class Followers(NumberedTest):
         alter_topic(cluster, TOPIC, "local.retention.bytes=-2")
         old, new = cluster.grow(1)
         assign(cluster, old, new)
-        self.assertEqual((replica_offset(new, EARLIEST), replica_offset(new)), (5, 31))
+        retry(lambda: (replica_offset(new, EARLIEST), replica_offset(new)), (5, 31))
         new.restart()
         assign(cluster, new)
         self.assertEqual(append(cluster, [20], producer=(7, 0), sequence=0), 20)
@@ -73,6 +73,7 @@ class Followers(NumberedTest):
         self.wait_for_objects([])
         append(cluster, [30])
         assign(cluster, cluster[1], cluster[0])
+        retry(lambda: offset_at(cluster, TOPIC, EARLIEST), 30)
         self.assert_numbers(cluster, [30])
 
     def test_new_leader_just_under_retention_bytes(self):
@@ -102,7 +103,7 @@ class Followers(NumberedTest):
             assign(cluster, *nodes)
             append(cluster, [number])
             wait_until_tiered(cluster, TOPIC, mark=EARLIEST_PENDING)
-        retry(lambda: all("all brokers must share" in node.log for node in cluster))
+            retry(lambda leader=nodes[0]: "all brokers must share" in leader.log)
         self.assertEqual([replica_offset(node) for node in cluster], [0, 0])
         self.assert_numbers(cluster, range(2))
 

@@ -4,16 +4,28 @@ import contextlib
 import http.client
 import itertools
 import json
+import re
 import shutil
 import signal
 import struct
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from crash.protocol import array, batch, crc32c, string
 from restoring import FEW_PARTITIONS, RestoreTest, commit, fill, numbers
 from support.waiting import eventually
-from tiered import EARLIEST_PENDING, alter_topic, connect, create_tiered_topic, metric, offset_at, retry, wait_until_tiered
+from tiered import (
+    EARLIEST_PENDING,
+    alter_topic,
+    connect,
+    create_tiered_topic,
+    metric,
+    offset_at,
+    retry,
+    wait_for_finding,
+    wait_until_tiered,
+)
 
 ERRORS = "weir_tier_cluster_errors_total"
 SQL = """
@@ -90,8 +102,8 @@ class Restore(RestoreTest):
         self.assertRegex(node.command("config", "get", "topic", "events"), r"(?m)^ *retention.ms[ =]+-1")
         with connect(node) as connection:
             eventually(lambda: connection.committed("ahead", "events", [0]), {0: (3, 0)})
-        self.assertRegex(node.command("group", "describe", "zoë's group"), r"events +0 +2 ")
-        self.assertEqual(node.request(f"/registry/schemas/ids/{schema_id}")["schema"], '"string"')
+        retry(lambda: re.search(r"events +0 +2 ", node.command("group", "describe", "zoë's group")))
+        retry(lambda: node.request(f"/registry/schemas/ids/{schema_id}")["schema"], '"string"')
         self.assertEqual(register(node, "second", "long"), schema_id + 1)
         node.produce("events", [{"value": {"n": 10}}])
         wait_until_tiered(node, "events", mark=EARLIEST_PENDING)
@@ -131,7 +143,7 @@ class Restore(RestoreTest):
             node.produce_lines(topic, ['{"n":8}'])
         self.assertEqual([numbers(node, topic) for topic in topics], [[8], [7, 8]])
         with connect(node) as connection:
-            self.assertGreaterEqual(connection.call(22, 0, string(None) + bytes(4)).take("6xq"), 10**9)
+            eventually(lambda: connection.call(22, 0, string(None) + bytes(4)).take("6xq") >= 10**9)
         eventually(lambda: "unknown topic ID" in node.log)
         self.assertEqual([one["name"] for one in self.tier("check", "--verify")["unknown_topics"]], ["newer"])
 
@@ -158,6 +170,8 @@ class Restore(RestoreTest):
         old.produce_lines("events", ['{"n":4}'])
         alter_topic(old, "events", "retention.ms=1")
         eventually(lambda: "a restored cluster has taken over" in old.log and "stop this cluster" in old.log)
+        wait_for_finding(old, "has given the objects to another cluster")
+        self.assertIn("move the clients to the restored cluster", str(wait_for_finding(old, "tiered storage fails")))
         old.command("topic", "delete", "events")
         errors = metric(old, ERRORS)
         eventually(lambda: metric(old, ERRORS) > errors + 1)
@@ -199,6 +213,34 @@ class Restore(RestoreTest):
         late.rename(segment.parents[1])
         eventually(segment.parents[1].exists, False)
         self.assertEqual(numbers(node, "events"), [0, 1])
+        self.assertNotIn("deleted", node.command("config", "get", "broker", ""))
+
+    def test_disks_that_return_to_a_snapshot_remove_nothing(self):
+        """Fails if a topic that is newer than the snapshot counts as deleted, once the metadata log has grown again."""
+        node = self.start_tiered_node()
+        node.save_logs()
+        fill(node, "newer")
+        self.wait_until_saved()
+        [segment] = self.bucket.segments()
+        node.restore_logs()
+        names = itertools.count()
+
+        def has_saved():
+            node.create_topic(f"t{next(names)}", 20)
+            return metric(node, "weir_tier_cluster_writes_total")
+
+        eventually(has_saved, poll_seconds=(0.5, 1))
+        eventually(lambda: "unknown topic ID" in node.log or not segment.exists())
+        self.assertEqual([one["name"] for one in self.tier("check", "--verify")["unknown_topics"]], ["newer"])
+        self.assertTrue(segment.exists())
+
+    def test_a_timestamp_in_the_future(self):
+        node = self.start_tiered_node()
+        create_tiered_topic(node, "events")
+        node.produce("events", [{"value": 1, "timestamp": int(time.time() + 3000) * 1000}])
+        wait_until_tiered(node, "events")
+        self.wait_until_saved()
+        self.assertIn("in the future", self.run_tier("restore", "--dry-run", "--data-dir", node.work / "new").stdout)
 
     def test_an_empty_cluster_with_the_same_id_changes_nothing(self):
         """Fails if it takes the topics of the lost cluster for deleted ones, once its metadata log is longer."""

@@ -2,7 +2,10 @@
 
 import contextlib
 import functools
+import glob
+import json
 import struct
+import subprocess
 import urllib.request
 from pathlib import Path
 from typing import NamedTuple
@@ -50,8 +53,8 @@ class Bucket:
         replacement.replace(self.link)
 
     def segments(self):
-        """The paths of the segment objects, by partition and offset."""
-        return sorted(self.path.glob("*/*/*/*.segment"))
+        """The paths of the segment objects, by partition and offset. Path.glob() fails if a directory disappears."""
+        return sorted(self.path / name for name in glob.glob("*/*/*/*.segment", root_dir=self.path))
 
 
 def live_nodes(target):
@@ -136,6 +139,18 @@ def metric(node, name):
     if not rows:
         raise Failure(f"the node has no metric {name}")
     return sum(float(row.split()[-1]) for row in rows)
+
+
+def doctor(node):
+    command = [node.weir, "doctor", "--json", "-b", node.bootstrap]
+    done = subprocess.run(command, capture_output=True, text=True, env=node.environment, timeout=WAIT_SECONDS, check=False)
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+def wait_for_finding(node, text):
+    return eventually(
+        lambda: next((one for one in doctor(node) if text in one["what"]), None), what=lambda: f"{text!r} in {doctor(node)}"
+    )
 
 
 class TierTest(ClusterTest):

@@ -9,6 +9,8 @@
 
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
+#include "weir/base/tier_state.h"
+#include "weir/client/admin.h"
 
 namespace weir::admin {
 namespace {
@@ -71,7 +73,39 @@ TierProblems find_tier_problems(const std::vector<DirectoryStorage>& directories
   return problems;
 }
 
-void report_tier_problems(const std::string& about, const TierProblems& problems, Findings& findings) {
+// Returns the error of the broker that saves the object `cluster`, which uses the object store even if no partition does.
+Task<Result<std::optional<Error>>> read_save_error(client::Cluster* cluster) {
+  client::Admin admin(*cluster);
+  const client::Resource all_brokers{client::ResourceType::kBroker, ""};
+  WEIR_CO_TRY(const auto entries, co_await admin.describe_configs(all_brokers, within(*cluster)));
+  const auto found = std::ranges::find(entries, kTierSaveErrorKey, &client::ConfigEntry::name);
+  if (found == entries.end() || !found->value) co_return std::optional<Error>();
+  const std::string& text = *found->value;
+  std::underlying_type_t<ErrorCode> code = 0;
+  std::from_chars(text.data(), text.data() + text.size(), code);
+  co_return std::optional(Error(static_cast<ErrorCode>(code), text.substr(text.find(' ') + 1)));
+}
+
+std::string tier_advice(const std::optional<Error>& save_error) {
+  switch (save_error ? save_error->code() : ErrorCode::kNone) {
+    case ErrorCode::kFencedLeaderEpoch:
+      return "move the clients to the restored cluster, and stop this one; its new records are never uploaded";
+    case ErrorCode::kStaleControllerEpoch:
+    case ErrorCode::kInconsistentClusterId:
+      return "if the disks were lost or reset to a snapshot, run weir tier restore, or delete the cluster object to keep this "
+             "state";
+    case ErrorCode::kMalformedFile: return "run weir tier check; if you delete the cluster object, the cluster writes a new one";
+    default: return "check weir.tier.url, its credentials and the object store; the broker keeps its local segments and retries";
+  }
+}
+
+bool writes_to_tier(const Options& options) {
+  const auto found = options.find("weir.tier.read.only");
+  return found == options.end() || found->second != "true";
+}
+
+void report_tier_problems(const std::string& about, const TierProblems& problems, const std::string& failure_advice,
+                          Findings& findings) {
   const auto report = [&](Severity severity, const AffectedReplicas& replicas, std::string_view what, const std::string& detail,
                           std::string advice) {
     if (replicas.names.empty()) return;
@@ -79,7 +113,7 @@ void report_tier_problems(const std::string& about, const TierProblems& problems
   };
   const auto& [failing, behind, unreadable, blocked] = problems;
   report(Severity::kError, failing, "tiered storage fails for", fmt::format("{} ({})", failing.oldest.error, failing.backlog()),
-         "check weir.tier.url, its credentials and the object store; the broker keeps its local segments and retries");
+         failure_advice);
   report(Severity::kWarning, behind, "tiered storage is slow or does not respond for",
          fmt::format("behind for {} ({})", duration_text(behind.oldest.waiting), behind.backlog()),
          "check the object store, the network and remote.log.manager.copy.max.bytes.per.second");
@@ -119,6 +153,15 @@ Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId,
   if (std::ranges::none_of(brokers, [](const auto& broker) { return has_tiered_storage(broker.second); })) co_return findings;
   std::map<BrokerId, std::vector<DirectoryStorage>> storage;
   StalledUploads stalled;
+  std::optional<Error> save_error;
+  if (std::ranges::any_of(brokers, [](const auto& broker) { return writes_to_tier(broker.second); })) {
+    const Result<std::optional<Error>> read = co_await read_save_error(cluster);
+    if (!read) findings.push_back(not_checked("cluster", "cannot check tiered storage: " + reason_of(read.error())));
+    save_error = read.value_or(std::nullopt);
+  }
+  const std::string advice = tier_advice(save_error);
+  if (save_error) findings.push_back({Severity::kError, "cluster", save_error->message(), advice});
+  stalled.is_everywhere = save_error.has_value();
   for (const auto& [id, options] : brokers) {
     const std::string about = fmt::format("broker {}", id);
     auto directories = co_await read_broker_storage(cluster, id);
@@ -126,9 +169,10 @@ Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId,
       findings.push_back(not_checked(about, "cannot check tiered storage: " + reason_of(directories.error())));
       continue;
     }
-    report_tier_problems(about, find_tier_problems(*directories, options, stalled), findings);
+    report_tier_problems(about, find_tier_problems(*directories, options, stalled), advice, findings);
     storage[id] = std::move(*directories);
   }
+  if (save_error && save_error->code() == ErrorCode::kFencedLeaderEpoch) co_return findings;  // uploads cannot resume
   for (const auto& [id, directories] : storage) {
     for (const DirectoryStorage& directory : directories)
       forecast_disk(fmt::format("broker {}", id), directory, brokers.at(id), stalled, findings);

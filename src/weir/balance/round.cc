@@ -6,7 +6,7 @@
 
 #include "weir/balance/survey.h"
 #include "weir/balance/throttle.h"
-#include "weir/metadata/balance_state.h"
+#include "weir/base/balance_state.h"
 
 namespace weir::balance {
 namespace {
@@ -21,7 +21,7 @@ constexpr std::string_view kMinInsync = "min.insync.replicas";
 void set_temporarily(const MetadataImage& image, const ConfigResource& resource, std::string_view option,
                      const std::optional<std::string>& value, ConfigEdits& edits) {
   const auto stored = [](const std::string* found) { return found == nullptr ? std::nullopt : std::optional(*found); };
-  const std::string key = metadata::temporary_value_key(resource.name, option);
+  const std::string key = temporary_value_key(resource.name, option);
   const std::optional<std::string> own = stored(cluster_config(image).find(key));
   const std::optional<std::string> current = stored(image.config(resource).find(option));
   const bool is_of_operator = current && current != own;

@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/balance_state.h"
+
 namespace weir::balance {
 
 using client::ConfigChange;
@@ -63,7 +65,7 @@ std::vector<std::string_view> replica_list_entries(std::string_view list) {
 
 void add_replica_list_changes(const std::vector<ConfigEntry>& config, std::string_view option,
                               const std::vector<std::string>& replicas, ThrottleOwner owner, std::vector<ConfigChange>& changes) {
-  const std::string_view begin_mark = owner == ThrottleOwner::kCommand ? "2147483647:0" : "2147483647:2";
+  const std::string_view begin_mark = owner == ThrottleOwner::kCommand ? "2147483647:0" : kRoundThrottleMark;
   const std::string_view end_mark = owner == ThrottleOwner::kCommand ? "2147483647:1" : "2147483647:3";
   const std::string text = own_value(config, option, ConfigSource::kTopic).value_or("");
   const std::vector<std::string_view> current = replica_list_entries(text);

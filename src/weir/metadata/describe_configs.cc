@@ -5,8 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "weir/base/balance_state.h"
+#include "weir/base/tier_state.h"
 #include "weir/metadata/dynamic_options.h"
-#include "weir/metadata/balance_state.h"
 #include "weir/metadata/console_state.h"
 
 namespace weir::metadata {
@@ -150,10 +151,10 @@ std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& conte
   std::vector<DescribedConfig> rows;
   for (const auto& [name, value] : context.image.config({ConfigResourceType::kBroker, ""})) {
     const ConfigOption* option = find_option(ConfigScope::kBroker, name);
-    if (is_console_state(name)) continue;
+    if (is_console_state(name) || name.starts_with(kDeletedTopicPrefix)) continue;
     if (option == nullptr) {
       DescribedConfig& row = rows.emplace_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
-      row.sensitive = !is_balance_state(name);
+      row.sensitive = !is_balance_state(name) && !is_tier_state(name);
       if (!row.sensitive) row.value = row.synonyms.front().value = value;
       continue;
     }

@@ -43,10 +43,10 @@ Result<void> BucketCheck::shared() const {
   const metadata::ImageRef image = metadata_.image();
   for (const auto& [id, broker] : image->brokers) {
     if (bucket_.is_read_only || names_.contains(std::to_string(id.value()))) continue;
-    return fail(
-        ErrorCode::kInvalidConfig,
-        fmt::format("local segments are kept, because broker {} has never written to {}; all brokers must share that location",
-                    id.value(), bucket_.store->location()));
+    // An outage here or on that broker looks the same as another location.
+    return fail(ErrorCode::kInvalidConfig, fmt::format("local segments are kept until broker {} is known to use {}; the store "
+                                                       "must be available, and all brokers must share that location",
+                                                       id.value(), bucket_.store->location()));
   }
   return {};
 }

@@ -111,7 +111,7 @@ void print_tier_findings(const TierFindings& found, const std::string& cluster_i
   fmt::print("cluster {}: {}, {}, {}\n", cluster_id, counted(found.partitions, "partition"), counted(found.segments, "segment"),
              bytes_text(static_cast<double>(found.bytes)));
   if (saved.serial > 0)
-    fmt::print("the cluster object has generation {}, and was saved {} ago\n", tier::generation_of(saved.metadata_offset),
+    fmt::print("the cluster object has generation {}, and was saved {}\n", tier::generation_of(saved.metadata_offset),
                tier_age_text(saved.written_at, now));
   for (const std::string& warning : saved.outdated_parts()) fmt::print("{}\n", warning);
   for (const std::string& key : found.orphans) fmt::print("orphan, which its leader will remove: {}\n", key);

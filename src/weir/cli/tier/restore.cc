@@ -106,7 +106,7 @@ void print_tier_restore_json(const TierRestorePlan& plan, bool is_restored) {
 }
 
 void print_tier_restore(const TierRestorePlan& plan, TimestampMs now) {
-  fmt::print("cluster {}, as saved {} ago\n", plan.identity.cluster_id, tier_age_text(plan.saved.written_at, now));
+  fmt::print("cluster {}, as saved {}\n", plan.identity.cluster_id, tier_age_text(plan.saved.written_at, now));
   fmt::print("  {}, {}, {}, {}, {}\n", counted(plan.groups.size(), "group"), counted(plan.image.scram.size(), "SCRAM credential"),
              counted(plan.image.acls.size(), "ACL"), counted(plan.saved.schemas.content.size(), "schema registry record"),
              counted(plan.sql.objects, "SQL object"));
@@ -114,7 +114,7 @@ void print_tier_restore(const TierRestorePlan& plan, TimestampMs now) {
     if (one.segments == 0) {
       fmt::print("  {}: no records\n", one.name());
     } else {
-      fmt::print("  {}: offsets {} to {}, {}, until {} ago\n", one.name(), one.start, one.end.prev(),
+      fmt::print("  {}: offsets {} to {}, {}, newest timestamp {}\n", one.name(), one.start, one.end.prev(),
                  bytes_text(static_cast<double>(one.bytes)), tier_age_text(one.largest_timestamp, now));
     }
   }

@@ -70,7 +70,10 @@ int run_tier_command(TierArgs args, const TierAction& action) {
 }
 
 std::string tier_age_text(TimestampMs then, TimestampMs now) {
-  return duration_text(std::chrono::milliseconds(now - std::clamp<TimestampMs>(then, 0, now)));
+  if (then < 0) return "at an unknown time";
+  if (then == now) return "just now";
+  return duration_text(std::chrono::milliseconds(std::min<int64_t>(std::abs(now - then), Duration::max() / 1ms))) +
+         (then < now ? " ago" : " in the future");
 }
 
 extern constinit const command::Command kTierCommand{"tier", kTierPage, nullptr};

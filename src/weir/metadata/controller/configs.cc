@@ -5,10 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/balance_state.h"
+#include "weir/base/tier_state.h"
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/controller/tier_configs.h"
-#include "weir/metadata/balance_state.h"
 #include "weir/metadata/console_state.h"
 
 namespace weir::metadata {
@@ -92,7 +93,7 @@ void add_differences(const ConfigResource& resource, const ConfigMap& before, co
 ConfigMap kept_in_any_case(const ConfigMap& before) {
   ConfigMap kept;
   for (const auto& [key, value] : before) {
-    if (is_console_state(key) || is_balance_state(key)) kept.set(key, value);
+    if (is_console_state(key) || is_balance_state(key) || is_tier_state(key)) kept.set(key, value);
   }
   return kept;
 }

@@ -1,5 +1,8 @@
+#include <algorithm>
+#include <cstdlib>
 #include <set>
 
+#include "weir/base/tier_state.h"
 #include "weir/metadata/controller/topics.h"
 
 namespace weir::metadata {
@@ -7,6 +10,8 @@ namespace {
 
 using Deleted = protocol::DeleteTopicsResponse::DeletableTopicResult;
 using Asked = protocol::DeleteTopicsRequest::DeleteTopicState;
+
+constexpr size_t kRecordedDeletionsMax = 10'000;
 
 Deleted not_deleted(const Asked& asked, ErrorCode code, std::string message = {}) {
   Deleted result;
@@ -51,10 +56,32 @@ class Deleter {
     result.topic_id = topic->id;
     answer(std::move(result));
     decision_.records.emplace_back(protocol::RemoveTopicRecord{topic->id});
+    // Tiered storage removes objects only on this evidence. The metadata can also lack a topic because it is an older copy.
+    const ConfigMap& config = context_.image.topic_config(topic->name);
+    if (config.contains("remote.storage.enable") || config.contains("remote.log.delete.on.disable")) {
+      set_cluster_wide(std::string(kDeletedTopicPrefix) + topic->id.text(), std::to_string(context_.wall_ms));
+      ++recorded_;
+    }
   }
-  Decision<protocol::DeleteTopicsResponse> take() && { return std::move(decision_); }
+  Decision<protocol::DeleteTopicsResponse> take() && {
+    if (recorded_ > 0) forget_oldest_deletions();
+    return std::move(decision_);
+  }
 
  private:
+  void set_cluster_wide(std::string key, std::optional<std::string> value) {
+    decision_.records.emplace_back(
+        protocol::ConfigRecord{static_cast<int8_t>(ConfigResourceType::kBroker), "", std::move(key), std::move(value)});
+  }
+  void forget_oldest_deletions() {
+    std::vector<std::pair<TimestampMs, std::string>> earlier;
+    for (const auto& [key, value] : context_.image.config({ConfigResourceType::kBroker, ""})) {
+      if (key.starts_with(kDeletedTopicPrefix)) earlier.emplace_back(std::strtoll(value.c_str(), nullptr, 10), key);
+    }
+    std::ranges::sort(earlier, std::greater());
+    for (; !earlier.empty() && earlier.size() + recorded_ > kRecordedDeletionsMax; earlier.pop_back())
+      set_cluster_wide(earlier.back().second, std::nullopt);
+  }
   const Topic* find(const Asked& asked) const {
     if (!asked.topic_id.is_zero()) return context_.image.topic(asked.topic_id);
     return asked.name ? context_.image.topic(std::string_view(*asked.name)) : nullptr;
@@ -81,6 +108,7 @@ class Deleter {
   Mentions<std::string> mentions_;
   std::set<std::string> meant_by_name_;
   std::set<std::string> meant_by_id_;
+  size_t recorded_ = 0;
   Decision<protocol::DeleteTopicsResponse> decision_;
 };
 

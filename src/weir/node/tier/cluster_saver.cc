@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/balance/round.h"
+#include "weir/balance/survey.h"
+#include "weir/base/tier_state.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/node/broker.h"
 #include "weir/node/inter_broker_listener.h"
@@ -77,7 +80,7 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
   static constexpr int64_t kIntervalMaxMs = 60'000;
   static constexpr Duration kRetryPause = 5s;
   static constexpr Duration kPartTimeout = 15s;
-  static constexpr size_t kPendingDeletionsMax = 100'000;
+  static constexpr Duration kPublishTimeout = 10s;
   // A former leader can complete an upload after the sweep.
   static constexpr int64_t kMarkLifetimeMs = 7 * 86'400'000;
 
@@ -95,11 +98,6 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
   }
 
   Task<void> on_metadata(const metadata::MetadataDelta& delta, metadata::ImageRef image) override {
-    for (const Uuid id : delta.deleted_topics()) {
-      if (!delta.before().topic_config(delta.before().topic(id)->name).contains("remote.storage.enable")) continue;
-      if (deleted_.size() == kPendingDeletionsMax) deleted_.erase(deleted_.begin());
-      deleted_.insert(id);
-    }
     if (is_active(*image) && (!is_active(delta.before()) || changes_saved_metadata(delta))) {
       changed_at_ = image->offset;
       has_work_.set();
@@ -115,9 +113,12 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
       MonoTime due = began + self->interval();
       if (self->service().image()->offset >= self->changed_at_) self->has_work_.reset();
       if (self->is_active(*self->service().image())) {
-        const Result<void> done = co_await self->save_and_sweep(due);
+        Result<void> parts;
+        const Result<void> stored = co_await self->save_and_sweep(due, parts);
         if (stop.stop_requested()) break;
+        const Result<void> done = stored ? parts : stored;
         self->report(done);
+        co_await self->publish(stored);
         if (!done) due = std::min(due, executor.now() + kRetryPause);
       }
       // Continuous changes of a large cluster must not keep the node busy.
@@ -137,6 +138,27 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
       env_.log.info("the cluster object is up to date again");
     else
       env_.log.warning("cannot update the cluster object in {}: {}", objects_->location(), outcome.error().describe());
+  }
+
+  // For weir doctor. A single failure is normal while another node takes over. The next save repeats a request that fails.
+  Task<void> publish(Result<void> outcome) {
+    const bool had_failed = std::exchange(has_failed_, !outcome);
+    const std::string* const published = balance::cluster_config(*service().image()).find(kTierSaveErrorKey);
+    balance::ConfigEdits edits;
+    if (outcome) {
+      if (published != nullptr) edits.set_cluster_wide(kTierSaveErrorKey, std::nullopt);
+    } else if (had_failed || is_superseded_) {
+      const std::string start =
+          fmt::format("{} broker {} ", static_cast<int>(outcome.error().code()), context_.options.server.node_id);
+      if (published == nullptr || !published->starts_with(start)) {
+        edits.set_cluster_wide(kTierSaveErrorKey, fmt::format("{}cannot update the cluster object in {}: {}", start,
+                                                              objects_->location(), outcome.error().describe()));
+      }
+    }
+    if (edits.empty()) co_return;
+    metadata::ControllerLink& link = service();
+    const rpc::Patience patience{Deadline::at(env_.executor.now() + kPublishTimeout), stop_.token()};
+    (void)co_await link.send(edits.request(), patience);
   }
 
   Task<Result<tier::ClusterObject>> load() {
@@ -173,14 +195,14 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
     co_return outcome;
   }
 
-  Task<Result<void>> save_and_sweep(MonoTime until) {
+  // Failures to read from the cluster itself go to `parts`.
+  Task<Result<void>> save_and_sweep(MonoTime until, Result<void>& parts) {
     WEIR_CO_TRY(tier::ClusterObject object, co_await load());
     WEIR_CO_TRY(const std::set<Uuid> topics, co_await store_->topics());
-    const Result<void> parts = co_await read_parts(object);
+    parts = co_await read_parts(object);
     if (stop_.stop_requested()) co_return fail(ErrorCode::kCancelled);
     const metadata::ImageRef image = service().image();
-    const std::set<Uuid> deleted = deleted_;
-    const auto set_image = [&] { return object.set_image(config_of(*image), deleted, object.written_at); };
+    const auto set_image = [&] { return object.set_image(config_of(*image)); };
     WEIR_CO_CHECK(co_await env_.offload.run(env_.executor, set_image));
     std::erase_if(object.deleted_topics, [&](const auto& mark) {
       return !topics.contains(mark.first) && object.written_at - mark.second > kMarkLifetimeMs;
@@ -188,7 +210,6 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
     object.interval_ms = interval().count();
     WEIR_CO_CHECK(co_await store_->replace(object));
     writes_.add();
-    std::erase_if(deleted_, [&](Uuid id) { return object.deleted_topics.contains(id); });
 
     for (const Uuid id : topics) {
       if (object.deleted_topics.contains(id)) {
@@ -196,11 +217,12 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
         if (!is_done) co_return fail(is_done.error().within("removing the objects of the deleted topic " + id.text()));
         if (!*is_done) break;
       } else if (image->topic(id) == nullptr && ++unknown_[id] == 2) {  // at first, the image may be behind
-        env_.log.warning("keeping the objects of the unknown topic ID {}; see weir tier check", id.text());
+        env_.log.warning("keeping the objects of the unknown topic ID {}, whose deletion is not recorded; see weir tier check",
+                         id.text());
       }
     }
     std::erase_if(unknown_, [&](const auto& one) { return !topics.contains(one.first); });
-    co_return parts;
+    co_return Result<void>();
   }
 
   NodeContext& context_;
@@ -213,11 +235,11 @@ class ClusterSaver final : public Component, private metadata::MetadataSubscribe
   std::optional<tier::ClusterStore> store_;
   std::optional<LoopbackTransport> transport_;
   std::optional<client::Cluster> cluster_;
-  std::set<Uuid> deleted_;           // the stored object may never have listed these topics
   std::map<Uuid, int64_t> unknown_;  // how often each was seen
   runtime::Event has_work_;
   Offset changed_at_ = kNoOffset;
   ErrorCode last_error_ = ErrorCode::kNone;
+  bool has_failed_ = false;
   bool is_superseded_ = false;
   runtime::TaskGroup tasks_;
 };

@@ -5,14 +5,15 @@
 #include <fmt/core.h>
 
 #include "weir/base/amounts.h"
+#include "weir/base/balance_state.h"
 #include "weir/base/reader.h"
 #include "weir/base/text.h"
+#include "weir/base/tier_state.h"
 #include "weir/base/weir_topics.h"
 #include "weir/base/writer.h"
-#include "weir/metadata/balance_state.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
-#include "weir/raft/quorum_state.h"
+#include "weir/storage/text_fields.h"
 #include "weir/tier/cluster/generation.h"
 #include "weir/tier/envelope.h"
 
@@ -44,7 +45,7 @@ void read_saved_list(Reader& in, const auto& read) {
 bool is_set_by_balancer(const metadata::MetadataImage& image, std::string_view topic, std::string_view option,
                         const std::string& value) {
   const std::string* const own =
-      image.config({metadata::ConfigResourceType::kBroker, ""}).find(metadata::temporary_value_key(topic, option));
+      image.config({metadata::ConfigResourceType::kBroker, ""}).find(temporary_value_key(topic, option));
   return own != nullptr && *own == value;
 }
 
@@ -84,6 +85,16 @@ void omit_broker_options(metadata::MetadataImage& image, std::set<std::string>& 
   }
 }
 
+std::map<Uuid, TimestampMs> recorded_deletions(const metadata::MetadataImage& image) {
+  std::map<Uuid, TimestampMs> deleted;
+  for (const auto& [key, value] : image.config({metadata::ConfigResourceType::kBroker, ""})) {
+    if (!key.starts_with(kDeletedTopicPrefix)) continue;
+    if (const std::optional<Uuid> id = Uuid::parse(key.substr(kDeletedTopicPrefix.size())))
+      deleted[*id] = storage::parse_number<TimestampMs>(value).value_or(0);
+  }
+  return deleted;
+}
+
 }  // namespace
 
 bool has_tiering_enabled(const metadata::MetadataImage& image, std::string_view topic) {
@@ -91,8 +102,9 @@ bool has_tiering_enabled(const metadata::MetadataImage& image, std::string_view 
   return value != nullptr && equals_ignore_case(trim(*value), "true");
 }
 
-Result<void> ClusterObject::set_image(const metadata::ConfigContext& context, const std::set<Uuid>& deleted, TimestampMs now) {
+Result<void> ClusterObject::set_image(const metadata::ConfigContext& context) {
   const metadata::MetadataImage& current = context.image;
+  const std::map<Uuid, TimestampMs> deleted = recorded_deletions(current);
   std::set<Uuid> current_directories;
   for (const auto& [id, broker] : current.brokers) current_directories.insert(broker->log_dirs.begin(), broker->log_dirs.end());
   // Containers have a fixed cluster ID, so they format an empty cluster with that ID after the loss of their volumes.
@@ -105,11 +117,7 @@ Result<void> ClusterObject::set_image(const metadata::ConfigContext& context, co
                 "it belongs to another cluster with the same ID; run weir tier restore, or choose another weir.tier.url");
   }
   directories = std::move(current_directories);
-  // After weir cluster recover, the image can lack topics that nobody has deleted.
-  if (current.epoch - metadata_epoch <= raft::kEpochJumpMax) {
-    for (const Uuid id : stored_topics) deleted_topics.emplace(id, now);
-  }
-  for (const Uuid id : deleted) deleted_topics.emplace(id, now);
+  deleted_topics.insert(deleted.begin(), deleted.end());
   std::erase_if(deleted_topics, [&](const auto& mark) { return current.topic(mark.first) != nullptr; });
   std::erase_if(stored_topics, [&](Uuid id) { return current.topic(id) == nullptr; });
 

@@ -51,10 +51,9 @@ struct ClusterObject {
   SavedPart<std::vector<SavedRecord>> schemas;
   SavedPart<std::string> sql;
 
-  // Stores the image without nodes and secrets, and with the effective retention of each topic. Marks the topics that have been
-  // deleted since the previous image, and those of `deleted`. Errors: kInconsistentClusterId (the object belongs to
-  // another cluster with the same ID).
-  Result<void> set_image(const metadata::ConfigContext& context, const std::set<Uuid>& deleted, TimestampMs now);
+  // Stores the image without nodes and secrets, and with the effective retention of each topic. Marks the topics whose
+  // deletion the image records. Errors: kInconsistentClusterId (the object belongs to another cluster with the same ID).
+  Result<void> set_image(const metadata::ConfigContext& context);
   Result<metadata::MetadataImage> image() const;
   // A warning for each part that the last write could not read.
   std::vector<std::string> outdated_parts() const;

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/metadata/balance_state.h"
+#include "weir/base/balance_state.h"
 
 namespace weir::tier {
 namespace {
@@ -12,13 +12,13 @@ TEST(ClusterObject, omits_the_throttle_of_the_balancer_but_not_of_an_operator) {
   const std::string leader_rate = "leader.replication.throttled.rate";
   const std::string follower_rate = "follower.replication.throttled.rate";
   metadata::ConfigMap options;
-  for (const std::string& name : {leader_rate, follower_rate}) options.set(metadata::temporary_value_key("", name), "5");
+  for (const std::string& name : {leader_rate, follower_rate}) options.set(temporary_value_key("", name), "5");
   options.set(leader_rate, "5");
   options.set(follower_rate, "7");
   metadata::MetadataImage image;
   image.configs.set(cluster, options);
   ClusterObject object;
-  ASSERT_TRUE(object.set_image({image, {}, BrokerId(1)}, {}, 0));
+  ASSERT_TRUE(object.set_image({image, {}, BrokerId(1)}));
   const Result<metadata::MetadataImage> saved = object.image();
   ASSERT_TRUE(saved) << saved.error().describe();
   EXPECT_FALSE(saved->config(cluster).contains(leader_rate));

@@ -4,14 +4,17 @@
 #include <string>
 #include <string_view>
 
-namespace weir::metadata {
+namespace weir {
 
 // AlterConfigs keeps such entries. DescribeConfigs shows the cluster-wide ones, and omits those of a single broker.
 constexpr bool is_balance_state(std::string_view name) { return name.starts_with("weir.balance.state."); }
+
+// In a topic's lists of throttled replicas, the entries of a round follow this one.
+inline constexpr std::string_view kRoundThrottleMark = "2147483647:2";
 
 // The cluster-wide entry with the value that a round has set temporarily. `topic` is empty for a cluster-wide option.
 inline std::string temporary_value_key(std::string_view topic, std::string_view option) {
   return std::string("weir.balance.state.set.").append(topic).append(":").append(option);
 }
 
-}  // namespace weir::metadata
+}  // namespace weir
