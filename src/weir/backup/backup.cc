@@ -13,6 +13,7 @@
 #include "weir/backup/sql_backup.h"
 #include "weir/backup/stall.h"
 #include "weir/backup/verify.h"
+#include "weir/base/balance_state.h"
 #include "weir/base/crc32c.h"
 #include "weir/base/sink_id.h"
 #include "weir/client/admin_groups.h"
@@ -150,7 +151,7 @@ class Backup {
     if (!warnings) {
       co_return fail(warnings.error().code(), fmt::format("cannot back up the SQL objects: {}\nuse --no-sql to back up only the topics", warnings.error().message()));
     }
-    warnings_ = std::move(*warnings);
+    warnings_.insert(warnings_.end(), warnings->begin(), warnings->end());
     constexpr std::string_view kCatalogSuffix = "-catalog";
     for (const BackupTopic& topic : manifest_.topics) {
       if (!topic.name.ends_with(kCatalogSuffix)) continue;
@@ -187,6 +188,32 @@ class Backup {
     std::erase_if(manifest_.groups, [](const BackupGroup& group) { return group.positions.empty(); });
   }
 
+  // Removes the options that automatic balancing has set for the duration of its moves.
+  Task<Result<void>> omit_temporary_options(BackupTopic& topic) {
+    const std::string option = "min.insync.replicas";
+    const auto is_throttle = [](const auto& one) { return one.first.ends_with(".throttled.replicas") && one.second.contains(kRoundThrottleMark); };
+    const auto throttles_all = [](const auto& one) { return one.first.ends_with(".throttled.replicas") && one.second == "*"; };
+    const bool may_be_moving = std::erase_if(topic.configs, is_throttle) > 0 || std::ranges::any_of(topic.configs, throttles_all);
+    const auto saved = std::ranges::find(topic.configs, option, &SavedConfigs::value_type::first);
+    if (!may_be_moving || saved == topic.configs.end()) co_return Result<void>();
+    const client::Resource all_brokers{client::ResourceType::kBroker, ""};
+    const auto state = co_await context_.admin.describe_configs(all_brokers, context_.patience());
+    if (!state && state.error().code() != ErrorCode::kClusterAuthorizationFailed) co_return fail(state.error());
+    if (!state) {
+      warnings_.push_back(fmt::format("{}={} of topic \"{}\" may be a temporary value of automatic balancing; checking that needs the "
+                                      "\"describe-configs\" permission on the cluster", option, saved->second, topic.name));
+      co_return Result<void>();
+    }
+    // The moves may have ended before the state was read.
+    const client::Resource resource{client::ResourceType::kTopic, topic.name};
+    WEIR_CO_TRY(const auto latest, co_await context_.admin.describe_configs(resource, context_.patience()));
+    const auto current = std::ranges::find(latest, option, &client::ConfigEntry::name);
+    const auto temporary = std::ranges::find(*state, temporary_value_key(topic.name, option), &client::ConfigEntry::name);
+    const bool is_still_set = current != latest.end() && current->source == client::ConfigSource::kTopic;
+    if (!is_still_set || (temporary != state->end() && temporary->value == saved->second)) topic.configs.erase(saved);
+    co_return Result<void>();
+  }
+
   Task<Result<void>> add_topic(client::TopicPtr topic) {
     BackupTopic kept;
     kept.name = topic->name;
@@ -198,6 +225,7 @@ class Backup {
     for (const client::ConfigEntry& one : *configs) {
       if (one.value) (one.source == client::ConfigSource::kTopic ? kept.configs : inherited).emplace_back(one.name, *one.value);
     }
+    WEIR_CO_CHECK(co_await omit_temporary_options(kept));
     const auto high = co_await context_.admin.list_offsets(topic->name, {}, client::kLatest, context_.patience());
     if (!high) co_return fail(high.error().within(fmt::format("cannot back up topic \"{}\"", topic->name)));
     WEIR_CO_TRY(const auto ends, co_await context_.admin.list_offsets(topic->name, {}, client::kLatest, context_.patience(), client::Isolation::kReadCommitted));
