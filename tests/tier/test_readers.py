@@ -50,19 +50,18 @@ class ReadersTest(TierTest):
         self.addCleanup(process.kill)
         return process, messages
 
-    def check_readers_wait(self, node, message, repair, is_share_group_told):
+    def check_readers_wait(self, node, message, repair):
         append(node, [COUNT], hour=5, partition=1)
         limit = ("--max", str(COUNT + 1))
         consumers = [
-            self.consume(node, "--share-group", "shared", *limit),
+            self.consume(node, "--share-group", "shared", "--idle", "100ms", *limit),
             self.consume(node),
             self.consume(node, "--group", "g", "--from", "beginning", "--idle", "10s", *limit),
         ]
         node.sql(VIEW)
         with ThreadPoolExecutor() as pool:
             inferred = pool.submit(node.sql, "SELECT count(n) FROM topics.t")
-            told = consumers if is_share_group_told else consumers[1:]
-            eventually(lambda: all(message in file.read_text() for _, file in told), what="the messages of weir consume")
+            eventually(lambda: all(message in file.read_text() for _, file in consumers), what="the messages of weir consume")
             eventually(lambda: message in str(node.objects()["v"]), what=lambda: f"a message in {node.objects()}")
             repair()
             self.assertEqual(inferred.result()["rows"], [[COUNT + 1]])
@@ -75,11 +74,11 @@ class ReadersTest(TierTest):
         node = self.start()
         self.bucket.set_available(False)
         self.assertIsNone(node.request("/api/topics/t?buckets=10")["histogram"])
-        self.check_readers_wait(node, "from its disk or tiered storage", lambda: self.bucket.set_available(True), True)
+        self.check_readers_wait(node, "from its disk or tiered storage", lambda: self.bucket.set_available(True))
 
     def test_a_slow_bucket(self):
         node = self.start("remote.log.manager.fetch.max.bytes.per.second=1")
-        self.check_readers_wait(node, "tiered storage may be slow", lambda: limit_downloads(node, 1 << 30), False)
+        self.check_readers_wait(node, "tiered storage may be slow", lambda: limit_downloads(node, 1 << 30))
 
     def test_queries_and_the_record_browser_survive_empty_responses(self):
         node = self.start("remote.log.manager.fetch.max.bytes.per.second=1000", "remote.fetch.max.wait.ms=1")
@@ -89,6 +88,18 @@ class ReadersTest(TierTest):
         self.assertEqual(numbers_of(record["value"] for record in records), list(range(COUNT)))
         backtest = "BACKTEST ALERT AS SELECT n FROM s WHERE n % 10 = 0 KEY (n) NOTIFY email(to => 'ops@example.com')"
         self.assertEqual([row[3]["n"] for row in node.sql(backtest)["rows"] if row[1] == "firing"], [0, 10, 20])
+
+    def test_backup_omits_the_options_of_the_balancer(self):
+        node = self.start_node()
+        for topic in ("pinned", "own"):
+            node.create_topic(topic)
+            alter_topic(
+                node, topic, "min.insync.replicas=1", "leader.replication.throttled.replicas=2147483647:2,0:1,2147483647:3"
+            )
+        node.command("config", "set", "broker", "", "weir.balance.state.set.pinned:min.insync.replicas=1")
+        node.command("backup", "--to", node.work / "backup")
+        topics = json.loads((node.work / "backup/backup.json").read_text())["topics"]
+        self.assertEqual({one["name"]: one["configs"] for one in topics}, {"pinned": {}, "own": {"min.insync.replicas": "1"}})
 
     def test_backup_and_restore(self):
         node = self.start()

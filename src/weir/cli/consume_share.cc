@@ -36,7 +36,8 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
     if (!*found) {
       if (consumer.stall(0s)) last = now;
       if (command::is_reader_gone(STDOUT_FILENO)) co_return Result<void>();
-      if (args.idle_ms && consumer.is_assigned() && now - last >= std::chrono::milliseconds(*args.idle_ms))
+      if (args.idle_ms && consumer.is_assigned() && !consumer.expects_records() &&
+          now - last >= std::chrono::milliseconds(*args.idle_ms))
         co_return Result<void>();
       continue;
     }

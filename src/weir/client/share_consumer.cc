@@ -61,6 +61,7 @@ Task<Result<int32_t>> ShareConsumer::heartbeat(int32_t epoch, Patience patience)
   member_epoch_ = response->member_epoch;
   if (response->assignment) {
     assigned_.clear();
+    for (auto& [broker, session] : sessions_) session.may_have_records = true;
     for (const auto& topic : response->assignment->topic_partitions) {
       for (const PartitionIndex partition : topic.partitions) assigned_.emplace(topic.topic_id, partition);
     }
@@ -133,6 +134,7 @@ Task<void> ShareConsumer::fetch(ShareConsumer* self, BrokerId broker) {
   const Result<void> done = co_await self->fetch_once(broker, session, false, patience);
   session.is_fetching = false;
   if (!done) {
+    session.may_have_records = false;
     session.not_before = self->env_.executor.now() + kRetryBackoff;
     co_await self->refresh_topics(self->cluster_.one_attempt({Deadline::never(), self->stop_.token()}));
   }
@@ -181,16 +183,23 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
   }
   session.epoch = next_session_epoch(session.epoch);
   session.partitions = wanted;
+  session.may_have_records = false;
   Result<void> outcome;
   for (auto& topic : response->responses) {
     for (auto& partition : topic.partitions) {
       if (partition.error_code != ErrorCode::kNone) outcome = fail(partition.error_code);
       const PartitionId id{topic.topic_id, partition.partition_index};
       const MonoTime now = env_.executor.now();
-      if (partition.error_code == ErrorCode::kKafkaStorageError)
-        storage_errors_.try_emplace(id, now, now).first->second.last = now;
+      const bool has_storage_error = partition.error_code == ErrorCode::kKafkaStorageError;
+      if (has_storage_error || partition.weir_is_downloading) {
+        Stall& stall = stalls_.try_emplace(id, Stall{now, now}).first->second;
+        stall.last = now;
+        stall.has_storage_error = stall.has_storage_error || has_storage_error;
+        session.may_have_records = true;
+      }
       if (partition.acquired_records.empty()) continue;
-      storage_errors_.erase(id);
+      session.may_have_records = true;
+      stalls_.erase(id);
       FetchedRecords one{.from = broker, .key = id, .bytes = partition.records.joined(), .ranges = {}};
       for (const auto& range : partition.acquired_records)
         one.ranges.push_back({range.first_offset, range.last_offset, range.delivery_count});
@@ -201,12 +210,22 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
   co_return outcome;
 }
 
+bool ShareConsumer::expects_records() const {
+  if (topics_.empty()) return true;  // the first fetch waits for the metadata
+  return std::ranges::any_of(sessions_, [](const auto& one) { return one.second.is_fetching && one.second.may_have_records; });
+}
+
 std::optional<Error> ShareConsumer::stall(Duration at_least) const {
-  constexpr Duration kErrorLifetime = 10s;  // another member may have received the records
+  constexpr Duration kStallLifetime = 10s;  // another member may have received the records
   const MonoTime now = env_.executor.now();
-  for (const auto& [id, errors] : storage_errors_) {
+  for (const auto& [id, stall] : stalls_) {
     const auto topic = topics_.find(id.first);
-    if (topic == topics_.end() || now - errors.first < at_least || now - errors.last > kErrorLifetime) continue;
+    if (topic == topics_.end() || now - stall.first < at_least || now - stall.last > kStallLifetime) continue;
+    if (!stall.has_storage_error) {
+      return Error(ErrorCode::kRequestTimedOut,
+                   fmt::format("the broker has not returned the records of {}-{} yet; tiered storage may be slow or throttled",
+                               topic->second->name, id.second));
+    }
     return Error(ErrorCode::kKafkaStorageError,
                  fmt::format("the broker cannot read {}-{} from its disk or tiered storage; run weir doctor", topic->second->name,
                              id.second));

@@ -49,7 +49,9 @@ class ShareConsumer {
 
   // Returns whether the member has an assignment.
   bool is_assigned() const { return !assigned_.empty(); }
-  // Like Consumer::stall(), but only for storage errors: a response does not tell whether records are pending.
+  // Returns whether a fetch is in flight to a broker that has not yet reported the end of its records.
+  bool expects_records() const;
+  // Like Consumer::stall(). Only Weir's brokers report that records are being downloaded.
   std::optional<Error> stall(Duration at_least) const;
 
  private:
@@ -74,7 +76,8 @@ class ShareConsumer {
     std::set<PartitionId> partitions;  // partitions currently in the session
     std::vector<Ack> acks;             // sent with the next request
     bool is_fetching = false;
-    int buffered = 0;  // entries in `fetched_` from this broker
+    bool may_have_records = true;  // according to the last response
+    int buffered = 0;              // entries in `fetched_` from this broker
     MonoTime not_before;
   };
   struct FetchedRecords {
@@ -110,11 +113,12 @@ class ShareConsumer {
   std::vector<Ack> last_poll_acks_;  // pending acknowledgments for the last poll's records
   BrokerId last_poll_broker_ = kNoBroker;
   Offset release_from_{INT64_MAX};
-  struct StorageErrors {
+  struct Stall {
     MonoTime first;
     MonoTime last;
+    bool has_storage_error = false;
   };
-  std::map<PartitionId, StorageErrors> storage_errors_;  // since the partition last returned records
+  std::map<PartitionId, Stall> stalls_;  // since the partition last returned records
   std::optional<Error> fatal_;
   rpc::Lane lane_;
   runtime::WaitQueue changed_;

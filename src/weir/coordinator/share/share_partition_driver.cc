@@ -133,7 +133,8 @@ Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& par
     if (is_closed()) co_return fail(close_reason_);
     if (!fetched && fetched.error().code() == ErrorCode::kOffsetOutOfRange) continue;  // the log start offset has advanced
     if (!fetched) co_return fail(fetched.error());
-    downloading_ = fetched->is_remote && fetched->slices.empty() && params.at_least_one_batch ? *from : kNoOffset;
+    result.is_downloading = fetched->is_remote && fetched->slices.empty();
+    downloading_ = result.is_downloading && params.at_least_one_batch ? *from : kNoOffset;
     if (fetched->slices.empty()) break;
     WEIR_CO_TRY(const FetchedBatches read, parse_batches(*fetched));
     const SharePartition::AcquireParams acquire_params{.holder = params.holder,

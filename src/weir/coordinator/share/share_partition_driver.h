@@ -68,6 +68,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
     std::vector<SharedBytes> records;  // the whole batches that contain the acquired records
     size_t bytes = 0;
     std::vector<Acquired> acquired;
+    bool is_downloading = false;  // the next records have not arrived from tiered storage
   };
   // Reads and acquires records. The result is empty if no record is available or another request is reading.
   Task<Result<FetchResult>> fetch(FetchParams params);

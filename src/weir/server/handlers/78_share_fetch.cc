@@ -7,6 +7,7 @@
 // - A broker that does not lead a partition returns NOT_LEADER_OR_FOLLOWER and the leader; a deleted topic is UNKNOWN_TOPIC_ID.
 // - is_renew_ack (version 2) renews locks and fetches nothing; all fetch limits must then be 0.
 // - The response lists the partitions with records, errors or acknowledgements, and those new to the session.
+// - It also lists those that wait for tiered storage, with the tagged field weir_is_downloading.
 #include <deque>
 #include <set>
 
@@ -142,6 +143,7 @@ void put_share_row(const HandlerContext& context, FetchedShare& row, ShareFetchR
     result.acknowledge_error_code = row.acknowledged->code();
     if (!row.acknowledged->message().empty()) result.acknowledge_error_message = row.acknowledged->message();
   }
+  result.weir_is_downloading = row.taken.is_downloading;
   result.records = protocol::Records();
   for (SharedBytes& slice : row.taken.records) result.records.add(std::move(slice));
   for (const share::Acquired& range : row.taken.acquired) {
@@ -210,7 +212,7 @@ Task<ShareFetchResponse> share_fetch(HandlerContext& context, const ShareFetchRe
   for (FetchedShare& row : pass.rows()) {
     const bool is_reported =
         row.error.code() != ErrorCode::kNone || !row.taken.acquired.empty() || row.acknowledged || added.contains(row.at);
-    if (is_reported) put_share_row(context, row, response);
+    if (is_reported || row.taken.is_downloading) put_share_row(context, row, response);
   }
   co_return response;
 }
