@@ -15,6 +15,7 @@
 #include "weir/server/batch_precheck.h"
 #include "weir/server/login.h"
 #include "weir/server/options.h"
+#include "weir/server/rejected_batches.h"
 
 namespace weir::server {
 
@@ -38,6 +39,7 @@ struct Session {
   bool is_assigning = false;                // a classic group's leader, between its JoinGroup and its SyncGroup
   std::shared_ptr<QuotaAccounts> accounts;  // once something was charged to its client
   std::unique_ptr<BatchPrecheck> precheck;  // once its connection has left the control shard
+  RejectedBatches rejected_batches = {};
 };
 
 // Who logs in again is the same one, and what he has under way goes on.

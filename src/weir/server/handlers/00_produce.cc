@@ -9,6 +9,7 @@
 //   The first batch of a transaction in a partition waits for the transaction's coordinator (server/txn_verifier.h): 12+ adds the
 //   partition; below, one that was not added is TRANSACTION_ABORTABLE (11) or INVALID_TXN_STATE. Requests of one connection reach
 //   the logs in their order all the same.
+//   A batch that follows one rejected with a retriable error gets the same error (server/rejected_batches.h).
 //   With weir_read_end, the append is conditional (server/recent_keys.h).
 #include <algorithm>
 #include <map>
@@ -302,6 +303,7 @@ Task<Result<Leaves>> take_leaves(HandlerContext& context, const ProduceRequest& 
 std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& request, const Leaves& leaves, ProduceResponse& response) {
   std::vector<Pending> pending;
   BatchValidator validator(context);
+  RejectedBatches& rejected = context.request().session->rejected_batches;
   size_t place = 0;
   for (size_t t = 0; t < request.topic_data.size(); ++t) {
     const auto& topic = request.topic_data[t];
@@ -311,15 +313,21 @@ std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& r
       const auto leave = leaves.empty() ? leaves.end() : leaves.find(place);
       ++place;
       const Result<replication::PartitionRef> partition = resolve(context, topic, wanted.index);
+      const RejectedBatches::Target target{topic.name, topic.topic_id, wanted.index};
+      const SharedBytes records = wanted.records.joined();
+      std::optional<Pending> queued;
       if (!partition) {
         refuse(answer, partition.error());
-        continue;
+      } else if (const Result<void> in_order = rejected.check(target, records.view()); !in_order) {
+        refuse(answer, in_order.error());
+        tell_log_start(**partition, answer);
+      } else {
+        queued = append(context, validator, *partition, wanted, request, leave == leaves.end() ? Leave() : leave->second, answer);
       }
-      std::optional<Pending> queued = append(context, validator, *partition, wanted, request,
-                                             leave == leaves.end() ? Leave() : leave->second, answer);
+      rejected.note(target, records.view(), answer.error_code);
       if (queued) {
         pending.push_back(std::move(*queued));
-      } else if (answer.error_code == ErrorCode::kNotLeaderOrFollower) {
+      } else if (partition && answer.error_code == ErrorCode::kNotLeaderOrFollower) {
         hint_leader(context, kProduceLeaderHint, **partition, answer.current_leader, response.node_endpoints);
       }
     }
