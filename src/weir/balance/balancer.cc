@@ -87,19 +87,14 @@ Step Balancer::step(const metadata::ConfigContext& config, MonoTime now) {
   Step step;
   forget_removed_nodes(config.image, step.configs);
   if (const std::vector<Move> moves = recorded_moves(config.image); !moves.empty()) {
-    step.new_status = supervise(config, moves, now, step);
-    if (step.moving > 0 && !std::ranges::includes(lost_, lost)) {
-      step.canceled = moves;
-      std::erase_if(step.canceled, [](const Move& move) { return move.reason == MoveReason::kNodeDown; });
-      step.cancel_reason = "the replicas of a node that is down are replaced first";
-    }
+    step.new_status = supervise(config, moves, lost, now, step);
   } else if (!is_enabled(config)) {
     if (stored != nullptr) step.configs.set_cluster_wide(kStatusKey, std::nullopt);
   } else if (stored == nullptr) {
     step.new_status = "planning";
     next_plan_ = now + kSettleTime;  // for the first disk reports
   } else if (now >= next_plan_) {
-    step.new_status = plan(config, lost, now, step);
+    step.new_status = plan(config, {}, lost, now, step);
   } else if (unsettled_since_ != kFarFuture) {
     step.new_status = "planning";
   }
@@ -129,7 +124,7 @@ std::set<BrokerId> Balancer::track_brokers(const metadata::ConfigContext& config
 }
 
 std::optional<std::string> Balancer::supervise(const metadata::ConfigContext& config, const std::vector<Move>& moves,
-                                               MonoTime now, Step& step) {
+                                               const std::set<BrokerId>& lost, MonoTime now, Step& step) {
   const NodeSurvey survey = survey_nodes(config, {});
   std::set<BrokerId> usable;
   for (const PlacementNode& node : survey.nodes) {
@@ -137,54 +132,70 @@ std::optional<std::string> Balancer::supervise(const metadata::ConfigContext& co
   }
   const bool is_wanted = is_enabled(config);
   bool has_completed = false;
+  bool are_all_overdue = true;
+  MonoTime oldest = now;
   std::vector<Move> blocked;
+  std::set<std::string> moving_keys;
   std::set<std::string_view> moving_topics;
   for (const Move& move : moves) {
     const metadata::Partition* const partition = partition_of(config.image, move.target);
     if (partition == nullptr || target_replicas(*partition) != move.target.replicas) continue;
-    for (const BrokerId id : move.source) {
-      if (std::ranges::count(move.target.replicas, id) == 0) shrunk_at_[id] = now;
-    }
     if (!is_reassigning(*partition)) {
+      for (const BrokerId id : move.source) {
+        if (std::ranges::count(move.target.replicas, id) == 0) shrunk_at_[id] = now;
+      }
       has_completed = true;
       if (partition->leader != partition->replicas.front()) step.to_elect.push_back(move);
       continue;
     }
-    if (cancellations_[move.key()] >= kCancellationsMax) continue;
+    const MoveProgress& progress = progress_.try_emplace(move.key(), MoveProgress{now}).first->second;
+    if (progress.cancellations >= kCancellationsMax) continue;
+    oldest = std::min(oldest, progress.since);
+    moving_keys.insert(move.key());
     ++step.moving;
     moving_topics.insert(move.target.topic);
     const bool has_destinations =
         std::ranges::all_of(partition->adding_replicas, [&](BrokerId id) { return usable.contains(id); });
-    if (!is_wanted || !has_destinations || partition->leader == kNoBroker) blocked.push_back(move);
+    if (!is_wanted || !has_destinations || partition->leader == kNoBroker)
+      blocked.push_back(move);
+    else if (now - progress.since < kOverdueMoveTime)
+      are_all_overdue = false;
   }
   blocked_since_ = blocked.empty() ? kFarFuture : std::min(blocked_since_, now);
   if (!blocked.empty() && (!is_wanted || now - blocked_since_ >= kBlockedMoveTimeout)) {
-    for (const Move& move : blocked) ++cancellations_[move.key()];
+    for (const Move& move : blocked) ++progress_.at(move.key()).cancellations;
     step.canceled = std::move(blocked);
     step.cancel_reason = is_wanted ? "its leader or destination is unavailable" : "weir.balance.auto is false";
     blocked_since_ = kFarFuture;
   }
-  if (step.moving == 0) {
-    end_round(config.image, moves, step.configs);
-    cancellations_.clear();
-    round_since_ = kFarFuture;
-    if (!has_completed) next_plan_ = now + kIdleInterval;
-    return "planning";
-  }
   // A slow move must not keep the temporary min.insync.replicas of other topics.
   std::vector<Move> ended;
   std::vector<Move> remaining;
-  for (const Move& move : moves) (moving_topics.contains(move.target.topic) ? remaining : ended).push_back(move);
-  if (!ended.empty()) end_round(config.image, ended, step.configs);
+  for (const Move& move : moves) {
+    const bool remains = are_all_overdue ? moving_keys.contains(move.key()) : moving_topics.contains(move.target.topic);
+    (remains ? remaining : ended).push_back(move);
+    if (!remains) progress_.erase(move.key());
+  }
+  if (!ended.empty()) end_round(config, ended, step.configs);
+  if (!ended.empty() && !has_completed) next_plan_ = now + kIdleInterval;
+  if (remaining.empty()) return "planning";
   update_round(config, step.configs);
-  round_since_ = std::min(round_since_, now);
-  if (now - round_since_ < kSlowRoundTime) return moving_status(remaining);
+  if (!std::ranges::includes(lost_, lost)) {
+    step.canceled = moves;
+    std::erase_if(step.canceled, [](const Move& move) { return move.reason == MoveReason::kNodeDown; });
+    step.cancel_reason = "the replicas of a node that is down are replaced first";
+  }
+  if (are_all_overdue && ended.empty() && step.canceled.empty() && now >= next_plan_) {
+    plan(config, remaining, lost, now, step);
+    remaining.insert(remaining.end(), step.started.begin(), step.started.end());
+  }
+  if (now - oldest < kSlowMoveTime) return moving_status(remaining);
   return moving_status(remaining) +
          "; slow: check that weir.balance.throttle.bytes exceeds their replication traffic, and run weir doctor";
 }
 
-std::optional<std::string> Balancer::plan(const metadata::ConfigContext& config, const std::set<BrokerId>& lost, MonoTime now,
-                                          Step& step) {
+std::optional<std::string> Balancer::plan(const metadata::ConfigContext& config, const std::vector<Move>& running,
+                                          const std::set<BrokerId>& lost, MonoTime now, Step& step) {
   unsettled_since_ = kFarFuture;
   if (balanced_at_ == config.image.offset) return std::nullopt;
   NodeSurvey survey = survey_nodes(config, lost);
@@ -194,7 +205,7 @@ std::optional<std::string> Balancer::plan(const metadata::ConfigContext& config,
     const MonoTime shrunk = shrunk_at_.try_emplace(node.id, active_since_).first->second;
     if (elapsed_ms(shrunk, now) - kDiskReportDelayMs < delete_delay_ms) node.excess_bytes = 0;
   }
-  RoundPlan round = plan_round(config, std::move(survey));
+  RoundPlan round = plan_round(config, std::move(survey), running);
   if (round.moves.empty()) {
     next_plan_ = now + kIdleInterval;
     if (round.obstacles.empty()) balanced_at_ = config.image.offset;
@@ -202,7 +213,7 @@ std::optional<std::string> Balancer::plan(const metadata::ConfigContext& config,
   }
   begin_round(config, round.moves, step.configs);
   step.started = std::move(round.moves);
-  step.moving = step.started.size();
+  step.moving += step.started.size();
   return moving_status(step.started);
 }
 

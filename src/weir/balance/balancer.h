@@ -44,26 +44,32 @@ class Balancer {
   static constexpr Duration kBlockedMoveTimeout = 30s;
   // The controller rejects a cancellation if only a new replica has all records. The round then ends without that move.
   static constexpr int kCancellationsMax = 3;
-  static constexpr Duration kSlowRoundTime = 1800s;
+  // The next round does not wait for a move that is blocked, or older than this.
+  static constexpr Duration kOverdueMoveTime = 150s;
+  static constexpr Duration kSlowMoveTime = 1800s;
 
   Step step(const metadata::ConfigContext& config, MonoTime now);
 
  private:
+  struct MoveProgress {
+    MonoTime since;
+    int cancellations = 0;  // attempts
+  };
+
   std::set<BrokerId> track_brokers(const metadata::ConfigContext& config, MonoTime now);
   // These return the status.
-  std::optional<std::string> supervise(const metadata::ConfigContext& config, const std::vector<Move>& moves, MonoTime now,
-                                       Step& step);
-  std::optional<std::string> plan(const metadata::ConfigContext& config, const std::set<BrokerId>& lost, MonoTime now,
-                                  Step& step);
+  std::optional<std::string> supervise(const metadata::ConfigContext& config, const std::vector<Move>& moves,
+                                       const std::set<BrokerId>& lost, MonoTime now, Step& step);
+  std::optional<std::string> plan(const metadata::ConfigContext& config, const std::vector<Move>& running,
+                                  const std::set<BrokerId>& lost, MonoTime now, Step& step);
 
-  std::map<BrokerId, MonoTime> down_since_;   // kFarFuture while it is up
-  std::map<BrokerId, MonoTime> shrunk_at_;    // when a round last took a replica from it
-  std::set<BrokerId> lost_;                   // as of the previous step
-  std::map<std::string, int> cancellations_;  // attempts in this round, by Move::key()
+  std::map<BrokerId, MonoTime> down_since_;       // kFarFuture while it is up
+  std::map<BrokerId, MonoTime> shrunk_at_;        // when a round last took a replica from it
+  std::set<BrokerId> lost_;                       // as of the previous step
+  std::map<std::string, MoveProgress> progress_;  // by Move::key()
   MonoTime active_since_ = kFarFuture;
   MonoTime unsettled_since_ = kFarFuture;
   MonoTime next_plan_;
-  MonoTime round_since_ = kFarFuture;
   MonoTime blocked_since_ = kFarFuture;
   std::optional<Offset> balanced_at_;  // of an image for which no later plan can have moves
 };

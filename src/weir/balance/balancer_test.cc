@@ -121,6 +121,47 @@ TEST(Balancer, restores_the_options_of_a_topic_while_another_one_stalls) {
   EXPECT_THAT(model.entries(), IsEmpty());
 }
 
+// Property: later rounds run beside a stalled move, which keeps its options. Fails if a new node has to wait for that move.
+TEST(Balancer, continues_beside_a_stalled_move) {
+  Model model(3);
+  model.fixed["min.insync.replicas"] = "2";
+  model.create("t", 1, 1);
+  model.create("other", 11, 3);
+  model.steps_without_progress(2);
+  model.join(4);
+  for (int i = 0; i < 25; ++i) {
+    model.catch_up("t");
+    model.step();
+  }
+  EXPECT_EQ(model.replica_counts()[4], 9);
+  EXPECT_EQ(model.status(), "moving partitions: 1 for replication_factor");
+  EXPECT_EQ(model.get(kTopicT, "min.insync.replicas"), "1");
+  ASSERT_TRUE(model.settle());
+  EXPECT_THAT(model.entries(), IsEmpty());
+}
+
+// Property: moves to a dead node delay nothing, and stay throttled. Fails if the next round waits for their cancellation.
+TEST(Balancer, continues_beside_moves_to_a_dead_node) {
+  Model model = model_with_new_node();
+  model.steps_without_progress(2);
+  model.fence(4);
+  model.join(5);
+  model.steps_without_progress(2);
+  EXPECT_EQ(model.replica_counts()[4], 9);
+  EXPECT_THAT(model.get(kTopicT, "follower.replication.throttled.replicas"), testing::ContainsRegex(":4,.*:5,"));
+  ASSERT_TRUE(model.settle());
+  EXPECT_THAT(model.entries(), IsEmpty());
+}
+
+// Property: overdue moves do not accumulate. Fails if a node that copies nothing gets round after round.
+TEST(Balancer, limits_the_moves_to_a_slow_node) {
+  Model model(3);
+  model.create("t", 120, 3);
+  model.join(4);
+  model.steps_without_progress(40);
+  EXPECT_EQ(model.replica_counts()[4], 50);
+}
+
 // Property: a filling disk gives up only what it must. Fails if the lower replica count then attracts the replicas back.
 TEST(Balancer, frees_a_filling_disk) {
   Model model(4);

@@ -1,6 +1,7 @@
 #include "weir/balance/round.h"
 
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -48,8 +49,36 @@ void remove_override_of_pair(const MetadataImage& image, const std::string& name
   const metadata::Topic* const topic = image.topic(std::string_view(name));
   const std::string* const value = image.topic_config(name).find(kMinInsync);
   if (topic == nullptr || value == nullptr || *value != "1") return;
-  if (std::ranges::all_of(topic->partitions, [](const auto& entry) { return entry.value->replicas.size() > 2; }))
+  if (std::ranges::all_of(topic->partitions, [](const auto& entry) {
+        return entry.value->replicas.size() - entry.value->adding_replicas.size() > 2;
+      }))
     edits.set({ConfigResourceType::kTopic, name}, kMinInsync, std::nullopt);
+}
+
+// Gives the topics of `changed` the options that the `active` moves need. Returns whether any of those copies data.
+bool set_topic_options(const metadata::ConfigContext& config, const std::vector<Move>& changed, const std::vector<Move>& active,
+                       ConfigEdits& edits) {
+  std::vector<client::Placement> sources;
+  std::vector<client::Placement> targets;
+  std::map<std::string, int64_t> fewest_replicas;
+  for (const Move& move : active) {
+    sources.push_back({move.target.topic, move.target.partition, move.source});
+    targets.push_back(move.target);
+    int64_t& fewest = fewest_replicas.try_emplace(move.target.topic, INT64_MAX).first->second;
+    fewest = std::min<int64_t>(fewest, std::ssize(move.source));
+  }
+  const ThrottleScope scope = throttle_scope(sources, {}, targets);
+  const int64_t default_min_insync = effective_topic_number(config, metadata::ConfigMap(), kMinInsync);
+  std::set<std::string> topics;
+  for (const Move& move : changed) topics.insert(move.target.topic);
+  for (const std::string& topic : topics) {
+    const bool is_copied = scope.topics.contains(topic);
+    set_throttled(config.image, topic, is_copied ? scope.topics.at(topic) : ThrottledReplicas(), edits);
+    std::optional<std::string> min_insync;
+    if (is_copied && fewest_replicas.at(topic) < default_min_insync) min_insync = fmt::to_string(fewest_replicas.at(topic));
+    set_temporarily(config.image, {ConfigResourceType::kTopic, topic}, kMinInsync, min_insync, edits);
+  }
+  return !scope.topics.empty();
 }
 
 }  // namespace
@@ -80,43 +109,29 @@ std::vector<Move> recorded_moves(const MetadataImage& image) {
 }
 
 void begin_round(const metadata::ConfigContext& config, const std::vector<Move>& moves, ConfigEdits& edits) {
-  std::vector<client::Placement> sources;
-  std::vector<client::Placement> targets;
-  std::map<std::string, size_t> fewest_replicas;
-  for (const Move& move : moves) {
-    edits.set_cluster_wide(move.key(), move.encode());
-    sources.push_back({move.target.topic, move.target.partition, move.source});
-    targets.push_back(move.target);
-    size_t& fewest = fewest_replicas.try_emplace(move.target.topic, SIZE_MAX).first->second;
-    fewest = std::min(fewest, move.source.size());
-  }
-  const ThrottleScope scope = throttle_scope(sources, {}, targets);
-  for (const auto& [topic, replicas] : scope.topics) {
-    set_throttled(config.image, topic, replicas, edits);
-    const auto fewest = static_cast<int64_t>(fewest_replicas.at(topic));
-    if (fewest < effective_topic_number(config, config.image.topic_config(topic), kMinInsync))
-      set_temporarily(config.image, {ConfigResourceType::kTopic, topic}, kMinInsync, fmt::to_string(fewest), edits);
-  }
-  if (!scope.topics.empty()) update_round(config, edits);
+  std::vector<Move> active = recorded_moves(config.image);
+  active.insert(active.end(), moves.begin(), moves.end());
+  for (const Move& move : moves) edits.set_cluster_wide(move.key(), move.encode());
+  if (set_topic_options(config, moves, active, edits)) update_round(config, edits);
 }
 
 void update_round(const metadata::ConfigContext& config, ConfigEdits& edits) {
   set_rates(config.image, fmt::to_string(effective_broker_number(config, "weir.balance.throttle.bytes")), edits);
 }
 
-// `moves` may be those of only some topics.
-void end_round(const MetadataImage& image, const std::vector<Move>& moves, ConfigEdits& edits) {
-  std::map<std::string, bool> was_pair;  // by topic
+void end_round(const metadata::ConfigContext& config, const std::vector<Move>& moves, ConfigEdits& edits) {
+  std::set<std::string> keys;
+  std::set<std::string> former_pairs;  // topics
   for (const Move& move : moves) {
+    keys.insert(move.key());
     edits.set_cluster_wide(move.key(), std::nullopt);
-    was_pair[move.target.topic] |= move.source.size() == 2 && move.target.replicas.size() > 2;
+    if (move.source.size() == 2 && move.target.replicas.size() > 2) former_pairs.insert(move.target.topic);
   }
-  for (const auto& [topic, has_grown] : was_pair) {
-    set_throttled(image, topic, {}, edits);
-    set_temporarily(image, {ConfigResourceType::kTopic, topic}, kMinInsync, std::nullopt, edits);
-    if (has_grown) remove_override_of_pair(image, topic, edits);
-  }
-  if (moves.size() == recorded_moves(image).size()) set_rates(image, std::nullopt, edits);
+  std::vector<Move> active = recorded_moves(config.image);
+  std::erase_if(active, [&](const Move& move) { return keys.contains(move.key()); });
+  set_topic_options(config, moves, active, edits);
+  for (const std::string& topic : former_pairs) remove_override_of_pair(config.image, topic, edits);
+  if (active.empty()) set_rates(config.image, std::nullopt, edits);
 }
 
 }  // namespace weir::balance

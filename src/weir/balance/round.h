@@ -34,12 +34,13 @@ class ConfigEdits {
   std::map<metadata::ConfigResource, std::map<std::string, std::optional<std::string>>> edits_;
 };
 
-// The moves of the current round, including completed ones.
+// The moves of the current round, including completed ones, and the overdue moves of earlier rounds.
 std::vector<Move> recorded_moves(const metadata::MetadataImage& image);
 
 void begin_round(const metadata::ConfigContext& config, const std::vector<Move>& moves, ConfigEdits& edits);
 // Applies a change of weir.balance.throttle.bytes.
 void update_round(const metadata::ConfigContext& config, ConfigEdits& edits);
-void end_round(const metadata::MetadataImage& image, const std::vector<Move>& moves, ConfigEdits& edits);
+// `moves` may be only some of the recorded ones.
+void end_round(const metadata::ConfigContext& config, const std::vector<Move>& moves, ConfigEdits& edits);
 
 }  // namespace weir::balance

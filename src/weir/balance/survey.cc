@@ -46,7 +46,7 @@ struct PartitionSurvey {
   std::map<std::string_view, size_t> first_of_topic;
   std::map<std::string_view, size_t> obstacles;  // partition counts
   std::set<BrokerId> unregistered;
-  bool has_reassignments = false;
+  std::set<size_t> reassigning;  // the partitions whose reassignments can progress
 };
 
 void survey_topic(const metadata::ConfigContext& config, const metadata::Topic& topic, PartitionSurvey& survey) {
@@ -59,7 +59,9 @@ void survey_topic(const metadata::ConfigContext& config, const metadata::Topic& 
   for (const auto& [index, partition] : topic.partitions) {
     Mobility mobility = Mobility::kFixed;
     if (is_reassigning(*partition)) {
-      survey.has_reassignments = true;
+      const auto is_alive = [&](BrokerId id) { return config.image.is_alive(id); };
+      if (partition->leader != kNoBroker && std::ranges::all_of(partition->adding_replicas, is_alive))
+        survey.reassigning.insert(survey.placements.size());
       ++survey.obstacles["in other reassignments"];
     } else if (partition->leader == kNoBroker) {
       ++survey.obstacles["without a leader"];
@@ -101,6 +103,33 @@ void estimate_sizes(const metadata::MetadataImage& image, NodeSurvey& brokers, P
   }
 }
 
+// Counts the running moves as if they were complete. A node that still awaits half a round gets no further replicas.
+void include_running(const std::vector<Move>& running, const PlanLimits& limits, NodeSurvey& brokers,
+                     PartitionSurvey& partitions) {
+  std::map<BrokerId, size_t> arriving;
+  std::map<BrokerId, int64_t> arriving_bytes;
+  std::map<BrokerId, int64_t> leaving_bytes;
+  for (const Move& move : running) {
+    const size_t p = partitions.first_of_topic.at(move.target.topic) + static_cast<size_t>(move.target.partition.value());
+    partitions.reassigning.erase(p);
+    for (const BrokerId id : move.source) {
+      if (std::ranges::count(move.target.replicas, id) == 0) leaving_bytes[id] += partitions.traits[p].bytes;
+    }
+    for (const BrokerId id : move.target.replicas) {
+      if (std::ranges::count(move.source, id) > 0) continue;
+      ++arriving[id];
+      arriving_bytes[id] += partitions.traits[p].bytes;
+    }
+  }
+  for (PlacementNode& node : brokers.nodes) {
+    node.free_bytes -= arriving_bytes[node.id];
+    node.excess_bytes -= std::min(node.excess_bytes, leaving_bytes[node.id]);
+    if (arriving[node.id] <= limits.replicas_per_node / 2 && arriving_bytes[node.id] <= limits.bytes_per_node / 2) continue;
+    node.is_eligible = false;
+    brokers.obstacles.emplace(node.id, "is still copying replicas");
+  }
+}
+
 }  // namespace
 
 std::vector<BrokerId> target_replicas(const metadata::Partition& partition) {
@@ -139,11 +168,14 @@ NodeSurvey survey_nodes(const metadata::ConfigContext& config, const std::set<Br
   return survey;
 }
 
-RoundPlan plan_round(const metadata::ConfigContext& config, NodeSurvey survey) {
+RoundPlan plan_round(const metadata::ConfigContext& config, NodeSurvey survey, const std::vector<Move>& running) {
   PartitionSurvey partitions;
   for (const auto& [name, topic] : config.image.topics_by_name) survey_topic(config, *topic, partitions);
   estimate_sizes(config.image, survey, partitions);
-  if (partitions.has_reassignments) {
+  const int64_t rate = std::min(effective_broker_number(config, "weir.balance.throttle.bytes"), INT64_MAX / kRoundCopySeconds);
+  const PlanLimits limits{kRoundChangesMax, kRoundReplicasPerNodeMax, rate * kRoundCopySeconds};
+  include_running(running, limits, survey, partitions);
+  if (!partitions.reassigning.empty()) {
     for (PartitionTraits& traits : partitions.traits) traits.mobility = std::min(traits.mobility, Mobility::kRepairOnly);
   }
   const size_t replica_count = wanted_replicas(config, survey);
@@ -151,9 +183,7 @@ RoundPlan plan_round(const metadata::ConfigContext& config, NodeSurvey survey) {
     survey.nodes.push_back({.id = id, .rack = {}, .is_eligible = false, .is_lost = true});
   std::ranges::sort(survey.nodes, {}, &PlacementNode::id);
 
-  const int64_t rate = std::min(effective_broker_number(config, "weir.balance.throttle.bytes"), INT64_MAX / kRoundCopySeconds);
-  PlacementPlan plan = plan_balance(survey.nodes, partitions.placements, replica_count, std::move(partitions.traits),
-                                    {kRoundChangesMax, kRoundReplicasPerNodeMax, rate * kRoundCopySeconds});
+  PlacementPlan plan = plan_balance(survey.nodes, partitions.placements, replica_count, std::move(partitions.traits), limits);
   RoundPlan round;
   for (size_t i = 0; i < plan.reassignments.size(); ++i) {
     const client::Placement& target = plan.reassignments[i];

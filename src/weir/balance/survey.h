@@ -23,7 +23,8 @@ struct RoundPlan {
   std::vector<std::string> obstacles;  // what may keep the cluster from being balanced
 };
 
-RoundPlan plan_round(const metadata::ConfigContext& config, NodeSurvey survey);
+// `running` are the moves of earlier rounds that are still in progress.
+RoundPlan plan_round(const metadata::ConfigContext& config, NodeSurvey survey, const std::vector<Move>& running);
 
 // The replicas of a partition after its reassignment, if it has one.
 std::vector<BrokerId> target_replicas(const metadata::Partition& partition);
