@@ -6,7 +6,8 @@
 namespace weir::storage {
 
 Task<Result<void>> Log::Core::set_tiered(bool is_tiered) {
-  if (context_.tier_file.exists() == is_tiered) co_return Result<void>();
+  const TierFile& file = context_.tier_file;
+  if (is_tiered ? file.exists() && file.start() == context_.offsets.start : !file.exists()) co_return Result<void>();
   WEIR_CO_CHECK(co_await context_.maintenance.acquire(context_.executor()));
   const runtime::HeldPermit lock(context_.maintenance);
   WEIR_CO_CHECK(context_.status.check_open());

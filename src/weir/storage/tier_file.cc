@@ -14,13 +14,15 @@ runtime::Task<Result<TierFile::Offsets>> TierFile::load(const LogFiles& files) {
   if (numbers.size() != 3 || numbers[0] != 0 || numbers[1] < 0 || numbers[2] < 0)
     co_return fail(ErrorCode::kMalformedFile, files.path_of(kTierFile) + ": expected version 0 and two offsets");
   exists_ = true;
-  co_return Offsets{Offset(numbers[1]), Offset(numbers[2])};
+  start_ = Offset(numbers[1]);
+  co_return Offsets{start_, Offset(numbers[2])};
 }
 
 runtime::Task<Result<void>> TierFile::save(const LogFiles& files, Offsets offsets) {
   const std::string text = fmt::format("0\n{}\n{}\n", offsets.start.value(), offsets.first_segment.value());
   WEIR_CO_CHECK(co_await runtime::write_file_atomically(files.disk(), files.path_of(kTierFile), to_bytes(text)));
   exists_ = true;
+  start_ = offsets.start;
   co_return Result<void>();
 }
 

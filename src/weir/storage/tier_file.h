@@ -21,6 +21,7 @@ class TierFile {
   };
 
   bool exists() const { return exists_; }
+  Offset start() const { return start_; }
   // Errors: kMalformedFile; propagates disk errors.
   runtime::Task<Result<Offsets>> load(const LogFiles& files);
   runtime::Task<Result<void>> save(const LogFiles& files, Offsets offsets);
@@ -28,6 +29,7 @@ class TierFile {
 
  private:
   bool exists_ = false;
+  Offset start_;
 };
 
 }  // namespace weir::storage

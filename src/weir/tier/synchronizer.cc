@@ -90,6 +90,8 @@ Task<Result<void>> Synchronizer::expire_objects(ReplicaRole role) {
     WEIR_CO_CHECK(co_await partition->log().advance_start_offset(known_start, known_start));
   WEIR_CO_CHECK(co_await local_.apply_retention(role, current));
   const Offset start = partition->log_start_offset();
+  // Saves the start offset, so that a restart does not offer deleted objects. A full disk must not prevent their deletion.
+  if (partition->log().is_tiered()) (void)co_await partition->log().set_tiered(true);
   const bool deletes_all = config_.mode == TierMode::kDelete && !current->segments.empty();
   partition = {};
   if (start <= current->start && !deletes_all) co_return Result<void>();
