@@ -1,5 +1,6 @@
 """One node whose bucket is unavailable or corrupt, or whose local log is lost."""
 
+import os
 import shutil
 import signal
 
@@ -23,6 +24,7 @@ from tiered import (
     EARLIEST,
     LATEST,
     alter_topic,
+    connect,
     create_tiered_topic,
     list_offset,
     metric,
@@ -77,6 +79,26 @@ class Faults(NumberedTest):
         self.bucket.set_available(True)
         self.wait_for_objects(range(start, end, BATCH_RECORDS))
         self.assert_numbers(self.node, range(start, end))
+
+    def test_start_offset_is_durable_before_objects_are_deleted(self):
+        alter_topic(self.node, TOPIC, "retention.bytes=0")
+        self.wait_for_objects([])
+        self.node.stop(signal.SIGKILL)
+        self.bucket.set_available(False)
+        self.node.start()
+        self.assertEqual(offset_at(self.node, TOPIC, EARLIEST), 30)
+
+    def test_directory_that_hangs_blocks_neither_clients_nor_the_shutdown(self):
+        """Opening a FIFO blocks like a network mount without its server."""
+        path = self.bucket.segments()[0]
+        path.unlink()
+        os.mkfifo(path)
+        with connect(self.node) as connection:
+            error, _, content = connection.fetch(TOPIC, {0: 0})[0]
+        self.assertFalse(error or content)
+        append_objects(self.node, 1, first=30)
+        self.assert_numbers(self.node, range(10, 40), start=10)
+        self.assertEqual(self.node.stop(), 0)
 
     def test_bucket_that_rejects_writes_is_readable_after_a_restart(self):
         self.node.stop()

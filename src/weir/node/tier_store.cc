@@ -166,7 +166,7 @@ Task<Result<std::unique_ptr<s3::ObjectStore>>> open_tier_store(runtime::Environm
                                                                runtime::StopToken stop) {
   WEIR_CO_TRY(const std::optional<TierAccess> access, read_tier_access(config));
   if (!access) co_return std::unique_ptr<s3::ObjectStore>();
-  if (access->location.bucket.empty()) co_return s3::make_directory_store(env, access->location.path);
+  if (access->location.bucket.empty()) co_return s3::make_isolated_directory_store(env, access->location.path, stop);
   WEIR_CO_TRY(std::unique_ptr<s3::CredentialProvider> credentials, co_await open_tier_credentials(env, *access, stop));
   const http::ClientOptions options{.proxy = access->proxy, .idle_connections_max = kTierIdleConnectionsMax};
   WEIR_CO_TRY(std::unique_ptr<http::Client> transport,

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/crc32c.h"
-#include "weir/runtime/environment.h"
+#include "weir/runtime/isolated_disk.h"
 #include "weir/runtime/wait_queue.h"
 #include "weir/s3/object_store.h"
 #include "weir/s3/signature.h"
@@ -44,8 +44,13 @@ class TextSource final : public ObjectSource {
 
 class DirectoryStore final : public ObjectStore {
  public:
-  DirectoryStore(const runtime::Environment& env, std::string path, std::string location)
-      : env_(env), disk_(env.disk), path_(std::move(path)), location_(std::move(location)) {}
+  DirectoryStore(const runtime::Environment& env, std::string path, std::string location,
+                 std::unique_ptr<runtime::IsolatedDisk> isolated)
+      : env_(env),
+        isolated_(std::move(isolated)),
+        disk_(isolated_ != nullptr ? *isolated_ : env.disk),
+        path_(std::move(path)),
+        location_(std::move(location)) {}
 
   std::string location() const override { return location_.empty() ? "file://" + path_ : location_; }
 
@@ -62,14 +67,9 @@ class DirectoryStore final : public ObjectStore {
   }
 
   Task<Result<SharedBytes>> read(std::string key, int64_t offset, int64_t bytes) override {
-    const Result<std::unique_ptr<runtime::File>> file = co_await disk_.open(path_of(key), runtime::OpenMode::kRead);
-    if (!file) {
-      WEIR_CO_CHECK(co_await check_root());
-      co_return fail(file.error());
-    }
-    const SharedBytes content = SharedBytes::allocate(static_cast<size_t>(bytes));
-    WEIR_CO_TRY(const size_t size, co_await (*file)->read_at(static_cast<uint64_t>(offset), content.mutable_view()));
-    co_return content.slice(0, size);
+    Result<SharedBytes> content = co_await read_range(path_of(key), static_cast<uint64_t>(offset), static_cast<size_t>(bytes));
+    if (!content) WEIR_CO_CHECK(co_await check_root());
+    co_return content;
   }
 
   Task<Result<VersionedObject>> get_versioned(std::string key) override {
@@ -150,6 +150,14 @@ class DirectoryStore final : public ObjectStore {
  private:
   std::string path_of(const std::string& key) const { return path_ + '/' + key; }
 
+  Task<Result<SharedBytes>> read_range(std::string path, uint64_t position, size_t bytes) {
+    if (isolated_ != nullptr) co_return co_await isolated_->read_range(std::move(path), position, bytes);
+    WEIR_CO_TRY(const std::unique_ptr<runtime::File> file, co_await disk_.open(std::move(path), runtime::OpenMode::kRead));
+    const SharedBytes content = SharedBytes::allocate(bytes);
+    WEIR_CO_TRY(const size_t size, co_await file->read_at(position, content.mutable_view()));
+    co_return content.slice(0, size);
+  }
+
   // A directory that has disappeared, for example with its mount, must not look like an empty store.
   Task<Result<void>> check_root() {
     if (!has_seen_root_) co_return Result<void>();
@@ -229,6 +237,7 @@ class DirectoryStore final : public ObjectStore {
   }
 
   runtime::Environment env_;
+  std::unique_ptr<runtime::IsolatedDisk> isolated_;
   runtime::Disk& disk_;
   std::string path_;
   std::string location_;
@@ -240,7 +249,12 @@ class DirectoryStore final : public ObjectStore {
 
 std::unique_ptr<ObjectStore> make_directory_store(const runtime::Environment& env, std::string path,
                                                   std::string catalog_location) {
-  return std::make_unique<DirectoryStore>(env, std::move(path), std::move(catalog_location));
+  return std::make_unique<DirectoryStore>(env, std::move(path), std::move(catalog_location), nullptr);
+}
+
+std::unique_ptr<ObjectStore> make_isolated_directory_store(const runtime::Environment& env, std::string path,
+                                                           const runtime::StopToken& stop) {
+  return std::make_unique<DirectoryStore>(env, std::move(path), "", runtime::make_isolated_disk(env, stop));
 }
 
 }  // namespace weir::s3

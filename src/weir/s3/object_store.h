@@ -20,7 +20,8 @@
 
 namespace weir::runtime {
 struct Environment;
-}
+class StopToken;
+}  // namespace weir::runtime
 
 namespace weir::s3 {
 
@@ -94,6 +95,9 @@ Result<Location> parse_location(std::string_view url);
 // `path` is absolute and has no trailing slash. The services of `env` outlive the store.
 std::unique_ptr<ObjectStore> make_directory_store(const runtime::Environment& env, std::string path,
                                                   std::string catalog_location = {});
+// For a directory that may hang; see runtime/isolated_disk.h. Not for lake tables.
+std::unique_ptr<ObjectStore> make_isolated_directory_store(const runtime::Environment& env, std::string path,
+                                                           const runtime::StopToken& stop);
 // `prefix` is empty or ends in a slash.
 std::unique_ptr<ObjectStore> make_s3_store(std::unique_ptr<Client> client, std::string prefix, std::string catalog_location = {});
 

@@ -103,14 +103,69 @@ std::unexpected<Error> disk_failure(const char* doing, const std::string& path, 
   return fail(code, fmt::format("cannot {} {}: {}", doing, path, std::generic_category().message(error)));
 }
 
+Result<int> open_descriptor(const std::string& path, OpenMode mode) {
+  const int fd = ::open(path.c_str(), open_flags(mode) | O_CLOEXEC, kFileMode);
+  if (fd < 0) return disk_failure("open", path, errno);
+  return fd;
+}
+
+Result<int> open_locked(const std::string& path) {
+  WEIR_TRY(const int fd, open_descriptor(path, OpenMode::kCreate));
+  struct flock wanted {};
+  wanted.l_type = F_WRLCK;
+  wanted.l_whence = SEEK_SET;
+  if (::fcntl(fd, F_OFD_SETLK, &wanted) == 0) return fd;
+  const RealFileLock closer(fd);
+  if (errno != EAGAIN && errno != EACCES) return disk_failure("lock", path, errno);
+  return fail(ErrorCode::kLocked, fmt::format("{} is locked by {}", path, holder_of_lock(fd).text()));
+}
+
+Result<void> make_directory(const std::string& dir) {
+  if (::mkdir(dir.c_str(), kDirectoryMode) != 0) return disk_failure("create the directory", dir, errno);
+  return {};
+}
+
+Result<void> rename_path(const std::string& from, const std::string& to) {
+  if (::rename(from.c_str(), to.c_str()) != 0) return disk_failure("rename", from + " to " + to, errno);
+  return {};
+}
+
+Result<void> remove_path(const std::string& path) {
+  const int result = path.ends_with('/') ? ::rmdir(path.c_str()) : ::unlink(path.c_str());
+  if (result != 0 && errno != ENOENT) return disk_failure("remove", path, errno);
+  return {};
+}
+
+Result<DirEntry> stat_path(const std::string& path) {
+  struct stat about;
+  if (::stat(path.c_str(), &about) != 0) return disk_failure("stat", path, errno);
+  const size_t slash = path.rfind('/');
+  return entry_of(slash == std::string::npos ? path : path.substr(slash + 1), about);
+}
+
+Task<Result<void>> create_with_parents(Disk& disk, std::string dir) {
+  for (size_t end = dir.find('/', 1);; end = dir.find('/', end + 1)) {
+    const std::string path = dir.substr(0, end);
+    const Result<void> created = co_await disk.create_directory(path);
+    if (created) {
+      WEIR_CO_CHECK(co_await disk.sync_directory(parent_directory(path)));
+    } else if (created.error().code() != ErrorCode::kAlreadyExists) {
+      co_return created;
+    }
+    if (end == std::string::npos || end + 1 == dir.size()) break;
+  }
+  WEIR_CO_TRY(const DirEntry entry, co_await disk.stat(dir));
+  if (!entry.is_directory) co_return disk_failure("create the directory", dir, EEXIST);
+  co_return Result<void>();
+}
+
 RealDisk::RealDisk(RealLoop& loop, RealOffload& offload)
     : loop_(loop), offload_(offload), accounts_(std::make_shared<Accounts>()) {}
 
 RealDisk::~RealDisk() = default;
 
 Task<Result<std::unique_ptr<File>>> RealDisk::open(std::string path, OpenMode mode) {
-  const int fd = ::open(path.c_str(), open_flags(mode) | O_CLOEXEC, kFileMode);
-  if (fd < 0) co_return disk_failure("open", path, errno);
+  WEIR_CO_TRY(const int fd, open_descriptor(path, mode));
   co_return std::make_unique<RealFile>(loop_, offload_, accounts_, std::move(path), fd);
 }
 
@@ -127,26 +182,9 @@ Task<std::vector<Result<std::vector<DirEntry>>>> RealDisk::list_each(std::vector
   });
 }
 
-Task<Result<void>> RealDisk::create_directories(std::string dir) {
-  for (size_t end = dir.find('/', 1);; end = dir.find('/', end + 1)) {
-    const std::string path = dir.substr(0, end);
-    if (!path.empty() && ::mkdir(path.c_str(), kDirectoryMode) == 0) {
-      WEIR_CO_CHECK(co_await sync_directory(parent_directory(path)));
-    } else if (!path.empty() && errno != EEXIST) {
-      co_return disk_failure("create the directory", path, errno);
-    }
-    if (end == std::string::npos || end + 1 == dir.size()) break;
-  }
-  struct stat about;
-  if (::stat(dir.c_str(), &about) != 0) co_return disk_failure("create the directory", dir, errno);
-  if (!S_ISDIR(about.st_mode)) co_return disk_failure("create the directory", dir, EEXIST);
-  co_return Result<void>();
-}
+Task<Result<void>> RealDisk::create_directories(std::string dir) { return create_with_parents(*this, std::move(dir)); }
 
-Task<Result<void>> RealDisk::create_directory(std::string dir) {
-  if (::mkdir(dir.c_str(), kDirectoryMode) != 0) co_return disk_failure("create the directory", dir, errno);
-  co_return Result<void>();
-}
+Task<Result<void>> RealDisk::create_directory(std::string dir) { co_return make_directory(dir); }
 
 Task<Result<std::unique_ptr<Volume>>> RealDisk::volume(std::string dir) {
   const int fd = ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -154,20 +192,12 @@ Task<Result<std::unique_ptr<Volume>>> RealDisk::volume(std::string dir) {
   co_return std::make_unique<RealVolume>(loop_, offload_, std::move(dir), fd);
 }
 
-Task<Result<void>> RealDisk::rename(std::string from, std::string to) {
-  if (::rename(from.c_str(), to.c_str()) != 0) co_return disk_failure("rename", from + " to " + to, errno);
-  co_return Result<void>();
-}
+Task<Result<void>> RealDisk::rename(std::string from, std::string to) { co_return rename_path(from, to); }
 
-// The blocks of a large file are freed inside the call: milliseconds. A trailing slash names an empty directory.
+// The blocks of a large file are freed inside the call: milliseconds.
 Task<Result<void>> RealDisk::remove(std::string path) {
-  const auto remove = [&path] {
-    const int result = path.ends_with('/') ? ::rmdir(path.c_str()) : ::unlink(path.c_str());
-    return result == 0 || errno == ENOENT ? 0 : errno;
-  };
-  const int error = co_await offload_.run(loop_, remove);
-  if (error != 0) co_return disk_failure("remove", path, error);
-  co_return Result<void>();
+  const auto remove = [&path] { return remove_path(path); };
+  co_return co_await offload_.run(loop_, remove);
 }
 
 Task<Result<void>> RealDisk::remove_all(std::string dir) {
@@ -184,12 +214,7 @@ Task<Result<void>> RealDisk::sync_directory(std::string dir) {
   co_return Result<void>();
 }
 
-Task<Result<DirEntry>> RealDisk::stat(std::string path) {
-  struct stat about;
-  if (::stat(path.c_str(), &about) != 0) co_return disk_failure("stat", path, errno);
-  const size_t slash = path.rfind('/');
-  co_return entry_of(slash == std::string::npos ? path : path.substr(slash + 1), about);
-}
+Task<Result<DirEntry>> RealDisk::stat(std::string path) { co_return stat_path(path); }
 
 Task<Result<DiskSpace>> RealDisk::space(std::string path) {
   struct statvfs about;
@@ -198,15 +223,8 @@ Task<Result<DiskSpace>> RealDisk::space(std::string path) {
 }
 
 Task<Result<std::unique_ptr<FileLock>>> RealDisk::lock(std::string path) {
-  const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, kFileMode);
-  if (fd < 0) co_return disk_failure("open", path, errno);
-  auto lock = std::make_unique<RealFileLock>(fd);
-  struct flock wanted {};
-  wanted.l_type = F_WRLCK;
-  wanted.l_whence = SEEK_SET;
-  if (::fcntl(fd, F_OFD_SETLK, &wanted) == 0) co_return lock;
-  if (errno != EAGAIN && errno != EACCES) co_return disk_failure("lock", path, errno);
-  co_return fail(ErrorCode::kLocked, fmt::format("{} is locked by {}", path, holder_of_lock(fd).text()));
+  WEIR_CO_TRY(const int fd, open_locked(path));
+  co_return std::make_unique<RealFileLock>(fd);
 }
 
 }  // namespace weir::runtime

@@ -91,4 +91,15 @@ int sync_error(Sync sync) {
 
 DirEntry entry_of(std::string name, const struct stat& about);
 
+// The blocking calls behind Disk's operations. The caller closes the descriptors.
+Result<int> open_descriptor(const std::string& path, OpenMode mode);
+Result<int> open_locked(const std::string& path);
+Result<void> make_directory(const std::string& dir);
+Result<void> rename_path(const std::string& from, const std::string& to);
+Result<void> remove_path(const std::string& path);
+Result<DirEntry> stat_path(const std::string& path);
+
+// Disk::create_directories(), by the other operations of `disk`.
+Task<Result<void>> create_with_parents(Disk& disk, std::string dir);
+
 }  // namespace weir::runtime

@@ -5,6 +5,7 @@
 #include <condition_variable>
 #include <deque>
 #include <mutex>
+#include <shared_mutex>
 #include <thread>
 #include <vector>
 
@@ -12,20 +13,22 @@
 
 namespace weir::runtime {
 
-struct RealOffload::Pool {
+struct RealOffload::Pool : std::enable_shared_from_this<Pool> {
   struct Queued {
     RealLoop* loop = nullptr;
     OffloadJob* job = nullptr;
     DetachedJob* detached = nullptr;
-
-    // The frame that holds `job` may be gone as soon as its handle is posted.
-    void run() const {
-      const std::coroutine_handle<> awaiting = job->awaiting;
-      job->run();
-      if (detached != nullptr) loop->post(static_cast<ShardMessage&>(*detached));
-      else loop->post(awaiting);
-    }
   };
+
+  // The frame that holds the job may be gone as soon as its handle is posted.
+  void run(const Queued& queued) {
+    const std::coroutine_handle<> awaiting = queued.job->awaiting;
+    queued.job->run();
+    if (queued.detached == nullptr) return queued.loop->post(awaiting);
+    const std::shared_lock lock(posting);
+    if (abandoned) queued.detached->discard();
+    else queued.loop->post(static_cast<ShardMessage&>(*queued.detached));
+  }
 
   void put(Queued queued) {
     {
@@ -35,14 +38,14 @@ struct RealOffload::Pool {
         // A thread that was woken for an earlier job is idle until it has taken it: it does not count for this one.
         if (waiting.size() > idle && threads.size() < threads_max) {
           const std::string thread_name = name + "." + std::to_string(threads.size());
-          threads.emplace_back([this, thread_name] { work(thread_name); });
+          threads.emplace_back([self = shared_from_this(), thread_name] { self->work(thread_name); });
         } else if (idle > 0) {
           wake.notify_one();
         }
         return;
       }
     }
-    queued.run();
+    run(queued);
   }
   void work(const std::string& thread_name) {
     pthread_setname_np(pthread_self(), thread_name.substr(0, 15).c_str());
@@ -57,7 +60,7 @@ struct RealOffload::Pool {
       const Queued queued = waiting.front();
       waiting.pop_front();
       lock.unlock();
-      queued.run();
+      run(queued);
       lock.lock();
     }
   }
@@ -70,9 +73,11 @@ struct RealOffload::Pool {
   size_t idle = 0;
   bool ending = false;
   std::vector<std::thread> threads;
+  std::shared_mutex posting;
+  bool abandoned = false;  // under posting; the loops may be gone
 };
 
-RealOffload::RealOffload(size_t threads, std::string name) : pool_(std::make_unique<Pool>()) {
+RealOffload::RealOffload(size_t threads, std::string name) : pool_(std::make_shared<Pool>()) {
   WEIR_ASSERT(threads > 0);
   pool_->name = std::move(name);
   pool_->threads_max = threads;
@@ -84,7 +89,12 @@ RealOffload::~RealOffload() {
     pool_->ending = true;
   }
   pool_->wake.notify_all();
-  for (std::thread& thread : pool_->threads) thread.join();
+  for (std::thread& thread : pool_->threads) pool_->abandoned ? thread.detach() : thread.join();
+}
+
+void RealOffload::abandon() {
+  const std::lock_guard lock(pool_->posting);
+  pool_->abandoned = true;
 }
 
 void RealOffload::submit(Executor& executor, OffloadJob& job) {

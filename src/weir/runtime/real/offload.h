@@ -49,10 +49,12 @@ class RealOffload final : public Offload {
 
   void submit(Executor& executor, OffloadJob& job) override;
   void submit(RealLoop& loop, std::unique_ptr<DetachedJob> job);
+  // Ends the use of a pool that has only detached jobs. The destructor then does not wait for them, and `finish` may not be called.
+  void abandon();
 
  private:
   struct Pool;
-  std::unique_ptr<Pool> pool_;
+  std::shared_ptr<Pool> pool_;
 };
 
 }  // namespace weir::runtime
