@@ -78,6 +78,22 @@ def flip_bit(path, position):
 
 
 class Restore(RestoreTest):
+    def test_secured_seed_starts_with_its_original_command(self):
+        """Fails if the restored node waits for the CA of the other seeds, which wait for it."""
+        old = self.start_tiered_node(*FEW_PARTITIONS)
+        fill(old, "events")
+        self.wait_until_saved()
+        old.stop(signal.SIGKILL)
+        seeds = [self.restore()[0], self.new_node(*self.bucket.overrides)]
+        secret = old.work / "secret"
+        secret.write_text("0123456789abcdef" * 4)
+        addresses = ",".join(seed.bootstrap for seed in [*seeds, old])
+        for seed in seeds:
+            seed.arguments += ["--host", "127.0.0.1", "--secret-file", secret, "--join", addresses]
+            seed.launch()
+        eventually(lambda: all("is ready in" in (seed.work / "log").read_text() for seed in seeds))
+        self.assertIn("enrolled in the cluster", (seeds[1].work / "log").read_text())
+
     def test_everything_returns(self):
         """Fails if a part is missing, a secret is stored, default retention applies, or an object runs before it is resumed."""
         old = self.start_tiered_node(*FEW_PARTITIONS)

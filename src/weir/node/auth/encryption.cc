@@ -33,7 +33,10 @@ Task<Result<void>> Encryption::open() {
   const bool is_migrating_to_tls = !options.join_secret.empty() && std::ranges::any_of(options.tls, [](const auto& listener) {
     return listener.second.settings.certificate.empty();
   });
-  if ((uses_cluster_ca || is_migrating_to_tls) && !options.join.empty()) WEIR_CO_CHECK(co_await enroll(context_));
+  const std::string first_node_file = fmt::format("{}/{}", options.state_dir, kFirstNodeFile);
+  const bool is_first_node = !options.state_dir.empty() && (co_await environment_.disk.stat(first_node_file)).has_value();
+  if ((uses_cluster_ca || is_migrating_to_tls) && !options.join.empty() && !is_first_node)
+    WEIR_CO_CHECK(co_await enroll(context_));
   for (server::ListenerOptions& listener : options.server.listeners) {
     const auto config = options.tls.find(listener.name);
     if (config == options.tls.end()) continue;
@@ -45,6 +48,7 @@ Task<Result<void>> Encryption::open() {
   WEIR_CO_CHECK(co_await enable_tls(context_.to_controllers, options.to_controllers));
   WEIR_CO_CHECK(co_await enable_tls(context_.to_brokers, options.to_brokers));
   co_await write_node_properties(is_node_certificate_for_brokers);
+  if (is_first_node) WEIR_CO_CHECK(co_await environment_.disk.remove(first_node_file));
   for (const std::string_view file : {kAuthorityFile, tls::kTrustedFile}) {
     if (!is_presented_to_clients_) (void)co_await environment_.disk.remove(fmt::format("{}/{}", options.state_dir, file));
   }

@@ -17,6 +17,8 @@ namespace weir::node {
 
 // Files in state_dir that are identical on all nodes of a cluster.
 inline constexpr std::string_view kSharedFiles[] = {"authority.pem", "login.secret"};
+// In the state directory of a restored node until its first start. No other node has the cluster's CA, so it does not enroll.
+inline constexpr std::string_view kFirstNodeFile = "first-node";
 
 // Encodes the shared files for auth::Invitations. Missing files are skipped. Errors: disk errors.
 runtime::Task<Result<Bytes>> read_shared_files(runtime::Disk& disk, std::string state_dir);

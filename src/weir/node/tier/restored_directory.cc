@@ -9,6 +9,7 @@
 #include "weir/coordinator/offsets_log.h"
 #include "weir/coordinator/partition_of.h"
 #include "weir/metadata/records.h"
+#include "weir/node/join/enrollment.h"
 #include "weir/raft/snapshot.h"
 #include "weir/registry/records.h"
 #include "weir/storage/partition_metadata.h"
@@ -122,6 +123,8 @@ Task<Result<void>> RestoredDirectory::write(const TierRestorePlan& plan) {
     WEIR_CO_CHECK(co_await write_log(*schemas, PartitionIndex(0), plan.saved.schemas.content));
   if (!plan.sql.text.empty())
     WEIR_CO_CHECK(co_await runtime::write_file_atomically(env_.disk, options_.engine.dir + "/objects", to_bytes(plan.sql.text)));
+  WEIR_CO_CHECK(co_await env_.disk.create_directories(options_.state_dir));
+  WEIR_CO_CHECK(co_await runtime::write_file_atomically(env_.disk, fmt::format("{}/{}", options_.state_dir, kFirstNodeFile), {}));
   WEIR_CO_CHECK(co_await storage::write_meta_properties(env_.disk, dir_, plan.identity));
   WEIR_CO_CHECK(co_await env_.disk.remove(path_of(kRestoreMarker)));
   co_return co_await env_.disk.sync_directory(dir_);
