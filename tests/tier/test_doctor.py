@@ -27,6 +27,14 @@ class DoctorTest(TierTest):
         wait_until_tiered(node, "t")
         return node
 
+    def test_compaction_from_the_configuration_file(self):
+        node = self.start()
+        node.overrides.append("log.cleanup.policy=compact")
+        node.restart()
+        wait_for_finding(node, "requests compaction of tiered topics: t")
+        alter_topic(node, "t", "cleanup.policy=delete")
+        wait_for_finding(node, HEALTHY)
+
     def test_sizes_and_an_outage(self):
         node = self.start()
         node.create_topic("plain")

@@ -137,7 +137,7 @@ void check_partitions(const std::vector<client::TopicPtr>& topics, Findings& fin
   if (!behind.empty()) {
     say(findings, Severity::kWarning, "cluster",
         fmt::format("{} of {} partitions are under-replicated: {}", behind.size(), count, some_names(behind)),
-        "a broker is down, lagging or out of disk space; weir cluster shows the state of each broker");
+        "unless replicas are being moved, a broker is down, lagging or out of disk space; see weir cluster");
   }
   if (leaderless.empty() && behind.empty())
     say(findings, Severity::kOk, "cluster", fmt::format("all {} partitions have a leader and are fully replicated", count));

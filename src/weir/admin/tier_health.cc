@@ -99,6 +99,33 @@ std::string tier_advice(const std::optional<Error>& save_error) {
   }
 }
 
+// The controller rejects this combination, but does not know the configuration files of the brokers.
+Task<void> check_inherited_compaction(client::Cluster* cluster, const std::vector<DirectoryStorage>& directories,
+                                      std::string about, Findings& findings) {
+  std::set<std::string> topics;
+  for (const DirectoryStorage& directory : directories) {
+    for (const auto& [key, replica] : directory.replicas) {
+      if (replica.tier) topics.insert(key.topic);
+    }
+  }
+  std::vector<std::string> compacted;
+  client::Admin admin(*cluster);
+  for (const std::string& topic : topics) {
+    const client::Resource resource{client::ResourceType::kTopic, topic};
+    const auto entries = co_await admin.describe_configs(resource, within(*cluster));
+    if (!entries) {
+      findings.push_back(not_checked(about, "cannot check the cleanup.policy of tiered topics: " + reason_of(entries.error())));
+      break;
+    }
+    const auto policy = std::ranges::find(*entries, "cleanup.policy", &client::ConfigEntry::name);
+    if (policy != entries->end() && policy->source != client::ConfigSource::kTopic) compacted.push_back(topic);
+  }
+  if (compacted.empty()) co_return;
+  findings.push_back({Severity::kError, about,
+                      "log.cleanup.policy requests compaction of tiered topics: " + some_names(compacted),
+                      "they are not compacted, and reject records without a key; set cleanup.policy=delete on them"});
+}
+
 bool writes_to_tier(const Options& options) {
   const auto found = options.find("weir.tier.read.only");
   return found == options.end() || found->second != "true";
@@ -118,7 +145,8 @@ void report_tier_problems(const std::string& about, const TierProblems& problems
          fmt::format("behind for {} ({})", duration_text(behind.oldest.waiting), behind.backlog()),
          "check the object store, the network and remote.log.manager.copy.max.bytes.per.second");
   report(Severity::kError, unreadable, "cannot read tiered records of", unreadable.oldest.read_error,
-         "consumers wait at these records; if the object store is available, weir tier check finds missing and corrupt objects");
+         "consumers wait at these records; if the object store is available, weir tier check --verify finds missing and corrupt "
+         "objects");
   report(Severity::kWarning, blocked, "an open transaction holds back the uploads of", blocked.backlog(),
          "see weir txn list, and end the transaction or wait for it");
 }
@@ -170,6 +198,8 @@ Task<Findings> check_tiered_storage(client::Cluster* cluster, std::map<BrokerId,
       continue;
     }
     report_tier_problems(about, find_tier_problems(*directories, options, stalled), advice, findings);
+    if (const auto policy = options.find("log.cleanup.policy"); policy != options.end() && policy->second.contains("compact"))
+      co_await check_inherited_compaction(cluster, *directories, about, findings);
     storage[id] = std::move(*directories);
   }
   if (save_error && save_error->code() == ErrorCode::kFencedLeaderEpoch) co_return findings;  // uploads cannot resume

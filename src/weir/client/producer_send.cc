@@ -26,7 +26,7 @@ bool says_not_stored(ErrorCode code) {
 
 // What a broker's refusal means to who reads it.
 std::string reason_of(ErrorCode code) {
-  if (code == ErrorCode::kKafkaStorageError) return fmt::format("{}: the broker cannot write; its disk may be full", name_of(code));
+  if (code == ErrorCode::kKafkaStorageError) return fmt::format("{}: the broker cannot write; its disk may be full, or it may be waiting for tiered storage", name_of(code));
   if (code == ErrorCode::kInvalidProducerEpoch) return "the transaction timed out, or the producer was fenced by another producer";
   return std::string(name_of(code));
 }

@@ -126,6 +126,7 @@ Task<Result<int>> run_tier_check(tier::ClusterStore& store, const TierCheckArgs&
               co_await collect_tier_findings(store, args.verifies ? tier::SurveyDepth::kBlocks : tier::SurveyDepth::kFooters));
   const auto print = args.tier.is_json ? &print_tier_findings_json : &print_tier_findings;
   print(found, store.cluster_id(), store.env().clock.wall_ms());
+  if (!args.tier.is_json && !args.verifies) fmt::print("the records were not read; --verify also finds corrupt records\n");
   co_return found.damage.empty() ? command::kDone : command::kFailed;
 }
 
