@@ -122,6 +122,10 @@ Task<Result<Part>> DownloadCache::download(const std::string& object, const Part
   const runtime::HeldPermit permit(download_permits_);
   WEIR_CO_CHECK(co_await bucket_.download_rate.admit(executor, range.bytes, stop_));
   WEIR_CO_TRY(const SharedBytes content, co_await bucket_.store->read(object, range.position, range.bytes));
+  // Many downloads can end together. One checksum per turn keeps them from delaying requests.
+  WEIR_CO_CHECK(co_await verification_queue_.acquire(executor));
+  const runtime::HeldPermit first(verification_queue_);
+  co_await runtime::yield(executor);
   Result<Part> part = verified_part(address, content);
   if (!part) co_return fail(part.error().within(object));
   co_return part;

@@ -89,6 +89,7 @@ class DownloadCache {
   int64_t used_ = 0;
   Entries entries_;
   runtime::Semaphore memory_queue_{1};
+  runtime::Semaphore verification_queue_{1};
   runtime::WaitQueue released_;
   runtime::Semaphore download_permits_{kDownloadsMax};
   runtime::TaskGroup tasks_;

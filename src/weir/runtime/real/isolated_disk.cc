@@ -1,6 +1,7 @@
 #include "weir/runtime/isolated_disk.h"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -46,7 +47,11 @@ class BlockingCalls {
   class Job final : public DetachedJob {
    public:
     Job(std::function<void()> call, std::shared_ptr<Event> done) : call_(std::move(call)), done_(std::move(done)) {}
-    void run() noexcept override { call_(); }
+    void run() noexcept override {
+      const sched_param priority{};
+      if (RealLoop::current() == nullptr) ::sched_setscheduler(0, SCHED_BATCH, &priority);  // it then does not preempt a shard
+      call_();
+    }
 
    private:
     void finish() noexcept override { done_->set(); }
