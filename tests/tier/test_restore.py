@@ -89,9 +89,13 @@ class Restore(RestoreTest):
         secret.write_text("0123456789abcdef" * 4)
         addresses = ",".join(seed.bootstrap for seed in [*seeds, old])
         for seed in seeds:
-            seed.arguments += ["--host", "127.0.0.1", "--secret-file", secret, "--join", addresses]
+            seed.arguments += ["--secret-file", secret, "--join", addresses]
+            seed.overrides += [
+                f"listeners=SASL_SSL://{seed.bootstrap},CONTROLLER://127.0.0.1:{seed.port + 1}",
+                "listener.security.protocol.map=SASL_SSL:SASL_SSL,CONTROLLER:SSL",
+            ]
             seed.launch()
-        eventually(lambda: all("is ready in" in (seed.work / "log").read_text() for seed in seeds))
+        eventually(lambda: "joined the cluster" in (seeds[1].work / "log").read_text())
         self.assertIn("enrolled in the cluster", (seeds[1].work / "log").read_text())
 
     def test_everything_returns(self):
