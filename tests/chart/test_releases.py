@@ -91,9 +91,12 @@ class Releases(unittest.TestCase):
     def create_admin_secret(self):
         self.api.create_secret(f"{self.name}-admin", {"client.properties": self.weir("user", "add", "admin")})
 
-    def await_fourth_node(self):
+    def await_balance(self, condition):
         self.weir("config", "set", "broker", "", "weir.balance.disk.percent=100")  # the machine's disk may be nearly full
-        eventually(lambda: self.brokers()[3]["replicas"] >= 3 and self.cluster()["balance_status"], "balanced")
+        eventually(lambda: condition() and self.cluster()["balance_status"], "balanced")
+
+    def await_fourth_node(self):
+        self.await_balance(lambda: self.brokers()[3]["replicas"] >= 3)
 
     def test_scaling(self):
         """Growing moves replicas and restarts no pod. Neither an upgrade nor a rollback deletes a registered broker."""
@@ -235,7 +238,7 @@ class Releases(unittest.TestCase):
             self.helm("upgrade", CHART, "--reuse-values")
         self.create_admin_secret()
         self.helm("upgrade", CHART, "--reuse-values", "--set=replicas=4")
-        self.assertGreaterEqual(self.brokers()[3]["replicas"], 3)
+        self.await_fourth_node()
 
     def test_single_node(self):
         """A node that does not start can be rolled back. Its volume template can be replaced, and it grows into a cluster."""
@@ -259,7 +262,7 @@ class Releases(unittest.TestCase):
 
         self.upgrade(replicas=3, storage=storage)
         self.await_rollout(3)
-        self.assertEqual(self.cluster()["topics_with_fewer"], [])
+        self.await_balance(lambda: not self.cluster()["topics_with_fewer"])
         self.assert_records()
 
     def test_insecure(self):
