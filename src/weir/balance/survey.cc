@@ -29,7 +29,7 @@ std::string apply_disk_limits(const std::optional<DiskReport>& disk, int64_t thr
   node.free_bytes = disk->total_bytes * (threshold_percent - kDiskMarginPercent) / 100 - disk->used_bytes;
   const int64_t percent = disk->used_bytes * 100 / disk->total_bytes;
   if (percent >= threshold_percent) node.excess_bytes = -node.free_bytes;
-  return node.free_bytes < 0 ? fmt::format("has a disk that is {}% full", percent) : "";
+  return node.free_bytes < 0 ? fmt::format("has a disk that is {}% full (see weir.balance.disk.percent)", percent) : "";
 }
 
 // A partition grows in one step: with two replicas and min.insync.replicas=2, every write would need both.

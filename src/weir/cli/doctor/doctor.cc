@@ -229,7 +229,7 @@ class Doctor {
 
   Task<void> look_at_disks(client::Broker broker, client::ConnectionPtr connection, Options options) {
     const auto dirs = co_await client::describe_log_dirs(connection, false, context_.cluster.one_attempt(context_.patience()));
-    if (!dirs) findings_.push_back(admin::not_checked(name_of_broker(broker), "does not report its log directories"));
+    if (!dirs) findings_.push_back(admin::not_checked(name_of_broker(broker), "does not report its log directories: " + dirs.error().describe()));
     else for (const client::LogDir& dir : *dirs) admin::check_disk(name_of_broker(broker), dir, options, findings_);
   }
 
