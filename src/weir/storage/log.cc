@@ -40,7 +40,7 @@ Result<Offset> Log::append_replicated(SharedBytes batches, LeaderEpoch current, 
   return core_->append_replicated(std::move(batches), current, may_use_reserve);
 }
 
-void Log::begin_epoch(LeaderEpoch epoch) { core_->epochs().assign(epoch, core_->context().offsets.end); }
+void Log::begin_epoch(LeaderEpoch epoch) { core_->assign_epoch(epoch, core_->context().offsets.end); }
 
 Offset Log::start_offset() const { return core_->context().offsets.start; }
 Offset Log::end_offset() const { return core_->context().offsets.end; }
@@ -134,6 +134,7 @@ const LogOptions& Log::options() const { return core_->context().options; }
 void Log::set_options(const LogOptions& options) {
   const LogOptions before = std::exchange(core_->context().options, options);
   core_->context().options.keep_planted(before);
+  if (options.promotion_epoch != before.promotion_epoch) core_->forget_mirrored_producers();
   core_->flusher().on_options_changed();
 }
 void Log::note_high_watermark(Offset high_watermark) { core_->noted_high_watermark = high_watermark; }

@@ -58,6 +58,20 @@ Result<void> Log::Core::reserve_space(size_t bytes, size_t largest_batch_bytes) 
   return fail(reserve_reached_error(directory));
 }
 
+void Log::Core::assign_epoch(LeaderEpoch epoch, Offset start) {
+  const LeaderEpoch promotion = context_.options.promotion_epoch;
+  if (epochs_.cache().latest() < promotion && epoch >= promotion) producers_.forget_below(start);
+  epochs_.assign(epoch, start);
+}
+
+void Log::Core::forget_mirrored_producers() {
+  const LeaderEpoch promotion = context_.options.promotion_epoch;
+  if (promotion == kNoLeaderEpoch) return;
+  for (const auto& [epoch, start] : epochs_.cache().entries()) {
+    if (epoch >= promotion) return producers_.forget_below(start);
+  }
+}
+
 // Cannot fail: the caller has run all checks.
 void Log::Core::enqueue(SharedBytes batch, const BatchInfo& info, TimestampMs now) {
   LogOffsets& offsets = context_.offsets;
@@ -69,7 +83,7 @@ void Log::Core::enqueue(SharedBytes batch, const BatchInfo& info, TimestampMs no
   if (segments_.active().must_roll(options, batch.size(), info.max_timestamp, info.last, now))
     queued.roll_snapshot = roll(info.base, now);
   Segment& active = segments_.active();
-  if (info.epoch != kNoLeaderEpoch) epochs_.assign(info.epoch, info.base);
+  if (info.epoch != kNoLeaderEpoch) assign_epoch(info.epoch, info.base);
   if (info.producer) {
     if (const auto aborted = apply_to_producers(producers_, *info.producer, batch.view(), info.base))
       active.add_aborted(*aborted);

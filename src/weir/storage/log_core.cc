@@ -39,6 +39,7 @@ Task<Result<void>> Log::Core::load(LogRecovery recovery, std::optional<std::vect
   segments_.set_writing(segments_.all().back());
   WEIR_CO_CHECK(co_await snapshots_.delete_stray());
   epochs_.truncate_from_end(offsets.end);
+  forget_mirrored_producers();
   epochs_.truncate_from_start(offsets.start);
   if (recovery.high_watermark > offsets.end) {
     context_.logger().error("log {} ends at offset {}, below its last high watermark {}: the records in between are lost",

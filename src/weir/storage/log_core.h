@@ -46,6 +46,9 @@ class Log::Core final {
 
   Result<AppendResult> append(SharedBytes batch, const AppendInfo& info);
   Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve);
+  void assign_epoch(LeaderEpoch epoch, Offset start);
+  // Removes the producer state from before LogOptions::promotion_epoch, which a snapshot or a replay may have restored.
+  void forget_mirrored_producers();
   Task<Result<void>> advance_start_offset(Offset offset, Offset high_watermark, Deadline deadline);
   Task<Result<int>> apply_retention(Offset high_watermark, TimestampMs now);
   Task<Result<void>> truncate_to(Offset offset);

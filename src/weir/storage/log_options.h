@@ -30,6 +30,8 @@ struct LogOptions {
   bool cleanup_delete = true;                             // cleanup.policy has "delete"
   int64_t file_delete_delay_ms = 60000;                   // file.delete.delay.ms
   int64_t producer_id_expiration_ms = int64_t{24} * 3600 * 1000;
+  bool is_mirrored = false;                               // its batches, including the markers, come from another cluster
+  LeaderEpoch promotion_epoch = kNoLeaderEpoch;           // the producer IDs of earlier epochs belong to another cluster
   // Tests of the tests; no configuration sets them.
   bool planted_ack_before_sync = false;                   // durable_end() moves before the sync returns
   bool planted_stable_too_high = false;                   // open transactions do not hold back the last stable offset

@@ -58,6 +58,7 @@ Task<Result<void>> Log::Core::do_truncate_to(Offset offset) {
   epochs_.truncate_from_end(new_end);
   WEIR_CO_CHECK(co_await snapshots_.delete_above(new_end));
   WEIR_CO_CHECK(co_await snapshots_.restore(producers_, new_end));
+  forget_mirrored_producers();
   co_return co_await flusher_.sync_files(new_end);
 }
 
@@ -102,6 +103,7 @@ Task<Result<void>> Log::Core::do_truncate_fully(Offset offset, const TieredHisto
     epochs_.truncate_from_end(offset);
     epochs_.truncate_from_start(offsets.start);
     WEIR_CO_CHECK(producers_.load(history->producers, offset));
+    forget_mirrored_producers();
   }
   WEIR_CO_CHECK(co_await segments_.delete_files(std::move(removed)));
   WEIR_CO_CHECK(co_await snapshots_.delete_above(kNoOffset));

@@ -171,6 +171,7 @@ std::optional<EndedTransaction> ProducerState::record_marker(const record::Batch
   asked_.erase(batch.producer_id());
   ProducerEntry& entry = entry_for(batch.producer_id(), batch.producer_epoch());
   entry.coordinator_epoch = marker.coordinator_epoch;
+  entry.marker_offset = offset;
   entry.last_timestamp = batch.max_timestamp();
   if (entry.transaction_start == kNoOffset) return std::nullopt;
   EndedTransaction ended{batch.producer_id(), entry.transaction_start, offset, offset.next(),
@@ -198,6 +199,19 @@ void ProducerState::expire(TimestampMs since) {
     return item.second.transaction_start == kNoOffset && item.second.last_timestamp <= since;
   });
   std::erase_if(asked_, [&](const auto& item) { return item.second.since <= since; });
+}
+
+void ProducerState::forget_below(Offset offset) {
+  std::erase_if(producers_, [&](const auto& item) {
+    const ProducerEntry& entry = item.second;
+    const Offset last = entry.batch_count > 0 ? entry.batches[entry.batch_count - 1].last_offset : entry.marker_offset;
+    return entry.transaction_start == kNoOffset && last < offset;
+  });
+  for (auto& [id, entry] : producers_) {
+    if (entry.marker_offset < offset) entry.coordinator_epoch = -1;
+    for (; entry.batch_count > 1 && entry.batches[0].last_offset < offset; --entry.batch_count)
+      std::copy(entry.batches.begin() + 1, entry.batches.end(), entry.batches.begin());
+  }
 }
 
 void ProducerState::clear() {
@@ -266,6 +280,7 @@ Result<void> ProducerState::load(ByteView snapshot, Offset end) {
     entry.last_timestamp = in.i64();
     last.timestamp = entry.last_timestamp;
     entry.coordinator_epoch = in.i32();
+    entry.marker_offset = end.prev();
     entry.transaction_start = Offset(in.i64());
     // Another entry of the same producer and epoch before this one: an older batch that it may still resend.
     const auto known = producers_.find(id);

@@ -44,6 +44,7 @@ struct ProducerEntry {
   int32_t coordinator_epoch = -1;
   TimestampMs last_timestamp = kNoTimestamp;
   Offset transaction_start = kNoOffset;
+  Offset marker_offset = kNoOffset;  // of its last marker; only an upper bound if that is in a snapshot
   uint8_t batch_count = 0;
   std::array<RememberedBatch, kBatchesRemembered> batches;  // [0, batch_count), oldest first
 
@@ -89,6 +90,8 @@ class ProducerState {
 
   // Forgets producers silent since `since` that have nothing open.
   void expire(TimestampMs since);
+  // Forgets the batches and markers below `offset`, but no open transaction.
+  void forget_below(Offset offset);
   void clear();
   size_t size() const { return producers_.size(); }
   const std::unordered_map<ProducerId, ProducerEntry>& producers() const { return producers_; }
