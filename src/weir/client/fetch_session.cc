@@ -36,8 +36,13 @@ void FetchSession::fill(protocol::FetchRequest& request, const std::vector<Wante
       request.forgotten_topics_data.back().partitions.push_back(key.index);
     }
   }
-  known_.clear();
-  for (const Wanted& one : wanted) known_.emplace(one.key, one);
+  // Both are sorted, so the entries that remain are updated in place.
+  auto at = known_.begin();
+  for (const Wanted& one : wanted) {
+    while (at != known_.end() && at->first < one.key) at = known_.erase(at);
+    at = std::next(known_.insert_or_assign(at, one.key, one));
+  }
+  known_.erase(at, known_.end());
 }
 
 void FetchSession::accept(const protocol::FetchResponse& response) {
