@@ -74,6 +74,7 @@ void Partition::configure(const PartitionConfig& config) {
   log_.set_options(options);
   flush_setting_ = config.flush_on_ack;
   rules_ = config.rules;
+  mirror_ = config.mirror;
   commit_rules_.min_insync_replicas = config.min_insync_replicas;
   commit_rules_.lag_max = config.lag_max;
   if (follower_state_ != nullptr) follower_state_->set_required(is_required_follower());
@@ -135,6 +136,7 @@ bool Partition::meets_min_isr() const {
 
 Result<storage::AppendResult> Partition::append(SharedBytes batch, const storage::AppendInfo& info, int acks, bool must_flush) {
   WEIR_CHECK(check_leader(kNoLeaderEpoch));
+  if (mirror_ != nullptr) return fail(mirror_error(info.origin));
   if (acks == -1 && !meets_min_isr()) {
     return fail(ErrorCode::kNotEnoughReplicas, fmt::format("only {} of {} replicas are in sync, but min.insync.replicas is {}",
                                                            isr_size_, replica_count_, commit_rules_.min_insync_replicas));
@@ -236,6 +238,7 @@ Task<Result<FetchedRecords>> Partition::read(Offset from, ReadBounds bounds, siz
 
 Task<Result<Offset>> Partition::delete_records(Offset target, Deadline deadline) {
   WEIR_CO_CHECK(check_leader(kNoLeaderEpoch));
+  WEIR_CO_CHECK(check_writable());
   // An empty cleanup.policy allows it: Kafka rejects the request only for topics that are compacted and not deleted.
   if (!log_.options().cleanup_delete && rules().keys_required) {
     co_return fail(ErrorCode::kPolicyViolation,

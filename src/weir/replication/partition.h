@@ -2,6 +2,7 @@
 // - partition.cc: the code common to all roles.
 // - partition_leader.cc: a leader with followers; see also LeaderState.
 // - partition_remote.cc: the records in tiered storage; see also RemoteLog.
+// - partition_mirror.cc: the copy of a partition of another cluster.
 // - partition_follower.cc: a follower; see also FollowerState.
 //
 // Owner: PartitionManager, which sets the role from the metadata image. The partition is the only writer of its log.
@@ -223,6 +224,15 @@ class Partition final : private storage::LogObserver {
   Task<Result<void>> restart_after(storage::TieredHistory history);
   void on_remote_loaded();
 
+  // --- Mirroring --- Null unless the topic is a read-only copy. Then append() and delete_records() fail with kPolicyViolation.
+  const MirrorTopic* mirror() const { return mirror_.get(); }
+  Result<void> check_writable() const;
+  // Queues whole batches of format 2 at their own offsets, and sets their leader epoch in place.
+  // Errors: those of check_leader() and storage::Log::append_replicated().
+  Result<void> append_mirrored(SharedBytes batches, LeaderEpoch epoch, bool may_use_reserve = false);
+  // Gives up the role and applies a metadata::MirrorTruncation. Call apply() with the new leader epoch next.
+  Task<Result<void>> truncate_mirrored(Offset offset, bool is_full);
+
   // --- Leader with followers --- Fails with kOffsetNotAvailable while a new leader does not yet know which of its records are
   // committed.
   Result<void> check_high_watermark_known() const;
@@ -276,6 +286,7 @@ class Partition final : private storage::LogObserver {
   void wake_all();
   Result<void> check_usable() const;
   Result<void> check_leader_in_epoch(LeaderEpoch epoch) const;
+  Error mirror_error(storage::AppendOrigin origin) const;
   bool meets_min_isr() const;
   // A read returns batches below `end`. Batches below `file_range_end` may be returned as a file range.
   struct ReadBounds {
@@ -321,6 +332,7 @@ class Partition final : private storage::LogObserver {
   std::unique_ptr<LeaderState> leader_state_;
   std::unique_ptr<FollowerState> follower_state_;
   std::shared_ptr<RemoteLog> remote_;
+  std::shared_ptr<const MirrorTopic> mirror_;
   bool awaits_remote_ = false;
   bool is_in_isr_ = true;
   bool truncating_ = false;

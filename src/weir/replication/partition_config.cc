@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/metadata/mirrors.h"
+
 namespace weir::replication {
 namespace {
 
@@ -58,6 +60,14 @@ PartitionConfig partition_config(const metadata::ConfigContext& context, const m
   result.min_insync_replicas = config.min_insync_replicas;
   result.flush_on_ack = flush_policy(context, topic);
   result.lag_max = storage::duration_of_ms(effective_broker_number(context, "replica.lag.time.max.ms"));
+  if (const std::optional<MirrorTopic> mirror = metadata::find_mirror_topic(context.image, topic.id)) {
+    if (!mirror->promotion_epochs.empty()) result.log.promotion_epoch = mirror->promotion_epochs.back();
+    if (mirror->is_read_only()) {
+      result.mirror = std::make_shared<const MirrorTopic>(*mirror);
+      result.log.is_mirrored = true;
+      result.log.retention_ms = result.log.retention_bytes = -1;  // the log start offset follows the source's
+    }
+  }
   return result;
 }
 

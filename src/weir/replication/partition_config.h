@@ -3,10 +3,16 @@
 // Owner    nobody: a plain function of an image and the node's own configuration.
 #pragma once
 
+#include <memory>
+
 #include "weir/metadata/topic_config.h"
 #include "weir/record/validate.h"
 #include "weir/storage/clean/selection.h"
 #include "weir/storage/log_options.h"
+
+namespace weir {
+struct MirrorTopic;
+}
 
 namespace weir::replication {
 
@@ -18,6 +24,7 @@ struct PartitionConfig {
   Duration lag_max = 30s;  // of a follower that counts as in sync
   // Whether a copy counts only as far as it is synced; the partition sets `log.flush_on_ack` by it and the in-sync set.
   metadata::FlushOnAck flush_on_ack = metadata::FlushOnAck::kAuto;
+  std::shared_ptr<const MirrorTopic> mirror = nullptr;  // set while the topic is read-only
 };
 
 PartitionConfig partition_config(const metadata::ConfigContext& context, const metadata::Topic& topic);

@@ -115,7 +115,7 @@ Task<Result<void>> Partition::truncate(Offset offset, bool restart) {
   if (restart) {
     done = co_await log_.truncate_fully_and_start_at(offset);
   } else {
-    if (offset < high_watermark_) {
+    if (offset < high_watermark_ && leader_ != kNoBroker) {
       environment_.log.warning("{}-{}: truncating committed records from offset {} to {}, because the leader does not have them",
                                name_.topic, name_.partition, offset, high_watermark_);
     }

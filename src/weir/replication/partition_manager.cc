@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/replication/mirror_truncation.h"
+
 namespace weir::replication {
 
 using runtime::Task;
@@ -339,6 +341,10 @@ Task<void> PartitionManager::update_topic(const metadata::MetadataDelta* delta, 
     if (Partition* partition = held.get()) {
       if (partition->is_retired()) continue;  // the node stops
       if (partition->is_truncating()) co_await partition->wait_for_truncation();
+      if (config.mirror != nullptr && !partition->is_retired()) {
+        const auto truncation = mirror_truncation_of(*image, *config.mirror, partition->id());
+        co_await apply_mirror_truncation(environment_, logs_, *partition, truncation);
+      }
       if (partition->is_retired()) continue;
       partition->configure(config);
       partition->apply(*state, self_);
@@ -379,6 +385,10 @@ Task<void> PartitionManager::create_partitions(std::vector<NewPartition> missing
     if (!logs[i]) {
       note_failed(row, logs[i].error());
       continue;
+    }
+    if (row.config.mirror != nullptr) {
+      const auto truncation = mirror_truncation_of(*image, *row.config.mirror, {row.topic->id, row.index});
+      co_await apply_mirror_truncation(environment_, logs_, **logs[i], truncation);
     }
     failed_.erase({row.topic->name, row.index});
     std::unique_ptr<Partition>& partition = row.topic->partitions[static_cast<size_t>(row.index.value())];

@@ -4,6 +4,7 @@
 // Owner: Synchronizer.
 #pragma once
 
+#include "weir/metadata/mirror_partition.h"
 #include "weir/tier/bucket.h"
 #include "weir/tier/history.h"
 #include "weir/tier/replica_role.h"
@@ -23,6 +24,7 @@ struct TierConfig {
   int64_t local_retention_bytes = -1;
   Duration roll_interval{0};
   Duration task_interval{0};
+  metadata::MirrorTruncation truncation = {};
 
   bool is_enabled() const { return mode == TierMode::kCopy || mode == TierMode::kKeep; }
   friend bool operator==(const TierConfig&, const TierConfig&) = default;

@@ -7,7 +7,7 @@ namespace weir::tier {
 namespace {
 
 std::vector<storage::ProducerInfo> producers_without_marker(const storage::Log& log) {
-  if (log.local_start_offset() == log.start_offset()) return {};
+  if (log.local_start_offset() == log.start_offset() || log.options().is_mirrored) return {};
   std::vector<storage::ProducerInfo> producers = log.producers();
   std::erase_if(producers, [&](const storage::ProducerInfo& producer) {
     return producer.transaction_start == kNoOffset || producer.transaction_start >= log.local_start_offset();

@@ -29,6 +29,11 @@ Task<Result<Manifest>> Synchronizer::load_for_leader(ReplicaRole role) {
       co_return fail(ErrorCode::kNotFound, "the manifest is missing, but its segments exist; restore it, or delete them");
     co_return Manifest();
   }
+  // The records that a mirror has truncated must not be restored. Their objects are deleted as orphans.
+  if (const metadata::MirrorTruncation& truncation = config_.truncation; stored->leader_epoch < truncation.epoch) {
+    stored->truncate_to(truncation.is_full ? kNoOffset : truncation.offset);
+    stored->start = std::min(stored->start, truncation.offset);
+  }
   {
     WEIR_CO_TRY(const PartitionRef partition, role.pin());
     const bool is_fenced = stored->leader_epoch > partition->leader_epoch() && !bucket_.is_read_only;

@@ -3,6 +3,7 @@
 #include "weir/base/metric_text.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/topic_config.h"
+#include "weir/replication/mirror_truncation.h"
 #include "weir/tier/cluster/generation.h"
 #include "weir/tier/tiered_partition.h"
 
@@ -32,6 +33,8 @@ TierConfig tier_config_of(const metadata::ConfigContext& context, const replicat
   config.local_retention_bytes = local("local.retention.bytes", partition.log().options().retention_bytes);
   config.roll_interval = interval("weir.tier.roll.ms");
   config.task_interval = interval("remote.log.manager.task.interval.ms");
+  if (const MirrorTopic* mirror = partition.mirror())
+    config.truncation = replication::mirror_truncation_of(context.image, *mirror, partition.id());
   return config;
 }
 

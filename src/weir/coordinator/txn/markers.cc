@@ -18,6 +18,7 @@ MarkerRound next_round(const std::set<TopicPartition>& missing, const metadata::
 
 MarkerOutcome outcome_of(ErrorCode code) {
   switch (code) {
+    case ErrorCode::kPolicyViolation:  // a mirrored partition gets its markers from its source
     case ErrorCode::kNone: return MarkerOutcome::kWritten;
     case ErrorCode::kInvalidProducerEpoch:
     case ErrorCode::kTransactionCoordinatorFenced: return MarkerOutcome::kFenced;

@@ -157,6 +157,10 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
     refuse(response, leads.error());
     return std::nullopt;
   }
+  if (partition->mirror() != nullptr) {  // before the validation, whose errors would hide the reason
+    refuse(response, partition->check_writable().error());
+    return std::nullopt;
+  }
   const TimestampMs now = context.wall_ms();
   auto validated = validator.validate(*partition, data.records.joined(), now);
   if (!validated) {
