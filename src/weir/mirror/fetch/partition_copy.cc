@@ -1,0 +1,263 @@
+#include "weir/mirror/fetch/partition_copy.h"
+
+#include <fmt/core.h>
+
+#include "weir/record/control.h"
+#include "weir/replication/mirror_truncation.h"
+
+namespace weir::mirror {
+namespace {
+
+constexpr size_t kUncommittedBytesMax = 16 << 20;  // so that followers stay in the ISR
+constexpr int kSilentCopyFailuresMax = 4;
+constexpr rpc::Backoff kCopyBackoff{.first = 100ms, .max = 2s};
+constexpr Duration kCopyErrorLogInterval = 10s;
+constexpr Duration kStartOffsetTimeout = 100ms;
+constexpr int64_t kCompletenessIntervalMsMin = 600'000;
+
+// These are normal during an election or after retention, and are reported only if they persist.
+bool is_routine_source_error(ErrorCode code) {
+  using enum ErrorCode;
+  return code == kNotLeaderOrFollower || code == kLeaderNotAvailable || code == kFencedLeaderEpoch ||
+         code == kUnknownLeaderEpoch || code == kOffsetNotAvailable || code == kOffsetOutOfRange || code == kConnectionClosed;
+}
+
+bool is_lasting_source_error(ErrorCode code) {
+  using enum ErrorCode;
+  return code == kInconsistentClusterId || code == kInconsistentTopicId || code == kUnsupportedForMessageFormat;
+}
+
+std::string describe_lost_range(const metadata::MirrorPartition& state) {
+  return fmt::format("the source deleted offsets {} to {} before they were copied ({} offsets lost in total)", state.lost_start,
+                     state.lost_end.prev(), state.lost_offsets);
+}
+
+}  // namespace
+
+PartitionCopy::PartitionCopy(FetchContext& context, MirrorTopic topic, replication::PartitionId id, LeaderEpoch epoch,
+                             Offset source_end)
+    : context_(context),
+      topic_(std::move(topic)),
+      id_(id),
+      key_{topic_.name, id.index},
+      epoch_(epoch),
+      stored_(metadata::find_mirror_partition(*context.image, topic_.mirror_id, id.topic_id, id.index)),
+      completeness_(stored_.complete_at),
+      source_{kNoOffset, source_end} {}
+
+replication::PartitionRef PartitionCopy::pin() const {
+  replication::PartitionRef partition = context_.services.partitions.find(id_.topic_id, id_.index);
+  if (!partition || !partition->check_leader(epoch_) || partition->mirror() == nullptr) return {};
+  return partition;
+}
+
+void PartitionCopy::warn(std::string_view text) const {
+  context_.services.env.log.warning("mirror {}: {}-{}: {}", topic_.mirror, key_.topic, key_.index, text);
+}
+
+int64_t PartitionCopy::delete_retention_ms() const {
+  const metadata::MetadataImage& image = *context_.image;
+  return metadata::effective_topic_number({image, context_.services.config, context_.services.self},
+                                          image.topic_config(key_.topic), "delete.retention.ms");
+}
+
+void PartitionCopy::reload() {
+  stored_ = metadata::find_mirror_partition(*context_.image, topic_.mirror_id, id_.topic_id, id_.index);
+  if (unsaved_ != stored_) return;
+  unsaved_.reset();
+  clear_error();
+}
+
+void PartitionCopy::save(metadata::MirrorPartition state) {
+  state.saved_in = epoch_;
+  if (state != stored_) unsaved_ = state;
+  start_over();
+}
+
+std::optional<metadata::MirrorPartitionUpdate> PartitionCopy::unsaved() const {
+  if (!unsaved_) return std::nullopt;
+  return metadata::MirrorPartitionUpdate{id_.topic_id, id_.index, epoch_, unsaved_->encode(),
+                                         unsaved_->truncation.epoch > epoch_};
+}
+
+void PartitionCopy::restart_at(Offset offset, std::optional<OffsetRange> lost) {
+  metadata::MirrorPartition state = stored_;
+  state.is_attached = true;
+  state.complete_at = context_.wall_ms();
+  state.truncation = {epoch_.next(), offset, true};
+  if (lost) {
+    state.lost_start = lost->start;
+    state.lost_end = lost->end;
+    state.lost_offsets += lost->end - lost->start;
+    warn(describe_lost_range(state));
+  }
+  save(state);
+}
+
+void PartitionCopy::truncate_to_common_end(const replication::Partition& partition) {
+  warn(fmt::format("truncating the log from offset {} to {}", partition.log_end_offset(), stored_.common_end));
+  metadata::MirrorPartition state = stored_;
+  state.is_attached = state.common_end > partition.log_start_offset();
+  state.complete_at = 0;
+  state.truncation = {epoch_.next(), std::exchange(state.common_end, kNoOffset), false};
+  save(state);
+}
+
+Result<void> PartitionCopy::abort_transactions(replication::Partition& partition) {
+  for (const storage::ProducerInfo& producer : partition.log().producers()) {
+    if (producer.transaction_start == kNoOffset) continue;
+    const record::MarkerBatch marker{.type = record::ControlType::kAbort,
+                                     .producer_id = producer.producer_id,
+                                     .producer_epoch = producer.producer_epoch,
+                                     .marker = {.coordinator_epoch = std::max(producer.coordinator_epoch, 0)},
+                                     .timestamp = context_.wall_ms()};
+    WEIR_TRY(Bytes batch, record::build_marker_batch(marker, context_.services.codecs));
+    record::set_base_offset(batch, partition.log_end_offset());
+    WEIR_CHECK(partition.append_mirrored(SharedBytes::copy_of(batch), epoch_, true));
+    warn(fmt::format("aborted the open transaction of producer {} at offset {}", producer.producer_id,
+                     producer.transaction_start));
+  }
+  clear_error();
+  return {};
+}
+
+// Copying continues meanwhile, because an older time is safe.
+void PartitionCopy::save_completeness() {
+  const int64_t unsaved_ms = completeness_.complete_at() - stored_.complete_at;
+  if (unsaved_ms < kCompletenessIntervalMsMin || unsaved_ms < delete_retention_ms() / 4) return;
+  unsaved_ = stored_;
+  unsaved_->complete_at = completeness_.complete_at();
+}
+
+Task<bool> PartitionCopy::maintain() {
+  const replication::PartitionRef partition = pin();
+  if (!partition || unsaved_ || topic_.phase == MirrorPhase::kAttached) co_return false;
+  if (replication::has_truncated_records(partition->log(), stored_.truncation)) {
+    if (partition->log().written_end() < partition->log_end_offset()) co_return false;  // it would fail again
+    metadata::MirrorPartition state = stored_;
+    state.truncation.epoch = epoch_.next();
+    save(state);
+  } else if (topic_.phase == MirrorPhase::kTruncating && has_diverged()) {
+    truncate_to_common_end(*partition);
+  } else if (topic_.phase == MirrorPhase::kStopping) {
+    if (const Result<void> aborted = abort_transactions(*partition); !aborted) on_error(aborted.error());
+  }
+  if (step_ != Step::kCopy) co_return false;
+  if (is_held(*partition)) {
+    start_over();
+    co_return false;
+  }
+  if (partition->rules().keys_required) save_completeness();
+  const Offset start = std::min(source_.start, partition->high_watermark());
+  if (start <= partition->log_start_offset()) co_return false;
+  const Result<void> moved =
+      co_await partition->log().advance_start_offset(start, start, Deadline::at(context_.now() + kStartOffsetTimeout));
+  co_return moved.has_value();
+}
+
+bool PartitionCopy::uses_source() const {
+  return topic_.phase == MirrorPhase::kAttached ? !is_compared() : topic_.phase == MirrorPhase::kMirroring && !has_diverged();
+}
+
+bool PartitionCopy::is_held(const replication::Partition& partition) const {
+  return topic_.phase == MirrorPhase::kMirroring && (context_.definition.is_paused || partition.is_under_min_isr());
+}
+
+PartitionCopy::Need PartitionCopy::need() const {
+  if (!uses_source()) return Need::kNothing;
+  if (context_.now() < ready_at_) return Need::kTime;
+  if (source_leader_ == kNoBroker) return Need::kLeader;
+  const replication::PartitionRef partition = pin();
+  if (!partition || (unsaved_ && step_ != Step::kCopy)) return Need::kTime;
+  if (step_ == Step::kLocate) return Need::kOffsets;
+  const bool is_ahead = bytes_after_target_ > kUncommittedBytesMax && partition->high_watermark() < commit_target_;
+  return is_ahead ? Need::kTime : Need::kFetch;
+}
+
+void PartitionCopy::start_over() {
+  step_ = Step::kLocate;
+  ++attempt_;
+}
+
+void PartitionCopy::set_source_leader(BrokerId leader, LeaderEpoch epoch) {
+  if (leader == source_leader_ && epoch == source_leader_epoch_) return;
+  source_leader_ = leader;
+  source_leader_epoch_ = epoch;
+  start_over();
+}
+
+void PartitionCopy::clear_error() {
+  failures_ = 0;
+  error_.reset();
+}
+
+// The next Metadata response checks the IDs of the cluster and the topic again.
+void PartitionCopy::on_error(const Error& error) {
+  start_over();
+  source_leader_ = kNoBroker;
+  failures_ = std::min(failures_ + 1, 2 * kSilentCopyFailuresMax);
+  ready_at_ = context_.now() + kCopyBackoff.after(failures_);
+  if (is_routine_source_error(error.code()) && failures_ <= kSilentCopyFailuresMax) return;
+  ++context_.errors;
+  if (error_ != error && context_.now() >= context_.next_error_log) {
+    context_.next_error_log = context_.now() + kCopyErrorLogInterval;
+    warn(error.describe());
+  }
+  error_ = error;
+}
+
+Task<void> PartitionCopy::wait_written(Deadline deadline) {
+  if (const replication::PartitionRef partition = pin())
+    (void)co_await partition->log().written(partition->log_end_offset(), deadline);
+}
+
+bool PartitionCopy::is_ready(const replication::Partition& partition) const {
+  const Offset end = partition.log_end_offset();
+  if (unsaved_ || partition.high_watermark() < end || replication::has_truncated_records(partition.log(), stored_.truncation))
+    return false;
+  if (topic_.phase == MirrorPhase::kAttached) return is_compared();
+  if (topic_.phase == MirrorPhase::kTruncating) return !has_diverged();
+  // The last stable offset does not show a transaction whose records are all deleted.
+  const auto is_open = [](const storage::ProducerInfo& producer) { return producer.transaction_start != kNoOffset; };
+  if (std::ranges::any_of(partition.log().producers(), is_open)) return false;
+  return topic_.phase == MirrorPhase::kStopping ||
+         (step_ == Step::kCopy && !error_ && partition.log_start_offset() >= source_.start);
+}
+
+admin::MirrorPartitionStatus PartitionCopy::status() const {
+  admin::MirrorPartitionStatus status{.partition = id_.index, .leader = context_.services.self, .source_end = source_.end};
+  if (stored_.lost_offsets > 0) {
+    status.warning = describe_lost_range(stored_);
+  } else if (may_lack_deletions_) {
+    status.warning =
+        "the first copy took longer than delete.retention.ms, so it may have records that the source has deleted since";
+  }
+  const replication::PartitionRef partition = context_.services.partitions.find(id_.topic_id, id_.index);
+  if (!partition || partition->is_retired()) {
+    status.error = "the local log is not available";
+    return status;
+  }
+  status.local_end = partition->high_watermark();
+  const Result<void> leads = partition->check_leader(epoch_);
+  status.is_ready = leads && is_ready(*partition);
+  if (topic_.phase == MirrorPhase::kAttached && is_compared())
+    status.common_end = has_diverged() ? stored_.common_end : partition->log_end_offset();
+  if (topic_.phase == MirrorPhase::kMirroring && has_diverged()) {
+    status.common_end = stored_.common_end;
+    status.is_failed = true;
+    status.error = fmt::format(
+        "the source has diverged from the copy at offset {}; promote the copy with --force, or remove its later "
+        "records with weir mirror create --replace --truncate",
+        stored_.common_end);
+  } else if (!leads) {
+    status.error = leads.error().message();
+  } else if (partition->is_under_min_isr() && (!status.is_ready || topic_.phase == MirrorPhase::kMirroring)) {
+    status.error = "waiting for the local partition to have min.insync.replicas replicas in sync";
+  } else if (error_) {
+    status.is_failed = is_lasting_source_error(error_->code());
+    status.error = error_->message().empty() ? error_->describe() : error_->message();
+  }
+  return status;
+}
+
+}  // namespace weir::mirror

@@ -1,0 +1,121 @@
+// Copies one partition during one local leader epoch: asks for the source's offsets, compares the logs, then appends.
+// - partition_copy.cc: the stored state, the local work and the status.
+// - partition_copy_responses.cc: the responses of the source.
+//
+// Owner: MirrorFetcher. A SourceSession shares it during a request.
+//
+// Invariants:
+// - Nothing is appended until the comparison has succeeded, and it is repeated after every error.
+// - A response is used only if attempt() is the same as when it was requested.
+// - Records are removed only through a metadata::MirrorTruncation, or below the source's log start offset.
+#pragma once
+
+#include "weir/client/fetch_session.h"
+#include "weir/mirror/fetch/comparison.h"
+#include "weir/mirror/fetch/copy_rules.h"
+#include "weir/mirror/fetch/fetch_manager.h"
+
+namespace weir::mirror {
+
+// What the partitions and sessions of one mirror share.
+struct FetchContext {
+  FetchServices& services;
+  metadata::ImageRef image = nullptr;
+  MirrorDefinition definition = {};
+  FetchThrottle throttle = {};
+  uint64_t copied_bytes = 0;
+  uint64_t errors = 0;
+  MonoTime next_error_log{};
+
+  MonoTime now() const { return services.env.executor.now(); }
+  TimestampMs wall_ms() const { return services.env.clock.wall_ms(); }
+};
+
+class PartitionCopy {
+ public:
+  enum class Need : uint8_t { kNothing, kTime, kLeader, kOffsets, kFetch };
+  using Response = protocol::FetchResponse::PartitionData;
+
+  PartitionCopy(FetchContext& context, MirrorTopic topic, replication::PartitionId id, LeaderEpoch epoch, Offset source_end);
+
+  const client::PartitionKey& key() const { return key_; }
+  const MirrorTopic& topic() const { return topic_; }
+  replication::PartitionId id() const { return id_; }
+  LeaderEpoch epoch() const { return epoch_; }
+  Offset source_end() const { return source_.end; }
+  int64_t lost_offsets() const { return stored_.lost_offsets; }
+  admin::MirrorPartitionStatus status() const;
+
+  // Reads the stored state from the context's image.
+  void reload();
+  std::optional<metadata::MirrorPartitionUpdate> unsaved() const;
+  // The work that needs no source. Returns whether the log start offset has advanced.
+  Task<bool> maintain();
+
+  Need need() const;
+  uint64_t attempt() const { return attempt_; }
+  BrokerId source_leader() const { return source_leader_; }
+  LeaderEpoch source_leader_epoch() const { return source_leader_epoch_; }
+  void set_source_leader(BrokerId leader, LeaderEpoch epoch);
+  void on_error(const Error& error);
+
+  // `promotion_offset` is where MirrorTopic::source_promotion_epoch begins, or kNoOffset.
+  void on_offsets(OffsetRange source, Offset promotion_offset);
+  // Requires Need::kFetch.
+  client::FetchSession::Wanted next_fetch(int16_t version) const;
+  Task<void> on_response(Response response);
+  // Follows each Fetch, also if the response has omitted the partition because nothing has changed.
+  void on_fetched(TimestampMs requested_at);
+  Task<void> wait_written(Deadline deadline);
+
+ private:
+  enum class Step : uint8_t { kLocate, kCompare, kCopy };
+
+  // Empty unless this broker can serve the partition in this epoch.
+  replication::PartitionRef pin() const;
+  bool is_compared() const { return stored_.saved_in >= topic_.phase_epoch; }
+  bool has_diverged() const { return stored_.common_end != kNoOffset; }
+  bool uses_source() const;
+  bool is_held(const replication::Partition& partition) const;
+  bool is_ready(const replication::Partition& partition) const;
+  int64_t delete_retention_ms() const;
+  void start_over();
+  void clear_error();
+  void warn(std::string_view text) const;
+  void save(metadata::MirrorPartition state);
+  void restart_at(Offset offset, std::optional<OffsetRange> lost = std::nullopt);
+  void truncate_to_common_end(const replication::Partition& partition);
+  Result<void> abort_transactions(replication::Partition& partition);
+  void save_completeness();
+
+  Task<Result<void>> compare(replication::Partition& partition, std::span<const record::BatchView> source);
+  void finish_comparison(const replication::Partition& partition);
+  Result<void> append(replication::Partition& partition, const SharedBytes& records, std::span<const record::BatchView> batches);
+  bool must_copy_again(std::span<const record::BatchView> batches, Offset end);
+
+  FetchContext& context_;
+  const MirrorTopic topic_;
+  const replication::PartitionId id_;
+  const client::PartitionKey key_;
+  const LeaderEpoch epoch_;
+  metadata::MirrorPartition stored_;
+  std::optional<metadata::MirrorPartition> unsaved_;
+  Completeness completeness_;
+
+  Step step_ = Step::kLocate;
+  uint64_t attempt_ = 0;
+  MonoTime ready_at_{};
+  BrokerId source_leader_ = kNoBroker;
+  LeaderEpoch source_leader_epoch_ = kNoLeaderEpoch;
+  LeaderEpoch last_source_epoch_ = kNoLeaderEpoch;  // of the last batch
+  OffsetRange source_;
+  std::optional<CommonEndSearch> search_;
+  bool is_suspect_ = false;  // a response has contradicted the local log, so the comparison must find equal records
+  bool may_lack_deletions_ = false;
+  Offset commit_target_{0};
+  size_t bytes_after_target_ = 0;
+  int failures_ = 0;
+  std::optional<Error> error_;
+};
+
+}  // namespace weir::mirror

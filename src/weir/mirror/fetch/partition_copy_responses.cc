@@ -1,0 +1,185 @@
+// Applies the responses of the source to a PartitionCopy.
+#include <fmt/core.h>
+
+#include "weir/mirror/fetch/partition_copy.h"
+#include "weir/replication/mirror_truncation.h"
+
+namespace weir::mirror {
+namespace {
+
+constexpr int32_t kPartitionFetchBytes = 1 << 20;
+constexpr int16_t kFirstFetchWithLastEpoch = 12;
+constexpr Duration kHeldPollInterval = 1s;
+constexpr Duration kLocalRetryInterval = 100ms;
+
+// A batch without records can stand for a gap that spans several epochs.
+LeaderEpoch epoch_at_end_of(const record::BatchView& batch) {
+  return batch.record_count() > 0 ? batch.leader_epoch() : kNoLeaderEpoch;
+}
+
+}  // namespace
+
+void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
+  const replication::PartitionRef partition = pin();
+  source_ = source;
+  if (!partition) return;
+  if (is_held(*partition)) {  // only the lag is kept current
+    completeness_.on_paused();
+    ready_at_ = context_.now() + kHeldPollInterval;
+    return clear_error();
+  }
+  OffsetRange local{partition->log_start_offset(), partition->log_end_offset()};
+  if (partition->high_watermark() < local.end || replication::has_truncated_records(partition->log(), stored_.truncation)) {
+    ready_at_ = context_.now() + kLocalRetryInterval;
+    return;
+  }
+  bool is_expected_equal = stored_.is_attached && !is_suspect_;
+  if (topic_.phase == MirrorPhase::kAttached) {
+    // A log does not know where an epoch began before its start offset.
+    is_expected_equal = promotion_offset > source.start;
+    if (is_expected_equal) local.end = std::clamp(promotion_offset, local.start, local.end);
+  }
+  step_ = Step::kCompare;
+  if (search_.emplace(local, source, is_expected_equal).is_done()) finish_comparison(*partition);
+}
+
+void PartitionCopy::finish_comparison(const replication::Partition& partition) {
+  const Offset end = partition.log_end_offset();
+  const Offset common_end = search_->common_end();
+  const bool is_empty = partition.log_start_offset() == end;
+  if (topic_.phase == MirrorPhase::kAttached)
+    return save(
+        {.mirror_id = topic_.mirror_id, .is_attached = !is_empty, .common_end = common_end < end ? common_end : kNoOffset});
+  metadata::MirrorPartition state = stored_;
+  if (common_end < end || (state.is_attached && source_.end < end)) {
+    warn(fmt::format("stopping, because the source has diverged from the copy at offset {}", common_end));
+    state.common_end = common_end;
+    return save(state);
+  }
+  if (is_empty && (state.is_attached ? source_.start < end : source_.start != end)) return restart_at(source_.start);
+  if (!state.is_attached) {
+    state.is_attached = true;
+    if (is_empty) state.complete_at = context_.wall_ms();
+    return save(state);
+  }
+  // If the source has records, its first batch decides, because that can begin before its log start offset.
+  if (source_.start > end && source_.start == source_.end) return restart_at(source_.start, OffsetRange{end, source_.start});
+  is_suspect_ = false;
+  step_ = Step::kCopy;
+}
+
+client::FetchSession::Wanted PartitionCopy::next_fetch(int16_t version) const {
+  const Offset end = pin()->log_end_offset();
+  const Offset offset = step_ == Step::kCompare ? search_->probe() : std::max(end, source_.start);
+  const bool sends_epoch = offset == end && version >= kFirstFetchWithLastEpoch;
+  return {key_,
+          topic_.source_id,
+          {.partition = id_.index,
+           .current_leader_epoch = source_leader_epoch_,
+           .fetch_offset = offset,
+           .last_fetched_epoch = sends_epoch ? last_source_epoch_ : kNoLeaderEpoch,
+           .partition_max_bytes = kPartitionFetchBytes}};
+}
+
+Task<void> PartitionCopy::on_response(Response response) {
+  const replication::PartitionRef partition = pin();
+  if (!partition || is_held(*partition)) co_return start_over();
+  if (response.diverging_epoch.end_offset != kNoOffset) {
+    is_suspect_ = true;
+    response.error_code = ErrorCode::kOffsetOutOfRange;
+  }
+  if (const ErrorCode code = response.error_code; code != ErrorCode::kNone) {
+    if (code == ErrorCode::kOffsetOutOfRange) last_source_epoch_ = kNoLeaderEpoch;
+    const std::string_view fix =
+        code == ErrorCode::kTopicAuthorizationFailed ? "; its user needs the Read permission on the topic" : "";
+    co_return on_error({code, fmt::format("cannot fetch from the source: {}{}", name_of(code), fix)});
+  }
+  source_ = {std::max(source_.start, response.log_start_offset), std::max(source_.end, response.high_watermark)};
+  const SharedBytes records = response.records.joined();
+  std::vector<record::BatchView> batches;
+  Result<void> done = split_batches(records, batches);
+  if (done && !batches.empty()) {
+    if (step_ == Step::kCompare)
+      done = co_await compare(*partition, batches);
+    else
+      done = append(*partition, records, batches);
+  }
+  if (done) co_return;
+  on_error(done.error());
+  // Deleting records is how a full disk gets space.
+  if (partition->log().is_disk_full() && topic_.phase == MirrorPhase::kMirroring && search_->is_done() && pin()) {
+    const Offset start = std::min(source_.start, partition->high_watermark());
+    (void)co_await partition->log().advance_start_offset(start, start, Deadline::at(context_.now() + kLocalRetryInterval));
+  }
+}
+
+void PartitionCopy::on_fetched(TimestampMs requested_at) {
+  const replication::PartitionRef partition = pin();
+  if (!partition || step_ != Step::kCopy) return;
+  if (partition->log_end_offset() >= source_.end) clear_error();
+  completeness_.on_progress(partition->high_watermark(), source_.end, requested_at);
+  if (source_.start > partition->log_end_offset() && source_.start >= source_.end) start_over();
+}
+
+Task<Result<void>> PartitionCopy::compare(replication::Partition& partition, std::span<const record::BatchView> source) {
+  const uint64_t attempt = attempt_;
+  WEIR_CO_TRY(const replication::FetchedRecords read,
+              co_await partition.fetch(search_->probe(), replication::Isolation::kReadUncommitted, kPartitionFetchBytes, true));
+  if (attempt != attempt_ || !pin()) co_return Result<void>();
+  std::vector<record::BatchView> local;
+  for (const SharedBytes& slice : read.slices) WEIR_CO_CHECK(split_batches(slice, local));
+  if (local.empty()) {  // the download from tiered storage has begun
+    ready_at_ = context_.now() + kLocalRetryInterval;
+    co_return Result<void>();
+  }
+  WEIR_CO_TRY(const BatchComparison comparison, compare_batches(local, source, context_.services.codecs));
+  if (source.front().next_offset() == partition.log_end_offset() && comparison.equal_end == partition.log_end_offset())
+    last_source_epoch_ = epoch_at_end_of(source.front());
+  search_->on_compared(comparison);
+  if (search_->is_done()) finish_comparison(partition);
+  co_return Result<void>();
+}
+
+bool PartitionCopy::must_copy_again(std::span<const record::BatchView> batches, Offset end) {
+  const TimestampMs now = context_.wall_ms();
+  if (!has_removed_records(batches, end) || !completeness_.is_overdue(delete_retention_ms(), now)) return false;
+  if (!completeness_.would_repeat(now)) return true;
+  may_lack_deletions_ = true;
+  return false;
+}
+
+Result<void> PartitionCopy::append(replication::Partition& partition, const SharedBytes& records,
+                                   std::span<const record::BatchView> batches) {
+  const Offset end = partition.log_end_offset();
+  const Offset first = batches.front().base_offset();
+  const bool is_empty = partition.log_start_offset() == end;
+  if (first < end && !is_empty) {
+    is_suspect_ = true;
+    return fail(ErrorCode::kOffsetOutOfRange, fmt::format("the copy ends at offset {}, inside a batch of the source", end));
+  }
+  if (first < end) {
+    restart_at(first);
+  } else if (first > end && source_.start > end) {
+    restart_at(std::min(first, source_.start), OffsetRange{end, source_.start});
+  } else if (!is_empty && partition.rules().keys_required && must_copy_again(batches, end)) {
+    warn("copying the partition again, because it was behind for delete.retention.ms and the source has compacted it");
+    restart_at(source_.start);
+  }
+  if (step_ != Step::kCopy) return {};
+
+  const LeaderEpoch last_epoch = epoch_at_end_of(batches.back());  // the append overwrites it
+  const size_t bytes = static_cast<size_t>(batches.back().bytes().data() - records.data()) + batches.back().size_bytes();
+  WEIR_CHECK(partition.append_mirrored(records.slice(0, bytes), epoch_));
+  last_source_epoch_ = last_epoch;
+  context_.copied_bytes += bytes;
+  if (is_empty) completeness_.on_empty(context_.wall_ms());
+  bytes_after_target_ += bytes;
+  if (partition.high_watermark() >= commit_target_) {
+    commit_target_ = partition.log_end_offset();
+    bytes_after_target_ = 0;
+  }
+  clear_error();
+  return {};
+}
+
+}  // namespace weir::mirror
