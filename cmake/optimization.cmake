@@ -21,7 +21,7 @@ weir_optimize(command -O0)
 weir_optimize(oauth -O0)
 weir_optimize(sqltest -O0)
 weir_optimize(console -Oz -O0 "console/admin/")
-foreach(module backup chain coordinator demo metadata placement raft registry s3 schema shell sql tier)
+foreach(module backup chain coordinator demo metadata mirror placement raft registry s3 schema shell sql tier)
   weir_optimize(${module} -Oz)
 endforeach()
 

@@ -36,6 +36,7 @@ weir_module_libraries(codec PkgConfig::ISAL PkgConfig::LZ4 PkgConfig::ZSTD ${SNA
 weir_module_libraries(schema ${PROTOBUF_LIBRARY} ${RE2_LIBRARY} Threads::Threads)
 weir_module_libraries(coordinator ${RE2_LIBRARY} Threads::Threads)
 weir_module_libraries(metadata ${RE2_LIBRARY})
+weir_module_libraries(mirror ${RE2_LIBRARY})
 weir_module_libraries(connect ${RE2_LIBRARY})
 weir_module_libraries(columnar PkgConfig::OPENSSL ${SIMDJSON_LIBRARY} ${CCTZ_LIBRARY} ${RE2_LIBRARY} Threads::Threads)
 

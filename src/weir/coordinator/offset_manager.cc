@@ -47,6 +47,17 @@ ErrorCode check_streams_commit(const streams::State& group, Commit& commit) {
   });
 }
 
+bool is_used_locally(const GroupEntry& entry, TimestampMs since) {
+  if (entry.has_members() || entry.offsets.has_undecided()) return true;
+  if (since == 0 && (entry.modern != nullptr || entry.state.generation > 0)) return true;
+  for (const auto& [topic, partitions] : entry.offsets.topics()) {
+    for (const auto& [index, offset] : partitions) {
+      if (!offset.is_mirrored && offset.commit_time >= since) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 Task<void> OffsetManager::stop() {
@@ -64,6 +75,11 @@ ErrorCode OffsetManager::check_fetch(const GroupEntry* group, const std::optiona
 }
 
 ErrorCode OffsetManager::check_commit(GroupEntry& entry, Commit& commit) const {
+  if (commit.mirrored_since >= 0) {
+    if (is_used_locally(entry, commit.mirrored_since)) return ErrorCode::kUnknownMemberId;
+    // A local commit may be among them.
+    if (entry.partition.groups_with_pending_writes().contains(commit.group)) return ErrorCode::kCoordinatorLoadInProgress;
+  }
   // A transactional commit may omit the member. Every version that identifies the member also supports member epochs.
   const bool is_anonymous = commit.generation < 0 && commit.identity.member_id.empty() && !commit.identity.instance_id;
   if (commit.transaction && entry.modern != nullptr) {

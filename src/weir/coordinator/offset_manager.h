@@ -35,6 +35,9 @@ struct Commit {
   // Receives the partitions that are rejected individually, while the others are committed. If null, one rejected partition fails
   // the whole commit.
   std::map<OffsetPlace, ErrorCode>* rejected = nullptr;
+  // Set by a mirror. The commit fails with kUnknownMemberId if the group has members, or a commit of its own since that time.
+  // With 0, former members count too.
+  TimestampMs mirrored_since = kNoTimestamp;
 };
 
 class OffsetManager {

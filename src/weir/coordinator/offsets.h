@@ -33,6 +33,7 @@ struct CommittedOffset {
   TimestampMs expire_time = kNoTimestamp;  // only where an old client asked for one
   Uuid topic_id;                           // zero where the record had none
   Offset record_at = kNoOffset;            // where its record lies in the log
+  bool is_mirrored = false;                // copied from another cluster
 };
 
 struct OffsetPlace {

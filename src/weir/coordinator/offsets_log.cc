@@ -46,7 +46,8 @@ Result<LoggedRecord> read_offset(const record::Record& record, ByteView key) {
                                       .metadata = (*value)->metadata,
                                       .commit_time = (*value)->commit_timestamp,
                                       .expire_time = (*value)->expire_timestamp,
-                                      .topic_id = (*value)->topic_id};
+                                      .topic_id = (*value)->topic_id,
+                                      .is_mirrored = (*value)->weir_is_mirrored};
   return read;
 }
 
@@ -102,6 +103,7 @@ Result<SharedBytes> offset_value(const CommittedOffset& committed) {
   value.commit_timestamp = committed.commit_time;
   value.expire_timestamp = committed.expire_time;
   value.topic_id = committed.topic_id;
+  value.weir_is_mirrored = committed.is_mirrored;
   return protocol::encode_value(value, version);
 }
 

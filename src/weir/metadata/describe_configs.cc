@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/balance_state.h"
+#include "weir/base/mirror_state.h"
 #include "weir/base/tier_state.h"
 #include "weir/metadata/dynamic_options.h"
 #include "weir/metadata/console_state.h"
@@ -151,7 +152,7 @@ std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& conte
   std::vector<DescribedConfig> rows;
   for (const auto& [name, value] : context.image.config({ConfigResourceType::kBroker, ""})) {
     const ConfigOption* option = find_option(ConfigScope::kBroker, name);
-    if (is_console_state(name) || name.starts_with(kDeletedTopicPrefix)) continue;
+    if (is_console_state(name) || is_mirror_state(name) || name.starts_with(kDeletedTopicPrefix)) continue;
     if (option == nullptr) {
       DescribedConfig& row = rows.emplace_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
       row.sensitive = !is_balance_state(name) && !is_tier_state(name);

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/balance_state.h"
+#include "weir/base/mirror_state.h"
 #include "weir/base/text.h"
 #include "weir/base/tier_state.h"
 #include "weir/metadata/console_state.h"
@@ -64,6 +65,7 @@ Result<void> check_listener_key(std::string_view key, bool is_cluster_wide) {
 
 // Kafka stores any other key for its plugins, and tools use that. A mistake for a real option must not be stored.
 Result<void> check_unknown_key(std::string_view key) {
+  if (is_mirror_state(key)) return {};  // valid when stored; the controller rejects requests for it
   if (is_console_state(key) || is_balance_state(key) || key == kTierSaveErrorKey || key.starts_with(kSavedKeyPrefix)) return {};
   if (const auto synonyms = broker_synonyms(key); !synonyms.empty()) {
     return not_dynamic(

@@ -94,24 +94,7 @@ class ImageWriter {
   }
   void write_topic(const Topic& topic) {
     add(TopicRecord{topic.name, topic.id});
-    for (const auto& [index, partition] : topic.partitions) {
-      PartitionRecord record;
-      record.partition_id = index;
-      record.topic_id = topic.id;
-      record.replicas = partition->replicas;
-      record.isr = partition->isr;
-      record.removing_replicas = partition->removing_replicas;
-      record.adding_replicas = partition->adding_replicas;
-      record.leader = partition->leader;
-      record.leader_recovery_state = static_cast<int8_t>(partition->recovery_state);
-      record.leader_epoch = partition->leader_epoch;
-      record.partition_epoch = partition->partition_epoch;
-      // Before it the image says kDirectoryMigrating of each: records had no place for it.
-      if (has_directories(image_.feature_level("metadata.version"))) record.directories = partition->directories;
-      if (!partition->elr.empty()) record.eligible_leader_replicas = partition->elr;
-      if (!partition->last_known_elr.empty()) record.last_known_elr = partition->last_known_elr;
-      add(std::move(record));
-    }
+    for (const auto& [index, partition] : topic.partitions) add(partition_record_of(image_, topic.id, index));
   }
   void quotas() {
     for (const auto& [entity, map] : image_.quotas) {
@@ -167,6 +150,26 @@ Result<std::vector<Bytes>> encode_records(const std::vector<MetadataRecord>& rec
 Result<MetadataRecord> decode_record(ByteView value) {
   WEIR_TRY(protocol::MetadataRecord record, decode_metadata_record(value));
   return MetadataRecord(std::move(record));
+}
+
+protocol::PartitionRecord partition_record_of(const MetadataImage& image, Uuid topic_id, PartitionIndex index) {
+  const Partition* const partition = image.partition(topic_id, index);
+  protocol::PartitionRecord record;
+  record.partition_id = index;
+  record.topic_id = topic_id;
+  record.replicas = partition->replicas;
+  record.isr = partition->isr;
+  record.removing_replicas = partition->removing_replicas;
+  record.adding_replicas = partition->adding_replicas;
+  record.leader = partition->leader;
+  record.leader_recovery_state = static_cast<int8_t>(partition->recovery_state);
+  record.leader_epoch = partition->leader_epoch;
+  record.partition_epoch = partition->partition_epoch;
+  // Before it the image says kDirectoryMigrating of each: records had no place for it.
+  if (has_directories(image.feature_level("metadata.version"))) record.directories = partition->directories;
+  if (!partition->elr.empty()) record.eligible_leader_replicas = partition->elr;
+  if (!partition->last_known_elr.empty()) record.last_known_elr = partition->last_known_elr;
+  return record;
 }
 
 std::vector<MetadataRecord> records_of(const MetadataImage& image) { return ImageWriter(image).write(); }

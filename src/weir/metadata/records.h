@@ -35,5 +35,7 @@ Result<MetadataRecord> decode_record(ByteView value);
 // configurations, quotas, producer ids, ACLs, credentials, tokens. What a snapshot holds. They say no more than the image's
 // own metadata.version has a place for.
 std::vector<MetadataRecord> records_of(const MetadataImage& image);
+// The record of one partition, which must exist.
+protocol::PartitionRecord partition_record_of(const MetadataImage& image, Uuid topic_id, PartitionIndex index);
 
 }  // namespace weir::metadata

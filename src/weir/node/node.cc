@@ -7,6 +7,7 @@
 #include "weir/node/broker.h"
 #include "weir/node/auth/encryption.h"
 #include "weir/node/auth/broker_access_control.h"
+#include "weir/node/mirror_service.h"
 #include "weir/node/mqtt/mqtt_service.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/sql/pg_service.h"
@@ -33,6 +34,7 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   entrance_ = std::make_unique<ServiceSecurity>(gatekeeper, encryption);
   add<AuditWriter>(around_, broker);
   parts_.push_back(make_cluster_saver(around_, broker));
+  parts_.push_back(make_mirror_service(around_, broker));
   sql_ = &add<SqlService>(around_, broker, gatekeeper);
   const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
   sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);

@@ -88,6 +88,7 @@ runtime::Task<std::string> Pages::metrics_text() const {
   if (of_.options.server.shards != nullptr) add_shard_metrics(text, *of_.options.server.shards);
   replication::add_metrics(text, of_.partitions);
   of_.tier.add_metrics(text);
+  if (of_.mirrors != nullptr) of_.mirrors->add_metrics(text);
   const raft::QuorumDescription quorum = of_.metadata.quorum().describe();
   metadata::add_metrics(text, *of_.metadata.image(), of_.options.server.node_id, quorum.has_leader_contact ? quorum.leader : kNoBroker);
   storage::add_recovery_metrics(text, of_.partitions.logs());

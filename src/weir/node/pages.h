@@ -10,6 +10,7 @@
 #include "weir/http/server.h"
 #include "weir/node/options.h"
 #include "weir/replication/partition_manager.h"
+#include "weir/server/mirror_requests.h"
 #include "weir/server/telemetry/client_telemetry.h"
 #include "weir/storage/clean/cleaner.h"
 
@@ -36,6 +37,7 @@ struct PageSources {
   const tier::TierManager& tier;
   server::ClientTelemetry& telemetry;
   SqlService& sql;
+  const server::MirrorRequests* mirrors = nullptr;  // null on a dedicated controller
 };
 
 class Pages final : public http::Handler {

@@ -54,6 +54,7 @@ inline constexpr int64_t kControllerPatienceMs = 30'000;
 
 class ClientTelemetry;
 class ConfigValidator;
+class MirrorRequests;
 class RecentKeys;
 
 struct Services {
@@ -86,6 +87,7 @@ struct Services {
   metadata::Endpoint owner = {};  // by which the node's owner reaches it; not in the metadata
   const metadata::Membership* membership = nullptr;  // null until the broker registers
   std::shared_ptr<RecentKeys> recent_keys = {};      // null until the first conditional append
+  MirrorRequests* mirrors = nullptr;                 // null unless a broker is serving
 };
 
 // What somebody asked for and may not do.

@@ -9,8 +9,10 @@
 #include "weir/base/tier_state.h"
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
+#include "weir/metadata/controller/mirror_changes.h"
 #include "weir/metadata/controller/tier_configs.h"
 #include "weir/metadata/console_state.h"
+#include "weir/metadata/mirrors.h"
 
 namespace weir::metadata {
 namespace {
@@ -58,6 +60,8 @@ Result<std::string> edited_list(const ControllerContext& context, const ConfigRe
 
 Result<void> apply_change(const ControllerContext& context, const ConfigResource& resource, const Change& change,
                           ConfigMap& values) {
+  if (is_mirror_state(change.key))
+    return fail(ErrorCode::kInvalidRequest, fmt::format("{} can be changed only with weir mirror", change.key));
   if (change.operation == Operation::kDelete) {
     // A stored key can always be deleted: another controller may have accepted what this one rejects.
     if (!values.contains(change.key) && option_for(resource, change.key) != nullptr)
@@ -93,7 +97,7 @@ void add_differences(const ConfigResource& resource, const ConfigMap& before, co
 ConfigMap kept_in_any_case(const ConfigMap& before) {
   ConfigMap kept;
   for (const auto& [key, value] : before) {
-    if (is_console_state(key) || is_balance_state(key) || is_tier_state(key)) kept.set(key, value);
+    if (is_console_state(key) || is_balance_state(key) || is_tier_state(key) || is_mirror_state(key)) kept.set(key, value);
   }
   return kept;
 }
@@ -115,6 +119,9 @@ Result<std::vector<MetadataRecord>> change_resource(const ControllerContext& con
   std::vector<MetadataRecord> records;
   add_differences(resource, before, after, records);
   for (const MetadataRecord& record : records) WEIR_CHECK(check_min_insync(context.image, *record.as<protocol::ConfigRecord>()));
+  const auto follows_source = [](const MetadataRecord& one) { return is_mirrored_option(one.as<protocol::ConfigRecord>()->name); };
+  if (resource.type == ConfigResourceType::kTopic && std::ranges::any_of(records, follows_source))
+    WEIR_CHECK(check_not_mirrored(context.image, context.image.topic(name)->id));
   return records;
 }
 
@@ -185,6 +192,8 @@ Result<void> check_topic_overrides(const ControllerContext& context, const Confi
 
 Decision<protocol::IncrementalAlterConfigsResponse> incremental_alter_configs(
     const ControllerContext& context, const protocol::IncrementalAlterConfigsRequest& request) {
+  const auto is_mirror_change = [](const auto& resource) { return resource.resource_type == kMirrorControllerResource; };
+  if (!request.resources.empty() && std::ranges::all_of(request.resources, is_mirror_change)) return change_mirrors(context, request);
   return decide<protocol::IncrementalAlterConfigsRequest, protocol::IncrementalAlterConfigsResponse>(context, request, false);
 }
 

@@ -3,6 +3,7 @@
 #include "weir/metadata/controller/assignments.h"
 #include "weir/metadata/controller/placement.h"
 #include "weir/metadata/controller/topics.h"
+#include "weir/metadata/mirrors.h"
 
 namespace weir::metadata {
 namespace {
@@ -29,6 +30,13 @@ Result<std::vector<std::vector<BrokerId>>> replicas_for(const ControllerContext&
 }
 
 Result<std::vector<MetadataRecord>> grow(const ControllerContext& context, const Growth& wanted) {
+  if (const Topic* topic = context.image.topic(wanted.name)) WEIR_CHECK(check_not_mirrored(context.image, topic->id));
+  return added_partitions(context, wanted);
+}
+
+}  // namespace
+
+Result<std::vector<MetadataRecord>> added_partitions(const ControllerContext& context, const Growth& wanted) {
   const Topic* topic = context.image.topic(std::string_view(wanted.name));
   if (topic == nullptr) return fail(ErrorCode::kUnknownTopicOrPartition);
   const int32_t now = topic->partition_count();
@@ -55,8 +63,6 @@ Result<std::vector<MetadataRecord>> grow(const ControllerContext& context, const
   }
   return records;
 }
-
-}  // namespace
 
 Decision<protocol::CreatePartitionsResponse> create_partitions(const ControllerContext& context,
                                                                const protocol::CreatePartitionsRequest& request) {

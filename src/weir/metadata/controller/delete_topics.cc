@@ -4,6 +4,7 @@
 
 #include "weir/base/tier_state.h"
 #include "weir/metadata/controller/topics.h"
+#include "weir/metadata/mirrors.h"
 
 namespace weir::metadata {
 namespace {
@@ -50,6 +51,12 @@ class Deleter {
     const Topic* topic = find(asked);
     if (topic == nullptr) {
       return answer(not_deleted(asked, by_id ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition));
+    }
+    if (const std::optional<MirrorTopic> state = find_mirror_topic(context_.image, topic->id)) {
+      if (state->is_read_only()) return answer(not_deleted(asked, ErrorCode::kPolicyViolation, read_only_error(*state).message()));
+      // While the mirror exists, the state keeps it from creating the topic again.
+      const std::optional<MirrorDefinition> mirror = find_mirror(context_.image, state->mirror);
+      if (!mirror || mirror->id != state->mirror_id) set_cluster_wide(std::string(kMirrorTopicPrefix) + topic->id.text(), std::nullopt);
     }
     Deleted result;
     result.name = topic->name;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/metadata_version.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/raft/quorum.h"
 
 namespace weir::metadata {
@@ -29,6 +30,7 @@ constexpr SupportedFeature kRegistered[] = {
     {"streams.version", 0, 1},
     {kTransactionFeature, 0, 2},
     {kQuickSessions, 0, 1},
+    {kMirrorFeature, 0, 1},
     {kSqlPlannerFeature, 0, kSqlPlannerLevel},
     {kSharedSqlFeature, 0, 1},
 };
@@ -44,7 +46,17 @@ std::optional<bool> is_led_by_weir(const MetadataImage& image) {
   return (*controller)->features.contains(std::string(kQuickSessions));
 }
 
+Result<void> check_metadata_version(int16_t level) {
+  if (level <= kMetadataVersion) return {};
+  return fail(ErrorCode::kUnsupportedFeature,
+              fmt::format("this cluster has metadata.version {}, but this version of Weir supports {} to {}\n"
+                          "use a newer version of Weir, or mirror the cluster into a new one: "
+                          "weir mirror create NAME --from HOST:PORT",
+                          level, kMetadataVersionMin, kMetadataVersion));
+}
+
 Result<void> check_features(const MetadataImage& image) {
+  WEIR_CHECK(check_metadata_version(image.feature_level("metadata.version")));
   std::string unknown;
   std::string downgrades;
   for (const auto& [name, level] : image.features) {

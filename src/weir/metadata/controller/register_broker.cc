@@ -8,6 +8,7 @@
 #include "weir/metadata/controller/brokers.h"
 #include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/metadata_version.h"
+#include "weir/metadata/mirrors.h"
 
 namespace weir::metadata {
 namespace {
@@ -54,6 +55,11 @@ Result<void> check_broker_features(const MetadataImage& image, const BrokerRegis
   if (std::ranges::find(request.features, "metadata.version", &BrokerRegistrationRequest::Feature::name) ==
       request.features.end()) {
     return invalid_registration(fmt::format("the registration of broker {} has no metadata.version range", request.broker_id));
+  }
+  if (has_mirrors(image) &&
+      std::ranges::count(request.features, kMirrorFeature, &BrokerRegistrationRequest::Feature::name) == 0) {
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("broker {} does not support mirrors; promote and delete them first", request.broker_id));
   }
   for (const auto& [name, level] : image.features) WEIR_CHECK(check_range(request, name, level));
   for (const auto& feature : request.features) {

@@ -24,5 +24,8 @@ Decision<protocol::DeleteTopicsResponse> delete_topics(const ControllerContext& 
 // kInvalidReplicationFactor, kInvalidRequest (named twice), kPolicyViolation.
 Decision<protocol::CreatePartitionsResponse> create_partitions(const ControllerContext& context,
                                                                const protocol::CreatePartitionsRequest& request);
+// The records for one item of that request. Unlike the request, it accepts a mirrored topic.
+Result<std::vector<MetadataRecord>> added_partitions(const ControllerContext& context,
+                                                     const protocol::CreatePartitionsRequest::CreatePartitionsTopic& wanted);
 
 }  // namespace weir::metadata

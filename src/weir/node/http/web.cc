@@ -42,7 +42,8 @@ Task<Result<void>> Web::open() {
                                                .cleaner = broker_.cleaner(),
                                                .tier = broker_.tier(),
                                                .telemetry = broker_.services().telemetry,
-                                               .sql = sql_});
+                                               .sql = sql_,
+                                               .mirrors = broker_.services().mirrors});
   logouts_ = std::make_unique<SharedLogouts>(context_.named("http"), controller_.metadata());
   state_.emplace(context_.environment.executor, controller_.metadata(), context_.stop);
   const bool has_history = options.is_broker && options.process != nullptr;  // a simulated node has no process

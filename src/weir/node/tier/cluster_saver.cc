@@ -8,6 +8,7 @@
 #include "weir/balance/survey.h"
 #include "weir/base/tier_state.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/node/broker.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/node/loopback_transport.h"
@@ -35,6 +36,10 @@ bool changes_saved_metadata(const metadata::MetadataDelta& delta) {
     const metadata::Topic* const after = delta.after().topic(id);
     return before == nullptr || after == nullptr || before->partition_count() != after->partition_count();
   };
+  const auto is_in_new_phase = [&](Uuid id) {
+    return metadata::find_mirror_topic(delta.before(), id) != metadata::find_mirror_topic(delta.after(), id);
+  };
+  if (std::ranges::any_of(delta.touched_topics(), is_in_new_phase)) return true;
   return delta.acls_changed() || delta.scram_changed() || std::ranges::any_of(delta.touched_topics(), is_resized) ||
          std::ranges::count(delta.changed_configs(), metadata::ConfigResourceType::kTopic, &metadata::ConfigResource::type) > 0;
 }

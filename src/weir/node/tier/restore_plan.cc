@@ -7,6 +7,8 @@
 
 #include "weir/base/weir_topics.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/mirror_partition.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/metadata/recovery.h"
 #include "weir/raft/quorum_state.h"
 #include "weir/tier/cluster/generation.h"
@@ -47,6 +49,23 @@ void warn_of_stored_partitions(TierRestorePlan& plan, TimestampMs now) {
   }
 }
 
+// A running mirror would remove the restored records that its source has deleted.
+void pause_restored_mirrors(metadata::MetadataImage& image, std::vector<std::string>& warnings) {
+  const metadata::ConfigResource cluster{metadata::ConfigResourceType::kBroker, ""};
+  for (MirrorDefinition& mirror : metadata::all_mirrors(image)) {
+    if (mirror.is_promoted) continue;
+    mirror.is_paused = true;
+    metadata::ConfigMap entries = image.config(cluster);
+    entries.set(std::string(metadata::kMirrorDefinitionPrefix) + mirror.name, mirror.encode());
+    for (const auto& [id, state] : metadata::topics_of_mirror(image, mirror.id)) {
+      if (image.topic(id) == nullptr || tier::has_tiering_enabled(image, state.name)) continue;
+      for (const auto& [index, partition] : image.topic(id)->partitions) entries.erase(metadata::mirror_partition_key(id, index));
+    }
+    image.configs.set(cluster, entries);
+    warnings.push_back(fmt::format("mirror {0} is paused; run weir mirror resume {0}, or promote it with --force", mirror.name));
+  }
+}
+
 void warn_of_omitted_state(TierRestorePlan& plan) {
   const tier::ClusterObject& saved = plan.saved;
   std::vector<std::string>& warnings = plan.warnings;
@@ -66,6 +85,7 @@ Result<void> plan_restored_node(TierRestorePlan& plan, runtime::Environment& env
   if (plan.saved.metadata_epoch.value() > INT32_MAX - 2 * kRestoreEpochGap)
     return fail(ErrorCode::kInvalidRequest, "the epochs of the metadata quorum are exhausted");
   metadata::MetadataImage image = plan.saved_image;
+  pause_restored_mirrors(image, plan.warnings);
   std::map<Uuid, metadata::Topic> topics;
   for (const auto& [name, saved] : plan.saved_image.topics_by_name) {
     if (is_sql_state_topic(name) || name == kSqlObjectsTopic) {
@@ -74,7 +94,8 @@ Result<void> plan_restored_node(TierRestorePlan& plan, runtime::Environment& env
     }
     metadata::Topic topic = *saved;
     if (!tier::has_tiering_enabled(image, name)) {
-      topic.id = env.random.uuid();
+      // A mirror copies the same records again.
+      if (metadata::check_not_mirrored(image, topic.id)) topic.id = env.random.uuid();
       if (!has_managed_replicas(name)) plan.empty_topics.push_back(name);
     } else if (plan.keeps_expired) {
       metadata::ConfigMap config = image.topic_config(name);

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "weir/base/mirror_wire.h"
 #include "weir/protocol/add_raft_voter.h"
 #include "weir/protocol/allocate_producer_ids.h"
 #include "weir/protocol/alter_client_quotas.h"
@@ -75,6 +76,10 @@ void remove_denied_configs(const HandlerContext& context, Operation operation, R
   remove_denied(
       resources,
       [&](const auto& requested) {
+        if (requested.resource_type == kMirrorResource)
+          return context.may(operation == Operation::kAlterConfigs ? Operation::kAlter : Operation::kDescribe,
+                             security::kCluster);
+        if (is_mirror_resource(requested.resource_type)) return context.may(Operation::kClusterAction, security::kCluster);
         return !is_config_type(requested.resource_type) ||
                context.may(operation, owner_of(requested.resource_type, requested.resource_name).resource);
       },

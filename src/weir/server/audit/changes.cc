@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/base/mirror_wire.h"
 #include "weir/metadata/config_table.h"
 #include "weir/protocol/add_raft_voter.h"
 #include "weir/protocol/alter_client_quotas.h"
@@ -68,6 +69,8 @@ std::string resource_text(int8_t type, std::string_view name) {
     case kBroker: return name.empty() ? "every broker" : fmt::format("broker {}", name);
     case kClientMetrics: return fmt::format("client metrics {}", name);
     case kGroup: return group_text(name);
+    case kMirrorResource: return fmt::format("mirror {}", name);
+    case kMirrorCoordinatorResource: return fmt::format("mirror {} (forwarded)", name);
     default: return fmt::format("{} of type {}", name, type);
   }
 }

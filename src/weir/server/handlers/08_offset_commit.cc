@@ -57,7 +57,8 @@ std::vector<CommitSlot> gather(const HandlerContext& context, const OffsetCommit
                                              .leader_epoch = partition.committed_leader_epoch,
                                              .metadata = std::move(metadata),
                                              .commit_time = now,
-                                             .topic_id = known->id};
+                                             .topic_id = known->id,
+                                             .is_mirrored = request.weir_mirrored_since >= 0};
       // A retention beyond the end of time is for ever.
       if (request.retention_time_ms >= 0) committed.expire_time = now + std::min(request.retention_time_ms, INT64_MAX - now);
       commit.changes.push_back({{known->name, partition.partition_index}, std::move(committed)});
@@ -76,6 +77,7 @@ Task<OffsetCommitResponse> offset_commit(HandlerContext& context, const OffsetCo
                              .has_member_epoch = context.version() >= kFirstCommitWithMemberEpoch};
   std::map<coordinator::OffsetPlace, ErrorCode> single;  // what the group has against one partition
   commit.rejected = &single;
+  commit.mirrored_since = request.weir_mirrored_since;
   const std::vector<CommitSlot> slots = gather(context, request, commit, response);
   if (slots.empty()) co_return response;
   const Result<void> stored = co_await context.services().groups.offsets().commit(std::move(commit));

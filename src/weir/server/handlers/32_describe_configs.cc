@@ -3,13 +3,17 @@
 //   Topics, this broker, the default of all brokers (name ""), groups, client metrics. A broker answers for itself only.
 //   Null or empty keys: all; otherwise those named, unknown ones left out. Sensitive values are null.
 //   A request of a few bytes a resource may not have an answer of gigabytes: resources beyond kRowsMax are INVALID_REQUEST.
+//   A request with one mirror resource returns the status of mirrors.
 #include <algorithm>
 #include <charconv>
 
+#include "weir/base/mirror_wire.h"
 #include "weir/base/topic_name.h"
 #include "weir/metadata/describe_configs.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/protocol/describe_configs.h"
 #include "weir/server/handlers/handlers.h"
+#include "weir/server/mirror_requests.h"
 
 namespace weir::server {
 namespace {
@@ -64,6 +68,30 @@ DescribeConfigsResponse::DescribeConfigsResourceResult row_of(const metadata::De
   return row;
 }
 
+Task<void> describe_mirror_resource(HandlerContext& context, ResourceAnswer& answer) {
+  Result<std::string> text = fail(ErrorCode::kNotController, "this node is not a running broker");
+  if (MirrorRequests* const mirrors = context.services().mirrors) {
+    // may() would record a denial.
+    const bool may_alter = (context.operations(security::kCluster) & (1 << static_cast<int>(security::Operation::kAlter))) != 0;
+    text = co_await mirrors->describe(answer.resource_type, answer.resource_name, may_alter, context.request().stop);
+  }
+  if (text) {
+    add_mirror_message(answer.configs, "status", *text);
+  } else {
+    answer.error_code = text.error().code();
+    answer.error_message = text.error().message().substr(0, kMirrorValueBytesMax);
+  }
+}
+
+void add_mirror_topic_state(const metadata::MetadataImage& image, const std::vector<std::string>& keys, ResourceAnswer& answer) {
+  if (std::ranges::count(keys, kMirrorTopicKey) == 0) return;
+  const auto state = metadata::find_mirror_topic(image, image.topic(answer.resource_name)->id);
+  if (!state) return;
+  add_mirror_message(answer.configs, kMirrorTopicKey, state->encode());
+  answer.configs.back().read_only = true;
+  answer.configs.back().config_source = static_cast<int8_t>(metadata::ConfigSource::kDefault);
+}
+
 }  // namespace
 
 Task<DescribeConfigsResponse> describe_configs(HandlerContext& context, const DescribeConfigsRequest& request) {
@@ -74,6 +102,10 @@ Task<DescribeConfigsResponse> describe_configs(HandlerContext& context, const De
     answer.resource_type = resource.resource_type;
     answer.resource_name = resource.resource_name;
     answer.error_message.reset();
+    if (is_mirror_resource(resource.resource_type) && request.resources.size() == 1) {
+      co_await describe_mirror_resource(context, answer);
+      continue;
+    }
     if (rows > kRowsMax) {
       answer.error_code = ErrorCode::kInvalidRequest;
       answer.error_message = "too many options for one response; request fewer resources";
@@ -85,6 +117,8 @@ Task<DescribeConfigsResponse> describe_configs(HandlerContext& context, const De
       answer.error_message = options.error().message();
       continue;
     }
+    if (resource.resource_type == static_cast<int8_t>(ConfigResourceType::kTopic) && resource.configuration_keys)
+      add_mirror_topic_state(context.image(), *resource.configuration_keys, answer);
     for (const metadata::DescribedConfig& option : *options) {
       const auto& keys = resource.configuration_keys;
       if (keys && !keys->empty() && std::ranges::find(*keys, option.name) == keys->end()) continue;

@@ -6,6 +6,7 @@
 
 #include "weir/base/amounts.h"
 #include "weir/base/balance_state.h"
+#include "weir/base/mirror_state.h"
 #include "weir/base/reader.h"
 #include "weir/base/text.h"
 #include "weir/base/tier_state.h"
@@ -67,7 +68,8 @@ metadata::ConfigMap saved_topic_config(const metadata::ConfigContext& context, c
   return config;
 }
 
-// An unknown option may be a secret. Those that begin with "weir." hold the state of the running cluster.
+// An unknown option may be a secret. Those that begin with "weir." hold the state of the running cluster. That of mirrors is
+// kept, because it describes the records.
 void omit_broker_options(metadata::MetadataImage& image, std::set<std::string>& omitted) {
   const auto configs = image.configs;
   for (const auto& [resource, options] : configs) {
@@ -76,7 +78,7 @@ void omit_broker_options(metadata::MetadataImage& image, std::set<std::string>& 
     for (const auto& [name, value] : options) {
       if (resource.name.empty() && is_set_by_balancer(image, "", name, value)) continue;
       const metadata::ConfigOption* const option = metadata::find_option(metadata::ConfigScope::kBroker, name);
-      if (option != nullptr && !option->is_sensitive() && resource.name.empty())
+      if (resource.name.empty() && (option != nullptr ? !option->is_sensitive() : is_mirror_state(name)))
         kept.set(name, value);
       else if (option != nullptr || !name.starts_with("weir."))
         omitted.insert(name);

@@ -1,0 +1,39 @@
+// A change of the mirror state, as brokers request it from the controller (controller/mirror_changes.h).
+#pragma once
+
+#include "weir/base/mirror_wire.h"
+#include "weir/metadata/mirror_partition.h"
+
+namespace weir::metadata {
+
+// The changes that create or update all partitions of a topic must fit one batch.
+inline constexpr int32_t kMirrorPartitionsMax = 4'900;
+
+struct MirrorChange {
+  enum class Kind : uint8_t {
+    kCreate,  // `definition`, and attaches `topics`
+    kUpdate,  // likewise
+    kDelete,
+    kSyncTopic,       // creates or updates the one of `topics`, with `partitions` and `config`
+    kSetPhase,        // moves `topics` to `phase`, if their phase_epoch is current
+    kSyncAcls,        // `added_acls` and `removed_acls`
+    kSavePartitions,  // `updates`; needs no mirror
+  };
+
+  Kind kind = Kind::kSavePartitions;
+  std::string mirror = {};
+  Uuid mirror_id = {};
+  MirrorDefinition definition = {};
+  std::vector<MirrorTopic> topics = {};
+  int32_t partitions = 0;
+  TextMap config = {};  // all mirrored options that are to be set
+  MirrorPhase phase = MirrorPhase::kMirroring;
+  std::vector<Acl> added_acls = {};
+  std::vector<Uuid> removed_acls = {};
+  std::vector<MirrorPartitionUpdate> updates = {};
+
+  std::string encode() const;
+  static MirrorChange decode(std::string_view text);
+};
+
+}  // namespace weir::metadata

@@ -1,0 +1,59 @@
+// A client of a mirror's source cluster, with its login, its TLS settings and the node's outbound rules.
+//
+// Owner: its user, who awaits cluster().shut_down() before destroying it. Secrets and certificates are read when it is opened, so
+// open a new one after a failure, and when is_for() is false.
+//
+// Shard: the broker shard.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "weir/base/mirror_state.h"
+#include "weir/client/cluster.h"
+
+namespace weir::runtime {
+class ShardPool;
+}
+namespace weir::connect {
+class Context;
+}
+
+namespace weir::mirror {
+
+using runtime::Task;
+
+class Source {
+ public:
+  // `network` applies the outbound rules and TLS.
+  Source(MirrorDefinition definition, std::unique_ptr<runtime::Network> network, const runtime::Environment& env,
+         client::ClientOptions options);
+
+  // For further connections, use its environment() and options().identity.
+  client::Cluster& cluster() { return cluster_; }
+  // Whether `definition` has the same addresses and client options.
+  bool is_for(const MirrorDefinition& definition) const;
+  // Call it after a Metadata request. Errors: kInconsistentClusterId.
+  Result<void> check_cluster_id() const;
+
+ private:
+  MirrorDefinition definition_;
+  std::unique_ptr<runtime::Network> network_;
+  client::Cluster cluster_;
+};
+
+class SourceFactory {
+ public:
+  // `context` limits addresses and secrets as it does for connectors. It outlives the factory and the sources.
+  explicit SourceFactory(connect::Context& context, runtime::ShardPool* shards = nullptr) : context_(context), shards_(shards) {}
+
+  // Does not connect. Errors: kInvalidConfig, kPermissionDenied, kUnavailable (a secret is missing). None contains a secret.
+  Task<Result<std::unique_ptr<Source>>> open(MirrorDefinition definition);
+  connect::Context& context() { return context_; }
+
+ private:
+  connect::Context& context_;
+  runtime::ShardPool* shards_;
+};
+
+}  // namespace weir::mirror

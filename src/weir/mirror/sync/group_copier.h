@@ -1,0 +1,36 @@
+// Copies the committed offsets of a source's groups. The local group coordinator rejects them for a group that is used here.
+//
+// Owner: Synchronizer.
+#pragma once
+
+#include "weir/client/admin_groups.h"
+#include "weir/mirror/sync/source_reader.h"
+
+namespace weir::mirror {
+
+class GroupCopier {
+ public:
+  struct Pass {
+    client::Cluster& source;
+    client::Cluster& local;
+    const MirrorDefinition& mirror;
+    PartitionOffsets limits;
+    bool is_final = false;  // fails while a transaction has pending offsets
+    runtime::StopToken stop;
+  };
+
+  // Returns the first failure, after trying the other groups.
+  Task<Result<void>> copy(Pass pass);
+
+  const SyncFindings& findings() const { return findings_; }
+  int64_t count() const { return std::ssize(copied_); }
+
+ private:
+  Task<Result<void>> copy_group(const Pass& pass, const client::ListedGroup& group, bool refreshes, SyncFindings& findings);
+
+  std::map<std::string, client::CommittedOffsets> copied_;
+  MonoTime refresh_at_;
+  SyncFindings findings_;
+};
+
+}  // namespace weir::mirror

@@ -1,0 +1,175 @@
+#include "weir/mirror/sync/mirror_coordinator.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/metric_text.h"
+#include "weir/base/topic_name.h"
+#include "weir/metadata/mirrors.h"
+#include "weir/mirror/sync/synchronizer.h"
+
+namespace weir::mirror {
+namespace {
+
+constexpr Duration kPublishPollInterval = 5ms;
+constexpr size_t kMirrorsMax = 100;
+
+// Sets the source's cluster ID in `mirror`.
+Task<Result<std::vector<SourceTopic>>> survey_source(SourceFactory& sources, MirrorDefinition& mirror, metadata::ImageRef image,
+                                                     runtime::StopToken stop) {
+  WEIR_CO_TRY(const std::unique_ptr<Source> source, co_await sources.open(mirror));
+  Result<std::vector<SourceTopic>> topics;
+  const Result<void> checked = co_await check_source_brokers(source->cluster(), image, stop);
+  if (checked)
+    topics = co_await read_source_topics(*source, mirror, image, stop);
+  else
+    topics = fail(checked.error());
+  mirror.source_cluster_id = source->cluster().cluster_id();
+  co_await source->cluster().shut_down();
+  co_return topics;
+}
+
+}  // namespace
+
+MirrorCoordinator::MirrorCoordinator(const Destination& destination, SourceFactory& sources)
+    : destination_(destination), sources_(sources), tasks_(destination.env.executor) {
+  tasks_.spawn(&follow_metadata, this);
+}
+
+void MirrorCoordinator::on_metadata(const metadata::MetadataImage& image) {
+  changed_at_ = image.offset;
+  next_coordinator_ = metadata::mirror_coordinator(image);
+  changed_.set();
+}
+
+Task<void> MirrorCoordinator::follow_metadata(MirrorCoordinator* self) {
+  runtime::Executor& executor = self->destination_.env.executor;
+  const runtime::StopToken stop = self->stop_.token();
+  while (!stop.stop_requested()) {
+    const metadata::MetadataImage& image = *self->destination_.service.image();
+    if (image.offset < self->changed_at_ || metadata::mirror_coordinator(image) != self->next_coordinator_) {
+      (void)co_await runtime::sleep_until(executor, executor.now() + kPublishPollInterval, stop);
+      continue;
+    }
+    self->changed_.reset();
+    (void)self->reconcile();
+    for (const auto& [id, mirror] : self->mirrors_) mirror->on_state_changed();
+    (void)co_await self->changed_.wait(executor, Deadline::never(), stop);
+  }
+}
+
+Task<void> MirrorCoordinator::stop() {
+  stop_.request_stop();
+  (void)reconcile();
+  (void)co_await tasks_.join();
+}
+
+Result<void> MirrorCoordinator::reconcile() {
+  const metadata::MetadataImage& image = *destination_.service.image();
+  const bool is_active = !stop_.stop_requested() && metadata::mirror_coordinator(image) == destination_.self;
+  auto former = std::exchange(mirrors_, {});
+  for (const MirrorDefinition& mirror : is_active ? metadata::all_mirrors(image) : std::vector<MirrorDefinition>()) {
+    if (mirrors_.insert(former.extract(mirror.id)).inserted) continue;
+    const auto started = std::make_shared<Synchronizer>(destination_, sources_, mirror);
+    if (!mirrors_.emplace(mirror.id, started).second) continue;
+    tasks_.spawn(&Synchronizer::run_rounds, started);
+    tasks_.spawn(&Synchronizer::run_phases, started);
+  }
+  for (const auto& [id, mirror] : former) mirror->request_stop();
+  return is_active ? Result<void>() : fail(ErrorCode::kNotController, "the mirror coordinator has changed");
+}
+
+Result<std::shared_ptr<Synchronizer>> MirrorCoordinator::find(const std::string& name) {
+  WEIR_CHECK(reconcile());
+  if (const auto mirror = metadata::find_mirror(*destination_.service.image(), name)) return mirrors_.at(mirror->id);
+  return fail(ErrorCode::kResourceNotFound, fmt::format("mirror \"{}\" does not exist", name));
+}
+
+Task<Result<admin::MirrorStatusList>> MirrorCoordinator::describe(std::string name, runtime::StopToken stop) {
+  WEIR_CO_CHECK(reconcile());
+  if (!name.empty()) WEIR_CO_CHECK(find(name));
+  const auto mirrors = mirrors_;
+  admin::MirrorStatusList list;
+  for (const auto& mirror : mirrors) {
+    if (!name.empty() && mirror.second->name() != name) continue;
+    Result<admin::MirrorStatus> status = co_await mirror.second->status(stop);
+    if (status) list.mirrors.push_back(std::move(*status));  // unless it was just deleted
+  }
+  std::ranges::sort(list.mirrors, {}, [](const admin::MirrorStatus& one) { return std::string_view(one.definition.name); });
+  co_return list;
+}
+
+Task<Result<void>> MirrorCoordinator::execute(std::string name, std::string action, admin::MirrorArguments arguments,
+                                              bool validate_only, runtime::StopToken stop) {
+  if (validate_only && action != "promote") co_return fail(ErrorCode::kInvalidRequest, "only a promotion can be validated");
+  if (action == "create") {
+    arguments.definition.name = name;
+    WEIR_CO_CHECK(reconcile());
+    WEIR_CO_CHECK(co_await create(std::move(arguments.definition), arguments.create, stop));
+  }
+  WEIR_CO_TRY(const std::shared_ptr<Synchronizer> mirror, find(name));
+  if (action != "create") co_return co_await mirror->execute(action, std::move(arguments), validate_only, stop);
+  co_await mirror->synchronize_now(stop);
+  co_return Result<void>();
+}
+
+Result<void> MirrorCoordinator::check_definition(const MirrorDefinition& mirror) const {
+  const auto invalid = [](std::string message) { return fail(ErrorCode::kInvalidConfig, std::move(message)); };
+  if (!is_topic_name(mirror.name))
+    return invalid(fmt::format("invalid mirror name \"{}\": use 1 to 249 ASCII letters, digits, '.', '_' and '-'", mirror.name));
+  if (mirror.throttle_bytes < 0) return invalid("the throttle must not be negative");
+  WEIR_CHECK(NameFilter(mirror.topics).check());
+  WEIR_CHECK(NameFilter(mirror.groups).check());
+  for (const auto& [name, value] : mirror.source_config) {
+    if (admin::has_literal_secret(name, value))
+      return invalid(fmt::format("the secret in {} would be stored in the metadata; use ${{file:PATH:KEY}}", name));
+  }
+  std::vector<BrokerId> voters{destination_.service.image()->controller_id};
+  for (const raft::Voter& voter : destination_.service.quorum().describe().voter_set) voters.push_back(voter.id);
+  const Result<void> supported = metadata::check_mirror_support(*destination_.service.image(), voters);
+  return supported ? supported : fail(ErrorCode::kPolicyViolation, supported.error().message());
+}
+
+Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::CreateMirrorOptions options,
+                                             runtime::StopToken stop) {
+  using enum metadata::MirrorChange::Kind;
+  WEIR_CO_CHECK(check_definition(mirror));
+  const std::optional<MirrorDefinition> old = metadata::find_mirror(*destination_.service.image(), mirror.name);
+  if (old && old->id == mirror.id) co_return Result<void>();
+  if (old && !options.replaces) {
+    co_return fail(ErrorCode::kDuplicateResource, fmt::format("mirror \"{}\" already exists; {}", mirror.name,
+                                                              old->is_promoted ? "delete it first" : "change it with --replace"));
+  }
+  if (!old && mirrors_.size() >= kMirrorsMax)
+    co_return fail(ErrorCode::kPolicyViolation, fmt::format("a cluster can have at most {} mirrors", kMirrorsMax));
+  if (mirror.id.is_zero() || mirrors_.contains(mirror.id)) mirror.id = destination_.env.random.uuid();
+  if (old) mirror.id = old->id;
+  mirror.source_cluster_id = old ? old->source_cluster_id : "";
+  mirror.created_at = old ? old->created_at : destination_.env.clock.wall_ms();
+  mirror.is_paused = old && old->is_paused;
+  mirror.is_promoted = false;
+
+  const auto topics = co_await survey_source(sources_, mirror, destination_.service.image(), stop);
+  if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+  if (!topics)
+    co_return fail(ErrorCode::kInvalidConfig,
+                   fmt::format("cannot use the source {}: {}", mirror.bootstrap, failure_text(topics.error())));
+  if (metadata::find_mirror(*destination_.service.image(), mirror.name) != old)
+    co_return fail(ErrorCode::kInvalidUpdateVersion, "the mirror has changed in the meantime");
+  metadata::MirrorChange change = change_of(mirror, old ? kUpdate : kCreate);
+  WEIR_CO_TRY(change.topics, plan_attachments(*destination_.service.image(), mirror, *topics, options.may_truncate));
+  change.definition.is_failback = (old && old->is_failback) || !change.topics.empty();
+  WEIR_CO_CHECK(co_await destination_.apply(std::move(change), stop));
+  destination_.env.log.info("mirror {}: copying from {} (cluster {})", mirror.name, mirror.bootstrap, mirror.source_cluster_id);
+  co_return Result<void>();
+}
+
+void MirrorCoordinator::add_metrics(std::string& text) const {
+  if (mirrors_.empty()) return;
+  MetricRows failing(text, "weir_mirror_sync_failing", "gauge", "1 while a mirror cannot copy topic metadata, offsets or ACLs.");
+  for (const auto& [id, mirror] : mirrors_)
+    failing.add(fmt::format("mirror=\"{}\"", mirror->name()), mirror->has_error() ? 1 : 0);
+}
+
+}  // namespace weir::mirror

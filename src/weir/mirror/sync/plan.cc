@@ -1,0 +1,326 @@
+#include "weir/mirror/sync/plan.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/base/internal_topics.h"
+#include "weir/metadata/acl_filter.h"
+#include "weir/metadata/mirrors.h"
+
+namespace weir::mirror {
+namespace {
+
+constexpr size_t kAbbreviatedNamesMax = 10;
+constexpr size_t kAclsPerChangeMax = 2'000;
+constexpr int8_t kTopicAcl = 2;
+constexpr int8_t kGroupAcl = 3;
+constexpr int8_t kClusterActionAcl = 9;
+
+// The topics for each option that is not copied.
+struct SkippedOptions {
+  std::map<std::string, std::vector<std::string>> local;
+  std::map<std::string, std::vector<std::string>> unsupported;
+};
+
+// The overrides that give the local topic the source's effective values. Retention never depends on a broker's defaults.
+TextMap mirrored_overrides(const metadata::ConfigContext& local, const SourceTopic& source, SkippedOptions& skipped) {
+  TextMap values = source.config;
+  if (const auto limit = values.extract("message.timestamp.difference.max.ms")) {  // before Kafka 3.6
+    for (const char* const name : {"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"}) {
+      if (!values.contains(name) || values[name] == std::to_string(INT64_MAX)) values[name] = limit.mapped();
+    }
+  }
+  TextMap overrides;
+  for (auto& [name, value] : values) {
+    const metadata::ConfigOption* const option = metadata::find_option(metadata::ConfigScope::kTopic, name);
+    const bool is_set = source.overrides.contains(name);
+    const bool is_retention = name.starts_with("retention.") || name == "cleanup.policy";
+    if (is_retention && value.starts_with('-')) value = "-1";
+    const bool differs = option != nullptr && metadata::effective_topic_value(local, {}, *option) != value;
+    if (!is_set && !is_retention && !differs) continue;
+    if (!metadata::is_mirrored_option(name))
+      skipped.local[name].push_back(source.topic->name);
+    else if (option == nullptr || !metadata::parse_value(*option, value))
+      skipped.unsupported[fmt::format("{}={}", name, value)].push_back(source.topic->name);
+    else
+      overrides[name] = value;
+  }
+  return overrides;
+}
+
+TextMap stored_overrides(const metadata::MetadataImage& image, std::string_view topic) {
+  TextMap overrides;
+  for (const auto& [name, value] : image.topic_config(topic)) {
+    if (metadata::is_mirrored_option(name)) overrides[name] = value;
+  }
+  return overrides;
+}
+
+MirrorTopic state_for_source(const SourceTopic& source) {
+  MirrorTopic state;
+  state.name = source.topic->name;
+  state.source_id = source.topic->id;
+  if (source.state) {
+    state.source_generation = source.state->generation;
+    if (!source.state->promotion_epochs.empty()) state.source_promotion_epoch = source.state->promotion_epochs.back();
+  }
+  return state;
+}
+
+bool is_copy_of(const MirrorTopic& state, const client::Topic& source) {
+  return state.source_id.is_zero() || source.id.is_zero() || state.source_id == source.id;
+}
+
+std::string config_error_text(ErrorCode code) {
+  if (code == ErrorCode::kTopicAuthorizationFailed) return "the source user lacks the permission DescribeConfigs on the topic";
+  return fmt::format("cannot read the configuration on the source: {}", name_of(code));
+}
+
+std::string name_conflict_text(const metadata::Topic& local, const std::optional<MirrorTopic>& state, const SourceTopic& source) {
+  if (state && state->is_read_only()) return fmt::format("the local topic belongs to mirror \"{}\"", state->mirror);
+  if (local.id != source.topic->id) return "a local topic with the same name and another ID exists; delete it to mirror this one";
+  if (source.state && source.state->is_read_only()) return "it is a mirror of the local topic; promote it on the source first";
+  return "the local topic has the same ID; attach it with weir mirror create --replace";
+}
+
+class TopicPlanner {
+ public:
+  TopicPlanner(const metadata::ConfigContext& local, const MirrorDefinition& mirror)
+      : local_(local), mirror_(mirror), filter_(mirror.topics) {
+    for (auto& [id, state] : metadata::topics_of_mirror(local.image, mirror.id)) {
+      if (state.is_read_only())
+        unseen_.insert(state.name);
+      else
+        promoted_.emplace(state.name, state);
+    }
+  }
+
+  void add(const SourceTopic& source) {
+    const std::string& name = source.topic->name;
+    const metadata::Topic* const topic = local_.image.topic(name);
+    const auto state = topic == nullptr ? std::nullopt : metadata::find_mirror_topic(local_.image, topic->id);
+    if (unseen_.erase(name) > 0 && state) return update(*topic, *state, source);
+    const auto [first, last] = promoted_.equal_range(name);
+    if (std::any_of(first, last, [&](const auto& one) { return is_copy_of(one.second, *source.topic); })) return;
+    if (const std::string_view reason = exclusion_of(mirror_, filter_, name); !reason.empty())
+      return plan_.findings.skipped.push_back({"topic", name, std::string(reason)});
+    if (topic != nullptr) return skip("topic", name, name_conflict_text(*topic, state, source));
+    if (source.config_error != ErrorCode::kNone) return skip("topic", name, config_error_text(source.config_error));
+    plan_.copied.push_back(source.topic);
+    change(source, state_for_source(source), mirrored_overrides(local_, source, options_));
+  }
+
+  SyncPlan finish() && {
+    for (const auto& [name, topics] : options_.local)
+      plan_.findings.skipped.push_back({"config", name, "each cluster has its own value; topics: " + abbreviated(topics)});
+    for (const auto& [name, topics] : options_.unsupported)
+      skip("config", name, "Weir does not support it; topics: " + abbreviated(topics));
+    if (!unseen_.empty()) {
+      plan_.findings.warnings.push_back(
+          fmt::format("the source no longer lists {}: deleted, or the source user lacks the permission Read; the copy is kept",
+                      abbreviated({unseen_.begin(), unseen_.end()})));
+    } else if (plan_.copied.empty() && promoted_.empty()) {
+      plan_.findings.warnings.emplace_back(
+          "no topic is mirrored; check --topics, and that the source user has the permissions Read and DescribeConfigs on "
+          "topics");
+    }
+    return std::move(plan_);
+  }
+
+ private:
+  void skip(std::string kind, std::string name, std::string reason) {
+    plan_.findings.skipped.push_back({std::move(kind), std::move(name), std::move(reason), true});
+  }
+
+  void update(const metadata::Topic& topic, const MirrorTopic& state, const SourceTopic& source) {
+    if (!is_copy_of(state, *source.topic) || std::ssize(source.topic->partitions) < topic.partition_count()) {
+      return skip(
+          "topic", topic.name,
+          "it was deleted and created again on the source; to mirror the new topic, promote the copy with --force and delete it");
+    }
+    plan_.copied.push_back(source.topic);
+    if (state.phase != MirrorPhase::kMirroring) return;
+    const bool has_config = source.config_error == ErrorCode::kNone;
+    if (!has_config) skip("config", topic.name, config_error_text(source.config_error));
+    const TextMap stored = stored_overrides(local_.image, topic.name);
+    TextMap overrides = has_config ? mirrored_overrides(local_, source, options_) : stored;
+    MirrorTopic wanted = has_config ? state_for_source(source) : state;
+    if (overrides != stored || std::ssize(source.topic->partitions) > topic.partition_count() ||
+        wanted.source_generation != state.source_generation)
+      change(source, std::move(wanted), std::move(overrides));
+  }
+
+  void change(const SourceTopic& source, MirrorTopic state, TextMap overrides) {
+    metadata::MirrorChange& one = plan_.changes.emplace_back(change_of(mirror_, metadata::MirrorChange::Kind::kSyncTopic));
+    one.topics.push_back(std::move(state));
+    one.partitions = static_cast<int32_t>(source.topic->partitions.size());
+    one.config = std::move(overrides);
+  }
+
+  const metadata::ConfigContext& local_;
+  const MirrorDefinition& mirror_;
+  const NameFilter filter_;
+  std::set<std::string> unseen_;  // read-only topics
+  std::multimap<std::string, MirrorTopic> promoted_;
+  SkippedOptions options_;
+  SyncPlan plan_;
+};
+
+client::AclBinding binding_of(const metadata::Acl& acl) {
+  return {acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission_type};
+}
+
+// Weir compares hosts as text, so an address range would match no client.
+bool is_supported_acl(const client::AclBinding& acl) {
+  return acl.resource_type > metadata::kAclAny && acl.resource_type <= metadata::kAclTypeMax &&
+         acl.operation > metadata::kAclAny && acl.operation <= metadata::kAclOperationMax && acl.principal.contains(':') &&
+         !acl.host.contains('/');
+}
+
+// Why an ACL cannot be copied; empty if it can.
+std::string_view acl_problem(const client::AclBinding& acl, const std::vector<client::AclBinding>& unsupported_denials) {
+  if (!is_supported_acl(acl))
+    return acl.host.contains('/') ? "Weir does not support address ranges as hosts" : "Weir does not support this kind of ACL";
+  const bool may_be_restricted = std::ranges::any_of(unsupported_denials, [&](const client::AclBinding& denial) {
+    return acl.permission == metadata::kAclAllow && denial.resource_type == acl.resource_type &&
+           (denial.principal == acl.principal || denial.principal == "User:*" || acl.principal == "User:*");
+  });
+  return may_be_restricted ? "a denial that cannot be copied may restrict it" : "";
+}
+
+// A denial is never excluded, because it may restrict a pattern that is copied.
+std::string_view acl_exclusion(const client::AclBinding& acl, const NameFilter& topics, const NameFilter& groups) {
+  if (acl.permission == metadata::kAclDeny) return {};
+  if (acl.operation == kClusterActionAcl) return "ClusterAction is for the nodes of the source";
+  if (acl.pattern_type != metadata::kPatternLiteral || acl.resource == "*") return {};
+  if (acl.resource_type == kTopicAcl && !topics.matches(acl.resource)) return "the topic does not match --topics";
+  if (acl.resource_type == kGroupAcl && !groups.matches(acl.resource)) return "the group does not match --groups";
+  return {};
+}
+
+}  // namespace
+
+metadata::MirrorChange change_of(const MirrorDefinition& mirror, metadata::MirrorChange::Kind kind) {
+  using enum metadata::MirrorChange::Kind;
+  return {.kind = kind,
+          .mirror = mirror.name,
+          .mirror_id = mirror.id,
+          .definition = kind == kCreate || kind == kUpdate ? mirror : MirrorDefinition()};
+}
+
+std::string abbreviated(const std::vector<std::string>& names) {
+  std::string text;
+  for (size_t i = 0; i < std::min(names.size(), kAbbreviatedNamesMax); ++i) text.append(i == 0 ? "" : ", ").append(names[i]);
+  return names.size() > kAbbreviatedNamesMax ? fmt::format("{} and {} more", text, names.size() - kAbbreviatedNamesMax) : text;
+}
+
+std::string_view exclusion_of(const MirrorDefinition& mirror, const NameFilter& filter, std::string_view topic) {
+  if (is_internal_topic(topic) || topic.starts_with("__weir_") || topic == "__remote_log_metadata")
+    return "it is internal to the source cluster";
+  if (mirror.topics.empty() && topic.starts_with("__")) return "names that begin with __ need --topics";
+  if (topic == "_schemas" && !mirror.registry.empty()) return "schemas are imported from --registry";
+  return filter.matches(topic) ? "" : "it does not match --topics";
+}
+
+SyncPlan plan_topics(const metadata::ConfigContext& local, const MirrorDefinition& mirror,
+                     const std::vector<SourceTopic>& source) {
+  TopicPlanner planner(local, mirror);
+  for (const SourceTopic& topic : source) planner.add(topic);
+  return std::move(planner).finish();
+}
+
+Result<std::vector<MirrorTopic>> plan_attachments(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                                                  const std::vector<SourceTopic>& source, bool may_truncate) {
+  const NameFilter filter(mirror.topics);
+  std::vector<MirrorTopic> attached;
+  std::vector<std::string> newer;
+  for (const SourceTopic& one : source) {
+    const metadata::Topic* const topic = image.topic(one.topic->name);
+    if (topic == nullptr || topic->id != one.topic->id || !exclusion_of(mirror, filter, topic->name).empty()) continue;
+    const std::optional<MirrorTopic> state = metadata::find_mirror_topic(image, topic->id);
+    if (state && (state->is_read_only() || state->mirror_id == mirror.id)) continue;
+    const auto refuse = [&](std::string_view reason) {
+      return fail(ErrorCode::kPolicyViolation, fmt::format("cannot attach the local topic \"{}\": {}", topic->name, reason));
+    };
+    if (one.config_error != ErrorCode::kNone) return refuse(config_error_text(one.config_error));
+    const MirrorTopic wanted = state_for_source(one);
+    const int64_t generation = state ? state->generation : 0;
+    // In a cycle of mirrors, no copy would be writable.
+    if (one.state && one.state->is_read_only() &&
+        (wanted.source_generation == generation || one.state->phase == MirrorPhase::kAttached))
+      continue;
+    if (topic->partition_count() > std::ssize(one.topic->partitions))
+      return refuse("it has more partitions than the source; add them there, or exclude it with --topics");
+    if (wanted.source_generation <= generation) newer.push_back(topic->name);
+    attached.push_back(wanted);
+  }
+  if (newer.empty() || may_truncate) return attached;
+  return fail(
+      ErrorCode::kPolicyViolation,
+      fmt::format("this cluster has the current copy of {}, which clients may be using; exclude such topics with --topics, "
+                  "or use --truncate to make them read-only and remove the records that the source lacks",
+                  abbreviated(newer)));
+}
+
+SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                   const std::vector<client::AclBinding>& source) {
+  const NameFilter topics(mirror.topics);
+  const NameFilter groups(mirror.groups);
+  SyncPlan plan;
+  std::set<client::AclBinding> wanted;
+  std::set<std::string> users;
+  std::set<std::tuple<std::string, std::string_view, bool>> excluded;
+  std::vector<client::AclBinding> unsupported_denials;
+  for (const client::AclBinding& acl : source) {
+    if (acl.permission == metadata::kAclDeny && !is_supported_acl(acl)) unsupported_denials.push_back(acl);
+  }
+  for (const client::AclBinding& acl : source) {
+    const std::string_view exclusion = acl_exclusion(acl, topics, groups);
+    if (const std::string_view reason = exclusion.empty() ? acl_problem(acl, unsupported_denials) : exclusion; !reason.empty()) {
+      excluded.emplace(fmt::format("{} on {}", acl.principal, acl.resource), reason, exclusion.empty());
+      continue;
+    }
+    wanted.insert(acl);
+    if (acl.principal != "User:*" && acl.principal != "User:ANONYMOUS") users.insert(acl.principal);
+  }
+  for (const auto& [name, reason, is_unexpected] : excluded)
+    plan.findings.skipped.push_back({"acl", name, std::string(reason), is_unexpected});
+  for (const auto& [key, credential] : image.scram) users.erase("User:" + key.user);
+  for (const std::string& user : users)
+    plan.findings.skipped.push_back({"user", user, "it has ACLs but no local user, and passwords cannot be copied", true});
+
+  const std::map<Uuid, metadata::Acl> own = metadata::acls_of_mirror(image, mirror.id);
+  std::set<client::AclBinding> missing = wanted;
+  for (const auto& [id, acl] : image.acls) missing.erase(binding_of(acl));
+  size_t count = 0;
+  const auto next = [&]() -> metadata::MirrorChange& {
+    if (count++ % kAclsPerChangeMax == 0) plan.changes.push_back(change_of(mirror, metadata::MirrorChange::Kind::kSyncAcls));
+    return plan.changes.back();
+  };
+  // Restrictions come first, in case several changes are needed.
+  for (const int8_t added : {metadata::kAclDeny, metadata::kAclAllow}) {
+    for (const client::AclBinding& acl : missing) {
+      if (acl.permission != added) continue;
+      next().added_acls.push_back(
+          {acl.resource_type, acl.resource, acl.pattern_type, acl.principal, acl.host, acl.operation, added});
+    }
+    for (const auto& [id, acl] : own) {
+      if (acl.permission_type != added && !wanted.contains(binding_of(acl))) next().removed_acls.push_back(id);
+    }
+  }
+  return plan;
+}
+
+std::vector<admin::MirrorSkip> permanent_skips(const MirrorDefinition& mirror) {
+  std::vector<admin::MirrorSkip> skipped;
+  if (!mirror.copies_acls) skipped.push_back({"acl", "all", "the mirror was created without --acls"});
+  skipped.push_back({"other", "users and delegation tokens", "their secrets cannot be read"});
+  skipped.push_back({"other", "quotas, broker and group options", "each cluster has its own"});
+  skipped.push_back({"other", "replication factors", "topics get this cluster's default"});
+  skipped.push_back({"other", "transactional IDs", "producers initialize them again"});
+  skipped.push_back({"other", "SQL objects", "their topics are copied, but not their definitions or state"});
+  return skipped;
+}
+
+}  // namespace weir::mirror

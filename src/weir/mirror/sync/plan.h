@@ -1,0 +1,54 @@
+// Compares the source's topics and ACLs with the local metadata. All functions are pure.
+#pragma once
+
+#include <set>
+
+#include "weir/admin/mirrors.h"
+#include "weir/client/admin_acls.h"
+#include "weir/metadata/mirror_change.h"
+#include "weir/metadata/topic_config.h"
+#include "weir/mirror/name_filter.h"
+
+namespace weir::mirror {
+
+struct SourceTopic {
+  client::TopicPtr topic;
+  TextMap config = {};                   // the effective values
+  std::set<std::string> overrides = {};  // those that are set on the topic
+  ErrorCode config_error = ErrorCode::kNone;
+  std::optional<MirrorTopic> state = {};  // if the source is Weir, and has mirrored it
+};
+
+struct SyncFindings {
+  std::vector<admin::MirrorSkip> skipped;
+  std::vector<std::string> warnings;
+};
+
+struct SyncPlan {
+  std::vector<metadata::MirrorChange> changes;
+  SyncFindings findings;
+  std::vector<client::TopicPtr> copied;  // the source topics that are mirrored after the changes
+};
+
+metadata::MirrorChange change_of(const MirrorDefinition& mirror, metadata::MirrorChange::Kind kind);
+// "a, b, c and 7 more"
+std::string abbreviated(const std::vector<std::string>& names);
+
+// Why the mirror does not select a topic; empty if it does. `filter` is that of mirror.topics.
+std::string_view exclusion_of(const MirrorDefinition& mirror, const NameFilter& filter, std::string_view topic);
+
+// Never removes a topic, and keeps a configuration that cannot be read.
+SyncPlan plan_topics(const metadata::ConfigContext& local, const MirrorDefinition& mirror,
+                     const std::vector<SourceTopic>& source);
+
+// The local topics that have the source's IDs. Errors: kPolicyViolation if the local copy may be the one in use.
+Result<std::vector<MirrorTopic>> plan_attachments(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                                                  const std::vector<SourceTopic>& source, bool may_truncate);
+
+SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition& mirror,
+                   const std::vector<client::AclBinding>& source);
+
+// What the mirror never copies.
+std::vector<admin::MirrorSkip> permanent_skips(const MirrorDefinition& mirror);
+
+}  // namespace weir::mirror

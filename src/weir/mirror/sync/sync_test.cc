@@ -1,0 +1,196 @@
+// The plans, applied with the controller's decisions.
+#include "weir/admin/mirror_messages.h"
+#include "weir/metadata/controller/configs.h"
+#include "weir/metadata/controller/controller_fixture_test.h"
+#include "weir/metadata/controller/mirror_changes.h"
+#include "weir/metadata/mirrors.h"
+#include "weir/mirror/sync/plan.h"
+#include "weir/mirror/sync/promotion.h"
+
+namespace weir::mirror {
+namespace {
+
+class MirrorSync : public testing::Test {
+ protected:
+  using enum metadata::MirrorChange::Kind;
+  using enum MirrorPhase;
+  static constexpr Uuid kId{7, 7};
+
+  MirrorSync() {
+    protocol::RegisterBrokerRecord broker;
+    broker.broker_id = BrokerId(1);
+    broker.fenced = false;
+    broker.features.push_back({std::string(metadata::kMirrorFeature), 0, 1});
+    local.apply({broker});
+    mirror.name = "old";
+    mirror.id = {1, 1};
+    EXPECT_EQ(apply(change_of(mirror, kCreate)), ErrorCode::kNone);
+  }
+
+  static SourceTopic source(std::string name, Uuid id, size_t partitions = 1, TextMap config = {}) {
+    const auto topic = std::make_shared<client::Topic>();
+    topic->name = std::move(name);
+    topic->id = id;
+    topic->partitions.resize(partitions);
+    return {topic, std::move(config)};
+  }
+  ErrorCode apply(const metadata::MirrorChange& change) {
+    const auto records = metadata::decide_mirror_change(local.context(), metadata::MirrorChange::decode(change.encode()));
+    if (records) local.apply(*records);
+    return records ? ErrorCode::kNone : records.error().code();
+  }
+  SyncPlan apply(SyncPlan plan) {
+    for (const auto& change : plan.changes) EXPECT_EQ(apply(change), ErrorCode::kNone);
+    return plan;
+  }
+  SyncPlan sync(const std::vector<SourceTopic>& topics) { return apply(plan_topics(local.context().configs(), mirror, topics)); }
+  MirrorTopic state() const { return metadata::find_mirror_topic(*local.image, kId).value(); }
+  ErrorCode move(MirrorTopic seen, MirrorPhase phase) {
+    return apply({.kind = kSetPhase, .mirror = mirror.name, .mirror_id = mirror.id, .topics = {std::move(seen)}, .phase = phase});
+  }
+  void promote() {
+    for (const MirrorPhase phase : {kStopping, kPromoted}) EXPECT_EQ(move(state(), phase), ErrorCode::kNone);
+  }
+  ErrorCode delete_topic() {
+    protocol::DeleteTopicsRequest request;
+    request.topic_names = {"t"};
+    return local.run(metadata::delete_topics, request).responses.at(0).error_code;
+  }
+
+  metadata::Cluster local{0};
+  MirrorDefinition mirror;
+};
+
+// Fails if a broker default of the source is lost, a replication option is copied, or an unchanged source causes writes.
+TEST_F(MirrorSync, copies_effective_configuration) {
+  SourceTopic topic = source("t", kId, 2, {{"retention.ms", "-1"}, {"min.insync.replicas", "2"}, {"segment.bytes", "100"}});
+  EXPECT_EQ(sync({topic}).findings.skipped.size(), 2U);
+  ASSERT_EQ(local.image->topic_config("t").size(), 1U);
+  EXPECT_EQ(*local.image->topic_config("t").find("retention.ms"), "-1");
+  EXPECT_TRUE(sync({topic}).changes.empty());
+
+  topic = source("t", kId, 3);
+  topic.config_error = ErrorCode::kTopicAuthorizationFailed;
+  sync({topic});
+  EXPECT_EQ(local.image->topic(kId)->partition_count(), 3);
+  EXPECT_EQ(local.image->topic_config("t").size(), 1U);
+}
+
+// A missing or recreated source topic changes nothing, and one without an ID gets a local ID.
+TEST_F(MirrorSync, identifies_topics) {
+  sync({source("t", kId), source("old", kZeroUuid), source("__weir_sql_catalog", {8, 8})});
+  ASSERT_EQ(local.image->topics_by_name.size(), 2U);
+  EXPECT_FALSE(local.image->topic("old")->id.is_zero());
+  const SyncPlan plan = sync({source("t", {9, 9}, 5)});
+  EXPECT_TRUE(plan.changes.empty() && plan.copied.empty());
+  EXPECT_EQ(plan.findings.skipped.size(), 1U);
+  EXPECT_EQ(plan.findings.warnings.size(), 1U);
+}
+
+// Fails if a step can be skipped or undone, if epochs differ afterwards, or if a promoted and deleted topic returns.
+TEST_F(MirrorSync, promotes_with_one_epoch) {
+  sync({source("t", kId, 2)});
+  apply({.updates = {{kId, PartitionIndex(1), LeaderEpoch(0), "state", true}}});
+  const MirrorTopic before = state();
+  EXPECT_EQ(move(before, kPromoted), ErrorCode::kInvalidUpdateVersion);
+  EXPECT_EQ(delete_topic(), ErrorCode::kPolicyViolation);
+  EXPECT_EQ(apply(change_of(mirror, kDelete)), ErrorCode::kPolicyViolation);
+  promote();
+  EXPECT_EQ(move(before, kStopping), ErrorCode::kInvalidUpdateVersion);
+  EXPECT_EQ(state().promotion_epochs, std::vector{LeaderEpoch(3)});
+  for (const auto& [index, partition] : local.image->topic(kId)->partitions) EXPECT_EQ(partition->leader_epoch, LeaderEpoch(3));
+  EXPECT_EQ(delete_topic(), ErrorCode::kNone);
+  EXPECT_TRUE(sync({source("t", kId, 2)}).changes.empty());
+  EXPECT_EQ(apply(change_of(mirror, kDelete)), ErrorCode::kNone);
+  EXPECT_TRUE(local.image->config({metadata::ConfigResourceType::kBroker, ""}).empty());
+}
+
+// A topic that may be in use becomes read-only only on request, and never in a cycle.
+TEST_F(MirrorSync, attaches_only_older_copies) {
+  SourceTopic topic = source("t", kId);
+  sync({topic});
+  promote();
+  mirror.name = "back";
+  mirror.id = {2, 2};
+  EXPECT_FALSE(plan_attachments(*local.image, mirror, {topic}, false));
+  EXPECT_EQ(plan_attachments(*local.image, mirror, {topic}, true)->size(), 1U);
+  topic.state.emplace().generation = 1;
+  EXPECT_TRUE(plan_attachments(*local.image, mirror, {topic}, true)->empty());
+  topic.state->phase = kPromoted;
+  topic.state->generation = 2;
+  metadata::MirrorChange create = change_of(mirror, kCreate);
+  create.topics = plan_attachments(*local.image, mirror, {topic}, false).value();
+  EXPECT_EQ(apply(create), ErrorCode::kNone);
+  EXPECT_EQ(state().phase, kAttached);
+  EXPECT_EQ(apply(change_of(mirror, kDelete)), ErrorCode::kNone);
+  EXPECT_FALSE(state().is_read_only());
+  EXPECT_EQ(state().generation, 1);
+}
+
+// Fails if an ACL that existed locally is removed with the source's.
+TEST_F(MirrorSync, removes_only_copied_acls) {
+  local.apply({protocol::AccessControlEntryRecord{{5, 5}, 2, "t", 3, "User:a", "*", 3, 3}});
+  const SyncPlan plan =
+      apply(plan_acls(*local.image, mirror, {{2, "t", 3, "User:a", "*", 3, 3}, {2, "t", 3, "User:b", "*", 3, 3}}));
+  EXPECT_EQ(plan.findings.skipped.size(), 2U);
+  EXPECT_EQ(local.image->acls.size(), 2U);
+  apply(plan_acls(*local.image, mirror, {}));
+  ASSERT_EQ(local.image->acls.size(), 1U);
+  EXPECT_TRUE(local.image->acls.contains(Uuid{5, 5}));
+}
+
+// Fails if a user gets a permission without the denial that restricts it on the source.
+TEST_F(MirrorSync, withholds_acls_under_an_address_range) {
+  const SyncPlan plan = apply(
+      plan_acls(*local.image, mirror,
+                {{2, "t", 3, "User:a", "10.0.0.0/8", 3, 2}, {2, "t", 3, "User:a", "*", 3, 3}, {2, "t", 3, "User:b", "*", 3, 3}}));
+  ASSERT_EQ(local.image->acls.size(), 1U);
+  EXPECT_EQ(local.image->acls.begin()->value.principal, "User:b");
+  EXPECT_TRUE(plan.findings.skipped.at(0).needs_attention);
+}
+
+// Neither deleting a key nor replacing the whole configuration removes a mirror, and an older broker prevents one.
+TEST_F(MirrorSync, protects_its_state) {
+  protocol::IncrementalAlterConfigsRequest removal;
+  removal.resources.push_back({4, "", {{std::string(metadata::kMirrorDefinitionPrefix) + "old", 1, std::nullopt}}});
+  EXPECT_EQ(local.run(metadata::incremental_alter_configs, removal).responses.at(0).error_code, ErrorCode::kInvalidRequest);
+  protocol::AlterConfigsRequest replacement;
+  replacement.resources.push_back({4, "", {}});
+  EXPECT_EQ(local.run(metadata::alter_configs, replacement).responses.at(0).error_code, ErrorCode::kNone);
+  EXPECT_TRUE(metadata::has_mirrors(*local.image));
+  EXPECT_FALSE(metadata::decide_mirror_change(metadata::Cluster(1).context(), change_of(mirror, kCreate)));
+}
+
+// Each condition of a clean promotion blocks it alone, and copied offsets are limited and have no epoch.
+TEST_F(MirrorSync, waits_for_an_idle_source) {
+  const client::PartitionKey key{"t", PartitionIndex(0)};
+  const std::vector<admin::MirrorTopicStatus> topics{{"t", kMirroring, {{.local_end = Offset(9), .is_ready = true}}}};
+  SourceEnds ends;
+  const auto obstacles = [&](int64_t stable, int64_t high, Duration at) {
+    observe_ends(ends, {{key, Offset(stable)}}, {{key, Offset(high)}}, MonoTime() + at, MonoTime() + at);
+    return promotion_obstacles(topics, ends);
+  };
+  EXPECT_EQ(obstacles(9, 9, 10s), "not yet idle on the source: t-0");
+  EXPECT_EQ(obstacles(8, 9, 15s), "open transaction on the source: t-0");
+  EXPECT_EQ(obstacles(9, 9, 15s), "");
+  EXPECT_EQ(obstacles(20, 20, 16s), "not yet idle on the source: t-0");
+  EXPECT_EQ(obstacles(20, 20, 21s), "not completely copied: t-0");
+  EXPECT_EQ(translate_offsets({{key, {Offset(15), LeaderEpoch(57), "m"}}}, commit_limits(topics, ends)).at(key),
+            (client::Committed{Offset(9), kNoLeaderEpoch, "m"}));
+  observe_ends(ends, {}, {}, MonoTime(), MonoTime());
+  EXPECT_EQ(promotion_obstacles(topics, ends), "missing or unavailable on the source: t-0");
+}
+
+// Text survives nested encoding, and literal secrets are never part of a definition.
+TEST_F(MirrorSync, encodes_definitions) {
+  std::vector<std::string> ignored;
+  mirror.topics = " a\\n\n=\"größe\"\r\\";
+  mirror.source_config = admin::source_config_of("/f", "sasl.jaas.config=M required password=\"p\";\r\nacks=1", ignored).value();
+  EXPECT_EQ(mirror.source_config, (SourceConfig{{"sasl.jaas.config", "${file:/f:sasl.jaas.config}"}}));
+  EXPECT_EQ(ignored, std::vector<std::string>{"acks"});
+  EXPECT_FALSE(admin::has_literal_secret("sasl.jaas.config", "M required password=\"${file:/p}\";"));
+  EXPECT_EQ(admin::MirrorArguments::decode(admin::MirrorArguments{mirror}.encode()).definition, mirror);
+}
+
+}  // namespace
+}  // namespace weir::mirror

@@ -1,0 +1,77 @@
+// Keeps the topics, offsets and ACLs of one mirror up to date, advances its phases, and executes its commands.
+//
+// Owner: MirrorCoordinator, with the requests in progress.
+//
+// Invariants:
+// - Commands and rounds of synchronization exclude each other, so no older offsets overwrite those of a promotion.
+// - Phases advance without the source, and from the metadata alone, so the next coordinator completes a promotion.
+#pragma once
+
+#include "weir/admin/mirror_messages.h"
+#include "weir/mirror/sync/destination.h"
+#include "weir/mirror/sync/group_copier.h"
+#include "weir/runtime/semaphore.h"
+
+namespace weir::mirror {
+
+class Synchronizer {
+ public:
+  Synchronizer(const Destination& destination, SourceFactory& sources, MirrorDefinition mirror)
+      : destination_(destination), sources_(sources), name_(std::move(mirror.name)), id_(mirror.id) {}
+
+  // The two background tasks. They end after request_stop().
+  static Task<void> run_rounds(std::shared_ptr<Synchronizer> self);
+  static Task<void> run_phases(std::shared_ptr<Synchronizer> self);
+  void request_stop() { stop_.request_stop(); }
+  void on_state_changed() { state_changed_.set(); }
+
+  Task<Result<admin::MirrorStatus>> status(runtime::StopToken stop);
+  // Any command except create.
+  Task<Result<void>> execute(std::string action, admin::MirrorArguments arguments, bool validate_only, runtime::StopToken stop);
+  // Starts a round, and waits for it for a limited time.
+  Task<void> synchronize_now(runtime::StopToken stop);
+
+  const std::string& name() const { return name_; }
+  bool has_error() const { return !error_.empty() || !phase_error_.empty(); }
+
+ private:
+  runtime::Executor& executor() const { return destination_.env.executor; }
+  metadata::ImageRef image() const { return destination_.service.image(); }
+  Result<MirrorDefinition> definition() const;
+
+  Task<Result<void>> round(const MirrorDefinition& mirror, runtime::StopToken stop);
+  Task<Result<void>> sync_topics(const MirrorDefinition& mirror, bool applies, runtime::StopToken stop);
+  Task<Result<void>> sync_acls(const MirrorDefinition& mirror, runtime::StopToken stop);
+  Task<Result<void>> sync_offsets(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics,
+                                  bool is_final, runtime::StopToken stop);
+  Task<void> close_source();
+
+  Task<Result<void>> promote(MirrorDefinition mirror, admin::MirrorArguments arguments, bool validate_only,
+                             runtime::StopToken stop);
+  Task<Result<std::vector<admin::MirrorTopicStatus>>> check_caught_up(const MirrorDefinition& mirror, const NameFilter& filter,
+                                                                      runtime::StopToken stop);
+  Task<Result<void>> prepare_promotion(const MirrorDefinition& mirror, const NameFilter& filter, bool validate_only,
+                                       runtime::StopToken stop);
+
+  const Destination& destination_;
+  SourceFactory& sources_;
+  const std::string name_;
+  const Uuid id_;
+  std::unique_ptr<Source> source_;
+  SourceEnds ends_;
+  GroupCopier groups_;
+  SyncFindings topic_findings_;
+  SyncFindings acl_findings_;
+  std::map<std::string, std::string> rejected_topics_;  // by the controller, with its reason
+  std::string error_;
+  std::string phase_error_;
+  TimestampMs synced_at_ = kNoTimestamp;
+  runtime::Semaphore turn_{1};
+  runtime::Event round_due_;
+  runtime::Event round_ended_;
+  runtime::Event state_changed_;
+  runtime::StopSource round_stop_;
+  runtime::StopSource stop_;
+};
+
+}  // namespace weir::mirror
