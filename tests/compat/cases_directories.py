@@ -314,7 +314,9 @@ def directories_adopt(t):
         owner = home.open("kafka")
         create(owner, "plain", 1, {})
         put(owner, "plain", wire.batch([(b"k", b"v")]))
-        running = adopt(t, home, "--check", code=1)
+        report = json.loads(adopt(t, home, "--check", "--json"))
+        assert report["works"] and report["running"] and not report["adopted"], report
+        running = adopt(t, home, code=1)
         assert "a server is running on" in running and "stop it first" in running, running
         home.close()
         before = listing(home)

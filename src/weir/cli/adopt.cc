@@ -35,8 +35,8 @@ usage: weir adopt [--check | --undo] [--json] DIR...
   --undo     return the directories to Kafka after a clean shutdown of Weir
   --json     print one JSON object
 
-Stop the server that uses the directories first. Weir uses Kafka's files in place: this command only adds the file
-weir-adopted.txt. After --undo, Kafka keeps all records that were written through Weir.
+Stop the server that uses the directories first, except for --check. Weir uses Kafka's files in place: this command only
+adds the file weir-adopted.txt. After --undo, Kafka keeps all records that were written through Weir.
 
 examples
   weir adopt --check /var/lib/kafka/data
@@ -69,6 +69,7 @@ void print_text(const AdoptReport& report) {
              features.empty() ? "" : ", ", features);
   for (const node::AdoptDirectory& directory : report.directories) {
     fmt::print("{}: {} partitions, {}, {}\n", directory.path, directory.logs, bytes_text(static_cast<double>(directory.bytes)),
+               report.is_running ? std::string("in use") :
                directory.was_clean ? std::string("stopped cleanly")
                                    : fmt::format("not stopped cleanly: {} in {} partitions will be recovered at startup",
                                                  bytes_text(static_cast<double>(directory.bytes_to_recover)), directory.logs_to_recover));
@@ -108,15 +109,15 @@ void print_json(const AdoptReport& report, bool adopted) {
     problems.push_back(fmt::format(R"({{"what":{},"way_out":{}}})", json_string(problem.what), json_string(problem.way_out)));
   }
   for (const std::string& note : report.notes) notes.push_back(json_string(note));
-  fmt::print(R"({{"works":{},"adopted":{},"cluster_id":{},"node_id":{},"kraft_version":{},"features":{{{}}},"brokers":{},)"
+  fmt::print(R"({{"works":{},"adopted":{},"running":{},"cluster_id":{},"node_id":{},"kraft_version":{},"features":{{{}}},"brokers":{},)"
              R"("topics_in_metadata":{},"directories":{},"topics":{},"problems":{},"notes":{}}})"
              "\n",
-             report.works(), adopted, json_string(report.cluster_id), report.node_id, report.kraft_version, fmt::join(features, ","),
+             report.works(), adopted, report.is_running, json_string(report.cluster_id), report.node_id, report.kraft_version, fmt::join(features, ","),
              report.brokers, report.topics_in_metadata, json_list(directories), json_list(topics), json_list(problems), json_list(notes));
 }
 
 runtime::Task<Result<int>> adopt_directories(runtime::Environment& environment, AdoptArgs args) {
-  WEIR_CO_TRY(const AdoptReport report, co_await node::inspect_directories(environment, args.dirs));
+  WEIR_CO_TRY(const AdoptReport report, co_await node::inspect_directories(environment, args.dirs, args.check));
   if (args.undo) {
     WEIR_CO_CHECK(co_await node::undo_adoption(environment, report));
     fmt::print("{}: adoption undone; Kafka can start with all records that were written through Weir\n", report.directories.front().path);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/metadata/controller/features.h"
 #include "weir/metadata/records.h"
 
 namespace weir::metadata {
@@ -97,6 +98,7 @@ Result<void> ImagePublisher::apply(const raft::CommittedBatch& batch) {
 Result<void> ImagePublisher::apply_value(ByteView value, Offset offset) {
   const Result<MetadataRecord> record = decode_record(value);
   if (!record) {
+    WEIR_CHECK(check_metadata_version(delta_->after().feature_level("metadata.version")));
     return fail(
         ErrorCode::kUnsupportedFeature,
         fmt::format("the metadata record at offset {} cannot be read ({}): it was written by a newer server or is corrupt; "

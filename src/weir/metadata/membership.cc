@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "weir/metadata/controller/features.h"
+
 namespace weir::metadata {
 
 using runtime::Task;
@@ -59,6 +61,12 @@ Task<Result<BrokerEpoch>> Membership::join(protocol::BrokerRegistrationRequest r
     if (code == ErrorCode::kNone) {
       epoch_ = response->broker_epoch;
       break;
+    }
+    if (code == ErrorCode::kUnsupportedVersion) {
+      // The response does not name the feature, but the metadata log has its level.
+      while (metadata_.image()->features.empty() && executor.now() < once.deadline.when)
+        WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kRegistrationBackoff, patience.stop));
+      if (const Result<void> known = check_features(*metadata_.image()); !known) co_return fail(code, known.error().message());
     }
     const bool is_duplicate = code == ErrorCode::kDuplicateBrokerRegistration;
     rejected_until = is_duplicate ? std::min(rejected_until, executor.now() + kDuplicateTimeout) : kFarFuture;

@@ -372,6 +372,7 @@ Task<Result<void>> open_with(Environment environment, std::string feature, int16
 TEST(MetadataService, refuses_features_it_does_not_serve) {
   const std::tuple<const char*, int16_t, const char*> cases[] = {
       {"metadata.version", 31, "metadata.version 31"},
+      {"metadata.version", 33, "weir mirror create"},
       {"metadata.version", 6, "metadata.version 6"},
       {"transaction.version", 3, "transaction.version"},
       {"group.version", 2, "group.version 2"},

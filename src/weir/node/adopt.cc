@@ -97,7 +97,7 @@ Task<Result<void>> inspect_directory(runtime::Environment& environment, AdoptDir
 
 // Which cluster and node the directories belong to; the one with the metadata log comes to the front.
 Task<Result<std::vector<storage::MetaProperties>>> identify(runtime::Environment& environment, std::vector<std::string>* dirs,
-                                                            AdoptReport* report) {
+                                                            bool allows_running, AdoptReport* report) {
   std::vector<storage::MetaProperties> all;
   std::optional<size_t> metadata_at;
   std::optional<size_t> bootstrap_at;
@@ -114,7 +114,8 @@ Task<Result<std::vector<storage::MetaProperties>>> identify(runtime::Environment
     const bool has_lock = co_await exists(environment.disk, lock_file);
     if (has_lock) {
       const auto lock = co_await environment.disk.lock(lock_file);
-      if (!lock) co_return fail(lock.error().within(fmt::format("a server is running on {}; stop it first", dir)));
+      if (!lock && allows_running && lock.error().code() == ErrorCode::kLocked) report->is_running = true;
+      else if (!lock) co_return fail(lock.error().within(fmt::format("a server is running on {}; stop it first", dir)));
     }
     const bool has_metadata = co_await exists(environment.disk, fmt::format("{}/{}", dir, kMetadataLogName));
     const bool has_bootstrap = co_await exists(environment.disk, fmt::format("{}/{}", dir, raft::kBootstrapCheckpoint));
@@ -143,12 +144,8 @@ Task<Result<std::vector<storage::MetaProperties>>> identify(runtime::Environment
   co_return all;
 }
 
-}  // namespace
-
-Task<Result<AdoptReport>> inspect_directories(runtime::Environment& environment, std::vector<std::string> dirs) {
-  WEIR_ASSERT(!dirs.empty());
-  AdoptReport report;
-  WEIR_CO_TRY(const std::vector<storage::MetaProperties> properties, co_await identify(environment, &dirs, &report));
+Task<Result<void>> inspect_once(runtime::Environment& environment, std::vector<std::string> dirs, bool allows_running, AdoptReport& report) {
+  WEIR_CO_TRY(const std::vector<storage::MetaProperties> properties, co_await identify(environment, &dirs, allows_running, &report));
   std::map<std::string, AdoptTopic> topics;
   for (size_t i = 0; i < dirs.size(); ++i) {
     AdoptDirectory& directory = report.directories.emplace_back();
@@ -157,8 +154,21 @@ Task<Result<AdoptReport>> inspect_directories(runtime::Environment& environment,
     WEIR_CO_CHECK(co_await inspect_directory(environment, &directory, &topics, &report));
   }
   for (auto& [name, topic] : topics) report.topics.push_back(std::move(topic));
-  WEIR_CO_CHECK(co_await inspect_metadata(environment, dirs.front(), properties.front().directory_id, &report));
-  co_return report;
+  co_return co_await inspect_metadata(environment, dirs.front(), properties.front().directory_id, &report);
+}
+
+}  // namespace
+
+Task<Result<AdoptReport>> inspect_directories(runtime::Environment& environment, std::vector<std::string> dirs, bool allows_running) {
+  WEIR_ASSERT(!dirs.empty());
+  constexpr int kAttemptsMax = 5;  // a running server can delete a file after it was listed
+  for (int attempt = 1;; ++attempt) {
+    AdoptReport report;
+    const Result<void> inspected = co_await inspect_once(environment, dirs, allows_running, report);
+    if (report.is_running) report.notes.emplace_back("a server is running on these directories; stop it before you adopt them");
+    if (inspected) co_return report;
+    if (!report.is_running || attempt == kAttemptsMax) co_return fail(inspected.error());
+  }
 }
 
 Task<Result<void>> write_adoption(runtime::Environment& environment, const AdoptReport& report) {
@@ -182,6 +192,7 @@ Task<Result<void>> undo_adoption(runtime::Environment& environment, const AdoptR
     co_return fail(ErrorCode::kNotFound, fmt::format("{} was not adopted: nothing to undo\n"
                                                      "after a clean shutdown, Kafka can use Weir's log directories without conversion", dir));
   }
+  if (report.has_mirrors) co_return fail(ErrorCode::kInvalidRequest, "the node has a mirror, which Kafka cannot continue\nstart Weir, then promote and delete the mirror");
   for (const AdoptDirectory& directory : report.directories) {
     if (directory.was_clean) continue;
     co_return fail(ErrorCode::kInvalidRequest, fmt::format("{} was not stopped cleanly\nstart Weir on it, stop it with SIGTERM, then run the undo again", directory.path));

@@ -49,6 +49,8 @@ struct AdoptReport {
   BrokerId node_id{-1};
   std::vector<std::pair<std::string, int16_t>> features;  // finalized, by name
   int16_t kraft_version = 0;
+  bool is_running = false;  // a server has locked one of the directories
+  bool has_mirrors = false;
   size_t brokers = 0;
   size_t topics_in_metadata = 0;
   Offset metadata_end{0};
@@ -61,13 +63,14 @@ struct AdoptReport {
 };
 
 // Directories in any order. What stands in the way of a start is in the report's problems. Errors: kLocked (a server runs on
-// one of them), kNotFound, kPermissionDenied, kDiskError, kMalformedFile (a file that cannot be read as what it is).
-Task<Result<AdoptReport>> inspect_directories(runtime::Environment& environment, std::vector<std::string> dirs);
+// one of them, without `allows_running`), kNotFound, kPermissionDenied, kDiskError, kMalformedFile.
+Task<Result<AdoptReport>> inspect_directories(runtime::Environment& environment, std::vector<std::string> dirs,
+                                              bool allows_running);
 
 // Leaves the note. Errors: those of writing a file.
 Task<Result<void>> write_adoption(runtime::Environment& environment, const AdoptReport& report);
 // Takes it away again, after a look whether Kafka can go on. Errors: kNotFound (there is no note), kInvalidRequest (the
-// directories were not stopped cleanly).
+// directories were not stopped cleanly, or have a mirror).
 Task<Result<void>> undo_adoption(runtime::Environment& environment, const AdoptReport& report);
 
 }  // namespace weir::node

@@ -6,6 +6,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/node/adopt_parts.h"
 #include "weir/node/metadata_replay.h"
 #include "weir/raft/quorum_state.h"
@@ -26,7 +27,7 @@ void judge_topics(const metadata::MetadataImage& image, AdoptReport& report) {
   }
   if (!tiered.empty()) {
     report.problems.push_back({fmt::format("topics use Kafka's tiered storage, which Weir cannot read: {}", fmt::join(tiered, ", ")),
-                               "copy them with MirrorMaker, or delete their tiered records in Kafka first: "
+                               "copy them with weir mirror create, or delete their tiered records in Kafka first: "
                                "remote.storage.enable=false and remote.log.delete.on.disable=true"});
   }
   if (!elsewhere.empty()) {
@@ -41,27 +42,34 @@ void note_kept(const metadata::MetadataImage& image, AdoptReport& report) {
   if (image.scram.size() > 0) report.notes.push_back(fmt::format("{} SCRAM credentials are kept: they are valid on SASL listeners", image.scram.size()));
 }
 
+AdoptProblem feature_problem(const Error& error) {
+  const std::string& text = error.message();
+  const size_t line = text.find('\n');
+  return {text.substr(0, line), line == std::string::npos ? std::string() : text.substr(line + 1)};
+}
+
 }  // namespace
 
 Task<Result<void>> inspect_metadata(runtime::Environment& environment, std::string dir, Uuid directory_id, AdoptReport* report) {
   const Result<ReplayedMetadata> replayed = co_await replay_metadata(environment.disk, dir);
+  if (!replayed && replayed.error().code() == ErrorCode::kUnsupportedFeature) {
+    report->problems.push_back(feature_problem(replayed.error()));
+    co_return Result<void>();
+  }
   if (!replayed) {
     if (replayed.error().code() != ErrorCode::kUnsupportedVersion) co_return fail(replayed.error().within("cannot read the metadata log"));
     report->problems.push_back({fmt::format("the metadata log contains records from a newer Kafka version: {}", replayed.error().message()),
-                                "continue to use the Kafka version that wrote it"});
+                                "copy the cluster with weir mirror create"});
     co_return Result<void>();
   }
   const metadata::MetadataImage& image = *replayed->image;
   report->kraft_version = replayed->control.kraft_version;
   report->metadata_end = replayed->end;
+  report->has_mirrors = metadata::has_mirrors(image);
   report->brokers = image.brokers.size();
   report->topics_in_metadata = image.topics_by_name.size();
   for (const auto& [name, level] : image.features) report->features.emplace_back(name, level);
-  if (const Result<void> served = metadata::check_features(image); !served) {
-    const std::string text = served.error().message();
-    const size_t line = text.find('\n');
-    report->problems.push_back({text.substr(0, line), line == std::string::npos ? std::string() : text.substr(line + 1)});
-  }
+  if (const Result<void> served = metadata::check_features(image); !served) report->problems.push_back(feature_problem(served.error()));
   WEIR_CO_TRY(const raft::ElectionState election, co_await raft::read_quorum_state(environment.disk, fmt::format("{}/{}", dir, kMetadataLogName)));
   size_t others = 0;
   for (const raft::Voter& voter : replayed->control.voters) others += voter.id != report->node_id || voter.directory_id != directory_id ? 1 : 0;

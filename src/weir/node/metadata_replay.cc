@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/metadata/controller/features.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
 #include "weir/raft/snapshot.h"
@@ -67,8 +68,12 @@ class MetadataReplay {
  private:
   Result<void> apply(const std::vector<ByteView>& values, Offset at) {
     for (const ByteView value : values) {
-      WEIR_TRY(const metadata::MetadataRecord record, metadata::decode_record(value));
-      WEIR_CHECK(delta_.apply(record, at));
+      const Result<metadata::MetadataRecord> record = metadata::decode_record(value);
+      if (!record) {
+        WEIR_CHECK(metadata::check_metadata_version(delta_.after().feature_level("metadata.version")));
+        return fail(record.error());
+      }
+      WEIR_CHECK(delta_.apply(*record, at));
       at = at.next();
     }
     return {};

@@ -22,7 +22,7 @@ struct ReplayedMetadata {
 };
 
 // `dir` is the log directory that holds the metadata log. Errors: kMalformedFile, kUnsupportedVersion (a record of a newer
-// version), kDiskError.
+// version), kUnsupportedFeature (the same, if metadata.version explains it), kDiskError.
 runtime::Task<Result<ReplayedMetadata>> replay_metadata(runtime::Disk& disk, std::string dir);
 
 }  // namespace weir::node

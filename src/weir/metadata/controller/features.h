@@ -40,6 +40,8 @@ std::span<const SupportedFeature> registered_features();
 
 // Errors: kUnsupportedFeature with a sentence that names the feature, its level and the way out.
 Result<void> check_features(const MetadataImage& image);
+// Errors: kUnsupportedFeature if `level` is newer than kMetadataVersion.
+Result<void> check_metadata_version(int16_t level);
 
 // Whose controller leads: Weir's, or Apache Kafka's. None while the leader is unknown or has not registered.
 std::optional<bool> is_led_by_weir(const MetadataImage& image);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/metadata/controller/features.h"
 #include "weir/node/join/join_wait_log.h"
 #include "weir/protocol/api_versions.h"
 #include "weir/protocol/describe_cluster.h"
@@ -189,6 +190,8 @@ Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<E
   JoinWaitLog line(environment);
   for (;;) {
     Result<DiscoveredCluster> found = co_await try_find_cluster(access, join, {Deadline::never(), stop});
+    if (found && found->features.contains("metadata.version"))
+      WEIR_CO_CHECK(metadata::check_metadata_version(found->features.at("metadata.version")));
     if (found) co_return found;
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
     line.report(found.error());

@@ -46,7 +46,7 @@ struct ClusterAccess {
 };
 
 // Retries until one of the addresses reports a cluster whose quorum has a leader. Logs the reason for waiting every few seconds.
-// Errors: kCancelled.
+// Errors: kCancelled, kUnsupportedFeature (its metadata.version is too new).
 runtime::Task<Result<DiscoveredCluster>> find_cluster(ClusterAccess access, std::vector<runtime::Endpoint> join,
                                                       runtime::StopToken stop);
 
