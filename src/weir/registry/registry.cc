@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/client/reaction.h"
+#include "weir/client/topic_mirror.h"
 #include "weir/client/transaction.h"
 #include "weir/http/text.h"
 #include "weir/registry/call.h"
@@ -51,12 +52,6 @@ class RecordedPermissions final : public Permissions {
   mutable std::set<std::pair<auth::Permission, std::string>> allowed_;
 };
 
-client::NewTopic new_schemas_topic() {
-  return {.name = std::string(kSchemasTopic),
-          .partitions = 1,
-          .configs = {{"cleanup.policy", "compact"}, {"max.message.bytes", std::to_string(2 * kRequestBytesMax)}}};
-}
-
 ApiResult<Reply> flatten_store_error(Result<ApiResult<Reply>> outcome) {
   if (outcome) return std::move(*outcome);
   const ErrorCode code = outcome.error().code();
@@ -67,6 +62,7 @@ ApiResult<Reply> flatten_store_error(Result<ApiResult<Reply>> outcome) {
                               "registry is busy with large schemas{}; try again",
                               kRequestTimeout / 1s, kSchemasTopic, cause.empty() ? "" : " (" + cause + ")"));
   }
+  if (code == ErrorCode::kPolicyViolation) return reject(ApiCode::kNotPermitted, outcome.error().message());
   const bool is_too_large = code == ErrorCode::kMessageTooLarge || code == ErrorCode::kRecordListTooLarge;
   return reject(is_too_large ? ApiCode::kSchemaTooLarge : ApiCode::kStoreError,
                 fmt::format("cannot use topic {}: {}", kSchemasTopic, outcome.error().describe()));
@@ -170,6 +166,13 @@ class Registry::Store {
       const auto created = co_await admin.create_topic(new_schemas_topic(), false, patience);
       if (!created && created.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(created.error());
       co_return Result<void>();
+    }
+    WEIR_CO_TRY(const std::string mirror, co_await client::mirror_of_topic(cluster_, topic->name, patience));
+    if (!mirror.empty()) {
+      co_return fail(ErrorCode::kPolicyViolation,
+                     fmt::format("the registry is read-only while mirror \"{0}\" copies topic {1}; change the source's registry, "
+                                 "or run weir mirror promote {0}",
+                                 mirror, kSchemasTopic));
     }
     WEIR_CO_TRY(const auto configs, co_await admin.describe_configs({client::ResourceType::kTopic, topic->name}, patience));
     for (const client::ConfigEntry& config : configs) {

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/client/consumer.h"
+#include "weir/registry/registry.h"
 
 namespace weir::registry {
 namespace {
@@ -18,6 +19,12 @@ constexpr Duration kIdleBeforeReload = std::chrono::minutes(10);
 constexpr Duration kPositionCheckInterval = 2ms;
 
 }  // namespace
+
+client::NewTopic new_schemas_topic() {
+  return {.name = std::string(kSchemasTopic),
+          .partitions = 1,
+          .configs = {{"cleanup.policy", "compact"}, {"max.message.bytes", std::to_string(2 * kRequestBytesMax)}}};
+}
 
 Task<bool> is_schemas_topic_replaced(client::Cluster* cluster, Uuid* known, client::Patience patience) {
   const std::string name(kSchemasTopic);
@@ -41,9 +48,12 @@ Task<Result<void>> TopicReader::catch_up(client::TopicPtr topic, client::Isolati
   client::Admin admin(cluster_);
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic->name, {kOnlyPartition}, client::kLatest, patience, end_by));
   const Offset end = ends.at(0).offset;
-  if (topic->id != topic_id_ || end < next_ || (end > next_ && began - current_at_ > kIdleBeforeReload)) {
+  const LeaderEpoch epoch = topic->partitions.front().leader_epoch;
+  if (topic->id != topic_id_ || epoch != leader_epoch_ || end < next_ ||
+      (end > next_ && began - current_at_ > kIdleBeforeReload)) {
     reset();
     topic_id_ = topic->id;
+    leader_epoch_ = epoch;
     current_at_ = began;
   }
   if (next_ < end) {

@@ -16,6 +16,8 @@ namespace weir::registry {
 
 using runtime::Task;
 
+client::NewTopic new_schemas_topic();
+
 // Updates `known` to the ID of _schemas. Returns whether it has changed, so that a schema ID may stand for another schema.
 // Returns false if no broker responds.
 Task<bool> is_schemas_topic_replaced(client::Cluster* cluster, Uuid* known, client::Patience patience);
@@ -39,6 +41,7 @@ class TopicReader {
   client::Cluster& cluster_;
   Subjects subjects_;
   Uuid topic_id_;
+  LeaderEpoch leader_epoch_ = kNoLeaderEpoch;  // the log can have been truncated if it changes
   Offset next_{0};
   MonoTime current_at_;  // the records from next_ on are younger than this, or the read from offset 0 began then
 };
