@@ -3,7 +3,7 @@
 #
 # The files are sorted by their paths within the module, and a new batch starts at each name below. A new file changes only its own
 # batch, and the others stay in the compiler cache. Every preset has the same batches.
-set(WEIR_CUTS_weir_cli config/)
+set(WEIR_CUTS_weir_cli config/ mirror/ produce)
 set(WEIR_CUTS_weir_columnar functions/ functions/r)
 set(WEIR_CUTS_weir_coordinator partition_writer)
 set(WEIR_CUTS_weir_engine ddl/ failover/ job/ query/query_s)

@@ -78,13 +78,14 @@ class Backup {
 
  private:
   std::string path(std::string_view name) const { return fmt::format("{}/{}", args_.dir, name); }
+  std::string_view dir_option() const { return args_.tails.empty() ? "--to" : "--backup-dir"; }
 
   // The general hints for these errors name --data-dir.
-  static Error with_disk_hint(const Error& error) {
+  Error with_disk_hint(const Error& error) const {
     const bool is_full = error.code() == ErrorCode::kNoSpace;
     if (!is_full && error.code() != ErrorCode::kPermissionDenied) return error;
-    return Error(error.code(), fmt::format("{}\n{}, or choose another directory with --to", error.message(),
-                                           is_full ? "free some space on that disk" : "change the directory's permissions"));
+    return Error(error.code(), fmt::format("{}\n{}, or choose another directory with {}", error.message(),
+                                           is_full ? "free some space on that disk" : "change the directory's permissions", dir_option()));
   }
 
   Task<Result<void>> prepare_directory() {
@@ -94,7 +95,7 @@ class Backup {
     WEIR_CO_TRY(const auto entries, co_await disk_.list(args_.dir));
     const bool is_unfinished = std::ranges::any_of(entries, [](const auto& one) { return one.name == kUnfinishedName; });
     if (!entries.empty() && !is_unfinished) {
-      co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} is not empty\nspecify a new or empty directory with --to", args_.dir));
+      co_return fail(ErrorCode::kAlreadyExists, fmt::format("{} is not empty\nspecify a new or empty directory with {}", args_.dir, dir_option()));
     }
     if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/topics"));
     if (is_unfinished) WEIR_CO_CHECK(co_await disk_.remove_all(args_.dir + "/sql"));
@@ -124,7 +125,8 @@ class Backup {
     if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
     keep_positions_of_topics();
     for (const auto& topic : manifest_.topics) for (const auto& one : topic.partitions) offsets_total_ += static_cast<uint64_t>(one.end - one.start);
-    WEIR_CO_CHECK(co_await copy_records());
+    WEIR_CO_CHECK(co_await copy_records(true));
+    WEIR_CO_CHECK(co_await copy_records(false));
     std::erase_if(unstable_, [&](const UnstablePartition& one) {  // the state of a SQL job may have raised the end
       const auto topic = std::ranges::find(manifest_.topics, one.key.topic, &BackupTopic::name);
       return topic->partitions[static_cast<size_t>(one.key.index.value())].end > one.stable_end.value();
@@ -232,22 +234,35 @@ class Backup {
     WEIR_CO_TRY(const auto starts, co_await context_.admin.list_offsets(topic->name, {}, client::kEarliest, context_.patience(), client::Isolation::kReadCommitted));
     for (size_t i = 0; i < ends.size() && i < starts.size(); ++i) {
       kept.partitions.push_back({.index = ends[i].partition.value(), .start = std::min(starts[i].offset, ends[i].offset).value(), .end = ends[i].offset.value()});
-      if (i < high->size() && ends[i].offset < (*high)[i].offset) unstable_.push_back({{topic->name, ends[i].partition}, ends[i].offset, (*high)[i].offset});
+      if (!args_.tails.empty()) keep_tail(topic->name, kept.partitions.back(), high->at(i).offset);
+      else if (i < high->size() && ends[i].offset < (*high)[i].offset) unstable_.push_back({{topic->name, ends[i].partition}, ends[i].offset, (*high)[i].offset});
     }
     manifest_.topics.push_back(std::move(kept));
     co_return Result<void>();
   }
 
-  Task<Result<void>> copy_records() {
+  // An open transaction cannot end in a read-only topic, and hides the later records from a read_committed consumer.
+  void keep_tail(const std::string& topic, BackupPartition& partition, Offset high_watermark) {
+    const auto tail = args_.tails.find({topic, PartitionIndex(partition.index)});
+    if (tail != args_.tails.end() && partition.end < high_watermark.value()) {
+      partition.end = high_watermark.value();
+      uncommitted_.insert(tail->first);
+      warnings_.push_back(fmt::format("{}-{} has an open transaction, so its backup includes uncommitted and aborted records", topic, partition.index));
+    }
+    partition.start = tail == args_.tails.end() ? partition.end : std::clamp(tail->second.value(), partition.start, partition.end);
+  }
+
+  Task<Result<void>> copy_records(bool read_committed) {
     std::vector<OutFile> all;
     for (BackupTopic& topic : manifest_.topics) {
       for (BackupPartition& one : topic.partitions) {
+        if (uncommitted_.contains({topic.name, PartitionIndex(one.index)}) == read_committed) continue;
         if (one.start < one.end) all.push_back({&one, topic.name, nullptr, {}});
       }
     }
     for (size_t at = 0; at < all.size(); at += kPartitionsAtOnceMax) {
       const std::span<OutFile> some = std::span(all).subspan(at, std::min(kPartitionsAtOnceMax, all.size() - at));
-      client::Consumer consumer(context_.cluster, {.read_committed = true, .passes_gaps = true});
+      client::Consumer consumer(context_.cluster, {.read_committed = read_committed, .passes_gaps = true});
       Result<void> done = co_await copy_some(&consumer, some);
       co_await consumer.close();
       if (!done) co_return done;
@@ -352,6 +367,7 @@ class Backup {
   void report_done() const {
     const Duration took = context_.env.executor.now() - began_;
     for (const std::string& warning : warnings_) command::report_warning(warning);
+    if (!args_.tails.empty()) return;
     const uint64_t objects = manifest_.sql ? manifest_.sql->objects : 0;
     if (args_.cluster.json) {
       fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f},\"sql_objects\":{},\"warnings\":{}}}\n", json_string(args_.dir), manifest_.topics.size(),
@@ -370,6 +386,7 @@ class Backup {
   Manifest manifest_;
   std::vector<std::string> warnings_;
   std::vector<UnstablePartition> unstable_;
+  std::set<client::PartitionKey> uncommitted_;
   Progress progress_;
   MonoTime began_;
   bool made_directory_ = false;

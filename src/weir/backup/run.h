@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "weir/client/partition_key.h"
 #include "weir/command/client_command.h"
 
 namespace weir::backup {
@@ -21,6 +22,8 @@ struct BackupArgs {
   bool no_sql = false;
   std::string sql_group;  // that of `weir sql run --group`; empty for the objects of the cluster
   bool verify = false;  // only look at the directory
+  // For weir mirror create --truncate: only these partitions, each from its offset to the high watermark. No summary is printed.
+  std::map<client::PartitionKey, Offset> tails = {};
 };
 
 struct RestoreArgs {

@@ -19,13 +19,6 @@ using registry::SubjectVersion;
 
 namespace {
 
-std::unexpected<Error> schema_conflict(std::string_view what) {
-  return fail(ErrorCode::kAlreadyExists,
-              fmt::format("{} another schema in this cluster than in the backup\n"
-                          "restore into another cluster; or, if no topic here needs its schemas, delete topic {} first",
-                          what, kSchemasTopic));
-}
-
 Task<Result<void>> send_schema_records(ClientContext* context, client::Producer* producer,
                                        const std::vector<registry::SchemasRecord>* records) {
   std::vector<client::Delivery> deliveries;
@@ -110,6 +103,13 @@ bool SchemaRestore::has_same_schema(int32_t id) const {
          (*theirs)->normalized_text() == (*ours)->normalized_text();
 }
 
+std::unexpected<Error> SchemaRestore::schema_conflict(std::string_view what) const {
+  return fail(ErrorCode::kAlreadyExists,
+              fmt::format("{} another schema in this cluster than in the {}\n"
+                          "{} into another cluster; or, if no topic here needs its schemas, delete topic {} first",
+                          what, is_import_ ? "source registry" : "backup", is_import_ ? "mirror" : "restore", kSchemasTopic));
+}
+
 Result<void> SchemaRestore::plan_merge() {
   const registry::Subjects& target = target_.subjects();
   // In the order of their IDs, so that none looks deleted after an interruption.
@@ -125,14 +125,17 @@ Result<void> SchemaRestore::plan_merge() {
     if (stored != nullptr && stored->id != version->id)
       return schema_conflict(fmt::format("version {} of subject \"{}\" stands for", version->number, version->subject));
     subjects.insert(version->subject);
-    if (stored != nullptr && (!stored->is_deleted || version->is_deleted)) continue;
+    if (stored != nullptr && (stored->is_deleted == version->is_deleted || (version->is_deleted && !is_import_))) continue;
     added_.push_back(registry::version_record(*version));
     ++added_versions_;
   }
   if (saved_.highest_id() > target.highest_id()) added_.push_back(registry::highest_id_record(saved_.highest_id()));
   for (const std::string& subject : subjects) {
-    if (saved_.own_config(subject) != nullptr && target.own_config(subject) == nullptr)
-      added_.push_back(registry::config_record(subject, *saved_.own_config(subject)));
+    const registry::SubjectConfig* const saved = saved_.own_config(subject);
+    const registry::SubjectConfig* const stored = target.own_config(subject);
+    if (saved != nullptr &&
+        (stored == nullptr || (is_import_ && (stored->level != saved->level || stored->normalize != saved->normalize))))
+      added_.push_back(registry::config_record(subject, *saved));
     if (!saved_.own_mode(subject).empty() && target.own_mode(subject).empty())
       added_.push_back(registry::mode_record(subject, saved_.own_mode(subject)));
   }
@@ -157,6 +160,19 @@ void SchemaRestore::describe(const std::map<std::string, RecordSummary>& records
     if (!is_target_known_) problem = "was not checked, because topic _schemas cannot be read";
     messages.warnings.add(topic, fmt::format("records have schema ID {}, which {}", *id, problem));
   }
+}
+
+Task<Result<size_t>> SchemaRestore::import_subjects(registry::Subjects source, bool is_repeated) {
+  saved_ = std::move(source);
+  is_import_ = true;
+  WEIR_CO_TRY(const bool exists, co_await read_target());
+  if (is_repeated) saved_topic_ = target_topic_;
+  WEIR_CO_CHECK(plan_merge());
+  const size_t versions = added_versions_;
+  if (!exists)
+    WEIR_CO_CHECK(co_await context_.admin.create_topic(registry::new_schemas_topic(), args_.dry_run, context_.patience()));
+  if (!args_.dry_run) WEIR_CO_CHECK(co_await restore());
+  co_return versions;
 }
 
 Task<Result<void>> SchemaRestore::restore() {

@@ -31,7 +31,9 @@ extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, 
     kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand,
     kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
     kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand,
-    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRestoreCommand;
+    kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRestoreCommand, kMirrorCommand, kMirrorCreateCommand,
+    kMirrorStatusCommand, kMirrorPromoteCommand, kMirrorPauseCommand, kMirrorResumeCommand, kMirrorVerifyCommand,
+    kMirrorDeleteCommand;
 
 namespace {
 
@@ -76,6 +78,7 @@ operations
   backup --to DIR             back up topics, committed offsets and SQL objects
   restore DIR                 restore a backup
   tier check|restore URL      check tiered storage, or rebuild a cluster from it
+  mirror COMMAND              copy another cluster: create, status, promote, pause, resume, verify, delete
   bench COMMAND               run a benchmark: produce, consume, e2e, connections, groups
 
 demos
@@ -181,6 +184,14 @@ std::span<const Command> command_list() {
       kTierCommand,
       kTierCheckCommand,
       kTierRestoreCommand,
+      kMirrorCommand,
+      kMirrorCreateCommand,
+      kMirrorStatusCommand,
+      kMirrorPromoteCommand,
+      kMirrorPauseCommand,
+      kMirrorResumeCommand,
+      kMirrorVerifyCommand,
+      kMirrorDeleteCommand,
       kDoctorCommand,
       kCompletionCommand,
       kVersionCommand,

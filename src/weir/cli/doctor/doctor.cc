@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/health.h"
+#include "weir/admin/mirror_health.h"
 #include "weir/admin/quorum.h"
 #include "weir/admin/record_times.h"
 #include "weir/admin/retention_probe.h"
@@ -53,7 +54,7 @@ space, lost records, risky configuration, unauthenticated listeners and ACLs tha
 also checks resource limits and memory. It lists views, sinks and alerts that are stopped, catching up or missing rows,
 stalled groups, and the groups and views whose unread records retention is about to delete. It also checks that every
 SQL job has an owner and a standby, and that the SQL catalog and the state of the jobs are replicated. If tiered
-storage fails or falls behind, it estimates how long the disks will last.
+storage fails or falls behind, it estimates how long the disks will last. It reports the errors and the lag of mirrors.
 
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
@@ -117,6 +118,10 @@ class Doctor {
     }
     const Findings of_tier = co_await admin::check_tiered_storage(&context_.cluster, options_);
     findings_.insert(findings_.end(), of_tier.begin(), of_tier.end());
+    if (has_quorum) {
+      const auto mirrors = co_await admin::read_mirrors_to_check(&context_.cluster, options_);
+      admin::check_mirrors(mirrors, findings_);
+    }
     compare_features();
     const auto log = std::ranges::find(topics_, kAuditTopic, [](const client::TopicPtr& topic) { return std::string_view(topic->name); });
     for (const auto& [id, options] : options_) {

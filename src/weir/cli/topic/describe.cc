@@ -3,8 +3,12 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/mirror_health.h"
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
+#include "weir/cli/mirror/mirror.h"
+#include "weir/client/topic_mirror.h"
+#include "weir/codec/json_writer.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/json_text.h"
@@ -31,6 +35,7 @@ constexpr std::string_view kTopicDescribePage = R"(weir topic describe: show eac
 usage: weir topic describe NAME... [options]
 
 For a tiered topic, it also shows the bytes on the leader's disk and in tiered storage. An unknown value is shown as ?.
+For a mirrored topic, it shows the mirror, the lag and the errors.
 
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
@@ -88,6 +93,42 @@ std::string tiered_size_fields(const TieredSize& size) {
                      error.empty() ? "null" : json_string(error));
 }
 
+struct TopicMirror {
+  std::string name;               // empty if the topic is writable
+  std::string state = "unknown";  // without the Describe permission on the cluster
+  std::optional<int64_t> lag;
+  std::vector<std::string> errors;
+};
+
+Task<TopicMirror> read_topic_mirror(ClientContext& context, std::string name) {
+  const Result<std::string> mirror = co_await client::mirror_of_topic(context.cluster, name, context.patience());
+  TopicMirror found{.name = mirror.value_or("")};
+  if (found.name.empty()) co_return found;
+  const Result<admin::MirrorStatus> status = co_await find_mirror(context, found.name);
+  if (!status) co_return found;
+  const auto topic = std::ranges::find(status->topics, name, &admin::MirrorTopicStatus::name);
+  if (topic == status->topics.end()) co_return found;
+  found.state = admin::mirror_topic_state(*status, *topic);
+  found.lag = topic->lag();
+  for (const admin::MirrorPartitionStatus& one : topic->partitions) {
+    if (!one.error.empty()) found.errors.push_back(fmt::format("partition {}: {}", one.partition, one.error));
+  }
+  co_return found;
+}
+
+void print_topic_mirror(const TopicMirror& mirror) {
+  if (mirror.name.empty()) return;
+  fmt::print("\nread-only copy of mirror {}: {}, lag {}\n", mirror.name, mirror.state, mirror_lag_text(mirror.lag));
+  for (const std::string& error : mirror.errors) fmt::print("{}\n", command::printable(error));
+}
+
+std::string topic_mirror_field(const TopicMirror& mirror) {
+  if (mirror.name.empty()) return "";
+  codec::JsonWriter json;
+  json.begin_object().field("name", mirror.name).field("state", mirror.state).field("lag", mirror.lag);
+  return ",\"mirror\":" + json.key("errors").array(mirror.errors).end_object().take();
+}
+
 void print_description(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
                        const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs) {
   fmt::print("topic {}\nid {}\n", topic.name, topic.id);
@@ -109,7 +150,7 @@ void print_description(const client::Topic& topic, const std::vector<client::Par
 
 void print_description_json(const client::Topic& topic, const std::vector<client::PartitionOffset>& starts,
                             const std::vector<client::PartitionOffset>& ends, const std::vector<client::ConfigEntry>& configs,
-                            const TieredSizes& sizes) {
+                            const TieredSizes& sizes, const TopicMirror& mirror) {
   std::string config_text;
   for (const client::ConfigEntry& one : configs) {
     if (one.source != client::ConfigSource::kTopic) continue;
@@ -127,7 +168,8 @@ void print_description_json(const client::Topic& topic, const std::vector<client
                               offset_of(ends, one.index), list(one.replicas), list(one.isr),
                               sizes.empty() ? "" : tiered_size_fields(sizes.at(one.index)));
   }
-  fmt::print("{{\"topic\":{},\"id\":\"{}\",\"configs\":{{{}}},\"partitions\":[{}]}}\n", json_string(topic.name), topic.id, config_text, partitions);
+  fmt::print("{{\"topic\":{},\"id\":\"{}\",\"configs\":{{{}}},\"partitions\":[{}]{}}}\n", json_string(topic.name), topic.id, config_text, partitions,
+             topic_mirror_field(mirror));
 }
 
 Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs args) {
@@ -147,12 +189,14 @@ Task<Result<void>> describe_topics(ClientContext& context, TopicDescribeArgs arg
     const auto configs = co_await context.admin.describe_configs({client::ResourceType::kTopic, name}, context.patience());
     const auto& known = configs.value_or(std::vector<client::ConfigEntry>());
     const TieredSizes sizes = co_await read_tiered_sizes(&context.cluster, topic, known);
+    const TopicMirror mirror = co_await read_topic_mirror(context, name);
     if (args.cluster.json) {
-      print_description_json(*topic, starts, ends, known, sizes);
+      print_description_json(*topic, starts, ends, known, sizes, mirror);
     } else {
       if (!first) fmt::print("\n");
       print_description(*topic, starts, ends, known);
       print_tiered_sizes(sizes);
+      print_topic_mirror(mirror);
     }
     first = false;
   }

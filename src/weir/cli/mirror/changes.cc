@@ -1,0 +1,119 @@
+// weir mirror pause, resume and delete.
+#include <fmt/format.h>
+
+#include "weir/cli/mirror/mirror.h"
+#include "weir/cli/mirror/schemas.h"
+#include "weir/codec/json_writer.h"
+
+namespace weir::cli {
+namespace {
+
+constexpr std::string_view kMirrorPausePage = R"(weir mirror pause: suspend copying
+
+usage: weir mirror pause NAME [options]
+
+The topics stay read-only. Records that the source deletes during the pause are never copied.
+
+  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
+
+example
+  weir mirror pause old
+)";
+
+constexpr std::string_view kMirrorResumePage = R"(weir mirror resume: continue copying
+
+usage: weir mirror resume NAME [options]
+
+For a mirror that was created with --registry, it also imports new schemas, even if the mirror is not paused.
+
+  --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*
+  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
+
+example
+  weir mirror resume old
+)";
+
+constexpr std::string_view kMirrorDeletePage =
+    R"(weir mirror delete: remove a promoted mirror, and keep its topics, offsets and ACLs
+
+usage: weir mirror delete NAME [options]
+
+  --force                     first promote the remaining topics as they are, without waiting for the source
+  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print one JSON object
+
+example
+  weir mirror delete old
+)";
+
+struct MirrorChangeArgs : MirrorArgs {
+  std::string registry_config;
+  bool is_forced = false;
+};
+
+void print_mirror_change(const MirrorArgs& args, std::string_view change) {
+  if (!args.cluster.json) return fmt::print("{} mirror {}\n", change, args.name);
+  fmt::print("{}", codec::JsonWriter().begin_object().field("name", args.name).field(change, true).end_object().take_line());
+}
+
+Task<Result<void>> run_mirror_pause(ClientContext& context, MirrorChangeArgs args) {
+  WEIR_CO_CHECK(co_await admin::pause_mirror(context.cluster, args.name, context.patience()));
+  print_mirror_change(args, "paused");
+  co_return Result<void>();
+}
+
+Task<Result<void>> run_mirror_resume(ClientContext& context, MirrorChangeArgs args) {
+  WEIR_CO_TRY(const admin::MirrorStatus mirror, co_await find_mirror(context, args.name));
+  WEIR_CO_CHECK(co_await admin::resume_mirror(context.cluster, args.name, context.patience()));
+  print_mirror_change(args, "resumed");
+  const SchemaImport schemas{.url = mirror.definition.registry, .config = args.registry_config};
+  co_return co_await import_schemas(context, schemas);
+}
+
+Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorChangeArgs args) {
+  Result<void> deleted = co_await admin::delete_mirror(context.cluster, args.name, context.patience());
+  if (!deleted && deleted.error().code() == ErrorCode::kPolicyViolation && args.is_forced) {
+    const admin::PromoteOptions options{.is_forced = true};
+    WEIR_CO_TRY(const auto promoted, co_await admin::promote_mirror(context.cluster, args.name, options, context.patience()));
+    warn_about_lag(promoted);
+    deleted = co_await admin::delete_mirror(context.cluster, args.name, context.patience());
+  }
+  if (deleted) print_mirror_change(args, "deleted");
+  co_return deleted;
+}
+
+std::function<int()> declare_mirror_pause(command::OptionList& options) {
+  const auto args = std::make_shared<MirrorChangeArgs>();
+  declare_mirror(options, *args);
+  return [args] { return command::run_client(*args, args->cluster, &run_mirror_pause); };
+}
+
+std::function<int()> declare_mirror_resume(command::OptionList& options) {
+  const auto args = std::make_shared<MirrorChangeArgs>();
+  declare_mirror(options, *args);
+  options.text("--registry-config", args->registry_config);
+  return [args] { return command::run_client(*args, args->cluster, &run_mirror_resume); };
+}
+
+std::function<int()> declare_mirror_delete(command::OptionList& options) {
+  const auto args = std::make_shared<MirrorChangeArgs>();
+  declare_mirror(options, *args);
+  options.flag("--force", args->is_forced);
+  return [args] { return command::run_client(*args, args->cluster, &run_mirror_delete); };
+}
+
+}  // namespace
+
+extern constinit const command::Command kMirrorPauseCommand{"mirror pause", kMirrorPausePage, &declare_mirror_pause};
+extern constinit const command::Command kMirrorResumeCommand{"mirror resume", kMirrorResumePage, &declare_mirror_resume};
+extern constinit const command::Command kMirrorDeleteCommand{"mirror delete", kMirrorDeletePage, &declare_mirror_delete};
+
+}  // namespace weir::cli

@@ -1,0 +1,167 @@
+// weir mirror create, which is also the failback.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/admin/findings.h"
+#include "weir/backup/run.h"
+#include "weir/cli/mirror/mirror.h"
+#include "weir/cli/mirror/schemas.h"
+#include "weir/command/when.h"
+#include "weir/runtime/wait_queue.h"
+
+namespace weir::cli {
+namespace {
+
+constexpr std::string_view kMirrorCreatePage =
+    R"(weir mirror create: copy the topics and committed offsets of another cluster, continuously
+
+usage: weir mirror create NAME --from HOST:PORT[,HOST:PORT...] [options]
+
+  --from LIST                 brokers of the source, a Kafka or Weir cluster
+  --source-config FILE        client.properties file for the source; if it has secrets, every broker needs it at the
+                              same path, below weir.connectors.secret.paths
+  --topics REGEX              topics to copy, including later ones (default: all except __*)
+  --groups REGEX              groups whose offsets to copy (default: all)
+  --acls                      also copy ACLs
+  --registry URL              import schemas from this registry, instead of mirroring the topic _schemas
+  --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*
+  --throttle BYTES            limit per second and broker, such as 50m
+  --truncate                  remove the local records that the source lacks, after saving them as a backup
+  --backup-dir DIR            directory for that backup (default: NAME-truncated-TIME)
+  --replace                   change an existing mirror; omitted options return to their defaults
+  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
+  --command-config FILE       client.properties file with credentials and TLS settings
+  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  --json                      print the status as one JSON object
+
+The topics are read-only until weir mirror promote. On a former source, this command is the failback: its topics
+become read-only, and only the difference is copied.
+
+examples
+  weir mirror create old --from kafka1:9092
+  weir mirror create old --from kafka1:9093 --source-config /etc/weir/secrets/old.properties --acls
+  weir mirror create back --from standby1:9092 --truncate
+)";
+
+constexpr Duration kMirrorComparisonTimeout = std::chrono::minutes(10);
+constexpr Duration kFirstFetchWaitMax = 5s;
+
+struct MirrorCreateArgs : MirrorArgs {
+  MirrorDefinition definition;
+  admin::CreateMirrorOptions options;
+  std::optional<std::string> source_config;
+  std::string registry_config;
+  std::string backup_dir;
+  uint64_t throttle = 0;
+};
+
+// Saves the local records that the source lacks. Returns whether there are any.
+Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCreateArgs* args) {
+  const client::Patience patience{Deadline::at(context.env.executor.now() + kMirrorComparisonTimeout), context.stop};
+  WEIR_CO_TRY(const admin::MirrorStatus mirror, co_await admin::wait_for_comparison(context.cluster, args->name, patience));
+  backup::BackupArgs saved{.dir = args->backup_dir, .no_groups = true, .no_sql = true};
+  std::vector<std::string> ranges;
+  for (const admin::MirrorTopicStatus& topic : mirror.topics) {
+    const bool is_attached = topic.phase == MirrorPhase::kAttached;
+    for (const admin::MirrorPartitionStatus& one : topic.partitions) {
+      const std::string name = fmt::format("{}-{}", topic.name, one.partition.value());
+      if (needs_truncation(topic, one) && (is_attached || args->options.may_truncate)) {
+        if (saved.topics.empty() || saved.topics.back() != topic.name) saved.topics.push_back(topic.name);
+        saved.tails[{topic.name, one.partition}] = one.common_end;
+        ranges.push_back(fmt::format("{} (offsets {} to {})", name, one.common_end.value(), one.local_end.value() - 1));
+      } else if (is_attached && one.is_failed) {
+        co_return fail(ErrorCode::kInvalidConfig, fmt::format("cannot compare {} with the source: {}", name, one.error));
+      }
+    }
+  }
+  if (ranges.empty()) co_return false;
+  if (!args->options.may_truncate) {
+    co_return fail(ErrorCode::kPolicyViolation, fmt::format("this cluster has records that the source lacks: {}\n"
+                                                            "add --truncate to save them as a backup and remove them",
+                                                            admin::some_names(ranges)));
+  }
+  if (saved.dir.empty()) {
+    std::string time = command::iso_text(context.env.clock.wall_ms());
+    std::erase(time, ':');
+    saved.dir = args->name + "-truncated-" + time;
+  }
+  if (const Result<void> done = co_await backup::run_backup(context, saved); !done)
+    co_return fail(done.error().within("nothing was truncated, because the backup failed"));
+  command::report(fmt::format("truncating {}\nthe records are saved in {}", admin::some_names(ranges), saved.dir));
+  if (std::ranges::count(saved.topics, registry::kSchemasTopic) > 0)
+    command::report_warning(
+        "the IDs of the truncated schemas may stand for others now\nrestart this cluster's nodes and clients, which cache "
+        "schemas");
+  co_return true;
+}
+
+// A new partition is empty at offset 0 until it moves to the source's log start offset. A view that began there would see a gap.
+Task<Result<admin::MirrorStatus>> wait_for_first_fetches(ClientContext& context, std::string name) {
+  const auto has_begun = [](const admin::MirrorTopicStatus& topic) {
+    return topic.phase >= MirrorPhase::kMirroring && std::ranges::all_of(topic.partitions, [](const auto& one) {
+             return !one.error.empty() || (one.lag() && (one.local_end > Offset(0) || one.source_end == Offset(0)));
+           });
+  };
+  runtime::Executor& executor = context.env.executor;
+  for (const MonoTime limit = executor.now() + kFirstFetchWaitMax;;) {
+    WEIR_CO_TRY(admin::MirrorStatus mirror, co_await find_mirror(context, name));
+    if (executor.now() >= limit || (mirror.state() != "starting" && std::ranges::all_of(mirror.topics, has_begun)))
+      co_return mirror;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + 100ms, context.stop));
+  }
+}
+
+Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
+  MirrorDefinition& definition = args.definition;
+  definition.name = args.name;
+  definition.throttle_bytes = static_cast<int64_t>(args.throttle);
+  if (const auto brokers = client::parse_bootstrap(definition.bootstrap); !brokers)
+    co_return fail(brokers.error().within("--from"));
+  if (args.source_config) {
+    WEIR_CO_TRY(definition.source_config, read_source_config(*args.source_config));
+  }
+  SchemaImport schemas{
+      .url = definition.registry, .config = args.registry_config, .is_repeated = args.options.replaces, .is_dry_run = true};
+  WEIR_CO_CHECK(co_await import_schemas(context, schemas));
+  WEIR_CO_CHECK(co_await admin::create_mirror(context.cluster, definition, args.options, context.patience()));
+
+  const Result<bool> is_divergent = co_await save_divergent_records(context, &args);
+  if (!is_divergent && !args.options.replaces) {
+    const Result<void> undone = co_await admin::delete_mirror(context.cluster, args.name, context.patience());
+    if (!undone) command::report_warning(fmt::format("the mirror remains; see weir mirror status {}", args.name));
+  }
+  if (!is_divergent) co_return fail(is_divergent.error());
+  if (*is_divergent) WEIR_CO_CHECK(co_await admin::truncate_mirror(context.cluster, args.name, context.patience()));
+
+  schemas.is_dry_run = false;
+  if (const Result<void> imported = co_await import_schemas(context, schemas); !imported)
+    co_return fail(imported.error().within("the mirror was created, but weir mirror resume must import its schemas"));
+  WEIR_CO_TRY(admin::MirrorStatus mirror, co_await wait_for_first_fetches(context, args.name));
+  co_await replace_unused_registry(context, &mirror);
+  print_mirror(mirror, args.cluster.json);
+  co_return Result<void>();
+}
+
+std::function<int()> declare_mirror_create(command::OptionList& options) {
+  const auto args = std::make_shared<MirrorCreateArgs>();
+  declare_mirror(options, *args);
+  options.text("--from", args->definition.bootstrap).required();
+  options.text("--source-config", args->source_config);
+  options.text("--topics", args->definition.topics);
+  options.text("--groups", args->definition.groups);
+  options.flag("--acls", args->definition.copies_acls);
+  const command::Option url = options.text("--registry", args->definition.registry);
+  options.text("--registry-config", args->registry_config).needs(url);
+  options.bytes("--throttle", args->throttle, uint64_t{1} << 40);
+  const command::Option truncates = options.flag("--truncate", args->options.may_truncate);
+  options.text("--backup-dir", args->backup_dir).needs(truncates);
+  options.flag("--replace", args->options.replaces);
+  return [args] { return command::run_client(*args, args->cluster, &start_mirror); };
+}
+
+}  // namespace
+
+extern constinit const command::Command kMirrorCreateCommand{"mirror create", kMirrorCreatePage, &declare_mirror_create};
+
+}  // namespace weir::cli
