@@ -25,6 +25,10 @@ jobs=16309 job:text objects:text[] state:text owner:text standbys:text[] preferr
   state_bytes replicas in_sync_replicas reason:text is_stale:bool
 gaps=16310 name:text kind:text input_gaps output_gaps is_stale:bool
 watermarks=16311 name:text source:text watermark:timestamptz is_idle:bool partition:int4 held_back:interval is_stale:bool
+mirrors=16312 mirror:text source:text state:text topics:int4 lag_records error:text warning:text is_stale:bool
+mirror_partitions=16313 topic:text partition:int4 mirror:text state:text end_offset source_end_offset lag_records error:text
+  warning:text is_stale:bool
+mirror_skipped=16314 mirror:text kind:text name:text reason:text needs_attention:bool is_stale:bool
 )";
 
 ObjectPtr views_without_watermarks() {
@@ -46,8 +50,9 @@ bool is_system_view(const Catalog& catalog, std::string_view name) {
 }
 
 size_t system_view_key_size(std::string_view name) {
-  if (name == "weir.consumer_lag") return 3;
-  return name == "weir.partitions" || name == "weir.disks" || name == "weir.watermarks" ? 2 : 1;
+  if (name == "weir.consumer_lag" || name == "weir.mirror_skipped") return 3;
+  return name == "weir.partitions" || name == "weir.disks" || name == "weir.watermarks" || name == "weir.mirror_partitions" ? 2
+                                                                                                                            : 1;
 }
 
 streams::ViewDefinition system_view_definition(std::string_view name) {

@@ -42,7 +42,19 @@ export interface Finding {
   acknowledged_by?: string | null;
 }
 
+export interface Mirror {
+  name: string;
+  source: string;
+  state: string;
+  lag: number | null;
+  error: string | null;
+  warnings: string[];
+  skipped: { kind: string; name: string; reason: string; needs_attention: boolean }[];
+  topics: { topic: string; state: string; lag: number | null }[];
+}
+
 export interface Health {
+  mirrors?: Mirror[];
   nodes: ClusterNode[];
   findings: Finding[];
   acknowledged: Finding[];

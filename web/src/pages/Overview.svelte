@@ -30,8 +30,8 @@
   const topics = $derived(live.rows(kTopics));
   const groups = $derived(live.rows(kGroups) ?? []);
   const objects = $derived(live.rows(kObjects) ?? []);
-  const is_empty = $derived(topics && !topics.length && !objects.length);
   const health = poll<Health>(() => '/api/health');
+  const is_empty = $derived(topics && !topics.length && !objects.length && !health.value?.mirrors);
   const issues = $derived(issues_of({ health: health.value, objects, alerts: live.rows(kAlerts) ?? [] }));
   const problems = $derived(issues.filter(({ is_unknown }) => !is_unknown));
   const kHealthAgeMax = 30_000; // ms
@@ -97,6 +97,7 @@
     </div>
 
     <Lazy load={() => import('../parts/History.svelte')} props={{}} />
+    {#if health.value?.mirrors}<Lazy load={() => import('./overview/Mirrors.svelte')} props={{ mirrors: health.value.mirrors }} />{/if}
     <Connectors {objects} />
     <Objects {objects} />
     {#if health.value}

@@ -61,6 +61,11 @@ std::string json_of_health(const admin::ClusterSnapshot* snapshot, const HealthR
   JsonWriter json;
   json.begin_object();
   if (snapshot != nullptr) add_node_list(json, *snapshot);
+  if (!report.mirrors.empty()) {
+    json.key("mirrors").begin_array();
+    for (const std::string& mirror : report.mirrors) json.raw(http::sanitize_utf8(mirror));
+    json.end_array();
+  }
   json.key("findings").begin_array();
   for (const admin::Finding& one : report.findings) {
     if (one.severity == admin::Severity::kOk) continue;

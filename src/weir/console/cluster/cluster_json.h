@@ -14,6 +14,7 @@ struct HealthReport {
   admin::Findings findings = {};
   std::vector<ObjectFinding> of_objects = {};
   bool may_acknowledge = false;
+  std::vector<std::string> mirrors = {};  // as JSON
 };
 
 // Without `snapshot`, the nodes are omitted.

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/health.h"
+#include "weir/admin/mirror_health.h"
 #include "weir/admin/retention_probe.h"
 #include "weir/admin/sql_jobs.h"
 #include "weir/admin/tier_health.h"
@@ -112,9 +113,14 @@ Task<Result<std::string>> ClusterRoutes::read(Summary summary) {
   for (const admin::Node& node : snapshot.nodes) {
     if (node.configs) options[node.id] = admin::options_of(*node.configs);
   }
-  const admin::Findings of_tier = co_await admin::check_tiered_storage(&cluster_, std::move(options));
+  const admin::Findings of_tier = co_await admin::check_tiered_storage(&cluster_, options);
   findings.insert(findings.end(), of_tier.begin(), of_tier.end());
   if (!snapshot.has_lost_quorum()) {
+    const auto mirrors = co_await admin::read_mirrors_to_check(&cluster_, options);
+    admin::check_mirrors(mirrors, findings);
+    if (mirrors) {
+      for (const admin::MirrorStatus& mirror : *mirrors) report.mirrors.push_back(admin::mirror_json(mirror, false));
+    }
     const Result<admin::GroupsSnapshot> groups = co_await admin::read_groups(&cluster_, &record_times_);
     admin::check_groups(groups, findings);
     // The check waits for each topic's leaders in turn, and the missing broker is already reported.

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/admin/groups.h"
+#include "weir/admin/mirror_health.h"
 #include "weir/admin/nodes.h"
 #include "weir/columnar/array.h"
 #include "weir/engine/topic_names.h"
@@ -157,12 +158,58 @@ Sample groups_sample(const admin::GroupsSnapshot& snapshot, bool by_partition) {
   return sample;
 }
 
+void add_mirror_row(Sample& sample, const admin::MirrorStatus& mirror) {
+  const std::vector<std::string> warnings = admin::mirror_warnings(mirror);
+  SampledRow& row = sample.add().text(mirror.definition.name).text(mirror.definition.bootstrap).text(mirror.state());
+  row.integer(std::ssize(mirror.topics))
+      .measured(mirror.lag())
+      .text(mirror.last_error())
+      .text(warnings.empty() ? "" : warnings.front());
+}
+
+void add_mirror_partition_rows(Sample& sample, const admin::MirrorStatus& mirror) {
+  for (const admin::MirrorTopicStatus& topic : mirror.topics) {
+    for (const admin::MirrorPartitionStatus& one : topic.partitions) {
+      SampledRow& row = sample.add().text(topic.name).integer(one.partition.value()).text(mirror.definition.name);
+      row.text(admin::mirror_partition_state(mirror, topic, one));
+      for (const Offset end : {one.local_end, one.source_end}) row.integer(end.value()).read_if(end != kNoOffset);
+      row.measured(one.lag()).text(one.error).text(one.warning);
+    }
+  }
+}
+
+void add_mirror_skip_rows(Sample& sample, const admin::MirrorStatus& mirror) {
+  std::map<std::pair<std::string, std::string>, admin::MirrorSkip> by_key;
+  for (const admin::MirrorSkip& skip : mirror.skipped) {
+    admin::MirrorSkip& merged = by_key[{skip.kind, skip.name}];
+    merged.reason += (merged.reason.empty() ? "" : "; ") + skip.reason;
+    merged.needs_attention |= skip.needs_attention;
+  }
+  for (const auto& [key, skip] : by_key)
+    sample.add().text(mirror.definition.name).text(key.first).text(key.second).text(skip.reason).boolean(skip.needs_attention);
+}
+
+Sample mirrors_sample(const std::vector<admin::MirrorStatus>& mirrors, std::string_view view) {
+  Sample sample{.problem = "the end offset of a mirrored partition or of its source is not known"};
+  for (const admin::MirrorStatus& mirror : mirrors) {
+    if (view == "weir.mirrors") add_mirror_row(sample, mirror);
+    if (view == "weir.mirror_partitions") add_mirror_partition_rows(sample, mirror);
+    if (view == "weir.mirror_skipped") add_mirror_skip_rows(sample, mirror);
+  }
+  return sample;
+}
+
 }  // namespace
 
 runtime::Task<Result<Sample>> sample_cluster(client::Cluster* cluster, admin::RecordTimes* times, std::string view) {
   if (view == "weir.consumer_lag" || view == "weir.consumer_groups") {
     WEIR_CO_TRY(const admin::GroupsSnapshot groups, co_await admin::read_groups(cluster, times));
     co_return groups_sample(groups, view == "weir.consumer_lag");
+  }
+  if (view.starts_with("weir.mirror")) {
+    WEIR_CO_TRY(const auto mirrors,
+                co_await admin::describe_mirrors(*cluster, "", admin::within(*cluster, 2 * admin::kRequestTimeout)));
+    co_return mirrors_sample(mirrors, view);
   }
   const admin::SnapshotParts parts{.sizes = view != "weir.nodes"};
   WEIR_CO_TRY(const admin::ClusterSnapshot snapshot, co_await admin::read_cluster(cluster, parts));
