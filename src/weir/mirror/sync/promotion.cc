@@ -15,7 +15,8 @@ std::string_view obstacle_of(MirrorPhase phase, const admin::MirrorPartitionStat
   if (local.local_end == kNoOffset) return "no local leader";
   if (!source->is_idle) return "not yet idle on the source";
   if (source->has_open_transaction) return "open transaction on the source";
-  if (phase != MirrorPhase::kMirroring || !local.is_ready || local.local_end != source->offset) return "not completely copied";
+  if (local.local_end != source->offset) return "not completely copied";
+  if (phase != MirrorPhase::kMirroring || !local.is_ready) return "not yet compared with the source";
   return {};
 }
 

@@ -225,7 +225,7 @@ Task<Result<std::vector<admin::MirrorTopicStatus>>> Synchronizer::check_caught_u
   std::erase_if(topics, [&](const auto& topic) { return !precedes_promotion(topic.phase) || !filter.matches(topic.name); });
   const std::string obstacles = promotion_obstacles(topics, ends_);
   if (obstacles.empty()) co_return topics;
-  co_return fail(ErrorCode::kUnavailable, obstacles + (mirror.is_paused ? "; the mirror is paused" : ""));
+  co_return fail(ErrorCode::kUnavailable, obstacles + (mirror.is_paused ? "; the mirror is paused, so resume it first" : ""));
 }
 
 Task<Result<void>> Synchronizer::prepare_promotion(const MirrorDefinition& mirror, const NameFilter& filter, bool validate_only,
