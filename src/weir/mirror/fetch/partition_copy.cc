@@ -85,7 +85,7 @@ void PartitionCopy::restart_at(Offset offset, std::optional<OffsetRange> lost) {
   state.is_attached = true;
   state.complete_at = context_.wall_ms();
   state.truncation = {epoch_.next(), offset, true};
-  if (lost) {
+  if (lost && stored_.is_attached) {  // nothing counts as lost before the copy has begun
     state.lost_start = lost->start;
     state.lost_end = lost->end;
     state.lost_offsets += lost->end - lost->start;

@@ -56,12 +56,12 @@ void PartitionCopy::finish_comparison(const replication::Partition& partition) {
     state.common_end = common_end;
     return save(state);
   }
-  if (is_empty && (state.is_attached ? source_.start < end : source_.start != end)) return restart_at(source_.start);
-  if (!state.is_attached) {
+  if (!state.is_attached && (!is_empty || source_.start == end)) {
     state.is_attached = true;
     if (is_empty) state.complete_at = context_.wall_ms();
     return save(state);
   }
+  if (is_empty && source_.start < end) return restart_at(source_.start);
   // If the source has records, its first batch decides, because that can begin before its log start offset.
   if (source_.start > end && source_.start == source_.end) return restart_at(source_.start, OffsetRange{end, source_.start});
   is_suspect_ = false;
@@ -157,7 +157,7 @@ Result<void> PartitionCopy::append(replication::Partition& partition, const Shar
     is_suspect_ = true;
     return fail(ErrorCode::kOffsetOutOfRange, fmt::format("the copy ends at offset {}, inside a batch of the source", end));
   }
-  if (first < end) {
+  if (first < end || (first == end && !stored_.is_attached)) {
     restart_at(first);
   } else if (first > end && source_.start > end) {
     restart_at(std::min(first, source_.start), OffsetRange{end, source_.start});
