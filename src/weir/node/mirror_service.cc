@@ -174,9 +174,9 @@ class MirrorService final : public Component, private metadata::MetadataSubscrib
   }
 
   void add_metrics(std::string& text) const override {
+    mirror::MirrorCoordinator::add_metrics(parts_ == nullptr ? nullptr : &parts_->mirrors, text);
     if (parts_ == nullptr) return mirror::FetchManager::add_empty_metrics(text);
     parts_->fetchers.add_metrics(text);
-    parts_->mirrors.add_metrics(text);
   }
 
   NodeContext& context_;

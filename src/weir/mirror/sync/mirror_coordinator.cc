@@ -165,10 +165,10 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
   co_return Result<void>();
 }
 
-void MirrorCoordinator::add_metrics(std::string& text) const {
-  if (mirrors_.empty()) return;
+void MirrorCoordinator::add_metrics(const MirrorCoordinator* self, std::string& text) {
   MetricRows failing(text, "weir_mirror_sync_failing", "gauge", "1 while a mirror cannot copy topic metadata, offsets or ACLs.");
-  for (const auto& [id, mirror] : mirrors_)
+  if (self == nullptr) return;
+  for (const auto& [id, mirror] : self->mirrors_)
     failing.add(fmt::format("mirror=\"{}\"", mirror->name()), mirror->has_error() ? 1 : 0);
 }
 

@@ -25,7 +25,8 @@ class MirrorCoordinator {
   Task<Result<admin::MirrorStatusList>> describe(std::string name, runtime::StopToken stop);
   Task<Result<void>> execute(std::string name, std::string action, admin::MirrorArguments arguments, bool validate_only,
                              runtime::StopToken stop);
-  void add_metrics(std::string& text) const;
+  // With null, only the metric families.
+  static void add_metrics(const MirrorCoordinator* self, std::string& text);
 
  private:
   static Task<void> follow_metadata(MirrorCoordinator* self);
