@@ -24,6 +24,8 @@ class Completeness {
   void on_empty(TimestampMs now);
   // The source ended at `source_end` at `time` or later.
   void on_progress(Offset local_end, Offset source_end, TimestampMs time);
+  // Waiting for other partitions is no interruption.
+  void on_deferred(TimestampMs now) { progress_at_ = now; }
   void on_paused() { is_first_pass_ = false; }
 
   TimestampMs complete_at() const { return complete_at_; }

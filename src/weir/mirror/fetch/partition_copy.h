@@ -61,8 +61,12 @@ class PartitionCopy {
 
   // `promotion_offset` is where MirrorTopic::source_promotion_epoch begins, or kNoOffset.
   void on_offsets(OffsetRange source, Offset promotion_offset);
-  // Requires Need::kFetch.
+  // These two require Need::kFetch.
   client::FetchSession::Wanted next_fetch(int16_t version) const;
+  bool is_behind() const { return step_ == Step::kCopy && pin()->log_end_offset() < source_.end; }
+  // Lower for the partition whose last append was earlier.
+  uint64_t append_order() const { return append_order_; }
+  void on_deferred(TimestampMs now) { completeness_.on_deferred(now); }
   Task<void> on_response(Response response);
   // Follows each Fetch, also if the response has omitted the partition because nothing has changed.
   void on_fetched(TimestampMs requested_at);
@@ -114,6 +118,7 @@ class PartitionCopy {
   bool may_lack_deletions_ = false;
   Offset commit_target_{0};
   size_t bytes_after_target_ = 0;
+  uint64_t append_order_ = 0;
   int failures_ = 0;
   std::optional<Error> error_;
 };

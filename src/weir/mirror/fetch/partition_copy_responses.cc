@@ -172,6 +172,7 @@ Result<void> PartitionCopy::append(replication::Partition& partition, const Shar
   WEIR_CHECK(partition.append_mirrored(records.slice(0, bytes), epoch_));
   last_source_epoch_ = last_epoch;
   context_.copied_bytes += bytes;
+  append_order_ = context_.copied_bytes;
   if (is_empty) completeness_.on_empty(context_.wall_ms());
   bytes_after_target_ += bytes;
   if (partition.high_watermark() >= commit_target_) {

@@ -15,6 +15,7 @@ constexpr Duration kSessionWriteTimeout = 5s;
 // A request costs time for each partition of the session, so a session that has caught up lets records accumulate.
 constexpr Duration kSessionLinger = 10ms;
 constexpr Duration kSessionLingerPerPartition = std::chrono::microseconds(50);
+constexpr size_t kSessionBehindMin = 8;
 constexpr size_t kSessionBusyBytes = 256 << 10;
 
 Error offsets_error(ErrorCode code) { return {code, fmt::format("cannot read the offsets of the source: {}", name_of(code))}; }
@@ -133,6 +134,22 @@ Task<Result<void>> SourceSession::find_promotion_offsets(Round& round) {
   co_return Result<void>();
 }
 
+// A broker reads from each requested partition that has records, even if the response is nearly full. So the partitions that are
+// behind take turns.
+void SourceSession::limit_backlog(Round& round) const {
+  if (round.size() <= behind_max_) return;
+  std::vector<Requested*> behind;
+  for (Requested& one : round) {
+    if (one.copy->is_behind()) behind.push_back(&one);
+  }
+  if (behind.size() <= behind_max_) return;
+  const auto deferred = behind.begin() + static_cast<ptrdiff_t>(behind_max_);
+  std::ranges::nth_element(behind, deferred, {}, [](const Requested* one) { return one->copy->append_order(); });
+  const TimestampMs now = context_.wall_ms();
+  for (Requested* one : std::span(behind).subspan(behind_max_)) std::exchange(one->copy, nullptr)->on_deferred(now);
+  std::erase_if(round, [](const Requested& one) { return one.copy == nullptr; });
+}
+
 protocol::FetchRequest SourceSession::make_request(const Round& round, int16_t version) {
   if (std::exchange(version_, version) != version) session_.reset();
   std::vector<client::FetchSession::Wanted> wanted;
@@ -151,6 +168,7 @@ protocol::FetchRequest SourceSession::make_request(const Round& round, int16_t v
 }
 
 Task<Result<void>> SourceSession::fetch(Round round) {
+  limit_backlog(round);
   const bool lacks_ids = std::ranges::any_of(round, [](const Requested& one) { return one.copy->topic().source_id.is_zero(); });
   const int16_t version_max = lacks_ids ? client::FetchSession::kTopicIdVersion - 1 : INT16_MAX;
   WEIR_CO_TRY(const int16_t version, connection_->version_of(protocol::ApiKey::kFetch, version_max));
@@ -169,6 +187,8 @@ Task<Result<void>> SourceSession::fetch(Round round) {
   for (const Requested& one : round) {
     if (one.is_current() && quota_wait <= 0ms) one.copy->on_fetched(began_ms);
   }
+  const bool was_full = 2 * bytes >= static_cast<size_t>(context_.throttle.response_bytes());
+  behind_max_ = std::max(kSessionBehindMin, 2 * (was_full ? unwritten_.size() : std::min(behind_max_, copies_.size())));
   context_.throttle.count(bytes, began);
   const Duration linger = kSessionLinger + kSessionLingerPerPartition * static_cast<int64_t>(round.size());
   next_step_ = std::max<MonoTime>(bytes < kSessionBusyBytes ? began + linger : began, context_.now() + quota_wait);

@@ -39,6 +39,7 @@ class SourceSession {
   Task<Result<void>> locate(Round round);
   Task<Result<void>> list_offsets(Round& round, int64_t timestamp);
   Task<Result<void>> find_promotion_offsets(Round& round);
+  void limit_backlog(Round& round) const;
   protocol::FetchRequest make_request(const Round& round, int16_t version);
   Task<Result<void>> fetch(Round round);
   Task<size_t> apply(Round& round, protocol::FetchResponse response);
@@ -52,6 +53,7 @@ class SourceSession {
   rpc::ConnectionPtr connection_;
   client::FetchSession session_;
   int16_t version_ = 0;
+  size_t behind_max_ = SIZE_MAX;
   size_t full_requests_ = 0;
   MonoTime next_step_{};
 };
