@@ -7,13 +7,12 @@ from mirrored import COMPACTED, FAST_CLEANUP, compact, wait, write_every_kind
 
 
 def write_gaps(client, topic):
-    """Offsets are missing inside a batch and between batches. Afterwards, compaction changes nothing more."""
+    """Offsets are missing inside a batch and between batches."""
     client.create_topic(topic, *COMPACTED)
     for keys in ("abc", "d", "e", "bcd"):
         client.append(topic, [(key, keys) for key in keys], codec="gzip")
     compact(client, topic, lambda: [record.offset for record in client.records(topic)][:2] == [0, 4])
     client.alter(topic, "cleanup.policy=delete")
-    client.server.restart()
 
 
 class ApacheSourceTest(KafkaTest):
@@ -28,6 +27,9 @@ class ApacheSourceTest(KafkaTest):
         source.delete_records("empty", 1000)
         write_every_kind(source, "recompressed")
         source.delete_records("recompressed", 3)
+        # Ends the compaction, and stores the log start offsets, which Kafka can lose in a crash.
+        source.server.brokers[0].stop()
+        source.server.start()
         mirror = self.create_mirror(source, target, "--topics", "gaps|load|kinds|recompressed|empty")
         with writing(source, "load"):
             for victim in (target, source, target, target):
