@@ -20,6 +20,7 @@
 #include "weir/engine/status/alert_periods.h"
 #include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
+#include "weir/engine/status/mirror_watch.h"
 #include "weir/engine/status/object_flow.h"
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/system/system_views.h"
@@ -56,6 +57,7 @@ struct Engine::State {
   Privileges privileges{context, store};
   SystemViews system_views{context, store};
   JobManager jobs{context, store, system_views};
+  MirrorWatch mirrors{context, jobs.readers()};
   LocalDeployment local{context, store, privileges, jobs};
   Failover failover{context, store, privileges, jobs};
   SharedDeployment shared{context, store, privileges, jobs, failover};
@@ -96,6 +98,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
   state.system_views.start(*this);
+  state.mirrors.check();
   state.failover.limit_statements_after(stop);
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
     state.directory_export.check();
@@ -106,6 +109,7 @@ Task<Result<void>> Engine::run(runtime::StopToken stop) {
   co_await state.ddl.close();
   state.context.stop.request_stop();
   state.context.schemas.request_stop();
+  co_await state.mirrors.close();
   co_await state.queries.close();
   co_await state.failover.close();
   co_await state.local.stop();
@@ -261,6 +265,7 @@ Task<std::vector<ObjectStatus>> Engine::objects_for(auth::Caller caller) {
 void Engine::set_membership(ClusterMembership membership) {
   state_->local.set_nodes(membership.nodes);
   state_->context.options.membership = std::move(membership);
+  state_->mirrors.check();
 }
 
 Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller caller) {

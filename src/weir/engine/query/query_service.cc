@@ -21,6 +21,7 @@
 #include "weir/sql/resolution.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/job/dataflow.h"
+#include "weir/streams/source/topic_readers.h"
 
 namespace weir::engine {
 namespace {
@@ -287,6 +288,9 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     const auto topic = std::ranges::find(queries->topics, relation, &streams::SourceDefinition::name);
     if (topic != queries->topics.end()) {
       sources.emplace_back(*topic).name = name;
+      WarningSubject direct{.name = {}, .status = {}};
+      direct.status.input_warnings = deployment_->jobs().readers().warnings_of(topic->topic);
+      if (!direct.status.input_warnings.empty()) subjects.push_back(std::move(direct));
     } else if (sql::system_table(name) != nullptr && !sql::is_system_view(name)) {
       sql::Catalog catalog = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
       catalog.set_session(session_of(queries->request));
@@ -301,7 +305,7 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
       WarningSubject read = warnings_.subject(relation);
       if (std::string remedy = skipped_records_remedy(read); !remedy.empty())
         query->set_skipped_records_remedy(std::move(remedy));
-      if (!read.connectors.empty()) subjects.push_back(std::move(read));
+      if (!read.connectors.empty() || !read.status.input_warnings.empty()) subjects.push_back(std::move(read));
     } else {
       views.push_back(name);
     }

@@ -10,6 +10,7 @@
 #include "weir/engine/query/view_reading.h"
 #include "weir/runtime/cached_reads.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/source/topic_readers.h"
 
 namespace weir::engine {
 namespace {
@@ -129,10 +130,13 @@ class ServedViews::Read final : public DirectRead {
     if (cached.empty() || cached.front().bad_records > 0) co_return nullptr;
     std::vector<WarningSubject> subjects;
     if (owner_.store_.objects().definitions.source(leaf_.name) == nullptr) co_return nullptr;
-    // Only a source can have a connector.
-    if (!owner_.store_.objects().definitions.source(leaf_.name)->is_table)
+    // Only a source can have a connector, but the topic of a table can be mirrored too.
+    if (!owner_.store_.objects().definitions.source(leaf_.name)->is_table ||
+        !owner_.deployment_->jobs().readers().conditions().empty())
       subjects.push_back(owner_.warnings_.subject(leaf_.name));
-    std::erase_if(subjects, [](const WarningSubject& subject) { return subject.connectors.empty(); });
+    std::erase_if(subjects, [](const WarningSubject& subject) {
+      return subject.connectors.empty() && subject.status.input_warnings.empty();
+    });
     std::string warning = co_await owner_.warnings_.text(std::move(subjects), &caller_);
     co_return std::make_shared<const ServedRows>(std::move(cached.front().rows), std::move(warning));
   }

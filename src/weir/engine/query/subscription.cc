@@ -10,6 +10,7 @@
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query_error.h"
 #include "weir/streams/batch_bytes.h"
+#include "weir/streams/source/topic_readers.h"
 
 namespace weir::engine {
 namespace {
@@ -282,10 +283,13 @@ Task<void> Subscription::update_warning() {
     if (problem.empty()) subjects.push_back(warnings.subject(input.name));
   }
   for (const sql::ObjectPtr& source : sources_) {
-    if (WarningSubject subject = warnings.subject(source->name); !subject.connectors.empty())
+    if (WarningSubject subject = warnings.subject(source->name);
+        !subject.connectors.empty() || !subject.status.input_warnings.empty())
       subjects.push_back(std::move(subject));
   }
   if (job_ != nullptr) subjects.push_back({.kind = sql::ObjectKind::kMaterializedView, .status = job_->status()});
+  for (const streams::SourceDefinition& topic : queries_.topics)
+    subjects.emplace_back().status.input_warnings = deployment_->jobs().readers().warnings_of(topic.topic);
   std::set<std::string> current;
   for (WarningSubject& subject : subjects) {
     subject.status.is_catching_up = false;  // the client sees the changes

@@ -52,6 +52,24 @@ std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const D
   return inputs;
 }
 
+// The warnings about the topics that the object reads directly or indirectly.
+void add_topic_condition_warnings(const Objects& objects, const streams::TopicReaders& readers, WarningSubject& subject) {
+  if (readers.conditions().empty()) return;
+  std::set<std::string> topics;
+  std::set<std::string_view> seen;
+  for (std::vector<std::string_view> open{subject.name}; !open.empty();) {
+    const sql::ObjectPtr object = objects.catalog.find(open.back());
+    open.pop_back();
+    if (object == nullptr || !seen.insert(object->name).second) continue;
+    open.insert(open.end(), object->reads.begin(), object->reads.end());
+    if (object->kind != sql::ObjectKind::kSink) topics.insert(object->topic);
+    for (const auto& direct : object->topics) topics.insert(direct->topic);
+  }
+  for (const std::string& topic : topics) {
+    for (const streams::InputWarning& warning : readers.warnings_of(topic)) subject.status.input_warnings.push_back(warning);
+  }
+}
+
 // Whether the plan has a pattern, or a join by event time.
 bool has_step_in_time_order(const streams::PlanNode* plan) {
   std::set<const streams::PlanNode*> seen;
@@ -162,6 +180,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   if (entry->pause && entry->job == 0 && deployment_->source_status(name))
     subject.is_paused = subject.failure_mentions_pause = true;
   add_stopped_inputs(*deployment_, subject);
+  add_topic_condition_warnings(store_.objects(), deployment_->jobs().readers(), subject);
   add_rebuild_warning(*deployment_, *entry, subject);
   const Duration producer_delay = deployment_->jobs().readers().records_delayed_until() - context_.env.executor.now();
   add_watermark_warnings(store_.objects(), producer_delay, subject);

@@ -24,6 +24,7 @@ struct EngineHost::Running {
   tls::Dialer to_brokers;
   client::Cluster cluster;
   engine::Engine engine;
+  std::optional<engine::ClusterMembership> membership;  // the last that was passed to the engine
   runtime::StopSource stopping;
   runtime::TaskGroup tasks;
 };
@@ -81,9 +82,12 @@ Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::Clien
   co_return opened;
 }
 
-Task<void> EngineHost::set_membership(engine::ClusterMembership membership) {
-  co_await runtime::call(caller_shard_, engine_shard_, [&membership, engine = engine_] {
-    if (engine != nullptr) engine->set_membership(std::move(membership));
+Task<void> EngineHost::set_membership(engine::ClusterMembership membership, bool has_mirrors) {
+  co_await runtime::call(caller_shard_, engine_shard_, [this, &membership, has_mirrors, engine = engine_] {
+    // Each call also makes the engine look for mirrors, which takes a request.
+    if (engine == nullptr || (!has_mirrors && running_->membership == membership)) return;
+    running_->membership = membership;
+    engine->set_membership(std::move(membership));
   });
 }
 

@@ -4,6 +4,7 @@
 
 #include "weir/engine/topic_names.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/metadata/topic_config.h"
 
 namespace weir::node {
@@ -34,7 +35,9 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   next.shares_objects = has_catalog || (next.nodes.size() > 1 && have_all_announced);
   next.is_draining = metadata::effective_broker_number({*image, *config_, next.node}, "weir.sql.drain") != 0;
   if (const metadata::Topic* const topic = image->topic(engine::TopicNames("").exports())) next.export_topic = topic->id;
-  if (next != membership_) changed_.set();
+  const bool had_mirrors = has_mirrors_;
+  has_mirrors_ = metadata::has_mirrors(*image);
+  if (next != membership_ || has_mirrors_ != had_mirrors) changed_.set();
   membership_ = std::move(next);
   if (has_catalog || !membership_.export_topic.is_zero()) on_catalog_();
   co_return;

@@ -38,7 +38,7 @@ void JobWatermarks::advance(const SourceFeed& feed, MonoTime now, DataflowProgre
                                  .now = now,
                                  .may_advance = is_known && !next.is_held,
                                  .is_catching_up = state.is_catching_up,
-                                 .are_producers_delayed = state.has_time_column && now < feed.records_delayed_until()});
+                                 .are_producers_delayed = state.has_time_column && feed.are_records_delayed(source, now)});
     all.merge(pass_on(source, state, progress));
   }
   next.watermark = std::max(next.watermark, all.for_alerts());

@@ -90,7 +90,9 @@ class SourceFeed {
   void mark_published();
   // Whether the source's topic was found, or is known not to exist, as of update().
   bool has_partition_metadata(size_t source) const;
-  MonoTime records_delayed_until() const { return readers_.records_delayed_until(); }
+  bool are_records_delayed(size_t source, MonoTime now) const {
+    return readers_.are_records_delayed(sources_[source].topic, now);
+  }
 
   // The next four functions consider the topics of the given sources, or all topics.
   using Sources = std::optional<std::span<const size_t>>;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "weir/runtime/task_group.h"
+#include "weir/streams/job/dataflow_status.h"
 #include "weir/streams/memory_budget.h"
 
 namespace weir::client {
@@ -34,6 +35,14 @@ class SchemaRegistries;
 class TopicReader;
 struct TopicScan;
 struct TopicSubscription;
+
+// What is known about the writer of a topic, such as a mirror.
+struct TopicCondition {
+  std::vector<InputWarning> warnings;
+  bool is_delayed = false;  // records are outstanding, so a silent partition is not idle
+  friend bool operator==(const TopicCondition&, const TopicCondition&) = default;
+};
+using TopicConditions = std::map<std::string, TopicCondition>;  // by topic
 
 class TopicReaders {
  public:
@@ -59,6 +68,14 @@ class TopicReaders {
   // After the failure of a broker, a partition can look idle only because its producers still wait for that broker.
   void expect_delayed_records(MonoTime until) { delayed_until_ = until > delayed_until_ ? until : delayed_until_; }
   MonoTime records_delayed_until() const { return delayed_until_; }
+  void set_conditions(TopicConditions conditions) { conditions_ = std::move(conditions); }
+  const TopicConditions& conditions() const { return conditions_; }
+  std::vector<InputWarning> warnings_of(const std::string& topic) const {
+    return conditions_.contains(topic) ? conditions_.at(topic).warnings : std::vector<InputWarning>();
+  }
+  bool are_records_delayed(const std::string& topic, MonoTime now) const {
+    return now < delayed_until_ || (conditions_.contains(topic) && conditions_.at(topic).is_delayed);
+  }
 
   // The job keeps a cache, for which statements wait. Records are passed on at once, and missed deletes are only reported.
   void set_for_cache() { is_for_cache_ = true; }
@@ -90,6 +107,7 @@ class TopicReaders {
   SchemaRegistries* schemas_;
   size_t subscriptions_ = 0;
   MonoTime delayed_until_;
+  TopicConditions conditions_;
   bool is_for_cache_ = false;
   Readers readers_;
   std::map<std::string, std::weak_ptr<CutReader>> cut_readers_;  // by topic
