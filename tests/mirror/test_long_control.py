@@ -95,6 +95,8 @@ class ControlTest(MirrorTest):
         stored = b"".join(path.read_bytes() for path in target.server.work.glob("data/**/__cluster_metadata-0/*.log"))
         self.assertIn(b"${file:", stored)
         self.assertNotIn(b"et word", stored)
+        self.assertIn("--source-config is required", mirror.run("verify").stderr)
+        mirror.command("verify", "--source-config", config)
 
         password = config.with_name("password")
         password.write_text('new "one"\n')

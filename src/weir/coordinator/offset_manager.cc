@@ -5,7 +5,9 @@
 #include "weir/base/assert.h"
 #include "weir/coordinator/group/consumer/consumer_group.h"
 #include "weir/coordinator/group/streams/streams_group.h"
+#include "weir/coordinator/mirror_commit.h"
 #include "weir/coordinator/share/share_group.h"
+#include "weir/metadata/mirrors.h"
 #include "weir/storage/log_options.h"
 
 namespace weir::coordinator {
@@ -58,6 +60,34 @@ bool is_used_locally(const GroupEntry& entry, TimestampMs since) {
   return false;
 }
 
+// A mirror repeats its commits. Unchanged offsets are written only so that they do not expire before those of the source.
+void drop_repeated_offsets(const Offsets& offsets, Commit& commit) {
+  constexpr int64_t kRefreshIntervalMs = 600'000;
+  std::erase_if(commit.changes, [&](const OffsetChange& change) {
+    if (!change.value) return false;
+    const CommittedOffset* const old = offsets.find(change.place.topic, change.value->topic_id, change.place.partition);
+    return old != nullptr && old->is_mirrored && old->offset == change.value->offset && old->metadata == change.value->metadata &&
+           change.value->commit_time - old->commit_time < kRefreshIntervalMs;
+  });
+}
+
+// Keeps the time and the origin of each offset, so that is_used_locally() does not change.
+ErrorCode prepare_lowering(const Offsets& offsets, Commit& commit, const metadata::MetadataImage& image) {
+  for (const OffsetChange& change : std::exchange(commit.changes, {})) {
+    if (!change.value) continue;
+    const std::optional<MirrorTopic> topic = metadata::find_mirror_topic(image, change.value->topic_id);
+    if (!topic || topic->phase > MirrorPhase::kTruncating) return ErrorCode::kPolicyViolation;
+    const CommittedOffset* const old = offsets.find(change.place.topic, change.value->topic_id, change.place.partition);
+    if (old == nullptr || old->offset < change.value->offset) continue;
+    CommittedOffset lowered = *old;
+    lowered.offset = change.value->offset;
+    lowered.leader_epoch = kNoLeaderEpoch;
+    lowered.record_at = kNoOffset;
+    commit.changes.push_back({change.place, std::move(lowered)});
+  }
+  return ErrorCode::kNone;
+}
+
 }  // namespace
 
 Task<void> OffsetManager::stop() {
@@ -76,9 +106,12 @@ ErrorCode OffsetManager::check_fetch(const GroupEntry* group, const std::optiona
 
 ErrorCode OffsetManager::check_commit(GroupEntry& entry, Commit& commit) const {
   if (commit.mirrored_since >= 0) {
-    if (is_used_locally(entry, commit.mirrored_since)) return ErrorCode::kUnknownMemberId;
+    const bool lowers = commit.mirrored_since == kLoweringCommit;
+    if (!lowers && is_used_locally(entry, commit.mirrored_since)) return ErrorCode::kUnknownMemberId;
     // A local commit may be among them.
     if (entry.partition.groups_with_pending_writes().contains(commit.group)) return ErrorCode::kCoordinatorLoadInProgress;
+    if (lowers) return prepare_lowering(entry.offsets, commit, services_.context.image());
+    drop_repeated_offsets(entry.offsets, commit);
   }
   // A transactional commit may omit the member. Every version that identifies the member also supports member epochs.
   const bool is_anonymous = commit.generation < 0 && commit.identity.member_id.empty() && !commit.identity.instance_id;

@@ -88,7 +88,10 @@ Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCr
   }
   if (const Result<void> done = co_await backup::run_backup(context, saved); !done)
     co_return fail(done.error().within("nothing was truncated, because the backup failed"));
-  command::report(fmt::format("truncating {}\nthe records are saved in {}", admin::some_names(ranges), saved.dir));
+  command::report(
+      fmt::format("truncating {}\nthe records are saved in {}\ncommitted offsets in these ranges are lowered, and compacted "
+                  "partitions among them are copied again in full",
+                  admin::some_names(ranges), saved.dir));
   if (std::ranges::count(saved.topics, registry::kSchemasTopic) > 0)
     command::report_warning(
         "the IDs of the truncated schemas may stand for others now\nrestart this cluster's nodes and clients, which cache "

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/findings.h"
+#include "weir/admin/mirror_skips.h"
 #include "weir/admin/partitions.h"
 #include "weir/backup/schema_restore.h"
 #include "weir/base/amounts.h"
@@ -141,7 +142,12 @@ Task<void> replace_unused_registry(ClientContext& context, admin::MirrorStatus* 
   const auto is_conflict = [&](const admin::MirrorSkip& skip) {
     return skip.kind == "topic" && skip.name == topic && skip.needs_attention;
   };
-  if (std::ranges::none_of(mirror->skipped, is_conflict)) co_return;
+  const auto conflict = std::ranges::find_if(mirror->skipped, is_conflict);
+  if (conflict == mirror->skipped.end()) co_return;
+  if (conflict->reason != admin::kUnrelatedLocalTopic) {
+    command::report_warning("the source's topic _schemas is not copied: " + conflict->reason);
+    co_return;
+  }
   const auto ends = co_await context.admin.list_offsets(topic, {}, client::kLatest, context.patience());
   if (!ends) co_return;
   if (std::ranges::all_of(*ends, [](const client::PartitionOffset& end) { return end.offset == Offset(0); })) {

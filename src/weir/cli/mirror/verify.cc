@@ -28,7 +28,8 @@ Producers may keep running. Records that are not copied yet count as lag. In a c
 the records that compaction removes.
 
   --topic TOPIC               compare only this topic; repeatable
-  --source-config FILE        client.properties file for the source (default: the mirror's options and files)
+  --source-config FILE        client.properties file for the source; required if the mirror's options name a
+                              file or an environment variable
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
@@ -116,7 +117,7 @@ class MirrorVerifier {
     WEIR_CO_TRY(const Offset local_end, co_await offset_of(&context_.cluster, key, client::kLatest));
     WEIR_CO_TRY(const Offset start, co_await offset_of(&source_.cluster(), key, client::kEarliest));
     WEIR_CO_TRY(const Offset source_end, co_await offset_of(&source_.cluster(), key, client::kLatest));
-    BatchReader source(source_.cluster(), key, start);
+    BatchReader source(source_.cluster(), key, std::max(start, local_start));
     BatchReader copy(context_.cluster, key, std::max(start, local_start));
     LogComparison comparison(is_compacted);
     while (!comparison.has_failed()) {
@@ -131,6 +132,9 @@ class MirrorVerifier {
     }
     if (!comparison.has_failed() && comparison.has_unmatched())
       WEIR_CO_CHECK(co_await read_later_batches(key, &source, &comparison));
+    if (local_start > start)
+      differences_[key] = {start, fmt::format("the records before offset {} are missing from the copy; the later ones are equal",
+                                              local_start.value())};
     if (local_end > source_end) differences_[key] = {source_end, "the copy is longer than the source"};
     if (const std::optional<LogDifference> difference = comparison.difference()) differences_[key] = *difference;
     counts_.batches += comparison.counts().batches;
@@ -196,15 +200,22 @@ Task<Result<void>> verify_mirror(ClientContext& context, MirrorVerifyArgs args) 
   if (status.topics.empty())
     co_return fail(ErrorCode::kResourceNotFound,
                    fmt::format("mirror \"{}\" has no topics to verify; promoted topics are not compared", args.name));
+  // The cluster chooses the address, so it must not also choose which of this machine's secrets are sent there.
+  connect::AccessOptions allowed;
   if (args.source_config) {
     WEIR_CO_TRY(status.definition.source_config, read_source_config(*args.source_config));
+    allowed = {.secret_paths = {"/"}, .secret_variables = {"*"}};
   }
-  // The brokers have checked the stored addresses and references against their own rules.
   WEIR_CO_TRY(const http::OutboundRules rules, http::OutboundRules::parse("public,private,loopback"));
-  connect::Context access(context.plain == nullptr ? context.env : *context.plain, rules,
-                          {.secret_paths = {"/"}, .secret_variables = {"*"}});
+  connect::Context access(context.plain == nullptr ? context.env : *context.plain, rules, std::move(allowed));
   mirror::SourceFactory factory(access);
   const Result<std::unique_ptr<mirror::Source>> source = co_await factory.open(status.definition);
+  if (!source && !args.source_config && source.error().code() == ErrorCode::kPermissionDenied) {
+    co_return fail(ErrorCode::kInvalidArgument,
+                   fmt::format("--source-config is required, because the mirror's options name a file or an environment "
+                               "variable\npass a client.properties file for {}",
+                               command::printable(status.definition.bootstrap)));
+  }
   if (!source)
     co_return fail(ErrorCode::kUnavailable,
                    source.error().message() + "\npass this machine's options for the source with --source-config FILE");

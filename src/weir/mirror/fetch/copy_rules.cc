@@ -28,6 +28,12 @@ bool has_removed_records(std::span<const record::BatchView> batches, Offset from
   return !batches.empty() && records < batches.back().next_offset() - from;
 }
 
+bool is_past_retention(RetentionLimits limits, TimestampMs newest, int64_t later_bytes, TimestampMs now) {
+  // A truncation can leave a log slightly below its limit.
+  if (limits.bytes >= 0 && later_bytes >= limits.bytes - limits.bytes / 10) return true;
+  return limits.ms >= 0 && newest >= 0 && now - newest > limits.ms;
+}
+
 void Completeness::on_empty(TimestampMs now) {
   complete_at_ = progress_at_ = now;
   is_first_pass_ = true;

@@ -15,6 +15,15 @@ Result<void> split_batches(ByteView records, std::vector<record::BatchView>& bat
 // Whether compaction has removed a record between `from` and the end of `batches`.
 bool has_removed_records(std::span<const record::BatchView> batches, Offset from);
 
+// A negative limit is no limit.
+struct RetentionLimits {
+  int64_t ms = -1;
+  int64_t bytes = -1;
+};
+
+// Whether retention permits deleting records up to the time `newest` that precede `later_bytes` of other records.
+bool is_past_retention(RetentionLimits limits, TimestampMs newest, int64_t later_bytes, TimestampMs now);
+
 // Tracks the last time at which a copy was empty or had all records of its source. Until delete.retention.ms after that time, the
 // source keeps every tombstone and marker that applies to a copied record.
 class Completeness {

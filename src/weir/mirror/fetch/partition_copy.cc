@@ -61,6 +61,24 @@ int64_t PartitionCopy::delete_retention_ms() const {
                                           image.topic_config(key_.topic), "delete.retention.ms");
 }
 
+bool PartitionCopy::lacks_start(const replication::Partition& partition) const {
+  return source_.start != kNoOffset && source_.start < partition.log_start_offset();
+}
+
+// Decided continuously, because the source's retention options arrive after the comparison.
+bool PartitionCopy::must_restore_start(const replication::Partition& partition) const {
+  if (!missing_until_ || !lacks_start(partition)) return false;
+  const storage::Log& log = partition.log();
+  const metadata::ConfigContext local{*context_.image, context_.services.config, context_.services.self};
+  const auto& config = context_.image->topic_config(key_.topic);
+  const std::string* const policy = config.find("cleanup.policy");
+  if (policy == nullptr) return false;  // the synchronization always sets it
+  const RetentionLimits limits{metadata::effective_topic_number(local, config, "retention.ms"),
+                               metadata::effective_topic_number(local, config, "retention.bytes")};
+  const int64_t bytes = log.local_start_offset() > log.start_offset() ? INT64_MAX : log.size_bytes();  // unknown if tiered
+  return !policy->contains("delete") || !is_past_retention(limits, *missing_until_, bytes, context_.wall_ms());
+}
+
 void PartitionCopy::reload() {
   stored_ = metadata::find_mirror_partition(*context_.image, topic_.mirror_id, id_.topic_id, id_.index);
   if (unsaved_ != stored_) return;
@@ -97,9 +115,11 @@ void PartitionCopy::restart_at(Offset offset, std::optional<OffsetRange> lost) {
 void PartitionCopy::truncate_to_common_end(const replication::Partition& partition) {
   warn(fmt::format("truncating the log from offset {} to {}", partition.log_end_offset(), stored_.common_end));
   metadata::MirrorPartition state = stored_;
-  state.is_attached = state.common_end > partition.log_start_offset();
+  const bool is_full = state.common_end < partition.log_start_offset();
+  // On any replica, compaction may have removed earlier records in favor of the truncated ones.
+  state.is_attached = state.common_end > partition.log_start_offset() && !partition.rules().keys_required;
   state.complete_at = 0;
-  state.truncation = {epoch_.next(), std::exchange(state.common_end, kNoOffset), false};
+  state.truncation = {epoch_.next(), std::exchange(state.common_end, kNoOffset), is_full};
   save(state);
 }
 
@@ -145,6 +165,12 @@ Task<bool> PartitionCopy::maintain() {
   if (step_ != Step::kCopy) co_return false;
   if (is_held(*partition)) {
     start_over();
+    co_return false;
+  }
+  if (must_restore_start(*partition)) {
+    warn(fmt::format("copying the partition again, because only the source has offsets {} to {}", source_.start,
+                     partition->log_start_offset().prev()));
+    restart_at(source_.start);
     co_return false;
   }
   if (partition->rules().keys_required) save_completeness();
@@ -221,7 +247,7 @@ bool PartitionCopy::is_ready(const replication::Partition& partition) const {
   const auto is_open = [](const storage::ProducerInfo& producer) { return producer.transaction_start != kNoOffset; };
   if (std::ranges::any_of(partition.log().producers(), is_open)) return false;
   return topic_.phase == MirrorPhase::kStopping ||
-         (step_ == Step::kCopy && !error_ && partition.log_start_offset() >= source_.start);
+         (step_ == Step::kCopy && !error_ && partition.log_start_offset() >= source_.start && !must_restore_start(partition));
 }
 
 admin::MirrorPartitionStatus PartitionCopy::status() const {
@@ -238,6 +264,15 @@ admin::MirrorPartitionStatus PartitionCopy::status() const {
     return status;
   }
   status.local_end = partition->high_watermark();
+  if (awaits_new_copy()) {
+    status.warning = "the truncated log may lack earlier records until it is copied again";
+  } else if (status.warning.empty() && lacks_start(*partition)) {
+    const bool is_expired = missing_until_ && !must_restore_start(*partition);
+    status.warning = fmt::format("only the source has offsets {} to {}{}", source_.start, partition->log_start_offset().prev(),
+                                 is_expired ? "; they are not copied, because they are past the topic's retention" : "");
+  }
+  if (topic_.phase == MirrorPhase::kTruncating && stored_.truncation.epoch > topic_.phase_epoch)
+    status.common_end = stored_.truncation.offset;
   const Result<void> leads = partition->check_leader(epoch_);
   status.is_ready = leads && is_ready(*partition);
   if (topic_.phase == MirrorPhase::kAttached && is_compared())

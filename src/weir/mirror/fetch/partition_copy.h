@@ -73,7 +73,7 @@ class PartitionCopy {
   Task<void> wait_written(Deadline deadline);
 
  private:
-  enum class Step : uint8_t { kLocate, kCompare, kCopy };
+  enum class Step : uint8_t { kLocate, kCompare, kReadMissing, kCopy };
 
   // Empty unless this broker can serve the partition in this epoch.
   replication::PartitionRef pin() const;
@@ -82,6 +82,10 @@ class PartitionCopy {
   bool uses_source() const;
   bool is_held(const replication::Partition& partition) const;
   bool is_ready(const replication::Partition& partition) const;
+  // A truncation has left records that are not known to be a complete prefix of the source.
+  bool awaits_new_copy() const { return !stored_.is_attached && stored_.truncation.epoch != kNoLeaderEpoch; }
+  bool lacks_start(const replication::Partition& partition) const;
+  bool must_restore_start(const replication::Partition& partition) const;
   int64_t delete_retention_ms() const;
   void start_over();
   void clear_error();
@@ -114,6 +118,8 @@ class PartitionCopy {
   LeaderEpoch last_source_epoch_ = kNoLeaderEpoch;  // of the last batch
   OffsetRange source_;
   std::optional<CommonEndSearch> search_;
+  Offset assumed_common_end_{0};              // applies if the logs have no equal record
+  std::optional<TimestampMs> missing_until_;  // the time of the source's batch before the local log start offset
   bool is_suspect_ = false;  // a response has contradicted the local log, so the comparison must find equal records
   bool may_lack_deletions_ = false;
   Offset commit_target_{0};

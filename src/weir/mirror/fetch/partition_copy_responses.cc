@@ -33,10 +33,16 @@ void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
     ready_at_ = context_.now() + kLocalRetryInterval;
     return;
   }
+  if (topic_.phase == MirrorPhase::kMirroring && awaits_new_copy()) {
+    warn("copying the partition again, because the truncated log may lack earlier records");
+    return restart_at(source.start);
+  }
+  assumed_common_end_ = source.start;
   bool is_expected_equal = stored_.is_attached && !is_suspect_;
   if (topic_.phase == MirrorPhase::kAttached) {
     // A log does not know where an epoch began before its start offset.
     is_expected_equal = promotion_offset > source.start;
+    assumed_common_end_ = std::max(promotion_offset, source.start);
     if (is_expected_equal) local.end = std::clamp(promotion_offset, local.start, local.end);
   }
   step_ = Step::kCompare;
@@ -45,7 +51,11 @@ void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
 
 void PartitionCopy::finish_comparison(const replication::Partition& partition) {
   const Offset end = partition.log_end_offset();
-  const Offset common_end = search_->common_end();
+  Offset common_end = search_->common_end();
+  // The logs may have diverged in records that are deleted here.
+  if (common_end <= partition.log_start_offset() &&
+      (topic_.phase == MirrorPhase::kAttached || common_end < end || (stored_.is_attached && source_.end < end)))
+    common_end = std::min(common_end, assumed_common_end_);
   const bool is_empty = partition.log_start_offset() == end;
   if (topic_.phase == MirrorPhase::kAttached)
     return save(
@@ -65,12 +75,16 @@ void PartitionCopy::finish_comparison(const replication::Partition& partition) {
   // If the source has records, its first batch decides, because that can begin before its log start offset.
   if (source_.start > end && source_.start == source_.end) return restart_at(source_.start, OffsetRange{end, source_.start});
   is_suspect_ = false;
-  step_ = Step::kCopy;
+  missing_until_.reset();
+  // A log that this mirror has copied from the start lacks only records that the source had deleted too.
+  const bool is_inherited = context_.definition.is_failback && !stored_.truncation.is_full;
+  step_ = is_inherited && lacks_start(partition) ? Step::kReadMissing : Step::kCopy;
 }
 
 client::FetchSession::Wanted PartitionCopy::next_fetch(int16_t version) const {
   const Offset end = pin()->log_end_offset();
-  const Offset offset = step_ == Step::kCompare ? search_->probe() : std::max(end, source_.start);
+  Offset offset = step_ == Step::kCompare ? search_->probe() : std::max(end, source_.start);
+  if (step_ == Step::kReadMissing) offset = pin()->log_start_offset().prev();
   const bool sends_epoch = offset == end && version >= kFirstFetchWithLastEpoch;
   return {key_,
           topic_.source_id,
@@ -99,10 +113,14 @@ Task<void> PartitionCopy::on_response(Response response) {
   std::vector<record::BatchView> batches;
   Result<void> done = split_batches(records, batches);
   if (done && !batches.empty()) {
-    if (step_ == Step::kCompare)
+    if (step_ == Step::kCompare) {
       done = co_await compare(*partition, batches);
-    else
+    } else if (step_ == Step::kReadMissing) {
+      missing_until_ = batches.front().max_timestamp();
+      step_ = Step::kCopy;
+    } else {
       done = append(*partition, records, batches);
+    }
   }
   if (done) co_return;
   on_error(done.error());

@@ -26,11 +26,15 @@ class GroupCopier {
   int64_t count() const { return std::ssize(copied_); }
 
  private:
-  Task<Result<void>> copy_group(const Pass& pass, const client::ListedGroup& group, bool refreshes, SyncFindings& findings);
+  Task<Result<void>> copy_group(const Pass& pass, const client::ListedGroup& group, SyncFindings& findings);
 
-  std::map<std::string, client::CommittedOffsets> copied_;
-  MonoTime refresh_at_;
+  std::set<std::string> copied_;
   SyncFindings findings_;
 };
+
+// Lowers the offsets of all local groups to `limits`, and removes their leader epochs, which a log forgets when it is copied
+// again. It can be repeated. Returns the share groups, whose offsets it cannot change.
+Task<Result<std::vector<std::string>>> lower_local_offsets(client::Cluster& local, PartitionOffsets limits,
+                                                           runtime::StopToken stop);
 
 }  // namespace weir::mirror

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/admin/mirror_skips.h"
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/acl_filter.h"
 #include "weir/metadata/mirrors.h"
@@ -79,7 +80,7 @@ std::string config_error_text(ErrorCode code) {
 
 std::string name_conflict_text(const metadata::Topic& local, const std::optional<MirrorTopic>& state, const SourceTopic& source) {
   if (state && state->is_read_only()) return fmt::format("the local topic belongs to mirror \"{}\"", state->mirror);
-  if (local.id != source.topic->id) return "a local topic with the same name and another ID exists; delete it to mirror this one";
+  if (local.id != source.topic->id) return std::string(admin::kUnrelatedLocalTopic);
   if (source.state && source.state->is_read_only()) return "it is a mirror of the local topic; promote it on the source first";
   return "the local topic has the same ID; attach it with weir mirror create --replace";
 }
@@ -94,12 +95,19 @@ class TopicPlanner {
       else
         promoted_.emplace(state.name, state);
     }
+    if (!mirror.is_failback) return;
+    for (const auto& [name, topic] : local.image.topics_by_name) {
+      if (exclusion_of(mirror, filter_, topic->name).empty() && !promoted_.contains(topic->name) &&
+          metadata::check_not_mirrored(local.image, topic->id))
+        only_local_.insert(topic->name);
+    }
   }
 
   void add(const SourceTopic& source) {
     const std::string& name = source.topic->name;
     const metadata::Topic* const topic = local_.image.topic(name);
     const auto state = topic == nullptr ? std::nullopt : metadata::find_mirror_topic(local_.image, topic->id);
+    only_local_.erase(name);
     if (unseen_.erase(name) > 0 && state) return update(*topic, *state, source);
     const auto [first, last] = promoted_.equal_range(name);
     if (std::any_of(first, last, [&](const auto& one) { return is_copy_of(one.second, *source.topic); })) return;
@@ -116,6 +124,12 @@ class TopicPlanner {
       plan_.findings.skipped.push_back({"config", name, "each cluster has its own value; topics: " + abbreviated(topics)});
     for (const auto& [name, topics] : options_.unsupported)
       skip("config", name, "Weir does not support it; topics: " + abbreviated(topics));
+    if (!only_local_.empty()) {
+      plan_.findings.warnings.push_back(
+          fmt::format("only this cluster has {}: deleted on the source, never copied to it, or hidden from its user; such topics "
+                      "stay writable, so delete them or exclude them with --topics",
+                      abbreviated({only_local_.begin(), only_local_.end()})));
+    }
     if (!unseen_.empty()) {
       plan_.findings.warnings.push_back(
           fmt::format("the source no longer lists {}: deleted, or the source user lacks the permission Read; the copy is kept",
@@ -161,7 +175,8 @@ class TopicPlanner {
   const metadata::ConfigContext& local_;
   const MirrorDefinition& mirror_;
   const NameFilter filter_;
-  std::set<std::string> unseen_;  // read-only topics
+  std::set<std::string> unseen_;      // read-only topics
+  std::set<std::string> only_local_;  // writable topics that a failback selects
   std::multimap<std::string, MirrorTopic> promoted_;
   SkippedOptions options_;
   SyncPlan plan_;

@@ -71,8 +71,8 @@ std::map<std::string, MirrorPhase> due_phases(const MirrorDefinition& mirror,
   std::map<std::string, MirrorPhase> due;
   for (const admin::MirrorTopicStatus& topic : topics) {
     if (topic.phase == kAttached && are_prefixes) due[topic.name] = kMirroring;
-    if (topic.phase == kTruncating && is_phase_complete(topic)) due[topic.name] = kMirroring;
-    if ((topic.phase == kMirroring || topic.phase == kTruncating) && mirror.is_promoted) due[topic.name] = kStopping;
+    if (topic.phase == kTruncating && is_phase_complete(topic)) due[topic.name] = mirror.is_promoted ? kStopping : kMirroring;
+    if (topic.phase == kMirroring && mirror.is_promoted) due[topic.name] = kStopping;
     if (topic.phase == kStopping && is_phase_complete(topic)) due[topic.name] = kPromoted;
   }
   return due;
@@ -85,6 +85,16 @@ std::map<std::string, MirrorPhase> truncation_phases(const std::vector<admin::Mi
       due[topic.name] = MirrorPhase::kTruncating;
   }
   return due;
+}
+
+PartitionOffsets common_ends(const std::vector<admin::MirrorTopicStatus>& topics, const std::map<std::string, MirrorPhase>& due) {
+  PartitionOffsets ends;
+  for (const admin::MirrorTopicStatus& topic : topics) {
+    if (topic.phase > MirrorPhase::kTruncating || !due.contains(topic.name)) continue;
+    for (const admin::MirrorPartitionStatus& one : topic.partitions)
+      ends[{topic.name, one.partition}] = one.common_end == kNoOffset ? one.local_end : one.common_end;
+  }
+  return ends;
 }
 
 PartitionOffsets commit_limits(const std::vector<admin::MirrorTopicStatus>& topics, const SourceEnds& ends) {

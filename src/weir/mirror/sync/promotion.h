@@ -38,4 +38,7 @@ PartitionOffsets commit_limits(const std::vector<admin::MirrorTopicStatus>& topi
 // forced promotion.
 client::CommittedOffsets translate_offsets(const client::CommittedOffsets& source, const PartitionOffsets& limits);
 
+// For the topics that are due to leave kAttached or kTruncating. A local offset beyond these would skip records of the source.
+PartitionOffsets common_ends(const std::vector<admin::MirrorTopicStatus>& topics, const std::map<std::string, MirrorPhase>& due);
+
 }  // namespace weir::mirror

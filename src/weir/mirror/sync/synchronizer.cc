@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/internal_topics.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/runtime/stop_forwarder.h"
 
@@ -24,6 +25,14 @@ bool has_transient_phases(const metadata::MetadataImage& image, const MirrorDefi
   return std::ranges::any_of(metadata::topics_of_mirror(image, mirror.id), [&](const auto& one) {
     return one.second.is_read_only() && (mirror.is_promoted || one.second.phase != MirrorPhase::kMirroring);
   });
+}
+
+std::vector<BrokerId> group_coordinators_of(const metadata::MetadataImage& image) {
+  std::vector<BrokerId> leaders;
+  if (const metadata::Topic* const topic = image.topic(kOffsetsTopic)) {
+    for (const auto& [index, partition] : topic->partitions) leaders.push_back(partition->leader);
+  }
+  return leaders;
 }
 
 bool precedes_promotion(MirrorPhase phase) { return phase < MirrorPhase::kStopping; }
@@ -74,13 +83,32 @@ Task<void> Synchronizer::run_phases(std::shared_ptr<Synchronizer> self) {
     if (is_changing) {
       const auto topics = co_await self->destination_.read_topics(*mirror, image, stop);
       const auto due = due_phases(*mirror, topics);
-      done = co_await self->destination_.set_phases(*mirror, image, due, stop);
+      done = co_await self->lower_offsets(common_ends(topics, due), stop);
+      if (done) done = co_await self->destination_.set_phases(*mirror, image, due, stop);
       if (done && !due.empty()) self->round_due_.set();
     }
     self->phase_error_ = done ? "" : failure_text(done.error());
     (void)co_await self->state_changed_.wait(executor, is_changing ? Deadline::at(executor.now() + pause) : Deadline::never(),
                                              stop);
   }
+}
+
+// Precedes the change of the phase, so the next coordinator repeats it after a crash.
+Task<Result<void>> Synchronizer::lower_offsets(PartitionOffsets limits, runtime::StopToken stop) {
+  if (limits.empty()) co_return Result<void>();
+  const std::vector<BrokerId> coordinators = group_coordinators_of(*image());
+  const auto share_groups = co_await lower_local_offsets(destination_.cluster, std::move(limits), stop);
+  if (!share_groups)
+    co_return fail(share_groups.error().code(), "cannot lower the committed offsets: " + failure_text(share_groups.error()));
+  if (std::ranges::count(coordinators, kNoBroker) > 0 || coordinators != group_coordinators_of(*image()))
+    co_return fail(ErrorCode::kCoordinatorNotAvailable,
+                   "cannot lower the committed offsets: a group coordinator is not available");
+  if (!share_groups->empty()) {
+    lowering_findings_.warnings = {
+        "share groups that had read truncated records skip the new ones until their offsets are reset; check " +
+        abbreviated(*share_groups)};
+  }
+  co_return Result<void>();
 }
 
 Task<void> Synchronizer::synchronize_now(runtime::StopToken stop) {
@@ -178,8 +206,8 @@ Task<Result<admin::MirrorStatus>> Synchronizer::status(runtime::StopToken stop) 
     }
   }
   for (const auto& [name, reason] : rejected_topics_) status.skipped.push_back({"topic", name, reason, true});
-  for (const SyncFindings& part :
-       {topic_findings_, groups_.findings(), acl_findings_, SyncFindings{permanent_skips(status.definition), {}}}) {
+  for (const SyncFindings& part : {topic_findings_, groups_.findings(), acl_findings_, lowering_findings_,
+                                   SyncFindings{permanent_skips(status.definition), {}}}) {
     status.skipped.insert(status.skipped.end(), part.skipped.begin(), part.skipped.end());
     status.warnings.insert(status.warnings.end(), part.warnings.begin(), part.warnings.end());
   }
@@ -261,6 +289,10 @@ Task<Result<void>> Synchronizer::promote(MirrorDefinition mirror, admin::MirrorA
   if (!is_whole && selected(false).empty())
     co_return fail(ErrorCode::kInvalidConfig, fmt::format("no topic of mirror \"{}\" matches \"{}\"", name_, arguments.topics));
   if (mirror.is_promoted || (!is_whole && selected(true).empty())) co_return Result<void>();
+  for (const auto& [id, state] : metadata::topics_of_mirror(*image(), id_)) {
+    if (!is_whole && state.phase == MirrorPhase::kTruncating && filter.matches(state.name))
+      co_return fail(ErrorCode::kOperationNotAttempted, fmt::format("topic \"{}\" is still being truncated", state.name));
+  }
   if (!arguments.is_forced) {
     const Result<void> prepared = co_await prepare_promotion(mirror, filter, validate_only, stop);
     if (!prepared) co_return fail(ErrorCode::kOperationNotAttempted, failure_text(prepared.error()));

@@ -45,6 +45,7 @@ class Synchronizer {
   Task<Result<void>> sync_offsets(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics,
                                   bool is_final, runtime::StopToken stop);
   Task<void> close_source();
+  Task<Result<void>> lower_offsets(PartitionOffsets limits, runtime::StopToken stop);
 
   Task<Result<void>> promote(MirrorDefinition mirror, admin::MirrorArguments arguments, bool validate_only,
                              runtime::StopToken stop);
@@ -62,6 +63,7 @@ class Synchronizer {
   GroupCopier groups_;
   SyncFindings topic_findings_;
   SyncFindings acl_findings_;
+  SyncFindings lowering_findings_;
   std::map<std::string, std::string> rejected_topics_;  // by the controller, with its reason
   std::string error_;
   std::string phase_error_;
