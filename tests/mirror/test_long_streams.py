@@ -71,6 +71,9 @@ class StreamsTest(KafkaTest):
         for partition in range(PARTITIONS):
             self.source.append("words", self.new_words(), partition)
 
+    def has_open_transaction(self):
+        return self.source.end("counts") > self.source.stable_end("counts")
+
     def kafka_counts(self):
         return counts_by_word(record[1:] for index in range(PARTITIONS) for record in self.source.records("counts", index))
 
@@ -117,7 +120,7 @@ class StreamsTest(KafkaTest):
         manual.follow("Create the users")
 
         # A crash during processing usually leaves aborted records in the repartition topic and the changelog.
-        wait(lambda: self.write_to_kafka() or self.source.end("counts") > self.source.stable_end("counts"))
+        wait(lambda: self.write_to_kafka() or any(self.has_open_transaction() for _ in range(200)))
         application.stop(signal.SIGKILL)
         application.launch()
         self.write_to_kafka()
