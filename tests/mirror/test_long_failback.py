@@ -41,7 +41,8 @@ class FailbackTest(MirrorTest):
         compact(a, "table", lambda: [record.offset for record in a.records("table")[:3]] == [3, 4, 8])
         a.commit("local", "table", 11)
         back = self.fail_back("--truncate")
-        wait(lambda: table_of(a, "table"), table_of(b, "table"))
+        wait(lambda: (status := back.status())["state"] == "mirroring" and status["lag"] == 0)
+        self.assertEqual(table_of(a, "table"), table_of(b, "table"))
         back.command("verify")
         self.assertEqual(a.committed("local", "table").offset, 5)
 

@@ -6,7 +6,7 @@
 
 namespace weir::mirror {
 
-FetchManager::FetchManager(FetchServices services) : services_(std::move(services)), tasks_(services_.env.executor) {}
+FetchManager::FetchManager(FetchServices services) : services_(services), tasks_(services_.env.executor) {}
 FetchManager::~FetchManager() = default;
 
 void FetchManager::on_metadata(const metadata::ImageRef& image) {

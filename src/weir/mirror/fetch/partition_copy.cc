@@ -266,6 +266,7 @@ admin::MirrorPartitionStatus PartitionCopy::status() const {
   status.local_end = partition->high_watermark();
   if (awaits_new_copy()) {
     status.warning = "the truncated log may lack earlier records until it is copied again";
+    if (topic_.phase == MirrorPhase::kMirroring) status.local_end = kNoOffset;  // its lag is unknown, not 0
   } else if (status.warning.empty() && lacks_start(*partition)) {
     const bool is_expired = missing_until_ && !must_restore_start(*partition);
     status.warning = fmt::format("only the source has offsets {} to {}{}", source_.start, partition->log_start_offset().prev(),
