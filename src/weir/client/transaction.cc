@@ -18,6 +18,7 @@ namespace {
 // The last request versions for transaction version 1. Later versions of AddPartitionsToTxn are for brokers only.
 constexpr int16_t kEndTxnOneMax = 4;
 constexpr int16_t kTxnOffsetCommitOneMax = 4;
+constexpr int16_t kTxnOffsetCommitByNameMax = 5;  // later versions identify topics by ID
 constexpr int16_t kAddPartitionsOfClientsMax = 3;
 
 ProducerOptions options_in_transactions(const TransactionOptions& options) {
@@ -203,7 +204,7 @@ Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffse
   request.group_id = committer.group;
   request.producer_id = identity_->id;
   request.producer_epoch = identity_->epoch;
-  request.generation_id = committer.generation;
+  request.generation_id_or_member_epoch = committer.generation;
   request.member_id = committer.member_id;
   request.group_instance_id = committer.instance_id;
   for (auto& [key, position] : offsets) {
@@ -212,7 +213,7 @@ Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffse
   }
   CoordinatorLink& group = groups_.try_emplace(committer.group, cluster_, committer.group, Coordinated::kGroup).first->second;
   const auto response =
-      co_await group.call(std::move(request), &code_of_offsets, patience, is_version_2_ ? INT16_MAX : kTxnOffsetCommitOneMax);
+      co_await group.call(std::move(request), &code_of_offsets, patience, is_version_2_ ? kTxnOffsetCommitByNameMax : kTxnOffsetCommitOneMax);
   if (!response) co_return on_error(response.error(), false);
   const ErrorCode code = code_of_offsets(*response);
   if (code == ErrorCode::kNone) co_return Result<void>();

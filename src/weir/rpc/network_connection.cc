@@ -50,7 +50,7 @@ NetworkConnection::~NetworkConnection() { close(); }
 // A broker that does not support the requested ApiVersions version responds in version 0 with error 35 and, since KIP-511, its
 // supported range.
 Task<Result<void>> NetworkConnection::negotiate_versions(Patience patience) {
-  int16_t version = ApiVersionsRequest::kVersions.last;
+  int16_t version = 4;  // version 5 adds only optional fields, and would cost a round trip with brokers before Kafka 4.4
   for (int attempt = 0; attempt < 2; ++attempt) {
     ApiVersionsRequest request;
     request.client_software_name = "weir";

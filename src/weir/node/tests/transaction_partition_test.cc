@@ -251,7 +251,7 @@ class TransactionalOffsets : public TransactionPartition {
     request.group_id = "g";
     request.producer_id = kProducer;
     request.producer_epoch = ProducerEpoch(epoch);
-    request.generation_id = generation;
+    request.generation_id_or_member_epoch = generation;
     auto& topic = request.topics.emplace_back();
     topic.name = "t";
     topic.partitions.push_back({.partition_index = PartitionIndex(0), .committed_offset = Offset(offset)});

@@ -100,7 +100,7 @@ ErrorCode to_txn_commit_error(ErrorCode code, int16_t version) {
 Task<TxnOffsetCommitResponse> txn_offset_commit(HandlerContext& context, const TxnOffsetCommitRequest& request) {
   TxnOffsetCommitResponse response;
   coordinator::Commit commit{
-      .group = request.group_id, .identity = {request.member_id, request.group_instance_id}, .generation = request.generation_id};
+      .group = request.group_id, .identity = {request.member_id, request.group_instance_id}, .generation = request.generation_id_or_member_epoch};
   const std::vector<ErrorCode*> codes = gather_offsets(context, request, commit, response);
   if (codes.empty()) co_return response;
   const Result<void> stored = co_await commit_txn_offsets(context, request, std::move(commit));
