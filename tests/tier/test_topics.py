@@ -79,6 +79,8 @@ class Options(NumberedTest):
             {"cleanup_policy": "compact"},
             {"retention_ms": 10, "local_retention_ms": 11},
             {"retention_bytes": 10, "local_retention_bytes": 11},
+            {"retention_ms": 10, "remote_copy_lag_ms": 11},
+            {"local_retention_bytes": 10, "remote_copy_lag_bytes": 11},
             {"remote_log_copy_disable": "true", "retention_ms": 10, "local_retention_ms": 9},
         ):
             with self.subTest(options), connect(node) as connection:
@@ -86,6 +88,17 @@ class Options(NumberedTest):
         create_tiered_topic(node, TOPIC)
         with self.assertRaisesRegex(Failure, "remote.log.delete.on.disable"):
             alter_topic(node, TOPIC, "remote.storage.enable=false")
+
+    def test_copy_lag_delays_uploads(self):
+        node = self.start_tiered_node(NO_ROLL)
+        lags = ("remote.copy.lag.ms=3600000", f"remote.copy.lag.bytes={1000 * KIB}")
+        create_tiered_topic(node, TOPIC, SMALL_SEGMENTS, "local.retention.bytes=-2", *lags)
+        append_segments(node, 4)
+        self.wait_for_objects([0, 600])
+        node.command("topic", "delete-records", TOPIC, "--before", "600")
+        self.wait_for_objects([600])
+        alter_topic(node, TOPIC, "remote.copy.lag.ms=1")
+        self.wait_for_objects([600, 1200])
 
     def test_copy_disable_keeps_objects_readable_and_expires_them(self):
         node = self.start_tiered_node()

@@ -32,13 +32,21 @@ Task<Result<void>> LocalSegments::roll_if_due(ReplicaRole role) {
   co_return co_await log.roll();
 }
 
-Task<Result<std::optional<SegmentSummary>>> LocalSegments::next_upload(ReplicaRole role, Offset offset) {
+bool LocalSegments::has_reached_copy_lag(const SegmentSummary& segment, int64_t later_bytes) const {
+  if (config_.copy_lag_bytes >= 0 && later_bytes >= config_.copy_lag_bytes) return true;
+  // A timestamp in the future must not hold back the uploads.
+  const TimestampMs now = env_.clock.wall_ms();
+  return config_.copy_lag_ms >= 0 && (segment.largest_timestamp > now || segment.largest_timestamp <= now - config_.copy_lag_ms);
+}
+
+Task<Result<std::optional<SegmentSummary>>> LocalSegments::next_upload(ReplicaRole role, Offset offset) const {
   WEIR_CO_TRY(const PartitionRef partition, role.pin());
   WEIR_CO_TRY(std::vector<SegmentSummary> segments, co_await partition->log().summarize_segments());
   segments.pop_back();
   const auto next = std::ranges::upper_bound(segments, offset, {}, &SegmentSummary::next_offset);
   if (next == segments.end() || next->next_offset > settled_end(*partition) || offset < partition->log_start_offset())
     co_return std::nullopt;
+  if (!has_reached_copy_lag(*next, partition->log().bytes_from(next->next_offset))) co_return std::nullopt;
   co_return *next;
 }
 

@@ -22,6 +22,8 @@ struct TierConfig {
   TierMode mode = TierMode::kCopy;
   int64_t local_retention_ms = -1;
   int64_t local_retention_bytes = -1;
+  int64_t copy_lag_ms = 0;  // a segment is uploaded when it reaches either lag; -1 is never reached
+  int64_t copy_lag_bytes = -1;
   Duration roll_interval{0};
   Duration task_interval{0};
   metadata::MirrorTruncation truncation = {};
@@ -39,7 +41,7 @@ class LocalSegments {
 
   Task<Result<void>> roll_if_due(ReplicaRole role);
   // The first segment that ends after `offset`, if it may be uploaded.
-  static Task<Result<std::optional<storage::SegmentSummary>>> next_upload(ReplicaRole role, Offset offset);
+  Task<Result<std::optional<storage::SegmentSummary>>> next_upload(ReplicaRole role, Offset offset) const;
   // The new local start offset by local.retention.*, or kNoOffset. With a manifest, it is limited to the uploaded records.
   Task<Result<Offset>> expired_end(ReplicaRole role, const Manifest* manifest);
   // Applies retention.ms and retention.bytes. `manifest` is null if it is not known. Returns the number of expired segments.
@@ -47,6 +49,7 @@ class LocalSegments {
 
  private:
   size_t count_expired(std::vector<storage::SegmentSummary> segments, Offset below) const;
+  bool has_reached_copy_lag(const storage::SegmentSummary& segment, int64_t later_bytes) const;
 
   runtime::Environment& env_;
   const TierConfig& config_;

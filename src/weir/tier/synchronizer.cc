@@ -153,7 +153,7 @@ Task<Result<Synchronizer::Next>> Synchronizer::lead(ReplicaRole role) {
   WEIR_CO_CHECK(co_await expire_objects(role));
   std::optional<storage::SegmentSummary> next;
   if (config_.mode == TierMode::kCopy) {
-    WEIR_CO_TRY(next, co_await LocalSegments::next_upload(role, objects_.manifest()->end()));
+    WEIR_CO_TRY(next, co_await local_.next_upload(role, objects_.manifest()->end()));
   }
   // A full bucket accepts uploads only after deletions, and a failed deletion must not stop the uploads.
   const Result<void> collected = co_await collect_garbage();

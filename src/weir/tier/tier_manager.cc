@@ -31,6 +31,12 @@ TierConfig tier_config_of(const metadata::ConfigContext& context, const replicat
   };
   config.local_retention_ms = local("local.retention.ms", partition.log().options().retention_ms);
   config.local_retention_bytes = local("local.retention.bytes", partition.log().options().retention_bytes);
+  // A change of the broker's defaults can leave a lag above the local retention.
+  const auto lag = [&](std::string_view name, int64_t retention) {
+    return number(name) < 0 || (retention >= 0 && retention < number(name)) ? retention : number(name);
+  };
+  config.copy_lag_ms = lag("remote.copy.lag.ms", config.local_retention_ms);
+  config.copy_lag_bytes = lag("remote.copy.lag.bytes", config.local_retention_bytes);
   config.roll_interval = interval("weir.tier.roll.ms");
   config.task_interval = interval("remote.log.manager.task.interval.ms");
   if (const MirrorTopic* mirror = partition.mirror())

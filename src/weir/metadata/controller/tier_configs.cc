@@ -27,6 +27,16 @@ Result<void> check_local_retention(const ConfigContext& context, const ConfigMap
                                                      name, local, total_name, total));
 }
 
+// `unit` is "ms" or "bytes".
+Result<void> check_copy_lag(const ConfigContext& context, const ConfigMap& overrides, std::string_view unit, int64_t total) {
+  const int64_t lag = effective_topic_number(context, overrides, fmt::format("remote.copy.lag.{}", unit));
+  int64_t local = effective_topic_number(context, overrides, fmt::format("local.retention.{}", unit));
+  if (local == kSameAsTotalRetention) local = total;
+  if (local < 0 || lag <= local) return {};
+  return fail(ErrorCode::kInvalidConfig,
+              fmt::format("remote.copy.lag.{0} ({1}) must not exceed local.retention.{0} ({2})", unit, lag, local));
+}
+
 Result<void> check_tiered_topic(const ConfigContext& context, std::string_view topic, const ConfigMap& overrides) {
   const auto url = context.fixed.find("weir.tier.url");
   if (url == context.fixed.end() || trim(url->second).empty())
@@ -39,6 +49,8 @@ Result<void> check_tiered_topic(const ConfigContext& context, std::string_view t
   if (config.cleanup_compact)
     return fail(ErrorCode::kInvalidConfig,
                 "remote.storage.enable=true is not supported for compacted topics; use cleanup.policy=delete");
+  WEIR_CHECK(check_copy_lag(context, overrides, "bytes", config.retention_bytes));
+  WEIR_CHECK(check_copy_lag(context, overrides, "ms", config.retention_ms));
   WEIR_CHECK(check_local_retention(context, overrides, "local.retention.bytes", config.retention_bytes));
   return check_local_retention(context, overrides, "local.retention.ms", config.retention_ms);
 }
