@@ -24,7 +24,8 @@ Group* described_group(GroupsByName& groups, const Described& described) {
   group->has_members = true;
   group->state = described.group_state;
   if constexpr (requires { described.group_epoch; }) group->epoch = described.group_epoch;
-  if constexpr (requires { described.assignor_name; }) group->assignor = described.assignor_name;
+  if constexpr (requires { described.assignor_name; })
+    group->assignor = std::optional<std::string>(described.assignor_name).value_or("");
   return group;
 }
 

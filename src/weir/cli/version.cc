@@ -16,7 +16,7 @@ constexpr std::string_view kVersionPage = "weir version: print the version\n";
 
 std::function<int()> declare_version(OptionList&) {
   return [] {
-    fmt::print("weir {} ({})\ncompatible with the Apache Kafka 4.3 protocol; {}\n", kVersion, node::built_commit(),
+    fmt::print("weir {} ({})\ncompatible with the Apache Kafka 4.4 protocol; {}\n", kVersion, node::built_commit(),
 #ifdef __clang__
                "clang " __clang_version__
 #else

@@ -57,6 +57,37 @@ Task<streams::Decision> StreamsGroups::heartbeat(streams::Heartbeat event) {
   co_return std::move(*decision);
 }
 
+size_t StreamsGroups::description_bytes() const {
+  size_t bytes = 0;
+  store_.for_each_group([&](const GroupEntry& entry) {
+    if (const auto* const group = group_as<streams::StreamsGroup>(&entry)) bytes += group->volatile_state().description.bytes;
+  });
+  return bytes;
+}
+
+Result<void> StreamsGroups::update_description(const streams::DescriptionUpdate& request) {
+  using streams::kAllDescriptionsBytesMax, streams::kDescriptionBytesMax;
+  if (request.group_id.empty() || request.member_id.empty())
+    return fail(ErrorCode::kInvalidRequest, "The group ID and the member ID must not be empty.");
+  WEIR_TRY(const GroupEntry* const found, store_.find(request.group_id));
+  streams::StreamsGroup* const current = group_as<streams::StreamsGroup>(found);
+  if (current == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Streams group {} not found.", request.group_id));
+  WEIR_CHECK(streams::check_description_sender(current->group(), request));
+  WEIR_TRY(streams::Description sent, streams::read_description(request));
+  streams::Description& kept = current->volatile_state().description;
+  if (sent.bytes > kDescriptionBytesMax ||
+      (sent.bytes > kept.bytes && description_bytes() - kept.bytes + sent.bytes > kAllDescriptionsBytesMax)) {
+    kept = {.status = streams::DescriptionStatus::kError};
+    const std::string message =
+        fmt::format("The topology description of group {} needs {} bytes. The limits are {} per group and {} per broker.",
+                    request.group_id, sent.bytes, kDescriptionBytesMax, kAllDescriptionsBytesMax);
+    services_.environment.log.warning("{}", message);
+    return fail(ErrorCode::kStreamsTopologyDescriptionUpdateFailed, message);
+  }
+  kept = std::move(sent);
+  return {};
+}
+
 Result<const streams::StreamsGroup*> StreamsGroups::find(const std::string& group) const {
   WEIR_TRY(const GroupEntry* const found, store_.find(group));
   if (found == nullptr) return fail(ErrorCode::kGroupIdNotFound, fmt::format("Streams group {} not found.", group));

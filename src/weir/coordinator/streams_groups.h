@@ -26,10 +26,14 @@ class StreamsGroups {
   // Handles a StreamsGroupHeartbeat request, which must outlive the task. Errors, in the response: kGroupIdNotFound, or any error
   // from streams::heartbeat().
   Task<streams::Decision> heartbeat(streams::Heartbeat event);
+  // Stores a topology description. Errors: kInvalidRequest, kGroupIdNotFound, kUnknownMemberId,
+  // kStreamsTopologyDescriptionUpdateFailed (over a memory limit).
+  Result<void> update_description(const streams::DescriptionUpdate& request);
   // Looks up a streams group. The result must not be kept across an await. Errors: kGroupIdNotFound.
   Result<const streams::StreamsGroup*> find(const std::string& group) const;
 
  private:
+  size_t description_bytes() const;
   Result<streams::Decision> process(GroupPartition& partition, const streams::Heartbeat& event);
 
   GroupServices services_;

@@ -173,6 +173,7 @@ std::vector<DescribedConfig> describe_group_config(const ConfigContext& context,
   const ConfigMap& set = context.image.config({ConfigResourceType::kGroup, std::string(group)});
   std::vector<DescribedConfig> rows;
   for (const ConfigOption& option : options_of(ConfigScope::kGroup)) {
+    if (option.internal && set.find(option.name) == nullptr) continue;
     DescribedConfig row = row_of(option);
     // "consumer.session.timeout.ms" of a group falls back to the broker's "group.consumer.session.timeout.ms".
     const std::string broker_name = "group." + row.name;

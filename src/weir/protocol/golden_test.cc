@@ -95,9 +95,9 @@ TEST(Golden, real_frames_are_read_and_written_byte_for_byte) {
     const SharedBytes written = std::move(header).join();
     EXPECT_TRUE(equal(written.view().subspan(kFrameSizeBytes), ByteView(pair.request).first(head->body_at))) << where;
     const std::string name(head->api->name);
-    if (!head->version_known()) {
+    expect_same_bytes(name + "Request", pair.version, ByteView(pair.request).subspan(head->body_at), where);
+    if (head->api->key == ApiKey::kApiVersions && pair.version > 4) {
       // A client newer than Kafka 4.3 asks with a version it does not know: the answer is version 0, error 35.
-      ASSERT_EQ(head->api->key, ApiKey::kApiVersions) << where;
       int32_t correlation = -1;
       const auto body_at = read_response_head(pair.response, *head->api, pair.version, correlation);
       ASSERT_TRUE(body_at.has_value()) << where;
@@ -105,7 +105,6 @@ TEST(Golden, real_frames_are_read_and_written_byte_for_byte) {
       EXPECT_EQ(load_be<int16_t>(pair.response.data() + *body_at), to_wire(ErrorCode::kUnsupportedVersion)) << where;
       continue;
     }
-    expect_same_bytes(name + "Request", pair.version, ByteView(pair.request).subspan(head->body_at), where);
     if (pair.response.empty()) continue;
     int32_t correlation = -1;
     const auto body_at = read_response_head(pair.response, *head->api, pair.version, correlation);

@@ -30,6 +30,7 @@ ApiRole role_of_api(protocol::ApiKey api, bool on_controller) {
     case kSyncGroup:
     case kConsumerGroupHeartbeat:
     case kShareGroupHeartbeat:
+    case kStreamsGroupTopologyDescriptionUpdate:
     case kStreamsGroupHeartbeat: return ApiRole::kGroupCoordinator;
     case kOffsetFetch:
     case kOffsetDelete:

@@ -46,11 +46,19 @@ void hide_unauthorized_topology(const HandlerContext& context, Group& group) {
   if (!group.topology || !group.topology->subtopologies) return;
   const auto sees = [&](const std::string& name) { return can_describe_topic(context, name); };
   const auto sees_internal = [&](const auto& topic) { return sees(topic.name); };
-  const bool is_seen = std::ranges::all_of(*group.topology->subtopologies, [&](const auto& part) {
+  bool is_seen = std::ranges::all_of(*group.topology->subtopologies, [&](const auto& part) {
     return std::ranges::all_of(part.source_topics, sees) && std::ranges::all_of(part.repartition_sink_topics, sees) &&
            std::ranges::all_of(part.repartition_source_topics, sees_internal) &&
            std::ranges::all_of(part.state_changelog_topics, sees_internal);
   });
+  // The description also names sink topics and the topics of global stores.
+  const auto sees_node = [&](const auto& node) {
+    return std::ranges::all_of(node.source_topics, sees) && (!node.sink_topic || sees(*node.sink_topic));
+  };
+  if (const auto& graph = group.topology_description) {
+    for (const auto& part : graph->subtopologies) is_seen = is_seen && std::ranges::all_of(part.nodes, sees_node);
+    for (const auto& store : graph->global_stores) is_seen = is_seen && sees_node(store.source);
+  }
   if (!is_seen) hide_group(group, "The described group uses topics that the client is not authorized to describe.");
 }
 

@@ -24,6 +24,7 @@
 #include "weir/protocol/share_group_heartbeat.h"
 #include "weir/protocol/streams_group_describe.h"
 #include "weir/protocol/streams_group_heartbeat.h"
+#include "weir/protocol/streams_group_topology_description_update.h"
 #include "weir/protocol/sync_group.h"
 #include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"
@@ -227,6 +228,11 @@ bool guard(HandlerContext& context, protocol::StreamsGroupHeartbeatRequest& requ
   }
   const auto is_wrong = [](const std::string& name) { return is_internal_topic(name) || !is_topic_name(name); };
   return std::ranges::any_of(names, is_wrong) || require_topics(context, names, denied);  // the handler rejects bad names
+}
+
+bool guard(HandlerContext& context, protocol::StreamsGroupTopologyDescriptionUpdateRequest& request,
+           protocol::StreamsGroupTopologyDescriptionUpdateResponse& denied) {
+  return require_group(context, Operation::kRead, request.group_id, denied);
 }
 
 // The handler checks the topics on every read, because a permission can be revoked during a session.

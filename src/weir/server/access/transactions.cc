@@ -65,10 +65,13 @@ bool guard(HandlerContext& context, protocol::TxnOffsetCommitRequest& request, p
   const bool may_group = context.may(Operation::kRead, security::group(request.group_id));
   remove_denied(
       request.topics,
-      [&](const auto& topic) { return may_id && may_group && context.may(Operation::kRead, security::topic(topic.name)); },
+      [&](const auto& topic) {
+        return may_id && may_group && is_topic_allowed(context, Operation::kRead, topic.name, topic.topic_id);
+      },
       [&](const auto& topic) {
         auto& result = denied.topics.emplace_back();
         result.name = topic.name;
+        result.topic_id = topic.topic_id;
         const ErrorCode code = !may_id ? kTransactionalIdDenied : may_group ? kTopicDenied : kGroupDenied;
         for (const auto& partition : topic.partitions) {
           result.partitions.push_back({.partition_index = partition.partition_index, .error_code = code});

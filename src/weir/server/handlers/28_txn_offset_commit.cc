@@ -1,9 +1,11 @@
-// TxnOffsetCommit 0-5: commits a group's offsets as part of a transaction. They become visible when it commits.
+// TxnOffsetCommit 0-6: commits a group's offsets as part of a transaction. They become visible when it commits.
 // - The group's partition of __consumer_offsets must be in the transaction (server/txn_verifier.h). Version 5 adds it; otherwise
 //   a missing partition is TRANSACTION_ABORTABLE (version 4) or INVALID_TXN_STATE.
 // - From version 3 the request may name the member: UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID, ILLEGAL_GENERATION (also for a group
 //   that does not exist).
 // - UNKNOWN_TOPIC_OR_PARTITION and OFFSET_METADATA_TOO_LARGE affect only their partition.
+// - Version 6 identifies topics by ID (UNKNOWN_TOPIC_ID), and returns GROUP_ID_NOT_FOUND and STALE_MEMBER_EPOCH where earlier
+//   versions return ILLEGAL_GENERATION (KIP-1319).
 #include "weir/base/internal_topics.h"
 #include "weir/coordinator/group_coordinator.h"
 #include "weir/coordinator/partition_of.h"
@@ -20,6 +22,7 @@ using protocol::TxnOffsetCommitResponse;
 constexpr int16_t kFirstOffsetsWithLoading = 2;  // older producers treat COORDINATOR_LOAD_IN_PROGRESS as fatal
 constexpr int16_t kFirstOffsetsWithAbortable = 4;
 constexpr int16_t kFirstOffsetsThatAdd = 5;
+constexpr int16_t kFirstOffsetsWithTopicIds = 6;
 
 // Adds the valid offsets to `commit` and a result for each partition to `response`. Returns the error codes that depend on the
 // outcome of the commit.
@@ -27,19 +30,21 @@ std::vector<ErrorCode*> gather_offsets(const HandlerContext& context, const TxnO
                                        coordinator::Commit& commit, TxnOffsetCommitResponse& response) {
   const int32_t metadata_units_max = context.services().groups.options().metadata_bytes_max;
   const TimestampMs now = context.wall_ms();
+  const bool by_id = context.version() >= kFirstOffsetsWithTopicIds;
   std::vector<ErrorCode*> codes;
   response.topics.resize(request.topics.size());
   for (size_t t = 0; t < request.topics.size(); ++t) {
     const auto& topic = request.topics[t];
-    const metadata::Topic* known = context.image().topic(topic.name);
+    const metadata::Topic* known = by_id ? context.image().topic(topic.topic_id) : context.image().topic(topic.name);
     response.topics[t].name = topic.name;
+    response.topics[t].topic_id = topic.topic_id;
     response.topics[t].partitions.resize(topic.partitions.size());
     for (size_t p = 0; p < topic.partitions.size(); ++p) {
       const auto& partition = topic.partitions[p];
       auto& result = response.topics[t].partitions[p];
       result.partition_index = partition.partition_index;
       if (known == nullptr || known->partition(partition.partition_index) == nullptr) {
-        result.error_code = ErrorCode::kUnknownTopicOrPartition;
+        result.error_code = known == nullptr && by_id ? ErrorCode::kUnknownTopicId : ErrorCode::kUnknownTopicOrPartition;
         continue;
       }
       std::string metadata = partition.committed_metadata.value_or("");
@@ -48,11 +53,12 @@ std::vector<ErrorCode*> gather_offsets(const HandlerContext& context, const TxnO
         continue;
       }
       codes.push_back(&result.error_code);
-      commit.changes.push_back({{topic.name, partition.partition_index},
+      commit.changes.push_back({{known->name, partition.partition_index},
                                 coordinator::CommittedOffset{.offset = partition.committed_offset,
                                                              .leader_epoch = partition.committed_leader_epoch,
                                                              .metadata = std::move(metadata),
-                                                             .commit_time = now}});
+                                                             .commit_time = now,
+                                                             .topic_id = topic.topic_id}});
     }
   }
   return codes;
@@ -88,7 +94,8 @@ Task<Result<void>> commit_txn_offsets(HandlerContext& context, const TxnOffsetCo
 
 // Maps an error to one that clients of `version` can handle.
 ErrorCode to_txn_commit_error(ErrorCode code, int16_t version) {
-  if (code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kStaleMemberEpoch) return ErrorCode::kIllegalGeneration;
+  if (code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kStaleMemberEpoch)
+    return version >= kFirstOffsetsWithTopicIds ? code : ErrorCode::kIllegalGeneration;
   if (code == ErrorCode::kNetworkException) code = ErrorCode::kCoordinatorLoadInProgress;
   if (code == ErrorCode::kConcurrentTransactions && version < kFirstOffsetsThatAdd) code = ErrorCode::kCoordinatorLoadInProgress;
   const bool is_unexpected = code == ErrorCode::kCoordinatorLoadInProgress && version < kFirstOffsetsWithLoading;
@@ -99,8 +106,9 @@ ErrorCode to_txn_commit_error(ErrorCode code, int16_t version) {
 
 Task<TxnOffsetCommitResponse> txn_offset_commit(HandlerContext& context, const TxnOffsetCommitRequest& request) {
   TxnOffsetCommitResponse response;
-  coordinator::Commit commit{
-      .group = request.group_id, .identity = {request.member_id, request.group_instance_id}, .generation = request.generation_id_or_member_epoch};
+  coordinator::Commit commit{.group = request.group_id,
+                             .identity = {request.member_id, request.group_instance_id},
+                             .generation = request.generation_id_or_member_epoch};
   const std::vector<ErrorCode*> codes = gather_offsets(context, request, commit, response);
   if (codes.empty()) co_return response;
   const Result<void> stored = co_await commit_txn_offsets(context, request, std::move(commit));

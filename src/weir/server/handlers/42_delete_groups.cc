@@ -1,4 +1,4 @@
-// DeleteGroups 0-2: deletes groups without members, and their positions, one by one; of share groups what is kept of their records.
+// DeleteGroups 0-3: deletes groups without members, and their positions, one by one; of share groups what is kept of their records.
 //   NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND. A group named twice is deleted and answered once.
 #include <string_view>
 #include <unordered_set>

@@ -1,4 +1,4 @@
-// StreamsGroupHeartbeat 0: joins a streams group, reports the member's state, or leaves (KIP-1071;
+// StreamsGroupHeartbeat 0-1: joins a streams group, reports the member's state, or leaves (KIP-1071;
 // coordinator/group/streams/machine.h).
 // - INVALID_REQUEST and STREAMS_INVALID_TOPOLOGY carry a message. UNSUPPORTED_VERSION until streams.version is finalized.
 // - The application's internal topics are created here if it has CREATE on them. They are reported as missing until they exist.
@@ -102,7 +102,8 @@ Task<StreamsResponse> streams_group_heartbeat(HandlerContext& context, const pro
   coordinator::streams::Decision decision =
       co_await groups.streams_groups().heartbeat({.request = request,
                                                   .client_id = context.request().client_id.value_or(""),
-                                                  .client_host = "/" + context.request().session->peer->host});
+                                                  .client_host = "/" + context.request().session->peer->host,
+                                                  .version = context.version()});
   if (const std::vector<std::string> forbidden = unauthorized_topics(context, decision.missing); !forbidden.empty()) {
     report_unauthorized_topics(decision.response, forbidden);
   } else if (!decision.missing.empty()) {

@@ -74,7 +74,8 @@ Result<JoinDecision> try_join(const State& group, VolatileState& volatile_state,
   const GroupConfig& config = context.config;
   const std::string& id = event.member_id.empty() ? event.fresh_id : event.member_id;
   if (!config.may_upgrade && !config.may_downgrade) return fail(ErrorCode::kInconsistentGroupProtocol);
-  if (group.members.size() >= static_cast<size_t>(config.members_max) && group.member(id) == nullptr) {
+  const bool is_member = group.member(id) != nullptr || (event.instance_id && group.static_member(*event.instance_id) != nullptr);
+  if (group.members.size() >= static_cast<size_t>(config.members_max) && !is_member) {
     return fail(ErrorCode::kGroupMaxSizeReached);
   }
   if (!fits(group, event)) return fail(ErrorCode::kInconsistentGroupProtocol);

@@ -144,7 +144,9 @@ int32_t next_interval_ms(const State& group, const HeartbeatContext& context, co
 Result<Decision> report(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
                         const Heartbeat& event) {
   const GroupConfig& config = context.config;
-  if (group.members.size() >= static_cast<size_t>(config.members_max) && group.member(event.member_id) == nullptr) {
+  const bool is_known =
+      group.member(event.member_id) != nullptr || (event.instance_id && group.static_member(*event.instance_id) != nullptr);
+  if (group.members.size() >= static_cast<size_t>(config.members_max) && !is_known) {
     return fail(ErrorCode::kGroupMaxSizeReached,
                 fmt::format("The consumer group has reached its maximum capacity of {} members.", config.members_max));
   }

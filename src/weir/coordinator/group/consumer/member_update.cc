@@ -48,6 +48,7 @@ bool MemberUpdate::is_pattern_used_by_others(const std::string& pattern) const {
 }
 
 Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset applied_topics_offset) {
+  const std::string old_assignor(member_metadata.assignor != before_.assignor ? preferred_assignor() : std::string_view());
   static_cast<MemberMetadata&>(after_) = std::move(member_metadata);
   const bool is_known = group_.member(current_id()) != nullptr;
   if (!is_known || static_cast<const MemberMetadata&>(after_) != before_)
@@ -55,7 +56,8 @@ Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset applied
   const bool topics_change_offset = after_.topics != before_.topics;
   const bool pattern_changed = after_.pattern != before_.pattern;
   subscription_changed_ = topics_change_offset || pattern_changed;
-  bool bumps_epoch = subscription_changed_;
+  const bool assignor_changed = !old_assignor.empty() && old_assignor != preferred_assignor();
+  bool bumps_epoch = subscription_changed_ || assignor_changed;
   if (pattern_changed) bumps_epoch = drop_pattern() || bumps_epoch;
   if (!after_.pattern.empty() && !patterns_.contains(after_.pattern)) {
     WEIR_TRY(const bool found, resolve_pattern(after_.pattern));
@@ -68,6 +70,7 @@ Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset applied
   if (!bumps_epoch && metadata_hash == group_.metadata_hash) return {};
   cause_ = !is_known               ? "joined"
            : subscription_changed_ ? "changed its subscription"
+           : assignor_changed      ? "requested another assignor"
            : refreshed             ? "detected a change in the topics that a pattern matches"
                                    : "detected a change in topic metadata";
   bump_epoch(metadata_hash);

@@ -4,6 +4,15 @@
 namespace weir::coordinator::streams {
 namespace {
 
+// Unlike those of other groups, the stored member states start at 1.
+constexpr int8_t kStoredStable = 1;
+
+// Also reads the records of earlier versions of Weir, whose states start at 0.
+MemberState read_member_state(int8_t stored, const MemberAssignment& assignment) {
+  if (!assignment.revoking.empty()) return MemberState::kUnrevokedPartitions;
+  return stored <= kStoredStable ? MemberState::kStable : MemberState::kUnreleasedPartitions;
+}
+
 void release_tasks(State& group, const Member& member) {
   std::erase_if(group.owners, [&](const auto& row) { return row.second.member == member.id; });
 }
@@ -57,6 +66,7 @@ struct Applier {
     group.epoch = change.value->epoch;
     group.metadata_hash = change.value->metadata_hash;
     group.validated_epoch = change.value->validated_topology_epoch;
+    group.description_epochs = {change.value->stored_description_topology_epoch, change.value->failed_description_topology_epoch};
     group.assignor_options.clear();
     if (!change.value->last_assignment_configs) return;
     for (const auto& one : *change.value->last_assignment_configs) group.assignor_options.insert_or_assign(one.key, one.value);
@@ -110,13 +120,13 @@ struct Applier {
     const auto& value = *change.value;
     member.assignment.epoch = value.member_epoch;
     member.assignment.previous_epoch = value.previous_member_epoch;
-    member.assignment.state = static_cast<MemberState>(value.state);
     read_owned(member.assignment.owned, Role::kActive, value.active_tasks, value.member_epoch);
     read_owned(member.assignment.owned, Role::kStandby, value.standby_tasks, value.member_epoch);
     read_owned(member.assignment.owned, Role::kWarmup, value.warmup_tasks, value.member_epoch);
     read_owned(member.assignment.revoking, Role::kActive, value.active_tasks_pending_revocation, value.member_epoch);
     read_owned(member.assignment.revoking, Role::kStandby, value.standby_tasks_pending_revocation, value.member_epoch);
     read_owned(member.assignment.revoking, Role::kWarmup, value.warmup_tasks_pending_revocation, value.member_epoch);
+    member.assignment.state = read_member_state(value.state, member.assignment);
     std::ranges::sort(member.assignment.owned, {}, &OwnedUnit<AssignedTask>::unit);
     std::ranges::sort(member.assignment.revoking, {}, &OwnedUnit<AssignedTask>::unit);
     claim_tasks(group, member);
@@ -133,12 +143,12 @@ Record tombstone_of(Key key) {
 
 }  // namespace
 
-bool State::is_owned_by_other(const AssignedTask& assigned, const MemberMetadata& member) const {
+bool State::is_owned_by_other(const AssignedTask& assigned, std::string_view member, std::string_view process) const {
   const auto [first, last] = owners.equal_range(assigned.task);
   return std::any_of(first, last, [&](const auto& row) {
     const TaskOwner& owner = row.second;
-    if (owner.member == member.id) return false;
-    return (assigned.role == Role::kActive && owner.role == Role::kActive) || owner.process == member.process_id;
+    if (owner.member == member) return false;
+    return (assigned.role == Role::kActive && owner.role == Role::kActive) || owner.process == process;
   });
 }
 
@@ -149,6 +159,8 @@ Record epoch_record(const std::string& group, const EpochFields& fields) {
   value.epoch = fields.epoch;
   value.metadata_hash = fields.metadata_hash;
   value.validated_topology_epoch = fields.validated_epoch;
+  value.stored_description_topology_epoch = fields.description_epochs.stored;
+  value.failed_description_topology_epoch = fields.description_epochs.failed;
   value.last_assignment_configs.emplace();
   for (const auto& [key, option] : fields.assignor_options) value.last_assignment_configs->push_back({key, option});
   return Change<protocol::StreamsGroupMetadataKey, protocol::StreamsGroupMetadataValue>{{.group_id = group}, std::move(value)};
@@ -189,7 +201,7 @@ Record assignment_record(const std::string& group, const std::string& member, co
   protocol::StreamsGroupCurrentMemberAssignmentValue value;
   value.member_epoch = assignment.epoch;
   value.previous_member_epoch = assignment.previous_epoch;
-  value.state = static_cast<int8_t>(assignment.state);
+  value.state = static_cast<int8_t>(kStoredStable + static_cast<int8_t>(assignment.state));
   write_owned(value.active_tasks, Role::kActive, assignment.owned);
   write_owned(value.standby_tasks, Role::kStandby, assignment.owned);
   write_owned(value.warmup_tasks, Role::kWarmup, assignment.owned);

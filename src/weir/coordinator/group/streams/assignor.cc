@@ -40,6 +40,7 @@ class TaskAssignor {
         if (assigned.role == Role::kStandby) was_standby_.emplace(assigned.task, at);
       }
     }
+    add_reported_state();
   }
 
   std::vector<AssignedTasks> run() {
@@ -61,6 +62,23 @@ class TaskAssignor {
     int32_t count = 0;
   };
 
+  // For a task without standbys, the members with the newest state on disk count as such. Restarted instances thereby get their
+  // tasks back.
+  void add_reported_state() {
+    std::map<TaskId, std::map<int64_t, std::vector<size_t>>> reporters;
+    for (size_t at = 0; at < spec_.members.size(); ++at) {
+      const MemberSpec& member = spec_.members[at];
+      if (member.offsets == nullptr) continue;
+      for (const auto& [task, sum] : *member.offsets) {
+        const bool is_active = std::ranges::binary_search(*member.current, AssignedTask{Role::kActive, task});
+        if (!is_active && !was_standby_.contains(task)) reporters[task][sum].push_back(at);
+      }
+    }
+    for (const auto& [task, by_offset] : reporters) {
+      for (const size_t member : by_offset.rbegin()->second) was_standby_.emplace(task, member);
+    }
+  }
+
   int32_t count_tasks(bool with_state_only) const {
     int32_t count = 0;
     for (const auto& [id, part] : spec_.subtopologies) count += with_state_only && !part.is_stateful ? 0 : part.tasks;
@@ -81,6 +99,7 @@ class TaskAssignor {
   void assign_to(size_t member, Role role, const TaskId& task) {
     targets_[member].push_back({role, task});
     members_[member].process->tasks.insert(task);
+    for (const auto& [tag, rack] : spec_.members[member].racks) used_racks_.emplace(task, tag, rack);
     const int32_t count = ++members_[member].count;
     if (role == Role::kActive) active_quota_.on_assigned(count);
     quota_.on_assigned(count);
@@ -97,13 +116,26 @@ class TaskAssignor {
   }
   std::tuple<double, int32_t> load_of(size_t member) const { return {members_[member].process->load(), members_[member].count}; }
 
-  // Assigns the task to the least loaded process that does not have it yet. Returns false if all processes have it.
-  bool assign_to_least_loaded(Role role, const TaskId& task) {
-    Process* best = nullptr;
-    for (auto& [id, process] : processes_) {
+  // The number of the process's racks that already have a replica of the task.
+  size_t shared_racks(const Process& process, const TaskId& task) const {
+    size_t count = 0;
+    for (const auto& [tag, rack] : spec_.members[process.members.front()].racks) count += used_racks_.count({task, tag, rack});
+    return count;
+  }
+  // The least loaded of the processes that share the fewest racks. Null if all processes have the task.
+  const Process* best_process(const TaskId& task) const {
+    const auto cost = [&](const Process& process) { return std::pair(shared_racks(process, task), process.load()); };
+    const Process* best = nullptr;
+    for (const auto& [id, process] : processes_) {
       if (process.tasks.contains(task)) continue;
-      if (best == nullptr || process.load() < best->load()) best = &process;
+      if (best == nullptr || cost(process) < cost(*best)) best = &process;
     }
+    return best;
+  }
+
+  // Returns false if all processes have the task.
+  bool assign_to_least_loaded(Role role, const TaskId& task) {
+    const Process* const best = best_process(task);
     if (best == nullptr) return false;
     assign_to(*std::ranges::min_element(best->members, {}, [&](size_t member) { return members_[member].count; }), role, task);
     return true;
@@ -150,6 +182,8 @@ class TaskAssignor {
     const size_t* member = holder == was_active_.end() ? nullptr : &holder->second;
     if (member == nullptr || members_[*member].process->tasks.contains(task)) member = least_loaded_standby(task, false);
     if (member == nullptr || members_[*member].count >= quota_.each()) return false;
+    const size_t shared = shared_racks(*members_[*member].process, task);
+    if (shared > 0 && shared > shared_racks(*best_process(task), task)) return false;
     assign_to(*member, Role::kStandby, task);
     return true;
   }
@@ -160,6 +194,7 @@ class TaskAssignor {
   std::vector<AssignedTasks> targets_;
   std::map<TaskId, size_t> was_active_;
   std::multimap<TaskId, size_t> was_standby_;
+  std::set<std::tuple<TaskId, std::string_view, std::string_view>> used_racks_;  // task, tag and value
   Quota active_quota_;
   Quota quota_;
 };

@@ -5,7 +5,8 @@
 // - Each task is active on exactly one member.
 // - A task's standby replicas never run in the same process as the active task. The number of standbys is the configured
 //   value, limited by the number of processes.
-// - The members' loads are approximately equal.
+// - A standby shares as few racks as possible with the task's other replicas. Apart from that, the members' loads are
+//   approximately equal.
 #pragma once
 
 #include <map>
@@ -22,6 +23,8 @@ struct MemberSpec {
   std::string_view id;
   std::string_view process;
   const AssignedTasks* current = nullptr;  // the current target; never null
+  const TaskOffsets* offsets = nullptr;
+  std::map<std::string_view, std::string_view> racks = {};  // the values of the rack-aware client tags
 };
 
 struct AssignmentSpec {

@@ -17,12 +17,8 @@ std::unexpected<Error> invalid_topology(std::string reason) {
   return fail(ErrorCode::kStreamsInvalidTopology, std::move(reason));
 }
 
-// Rejects the features that Kafka 4.3 does not support either.
+// Rejects the features that Kafka 4.4 does not support either.
 Result<void> check_features(const Request& request) {
-  if (request.instance_id) return invalid_request("Static membership is not yet supported.");
-  if (request.task_offsets) return invalid_request("TaskOffsets are not supported yet.");
-  if (request.task_end_offsets) return invalid_request("TaskEndOffsets are not supported yet.");
-  if (request.warmup_tasks && !request.warmup_tasks->empty()) return invalid_request("WarmupTasks are not supported yet.");
   if (!request.topology) return {};
   for (const Request::Subtopology& part : request.topology->subtopologies) {
     if (!part.source_topic_regex.empty()) return invalid_request("Regular expressions for source topics are not supported yet.");
@@ -59,15 +55,17 @@ Result<void> check(const Request& request) {
   WEIR_CHECK(check_features(request));
   if (request.member_id.empty()) return invalid_request("MemberId can't be empty.");
   if (request.group_id.empty()) return invalid_request("GroupId can't be empty.");
+  if (request.instance_id && request.instance_id->empty()) return invalid_request("InstanceId can't be empty.");
   if (request.rack_id && request.rack_id->empty()) return invalid_request("RackId can't be empty.");
   const auto has_tasks = [](const auto& tasks) { return tasks && !tasks->empty(); };
   if (request.member_epoch == modern::kJoinEpoch) {
     if (request.rebalance_timeout_ms == -1) return invalid_request("RebalanceTimeoutMs must be provided in first request.");
     if (has_tasks(request.active_tasks)) return invalid_request("ActiveTasks must be empty when (re-)joining.");
     if (has_tasks(request.standby_tasks)) return invalid_request("StandbyTasks must be empty when (re-)joining.");
+    if (has_tasks(request.warmup_tasks)) return invalid_request("WarmupTasks must be empty when (re-)joining.");
     if (!request.topology) return invalid_request("Topology must be non-null when (re-)joining.");
     WEIR_CHECK(check_topology(*request.topology));
-  } else if (request.member_epoch == modern::kStaticLeaveEpoch) {
+  } else if (request.member_epoch == modern::kStaticLeaveEpoch && !request.instance_id) {
     return invalid_request("InstanceId can't be null.");
   } else if (request.member_epoch < modern::kStaticLeaveEpoch) {
     return invalid_request(fmt::format("MemberEpoch is {}, but must be greater than or equal to -2.", request.member_epoch));

@@ -74,6 +74,15 @@ DescribedMember member_in(const Member& member, const AssignedTasks& target) {
 
 }  // namespace
 
+std::string_view state_of(const State& group) {
+  if (group.members.empty()) return "Empty";
+  if (!group.topology || group.topology->epoch != group.validated_epoch) return "NotReady";
+  if (group.epoch > group.target_epoch) return "Assigning";
+  const bool done = std::ranges::all_of(
+      group.members, [&](const auto& row) { return row.second.assignment.is_reconciled_to(group.target_epoch); });
+  return done ? "Stable" : "Reconciling";
+}
+
 Described describe(const State& group, const VolatileState& volatile_state) {
   Described described;
   described.group_id = group.id;
@@ -84,7 +93,16 @@ Described describe(const State& group, const VolatileState& volatile_state) {
                                              ? &*volatile_state.configured_topology
                                              : nullptr;
   if (group.topology) described.topology = topology_in(*group.topology, plan);
-  for (const auto& [id, member] : group.members) described.members.push_back(member_in(member, group.target(id)));
+  described.assignor_name = "sticky";
+  for (const auto& [id, member] : group.members) {
+    DescribedMember& row = described.members.emplace_back(member_in(member, group.target(id)));
+    const auto offsets = volatile_state.task_offsets.find(id);
+    if (offsets == volatile_state.task_offsets.end()) continue;
+    for (const auto& [task, sum] : offsets->second.current)
+      row.task_offsets.push_back({task.subtopology, task.partition, Offset(sum)});
+    for (const auto& [task, sum] : offsets->second.end)
+      row.task_end_offsets.push_back({task.subtopology, task.partition, Offset(sum)});
+  }
   return described;
 }
 

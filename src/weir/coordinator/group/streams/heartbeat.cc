@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "weir/coordinator/group/modern/metadata_hash.h"
 #include "weir/coordinator/group/modern/target.h"
@@ -13,9 +14,11 @@ using Request = protocol::StreamsGroupHeartbeatRequest;
 using Response = protocol::StreamsGroupHeartbeatResponse;
 
 constexpr std::string_view kStandbysOption = "num.standby.replicas";
+constexpr std::string_view kRackTagsOption = "rack.aware.assignment.tags";
 
 // The tasks that the member reports, or nullopt if it omitted them.
 std::optional<AssignedTasks> reported(const Request& request) {
+  if (request.member_epoch == modern::kJoinEpoch) return AssignedTasks();
   if (!request.active_tasks) return std::nullopt;
   AssignedTasks assigned_tasks;
   add_tasks(assigned_tasks, Role::kActive, *request.active_tasks);
@@ -42,13 +45,11 @@ Result<void> check_epoch(const Member& member, int32_t epoch, const std::optiona
                           epoch > assignment.epoch ? "greater" : "smaller", epoch, assignment.epoch));
 }
 
-std::unexpected<Error> unknown_member(const State& group, std::string_view member) {
-  return fail(ErrorCode::kUnknownMemberId, fmt::format("Member {} is not a member of group {}.", member, group.id));
-}
-
 MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
   const Request& request = event.request;
   MemberMetadata member_metadata = static_cast<const MemberMetadata&>(before);
+  if (request.instance_id) member_metadata.instance_id = request.instance_id;
+  if (request.member_epoch == modern::kJoinEpoch) member_metadata.endpoint.reset();
   if (request.rack_id) member_metadata.rack_id = request.rack_id;
   if (request.rebalance_timeout_ms != -1) member_metadata.rebalance_timeout_ms = request.rebalance_timeout_ms;
   if (request.topology) member_metadata.topology_epoch = request.topology->epoch;
@@ -63,42 +64,11 @@ MemberMetadata updated_metadata(const Member& before, const Heartbeat& event) {
   return member_metadata;
 }
 
-Topology recorded(const Request::Topology& sent) {
-  const auto topics_of = [](const std::vector<Request::TopicInfo>& infos) {
-    std::vector<Topology::TopicInfo> topics;
-    for (const Request::TopicInfo& info : infos) {
-      Topology::TopicInfo& topic = topics.emplace_back();
-      topic.name = info.name;
-      topic.partitions = info.partitions;
-      topic.replication_factor = info.replication_factor;
-      for (const auto& config : info.topic_configs) topic.topic_configs.push_back({config.key, config.value});
-    }
-    return topics;
-  };
-  Topology topology;
-  topology.epoch = sent.epoch;
-  for (const Request::Subtopology& part : sent.subtopologies) {
-    Topology::Subtopology& made = topology.subtopologies.emplace_back();
-    made.subtopology_id = part.subtopology_id;
-    made.source_topics = part.source_topics;
-    made.source_topic_regex = part.source_topic_regex;
-    made.state_changelog_topics = topics_of(part.state_changelog_topics);
-    made.repartition_sink_topics = part.repartition_sink_topics;
-    made.repartition_source_topics = topics_of(part.repartition_source_topics);
-    for (const auto& group : part.copartition_groups) {
-      made.copartition_groups.push_back({group.source_topics, group.source_topic_regex, group.repartition_source_topics});
-    }
-  }
-  return topology;
-}
-
-bool is_same(Topology a, Topology b) {
-  std::ranges::sort(a.subtopologies, {}, &Topology::Subtopology::subtopology_id);
-  std::ranges::sort(b.subtopologies, {}, &Topology::Subtopology::subtopology_id);
-  const auto bytes_of = [](const Topology& topology) { return protocol::encode_value(topology, modern::kValueVersion); };
-  const Result<SharedBytes> first = bytes_of(a);
-  const Result<SharedBytes> second = bytes_of(b);
-  return first && second && std::ranges::equal(first->view(), second->view());
+// A static member may return with another host or client ID without causing a rebalance.
+bool needs_rebalance(const MemberMetadata& before, const MemberMetadata& after) {
+  if (!after.instance_id) return before != after;
+  return before.process_id != after.process_id || before.topology_epoch != after.topology_epoch ||
+         before.rack_id != after.rack_id || before.tags != after.tags;
 }
 
 AssignedTasks owned_by(const MemberAssignment& assignment) {
@@ -109,6 +79,7 @@ AssignedTasks owned_by(const MemberAssignment& assignment) {
 
 // Processes one heartbeat: updates the member's metadata, the group epoch and the target assignment, and then reconciles the
 // member. Only volatile state is modified; until the records are applied, this class overlays the updated member on the group.
+// `member` has another ID than the request if it is a static member that is being replaced.
 class MemberUpdate {
  public:
   MemberUpdate(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event,
@@ -125,13 +96,23 @@ class MemberUpdate {
 
   Result<Decision> run(const std::optional<AssignedTasks>& owned) {
     static_cast<MemberMetadata&>(after_) = updated_metadata(before_, event_);
-    const bool is_new = group_.member(after_.id) == nullptr;
+    after_.id = event_.request.member_id;
+    const bool is_new = group_.member(before_.id) == nullptr;
+    const bool replaces = before_.id != after_.id;
+    if (replaces) add_member_tombstones(records_, group_.id, before_.id);
     const bool member_changed = is_new || static_cast<const MemberMetadata&>(after_) != before_;
     if (member_changed) records_.push_back(member_metadata_record(group_.id, after_));
     WEIR_TRY(const Topology* const topology, resolve_topology());
     update_configured_topology(*topology);
     if (owned) WEIR_CHECK(check_tasks(*owned));
-    bump_epoch(member_changed, *topology);
+    if (replaces) {
+      records_.push_back(target_record(group_.id, after_.id, target_));
+      volatile_state_.deadlines.remove(before_.id);
+      volatile_state_.task_offsets.erase(before_.id);
+    }
+    update_offsets(event_.request.task_offsets, &ReportedOffsets::current);
+    update_offsets(event_.request.task_end_offsets, &ReportedOffsets::end);
+    bump_epoch(is_new || needs_rebalance(before_, after_), *topology);
     update_target();
     const AssignedTasks* const reported = owned ? &*owned : nullptr;
     reconcile_member(reported);
@@ -189,11 +170,27 @@ class MemberUpdate {
     return {};
   }
 
+  // Keeps only the tasks of the topology, because a state directory can contain others.
+  void update_offsets(const std::optional<std::vector<Request::TaskOffset>>& sent, TaskOffsets ReportedOffsets::* kind) {
+    if (!sent) return;
+    const auto& parts = volatile_state_.configured_topology->subtopologies;
+    TaskOffsets& offsets = volatile_state_.task_offsets[after_.id].*kind;
+    offsets.clear();
+    for (const Request::TaskOffset& row : *sent) {
+      const auto part = parts.find(row.subtopology_id);
+      if (part != parts.end() && row.partition.value() >= 0 && row.partition.value() < part->second.tasks)
+        offsets[{row.subtopology_id, row.partition}] = row.offset.value();
+    }
+  }
+
   void bump_epoch(bool member_changed, const Topology& topology) {
     EpochFields fields{.epoch = epoch_ + 1,
                        .metadata_hash = volatile_state_.metadata_hash,
                        .validated_epoch = volatile_state_.configured_topology->is_ready() ? topology.epoch : -1,
-                       .assignor_options = {{std::string(kStandbysOption), fmt::format("{}", context_.config.standbys)}}};
+                       .assignor_options = {{std::string(kStandbysOption), fmt::format("{}", context_.config.standbys)}},
+                       .description_epochs = group_.description_epochs};
+    if (!context_.config.rack_tags.empty())
+      fields.assignor_options.emplace(kRackTagsOption, fmt::format("{}", fmt::join(context_.config.rack_tags, ",")));
     const bool is_known = fields.metadata_hash == group_.metadata_hash && fields.validated_epoch == group_.validated_epoch &&
                           fields.assignor_options == group_.assignor_options;
     if (!member_changed && is_known) return;
@@ -219,7 +216,7 @@ class MemberUpdate {
       return add_status(Status::kAssignmentDelayed, "Assignment delayed due to the configured assignment interval.");
     std::vector<const Member*> members = {&after_};
     for (const auto& [id, member] : group_.members) {
-      if (id != after_.id) members.push_back(&member);
+      if (id != before_.id) members.push_back(&member);
     }
     std::ranges::sort(members, {}, [](const Member* member) -> const std::string& { return member->id; });
     assign_targets(members);
@@ -227,10 +224,21 @@ class MemberUpdate {
     target_epoch_ = epoch_;
   }
 
+  MemberSpec spec_of(const Member& member) const {
+    MemberSpec spec{member.id, member.process_id, &group_.target(&member == &after_ ? before_.id : member.id)};
+    const auto offsets = volatile_state_.task_offsets.find(member.id);
+    if (offsets != volatile_state_.task_offsets.end()) spec.offsets = &offsets->second.current;
+    for (const std::string& tag : context_.config.rack_tags) {
+      const auto found = member.tags.find(tag);
+      spec.racks[tag] = found == member.tags.end() ? std::string_view() : std::string_view(found->second);
+    }
+    return spec;
+  }
+
   void assign_targets(const std::vector<const Member*>& members) {
     AssignmentSpec spec{.subtopologies = volatile_state_.configured_topology->subtopologies,
                         .standbys = context_.config.standbys};
-    for (const Member* member : members) spec.members.push_back({member->id, member->process_id, &group_.target(member->id)});
+    for (const Member* member : members) spec.members.push_back(spec_of(*member));
     std::vector<AssignedTasks> targets(members.size());
     if (volatile_state_.configured_topology->is_ready()) targets = assign(spec);
     WEIR_ASSERT(targets.size() == members.size(), targets.size(), members.size());
@@ -243,7 +251,9 @@ class MemberUpdate {
   }
 
   void reconcile_member(const AssignedTasks* owned) {
-    const auto is_owned_by_other = [&](const AssignedTask& assigned) { return group_.is_owned_by_other(assigned, after_); };
+    const auto is_owned_by_other = [&](const AssignedTask& assigned) {
+      return group_.is_owned_by_other(assigned, before_.id, after_.process_id);
+    };
     MemberAssignment next =
         modern::reconcile<AssignedTask>(after_.assignment, {.epoch = target_epoch_,
                                                             .target = target_,
@@ -280,8 +290,8 @@ class MemberUpdate {
       response.active_tasks = by_subtopology<Response::TaskIds>(owned, Role::kActive);
       response.standby_tasks = by_subtopology<Response::TaskIds>(owned, Role::kStandby);
       response.warmup_tasks = by_subtopology<Response::TaskIds>(owned, Role::kWarmup);
-      if (after_.endpoint && has_changed) ++volatile_state_.endpoint_epoch;
     }
+    if (after_.endpoint != before_.endpoint || (after_.endpoint && has_changed)) ++volatile_state_.endpoint_epoch;
     response.endpoint_information_epoch = volatile_state_.endpoint_epoch;
     if (volatile_state_.endpoint_epoch != event_.request.endpoint_information_epoch)
       response.partitions_by_user_endpoint = endpoints();
@@ -295,10 +305,25 @@ class MemberUpdate {
           fmt::format("Streams group member {} encountered a fatal error and requested a shutdown for the entire application.",
                       volatile_state_.shutdown_requester));
     }
+    if (event_.version >= 1) add_version_1_fields(response);
     response.status = std::move(status_);
     decision.missing = volatile_state_.configured_topology->missing;
     decision.records = std::move(records_);
     return decision;
+  }
+
+  void add_version_1_fields(Response& response) {
+    response.task_offset_interval_ms = context_.config.task_offset_interval_ms;
+    response.acceptable_recovery_lag = context_.config.acceptable_recovery_lag;
+    // A joining member may run a new release, whose processors differ within the same topology epoch.
+    const bool is_wanted =
+        event_.request.member_epoch == modern::kJoinEpoch || volatile_state_.description.status == DescriptionStatus::kNotStored;
+    response.topology_description_required = is_wanted && (!group_.topology || group_.topology->epoch == after_.topology_epoch);
+    std::vector<std::string> missing = context_.config.rack_tags;
+    std::erase_if(missing, [&](const std::string& tag) { return after_.tags.contains(tag); });
+    if (missing.empty()) return;
+    add_status(Status::kMissingClientTags, fmt::format("The group places standby tasks by client tags. Set client.tag.{}.",
+                                                       fmt::join(missing, ", client.tag.")));
   }
 
   // The partitions served by each endpoint, for interactive queries.
@@ -312,7 +337,7 @@ class MemberUpdate {
       row.standby_partitions = read_by(member, Role::kStandby);
     };
     for (const auto& [id, member] : group_.members) {
-      if (id != after_.id) add(member);
+      if (id != before_.id) add(member);
     }
     add(after_);
     return all;
@@ -348,14 +373,23 @@ class MemberUpdate {
 };
 
 Result<Decision> leave(const State& group, VolatileState& volatile_state, const Request& request) {
-  const Member* const member = group.member(request.member_id);
-  if (member == nullptr) return unknown_member(group, request.member_id);
-  volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
+  WEIR_TRY(const Member* const member, find_sender(group, request));
   if (request.shutdown_application && volatile_state.shutdown_requester.empty())
     volatile_state.shutdown_requester = request.member_id;
   Decision left;
   left.response.member_id = request.member_id;
   left.response.member_epoch = request.member_epoch;
+  if (request.member_epoch == modern::kStaticLeaveEpoch) {
+    // The tasks stay assigned until the session expires.
+    MemberAssignment kept{.epoch = modern::kStaticLeaveEpoch,
+                          .previous_epoch = member->assignment.previous_epoch,
+                          .owned = member->assignment.owned};
+    for (OwnedUnit<AssignedTask>& held : kept.owned) held.assignment_epoch = 0;
+    volatile_state.deadlines.cancel(member->id, modern::DeadlineKind::kRevoke);
+    left.records.push_back(assignment_record(group.id, member->id, kept));
+    return left;
+  }
+  volatile_state.cause = {"left", group::describe_member(member->client_id, member->client_host, member->id)};
   left.records = remove(group, volatile_state, {request.member_id});
   return left;
 }
@@ -363,9 +397,7 @@ Result<Decision> leave(const State& group, VolatileState& volatile_state, const 
 Result<Decision> report(const State& group, VolatileState& volatile_state, const HeartbeatContext& context,
                         const Heartbeat& event) {
   const Request& request = event.request;
-  const Member* const known = group.member(request.member_id);
-  const bool joins = request.member_epoch == modern::kJoinEpoch;
-  if (known == nullptr && !joins) return unknown_member(group, request.member_id);
+  WEIR_TRY(const Member* const known, find_sender(group, request));
   if (known == nullptr && group.members.size() >= static_cast<size_t>(context.config.members_max)) {
     return fail(ErrorCode::kGroupMaxSizeReached,
                 fmt::format("The streams group has reached its maximum capacity of {} members.", context.config.members_max));
@@ -373,8 +405,9 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
   const std::optional<AssignedTasks> owned = reported(request);
   if (known != nullptr) WEIR_CHECK(check_epoch(*known, request.member_epoch, owned));
   Member member;
-  if (known != nullptr) member = *known;
   member.id = request.member_id;
+  if (known != nullptr) member = *known;
+  if (member.assignment.epoch == modern::kStaticLeaveEpoch) member.assignment.epoch = modern::kJoinEpoch;
   return MemberUpdate(group, volatile_state, context, event, std::move(member)).run(owned);
 }
 
@@ -382,7 +415,7 @@ Result<Decision> report(const State& group, VolatileState& volatile_state, const
 
 Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event) {
   if (group.members.empty()) volatile_state.shutdown_requester.clear();
-  const bool leaves = event.request.member_epoch == modern::kLeaveEpoch;
+  const bool leaves = event.request.member_epoch < modern::kJoinEpoch;
   Result<Decision> decision =
       leaves ? leave(group, volatile_state, event.request) : report(group, volatile_state, context, event);
   if (decision) return std::move(*decision);
@@ -398,45 +431,14 @@ Records remove(const State& group, VolatileState& volatile_state, const std::vec
   for (const std::string& id : members) {
     add_member_tombstones(records, group.id, id);
     volatile_state.deadlines.remove(id);
+    volatile_state.task_offsets.erase(id);
   }
   records.push_back(epoch_record(group.id, {.epoch = group.epoch + 1,
                                             .metadata_hash = group.metadata_hash,
                                             .validated_epoch = group.validated_epoch,
-                                            .assignor_options = group.assignor_options}));
+                                            .assignor_options = group.assignor_options,
+                                            .description_epochs = group.description_epochs}));
   return records;
-}
-
-CommitCheck check_commit(const State& group, std::string_view member_id, int32_t epoch, bool has_member_epoch) {
-  if (epoch < 0 && group.members.empty()) return {};  // manual assignment or an admin client
-  const Member* const member = group.member(member_id);
-  if (member == nullptr) return {ErrorCode::kUnknownMemberId};
-  if (!has_member_epoch) return {ErrorCode::kUnsupportedVersion};
-  if (epoch == member->assignment.epoch) return {};
-  if (epoch > member->assignment.epoch) return {ErrorCode::kStaleMemberEpoch};
-  return {ErrorCode::kNone, member};
-}
-
-ErrorCode may_commit(const State& group, const Member& member, int32_t epoch, const std::string& topic,
-                     PartitionIndex partition) {
-  const std::string* const reader = group.topology ? find_subtopology(*group.topology, topic) : nullptr;
-  if (reader == nullptr) return ErrorCode::kStaleMemberEpoch;
-  const OwnedUnit<AssignedTask>* const held = member.assignment.find({Role::kActive, {*reader, partition}});
-  return held != nullptr && epoch >= held->assignment_epoch ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
-}
-
-ErrorCode check_fetch(const State& group, std::string_view member_id, int32_t epoch) {
-  const Member* const member = group.member(member_id);
-  if (member == nullptr) return ErrorCode::kUnknownMemberId;
-  return epoch == member->assignment.epoch ? ErrorCode::kNone : ErrorCode::kStaleMemberEpoch;
-}
-
-std::string_view state_of(const State& group) {
-  if (group.members.empty()) return "Empty";
-  if (!group.topology || group.topology->epoch != group.validated_epoch) return "NotReady";
-  if (group.epoch > group.target_epoch) return "Assigning";
-  const bool done = std::ranges::all_of(
-      group.members, [&](const auto& row) { return row.second.assignment.is_reconciled_to(group.target_epoch); });
-  return done ? "Stable" : "Reconciling";
 }
 
 }  // namespace weir::coordinator::streams

@@ -8,6 +8,7 @@
 
 #include "weir/coordinator/group/machine.h"
 #include "weir/coordinator/group/modern/deadlines.h"
+#include "weir/coordinator/group/streams/description.h"
 #include "weir/coordinator/group/streams/state.h"
 #include "weir/metadata/image.h"
 #include "weir/protocol/streams_group_describe.h"
@@ -23,6 +24,9 @@ struct GroupConfig {
   int64_t initial_delay_ms = 3'000;        // lets instances that start together join the first assignment
   int32_t standbys = 0;
   int32_t members_max = INT32_MAX;
+  int32_t task_offset_interval_ms = 60'000;
+  int64_t acceptable_recovery_lag = 10'000;
+  std::vector<std::string> rack_tags;  // the client tags across which the replicas of a task are spread
 };
 
 struct HeartbeatContext {
@@ -32,6 +36,11 @@ struct HeartbeatContext {
   group::Now now;
 };
 
+struct ReportedOffsets {
+  TaskOffsets current;
+  TaskOffsets end;
+};
+
 // Group state that is not stored in the log.
 struct VolatileState {
   modern::Deadlines deadlines;
@@ -39,15 +48,18 @@ struct VolatileState {
   std::optional<ConfiguredTopology> configured_topology;
   int64_t metadata_hash = 0;
   MonoTime initial_delay_end{};
-  std::string shutdown_requester;  // the member that requested an application shutdown, or empty
-  int32_t endpoint_epoch = 0;      // bumped when the tasks of a member with an endpoint change
-  group::Cause cause;              // cause of the last epoch bump
+  std::string shutdown_requester;                       // the member that requested an application shutdown, or empty
+  int32_t endpoint_epoch = 0;                           // bumped when the tasks of a member with an endpoint change
+  group::Cause cause;                                   // cause of the last epoch bump
+  std::map<std::string, ReportedOffsets> task_offsets;  // by member ID
+  Description description;
 };
 
 struct Heartbeat {
   const protocol::StreamsGroupHeartbeatRequest& request;  // must have passed check()
   std::string client_id;
   std::string client_host;
+  int16_t version = 0;
 };
 
 struct Decision {
@@ -59,12 +71,19 @@ struct Decision {
 // Validates a request. Errors: kInvalidRequest, kStreamsInvalidTopology, with a message for the client.
 Result<void> check(const protocol::StreamsGroupHeartbeatRequest& request);
 
+// Returns the member that sent a heartbeat, or the static member that it replaces, or null for a new member. Errors:
+// kUnknownMemberId, kFencedInstanceId, kUnreleasedInstanceId, kInvalidRequest.
+Result<const Member*> find_sender(const State& group, const protocol::StreamsGroupHeartbeatRequest& request);
+
 // Processes a heartbeat. `group` may be new and empty if the member epoch is 0. Errors, in the response: kUnknownMemberId,
-// kFencedMemberEpoch, kGroupMaxSizeReached, kInvalidRequest.
+// kFencedMemberEpoch, kFencedInstanceId, kUnreleasedInstanceId, kGroupMaxSizeReached, kInvalidRequest.
 Decision heartbeat(const State& group, VolatileState& volatile_state, const HeartbeatContext& context, const Heartbeat& event);
 
 // Returns the records that remove `members` and bump the group epoch.
 Records remove(const State& group, VolatileState& volatile_state, const std::vector<std::string>& members);
+
+// Whether a member may send the topology description. Errors: kUnknownMemberId, kInvalidRequest.
+Result<void> check_description_sender(const State& group, const DescriptionUpdate& request);
 
 // Whether a member may commit offsets. Errors: kUnknownMemberId, kStaleMemberEpoch, kUnsupportedVersion.
 struct CommitCheck {

@@ -41,6 +41,7 @@ struct Instance {
   int32_t epoch = 0;
   AssignedTasks runs;
   bool is_silent = false;
+  std::optional<std::string> instance_id = {};
 };
 
 class Model {
@@ -71,7 +72,10 @@ class Model {
 
   void step() {
     const size_t what = below(20);
-    if (what == 0 && instances_.size() < 6) instances_.push_back({.id = "member-" + std::to_string(++last_id_)});
+    if (what == 0 && instances_.size() < 6) {
+      instances_.push_back({.id = "member-" + std::to_string(++last_id_)});
+      if (below(2) == 0) instances_.back().instance_id = instances_.back().id;
+    }
     if (instances_.empty()) return;
     const size_t at = below(instances_.size());
     if (what == 1)
@@ -82,6 +86,8 @@ class Model {
       reload();
     else if (what == 4)
       config_.standbys = static_cast<int32_t>(below(3));
+    else if (what == 5 && instances_[at].instance_id)
+      restart(at);
     else if (!instances_[at].is_silent)
       beat(at, below(5) == 0);
     pass(std::chrono::milliseconds(below(3'000)));
@@ -95,7 +101,8 @@ class Model {
     request.group_id = group_.id;
     request.member_id = one.id;
     request.member_epoch = one.epoch;
-    request.process_id = "process of " + one.id;
+    request.process_id = "process of " + one.instance_id.value_or(one.id);
+    request.instance_id = one.instance_id;
     request.active_tasks = by_subtopology<Request::TaskIds>(one.runs, Role::kActive);
     request.standby_tasks = by_subtopology<Request::TaskIds>(one.runs, Role::kStandby);
     request.warmup_tasks.emplace();
@@ -130,6 +137,18 @@ class Model {
     request.member_epoch = modern::kLeaveEpoch;
     write(heartbeat(group_, volatile_state_, heartbeat_context(), {request, "client", "/127.0.0.1"}).records);
     instances_.erase(instances_.begin() + static_cast<std::ptrdiff_t>(at));
+  }
+
+  void restart(size_t at) {
+    Instance& one = instances_[at];
+    const Request request{
+        .group_id = group_.id, .member_id = one.id, .member_epoch = modern::kStaticLeaveEpoch, .instance_id = one.instance_id};
+    write(heartbeat(group_, volatile_state_, heartbeat_context(), {request, "client", "/127.0.0.1"}).records);
+    one = {.id = "member-" + std::to_string(++last_id_), .instance_id = one.instance_id};
+    if (below(3) == 0) reload();
+    beat(at, below(5) == 0);
+    EXPECT_EQ(group_.member(request.member_id), nullptr);
+    EXPECT_NE(group_.member(one.id), nullptr);
   }
 
   // A member whose session expires has stopped its tasks by then.
@@ -225,6 +244,49 @@ TEST(StreamsAssignor, places_standbys_in_other_processes) {
   const std::vector<AssignedTasks> left = assign({{{"b", "p2", &both[1]}}, parts, 1});
   EXPECT_EQ(std::ranges::count(left[0], Role::kActive, &AssignedTask::role), 4);
   EXPECT_EQ(left[0].size(), 4u);
+}
+
+// Property: a new member gets the tasks whose newest state it has on disk. Fails if reported offsets are ignored.
+TEST(StreamsAssignor, prefers_state_on_disk) {
+  const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 2, .is_stateful = true}}};
+  const AssignedTasks none;
+  const TaskId task{"0", PartitionIndex(0)};
+  const TaskOffsets older{{task, 5}};
+  const TaskOffsets newer{{task, 9}};
+  const std::vector<AssignedTasks> targets = assign({{{"a", "p1", &none, &older}, {"b", "p2", &none, &newer}}, parts});
+  EXPECT_EQ(targets[1], (AssignedTasks{{Role::kActive, task}}));
+}
+
+// Property: a standby is in another rack than the active task. Fails if it stays in the same rack to keep its state.
+TEST(StreamsAssignor, spreads_replicas_across_racks) {
+  const std::map<std::string, Subtopology> parts = {{"0", {.tasks = 1, .is_stateful = true}}};
+  const TaskId task{"0", PartitionIndex(0)};
+  const AssignedTasks none;
+  const AssignedTasks active{{Role::kActive, task}};
+  const AssignedTasks standby{{Role::kStandby, task}};
+  AssignmentSpec spec{{{"a", "p1", &active}, {"b", "p2", &standby}, {"c", "p3", &none}}, parts, 1};
+  for (MemberSpec& member : spec.members) member.racks["zone"] = member.id == "c" ? "west" : "east";
+  EXPECT_EQ(assign(spec), (std::vector{active, none, standby}));
+}
+
+// Property: member states are written with Kafka's numbers, and read with those and with the numbers of earlier versions. Fails
+// if a pending revocation is forgotten after a load.
+TEST(StreamsGroup, stores_member_states_like_kafka) {
+  using Stored =
+      modern::Change<protocol::StreamsGroupCurrentMemberAssignmentKey, protocol::StreamsGroupCurrentMemberAssignmentValue>;
+  for (const int number : {1, 2, 3}) {
+    MemberAssignment assignment{.state = static_cast<MemberState>(number - 1)};
+    if (number == 2) assignment.revoking.push_back({{Role::kActive, {"0", PartitionIndex(0)}}});
+    Record record = assignment_record("app", "m", assignment);
+    int8_t& stored = std::get<Stored>(record).value->state;
+    EXPECT_EQ(stored, number);
+    for (const int written : {number, number - 1}) {
+      stored = static_cast<int8_t>(written);
+      State group;
+      streams::apply(group, record);
+      EXPECT_EQ(group.member("m")->assignment, assignment) << written;
+    }
+  }
 }
 
 }  // namespace

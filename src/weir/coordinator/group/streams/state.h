@@ -54,16 +54,23 @@ struct TaskOwner {
   Role role;
 };
 
+// The state of Kafka's topology description plug-in, which is only preserved.
+struct DescriptionEpochs {
+  int32_t stored = -1;
+  int32_t failed = -1;
+};
+
 struct State : modern::Group<Member, AssignedTasks> {
   std::optional<Topology> topology;                     // the topology sent by the first member
   int32_t validated_epoch = -1;                         // the topology epoch if the topics match the topology, else -1
   std::map<std::string, std::string> assignor_options;  // the options used for the last target
+  DescriptionEpochs description_epochs;
   std::multimap<TaskId, TaskOwner> owners;
   bool has_epoch_record = false;  // the group's epoch record is in the log
 
   // Whether the task is unavailable to `member`, because another member runs it as active and `assigned` is also active, or
   // because another member in the same process runs it in any role.
-  bool is_owned_by_other(const AssignedTask& assigned, const MemberMetadata& member) const;
+  bool is_owned_by_other(const AssignedTask& assigned, std::string_view member, std::string_view process) const;
 };
 
 using Record = std::variant<
@@ -83,6 +90,7 @@ struct EpochFields {
   int64_t metadata_hash = 0;
   int32_t validated_epoch = -1;
   std::map<std::string, std::string> assignor_options;
+  DescriptionEpochs description_epochs;
 };
 Record epoch_record(const std::string& group, const EpochFields& fields);
 Record member_metadata_record(const std::string& group, const MemberMetadata& member);

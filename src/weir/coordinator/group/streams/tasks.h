@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -15,10 +16,13 @@ struct TaskId {
   friend auto operator<=>(const TaskId&, const TaskId&) = default;
 };
 
+// The sum of the changelog offsets of each task whose state a member has on disk.
+using TaskOffsets = std::map<TaskId, int64_t>;
+
 enum class Role : uint8_t {
   kActive,   // processes records; runs on one member at a time
   kStandby,  // maintains a replica of the state for fast failover
-  kWarmup,   // restores the state before becoming active; never assigned by Kafka 4.3
+  kWarmup,   // restores the state before becoming active; never assigned by Kafka 4.4
 };
 
 // A task and the role in which a member runs it.

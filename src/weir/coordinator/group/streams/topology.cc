@@ -8,6 +8,8 @@
 
 #include "weir/base/error.h"
 
+#include "weir/coordinator/group/modern/record.h"
+
 namespace weir::coordinator::streams {
 namespace {
 
@@ -193,6 +195,44 @@ const std::string* find_subtopology(const Topology& topology, const std::string&
     if (reads) return &part.subtopology_id;
   }
   return nullptr;
+}
+
+Topology recorded(const protocol::StreamsGroupHeartbeatRequest::Topology& sent) {
+  const auto topics_of = [](const auto& infos) {
+    std::vector<Topology::TopicInfo> topics;
+    for (const auto& info : infos) {
+      Topology::TopicInfo& topic = topics.emplace_back();
+      topic.name = info.name;
+      topic.partitions = info.partitions;
+      topic.replication_factor = info.replication_factor;
+      for (const auto& config : info.topic_configs) topic.topic_configs.push_back({config.key, config.value});
+    }
+    return topics;
+  };
+  Topology topology;
+  topology.epoch = sent.epoch;
+  for (const auto& part : sent.subtopologies) {
+    Topology::Subtopology& made = topology.subtopologies.emplace_back();
+    made.subtopology_id = part.subtopology_id;
+    made.source_topics = part.source_topics;
+    made.source_topic_regex = part.source_topic_regex;
+    made.state_changelog_topics = topics_of(part.state_changelog_topics);
+    made.repartition_sink_topics = part.repartition_sink_topics;
+    made.repartition_source_topics = topics_of(part.repartition_source_topics);
+    for (const auto& group : part.copartition_groups) {
+      made.copartition_groups.push_back({group.source_topics, group.source_topic_regex, group.repartition_source_topics});
+    }
+  }
+  return topology;
+}
+
+bool is_same(Topology a, Topology b) {
+  std::ranges::sort(a.subtopologies, {}, &Topology::Subtopology::subtopology_id);
+  std::ranges::sort(b.subtopologies, {}, &Topology::Subtopology::subtopology_id);
+  const auto bytes_of = [](const Topology& topology) { return protocol::encode_value(topology, modern::kValueVersion); };
+  const Result<SharedBytes> first = bytes_of(a);
+  const Result<SharedBytes> second = bytes_of(b);
+  return first && second && std::ranges::equal(first->view(), second->view());
 }
 
 }  // namespace weir::coordinator::streams

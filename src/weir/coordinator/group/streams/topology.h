@@ -12,6 +12,7 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/protocol/internal/streams_group_topology.h"
+#include "weir/protocol/streams_group_heartbeat.h"
 
 namespace weir::coordinator::streams {
 
@@ -25,6 +26,7 @@ enum class Status : int8_t {
   kMissingInternalTopics = 3,
   kShutdownApplication = 4,
   kAssignmentDelayed = 5,
+  kMissingClientTags = 6,  // from version 1
 };
 
 struct TopologyError {
@@ -53,6 +55,11 @@ struct ConfiguredTopology {
   std::optional<TopologyError> error;
   bool is_ready() const { return !error; }
 };
+
+// Converts the topology of a request to its record.
+Topology recorded(const protocol::StreamsGroupHeartbeatRequest::Topology& sent);
+// Ignores the order of the subtopologies.
+bool is_same(Topology a, Topology b);
 
 using PartitionsOf = FunctionRef<std::optional<int32_t>(const std::string& topic)>;
 
