@@ -11,6 +11,7 @@ from cases_security import PLAIN_USERS, SECURE
 from cases_txn import transaction_coordinator_ready
 from harness import LONG_MS, case
 from messages import covers
+from releases import common_version
 
 # The value for each request field, by field name, or by API and name where they differ.
 TOPIC_FIELDS = {"Name", "Topic", "TopicName", "TopicNames", "SubscribedTopicNames", "ResourceName", "ResourceNameFilter"}
@@ -253,7 +254,11 @@ def served(t):
         for row in rows
         if row["ApiKey"] in t.definitions.by_key
     }
-    return {name: versions for name, versions in names.items() if name not in APART}
+    return {
+        name: [one for one in versions if one == common_version(name, one)]
+        for name, versions in names.items()
+        if name not in APART
+    }
 
 
 @case(settings=SECURE)

@@ -212,7 +212,7 @@ def compaction_of_internal_topics(t):
         retried(
             t,
             "TxnOffsetCommit",
-            {**who, "GroupId": group, "GenerationId": -1, "MemberId": "", "Topics": [{"Name": topic, "Partitions": rows}]},
+            {**who, "GroupId": group, "MemberId": "", "Topics": [{"Name": topic, "Partitions": rows}]},
         )
         retried(t, "EndTxn", {**who, "Committed": True})
     # down from 20 MB and 2 MB; markers are retained for delete.retention.ms

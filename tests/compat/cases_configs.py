@@ -9,6 +9,7 @@ from cases_coordinator import Later
 from cases_directories import Home, create, put
 from cases_topics import APPEND, DELETE, SET, SUBTRACT, alter, describe
 from harness import LONG_MS, case
+from releases import is_common_option
 from support.waiting import WAIT_SECONDS
 
 ALREADY_TOLD = {
@@ -41,7 +42,7 @@ ALREADY_TOLD |= dict.fromkeys(
 def config_which_change_while_running(t):
     """Every broker option, tried for one broker and for all with validate_only: which may change, and with which error not."""
     _, configs = describe(t, 4, "1")
-    names = sorted(name for name in configs if not name.startswith("weir.") and name not in OF_THE_AUTHORIZER)
+    names = sorted(name for name in configs if is_common_option(name) and name not in OF_THE_AUTHORIZER)
     t.note("names", names)
     for where, broker in (("one broker", "1"), ("all brokers", "")):
         outcome = {}

@@ -378,7 +378,7 @@ class Transaction:
     def commit(self, group, offset):
         answer = self.t.call_until_settled("AddOffsetsToTxn", 3, {**self.who, "GroupId": group})
         assert answer["ErrorCode"] == 0, answer
-        answer = self.t.call("TxnOffsetCommit", 3, {**self.who, "GroupId": group, "GenerationId": -1, "MemberId": "", "Topics": [
+        answer = self.t.call("TxnOffsetCommit", 3, {**self.who, "GroupId": group, "MemberId": "", "Topics": [
             {"Name": "plain", "Partitions": [{"PartitionIndex": 0, "CommittedOffset": offset, "CommittedMetadata": ""}]}]})
         assert answer["Topics"][0]["Partitions"][0]["ErrorCode"] == 0, answer
 

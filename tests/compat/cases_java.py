@@ -3,6 +3,7 @@
 import re
 
 from harness import LONG_MS, case
+from releases import is_common_option
 
 LINES = "".join(f"k{index}\tvalue {index}\n" for index in range(50))
 
@@ -81,7 +82,7 @@ def java_configs_topic(t):
     assert "retention.ms" not in out and "max.message.bytes=2000000" in out
     full = t.java("ConfigCommand", "--describe", "--all", "--entity-type", "topics", "--entity-name", name).out
     names = sorted(line.split("=")[0].strip() for line in full.splitlines()[1:] if "=" in line)
-    t.note("all names", [name for name in names if not name.startswith("weir.")])
+    t.note("all names", [name for name in names if is_common_option(name)])
 
 
 @case()
@@ -176,13 +177,14 @@ def java_broker_api_versions(t):
     """BrokerApiVersionsCommand reads the table; every range that both serve is the same."""
     out = t.java("BrokerApiVersionsCommand").out
     rows = dict(re.findall(r"^\s*(\w+)\((?:\d+)\): ([^\[,\n]+?)(?: \[|,|$)", out, re.M))
-    assert "Produce" in rows and "Fetch" in rows and "UNKNOWN" not in out, out[:300]
+    assert "Produce" in rows and "Fetch" in rows, out[:300]
+    assert set(re.findall(r"UNKNOWN\((\d+)", out)) <= {"93", "94"}, out  # the APIs that Kafka 4.4 has added
     if not t.is_kafka:
         expected = {"Produce": "0 to 13", "Fetch": "4 to 18", "ListOffsets": "1 to 11", "Metadata": "0 to 13",
-                    "ApiVersions": "0 to 4", "CreateTopics": "2 to 7", "DeleteTopics": "1 to 6", "InitProducerId": "0 to 5"}
+                    "ApiVersions": "0 to 5", "CreateTopics": "2 to 7", "DeleteTopics": "1 to 6", "InitProducerId": "0 to 5"}
         for name, span in expected.items():
             assert rows.get(name) == span, (name, rows.get(name))
-    for name in ("Produce", "Fetch", "ListOffsets", "Metadata", "ApiVersions", "CreateTopics", "DeleteTopics", "CreatePartitions",
+    for name in ("Produce", "Fetch", "ListOffsets", "Metadata", "CreateTopics", "DeleteTopics", "CreatePartitions",
                  "DescribeConfigs", "AlterConfigs", "IncrementalAlterConfigs", "OffsetForLeaderEpoch", "InitProducerId",
                  "DescribeProducers", "DescribeCluster", "DescribeLogDirs", "DescribeQuorum", "DescribeTopicPartitions",
                  "ListPartitionReassignments"):

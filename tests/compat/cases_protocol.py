@@ -8,6 +8,7 @@ import time
 
 import wire
 from harness import LONG_MS, case
+from releases import common_version
 
 ME = {"ClientSoftwareName": "compat", "ClientSoftwareVersion": "1.0"}
 
@@ -16,13 +17,14 @@ ME = {"ClientSoftwareName": "compat", "ClientSoftwareVersion": "1.0"}
 def behaviour_01_api_versions_unsupported_version(t):
     """ApiVersions of a version nobody has: answered as version 0 with error 35 and the range of key 18; stays open."""
     connection = t.connect()
-    for version in (5, 100, 32767):
+    for version in (6, 100, 32767):
         # a flexible header without tags, then a body in no known layout: it must not be parsed
         connection.send_raw(struct.pack(">ihhih", 15, 18, version, 7, -1) + b"\0\xff\xff\xff\xff")
         answer = connection.decode("ApiVersions", 0, connection.receive_raw(), 7)
         assert answer["ErrorCode"] == 35
-        t.note("keys", answer["ApiKeys"])
-        assert answer["ApiKeys"] == [{"ApiKey": 18, "MinVersion": 0, "MaxVersion": 4}]
+        common = common_version("ApiVersions", 5)
+        assert answer["ApiKeys"] == [{"ApiKey": 18, "MinVersion": 0, "MaxVersion": common if t.is_kafka else 5}]
+        t.note("keys", [{**answer["ApiKeys"][0], "MaxVersion": common}])
     assert connection.call("ApiVersions", 3, ME)["ErrorCode"] == 0
 
 
@@ -113,10 +115,11 @@ def behaviour_06_produce_advertised_from_0(t):
 
 @case()
 def behaviour_07_version_ranges(t):
-    """The ranges of every API that is advertised are those of Kafka 4.3, floors of KIP-896 included."""
+    """The ranges of every API that is advertised are those of Kafka, floors of KIP-896 included."""
     keys = {entry["ApiKey"]: (entry["MinVersion"], entry["MaxVersion"]) for entry in t.call("ApiVersions", 3, ME)["ApiKeys"]}
     for key in (0, 1, 2, 3, 18, 19, 20, 22, 23, 24, 25, 26, 27, 28, 32, 33, 34, 35, 37, 38, 39, 40, 41, 44, 46, 48, 49, 55, 60, 61, 65, 66, 68, 69, 74, 75):
-        t.note(t.definitions.by_key[key], keys.get(key))
+        api = t.definitions.by_key[key]
+        t.note(api, (keys[key][0], common_version(api, keys[key][1])))
     assert keys[1] == (4, 18) and keys[2] == (1, 11) and keys[19] == (2, 7) and keys[20] == (1, 6)
     for key, span in keys.items():
         message = t.definitions.requests[t.definitions.by_key[key]]
@@ -169,7 +172,7 @@ def behaviour_07_every_version_answers(t):
     }
     for api, body in bodies.items():
         low, _, high = t.definitions.requests[api]["validVersions"].partition("-")
-        for version in range(int(low), int(high or low) + 1):
+        for version in range(int(low), common_version(api, int(high or low)) + 1):
             if (api, version) == ("InitProducerId", 6):           # not yet stable
                 continue
             answer = t.call(api, version, body(version))

@@ -7,6 +7,7 @@ import uuid
 
 import wire
 from harness import LONG_MS, case
+from releases import is_common_option
 
 NOTHING = uuid.UUID(int=0)
 # Kafka's eligible leader replicas, a finalized feature there, write this setting into the cluster default.
@@ -122,9 +123,9 @@ def behaviour_21_create_topics(t):
     t.note("made", (made["NumPartitions"], made["ReplicationFactor"]))
     configs = {entry["Name"]: entry for entry in made["Configs"]}
     assert configs["retention.ms"]["Value"] == "777" and configs["retention.ms"]["ConfigSource"] == 1
-    t.note("config names", sorted(key for key in configs if not key.startswith("weir.")))
+    t.note("config names", sorted(key for key in configs if is_common_option(key)))
     t.note("config sources", sorted((key, entry["ConfigSource"]) for key, entry in configs.items()
-                                    if not key.startswith("weir.") and key != ELR))
+                                    if is_common_option(key) and key != ELR))
     t.note("source of " + ELR, configs[ELR]["ConfigSource"], differs=ELR_REASON)
     expected = {
         "exists": (36, {"Name": name}),
@@ -273,7 +274,7 @@ def behaviour_25_describe_topic_configs(t):
     name = t.topic(retention_ms=1234, cleanup_policy="compact")
     answer, configs = describe(t, 2, name, IncludeSynonyms=True)
     assert answer["ErrorCode"] == 0
-    mine = {key: entry for key, entry in configs.items() if not key.startswith("weir.")}
+    mine = {key: entry for key, entry in configs.items() if is_common_option(key)}
     t.note("names", sorted(mine))
     t.note(ELR, mine.pop(ELR)["ConfigSource"], differs=ELR_REASON)
     t.note("values", {key: (entry["Value"], entry["ConfigSource"]) for key, entry in sorted(mine.items())})

@@ -14,6 +14,7 @@ sys.path.insert(0, os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
 import identity
 import messages
+import releases
 import wire
 from support.downloads import install_once
 from support.ports import free_ports
@@ -37,18 +38,22 @@ class Skip(Exception):
 
 
 class Case:
-    def __init__(self, function, smoke, settings, needs, starts_kafka):
+    def __init__(self, function, smoke, settings, needs, starts_kafka, kafka):
+        self.kafka = kafka
+        if releases.NEWEST in (kafka, releases.PEER_VERSION):
+            settings = (*settings, releases.NEWEST_FEATURES)
         self.function, self.smoke, self.settings, self.needs, self.starts_kafka = function, smoke, tuple(settings), needs, starts_kafka
         self.limit = SMOKE_CASE_SECONDS if smoke else CASE_SECONDS
         self.name = function.__name__
 
 
-def case(smoke=True, settings=(), needs=None, starts_kafka=False):
+def case(smoke=True, settings=(), needs=None, starts_kafka=False, kafka=releases.DEFAULT):
     """Marks a function as a case. `smoke` is whether the short suite has it;
     `settings` are options that both brokers must run with (they get brokers of their own); `needs` names the client program, made
-    before the first case; `starts_kafka` means that it needs a Kafka broker on either side, so --recorded omits it."""
+    before the first case; `starts_kafka` means that it needs a Kafka broker on either side, so --recorded omits it; `kafka` is the
+    oldest release that passes the case, and the source of its recording."""
     def mark(function):
-        CASES.append(Case(function, smoke, settings, needs, starts_kafka))
+        CASES.append(Case(function, smoke, settings, needs, starts_kafka, kafka))
         return function
     return mark
 
@@ -100,7 +105,7 @@ def require_weir():
 def definitions():
     """Kafka's own descriptions of its messages, taken from its jars once."""
     subprocess.run([PEER, "resolve"], check=True)
-    folder = install_once("kafka-4.3.1-definitions",
+    folder = install_once(f"kafka-{releases.NEWEST}-definitions",
                           lambda home: subprocess.run([PEER, "definitions", home], check=True, stdout=subprocess.DEVNULL))
     return messages.Definitions(str(folder))
 
@@ -188,7 +193,7 @@ class Kafka:
 
     def launch(self, heap="512m"):
         """Starts the process over a directory that start() formatted, and waits for nothing; whoever calls this ends it."""
-        run, program = self.environment["KAFKA_RUN"], os.path.join(CACHE, "kafka-4.3.1")
+        run, program = self.environment["KAFKA_RUN"], os.path.join(CACHE, f"kafka-{releases.PEER_VERSION}")
         with open(os.path.join(self.folder, "server.log"), "ab") as log:
             return subprocess.Popen(["java", "-Xms128m", f"-Xmx{heap}", "-XX:+UseG1GC",
                                      f"-Dlog4j2.configurationFile={program}/log4j2-INFO.properties", f"-Dkafka.logs.dir={run}",

@@ -8,6 +8,7 @@ the two brokers (topic ids, member ids, producer ids) are symbols, which each si
 import uuid
 
 import wire
+from releases import common_version
 
 TOPICS = {  # name: (partitions, settings); always there
     "d0": (3, {}),
@@ -161,7 +162,7 @@ class World:
         name = self.rng.choice(APIS)
         message = self.definitions.requests[name]
         low, _, high = message["validVersions"].partition("-")
-        version = self.rng.randint(int(low), min(int(high or low), VERSION_MAX.get(name, 1000)))
+        version = self.rng.randint(int(low), min(int(high or low), common_version(name, VERSION_MAX.get(name, 1000))))
         body = getattr(self, "make_" + name)(version)
         return name, version, body
 
@@ -357,7 +358,7 @@ class World:
 
     def acl_entry(self, suffix):
         return {"Principal" + suffix: self.pick("User:alice", "User:*", odd=["", "alice", None if suffix else "User:"]),
-                "Host" + suffix: self.pick("*", "127.0.0.1", odd=["", None if suffix else "10.0.0.0/8"]),
+                "Host" + suffix: self.pick("*", "127.0.0.1", odd=["", None] if suffix else ["10.0.0.1", "host"]),
                 "Operation": self.pick(1, 2, 3, 4, odd=[0, 13, 77]), "PermissionType": self.pick(1, 2, 3, odd=[0, 9])}
 
     def make_DescribeAcls(self, version):

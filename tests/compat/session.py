@@ -12,6 +12,7 @@ import traceback
 import harness
 import programs
 import recording
+import releases
 from support.waiting import Failure
 
 # Postpones the first retention check. log.retention.ms=-1 would hide the defaults that cases compare.
@@ -159,14 +160,14 @@ class Session:
         return totals
 
     def record(self, case, kafka):
-        if recording.covers(case) and kafka.state == "passed":
+        if recording.covers(case) and case.kafka == releases.PEER_VERSION and kafka.state == "passed":
             recording.update(case.name, recording.notes_of(kafka))
 
     def compare_with_recording(self, case, outcomes):
         """The differences as text: Weir's with --recorded, and Kafka's in a run on both sides."""
-        if not self.options.recorded and (len(outcomes) < 2 or not recording.covers(case)):
+        if not self.options.recorded and (len(outcomes) < 2 or not recording.covers(case) or case.kafka != releases.PEER_VERSION):
             return ""
-        fix = f"run tests/compat/run --record --only {case.name}"
+        fix = f"run KAFKA_PEER_VERSION={case.kafka} tests/compat/run --record --only {case.name}"
         if case.name not in self.recording:
             return f"no recording; {fix if case.smoke else 'only the cases of --smoke have one'}"
         if self.options.recorded:

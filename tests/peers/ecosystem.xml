@@ -60,8 +60,13 @@
       <dependencies>
         <dependency>
           <groupId>org.apache.kafka</groupId>
-          <artifactId>kafka-streams-examples</artifactId>
+          <artifactId>kafka-streams</artifactId>
           <version>${kafka.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-streams-examples</artifactId>
+          <version>4.3.1</version> <!-- not available for 4.4.0 -->
         </dependency>
       </dependencies>
     </profile>
