@@ -132,7 +132,7 @@ std::string page(const std::vector<Row>& rows) {
   for (const Row& row : rows) ++counts[row.state];
   std::string out =
       "# KIPs\n\n"
-      "Weir's support for each Kafka Improvement Proposal (KIP) in Apache Kafka 4.3 that is visible to a broker, client or tool.\n"
+      "Weir's support for each Kafka Improvement Proposal (KIP) in Apache Kafka 4.4 that is visible to a broker, client or tool.\n"
       "KIPs that affect only Java interfaces, metrics internal to Java clients, Kafka Streams operators and stores, or Connect plugins\n"
       "are not listed. Those libraries run against Weir unchanged (see `streams_*`, `connect_*` and `mirror_*` in\n"
       "[compatibility](compatibility.md)).\n\n"
