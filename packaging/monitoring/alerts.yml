@@ -98,6 +98,13 @@ groups:
           summary: "{{ $labels.instance }} has responded to {{ $labels.request }} with {{ $labels.error }} in the last 10 minutes"
 
       # The second operand is the lag in partitions that have no replica on the group's coordinator.
+      - alert: WeirDeadLettersFailing
+        expr: max by (job, group) (weir_share_dead_letter_error) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} cannot write to its dead-letter topic"
+
       - alert: WeirConsumerLag
         expr: |
           sum by (job, group, topic) (

@@ -18,6 +18,7 @@ tests:
       - {series: 'weir_view_bad_records_total{name="skips"}', values: "0+1x20"}
       - {series: 'weir_view_bad_records_total{name="skipped_once"}', values: "7x20"}
       - {series: 'weir_view_late_rows_total{name="late"}', values: "0+1x20"}
+      - {series: 'weir_share_dead_letter_error{group="workers",error="INVALID_CONFIG"}', values: "1x20"}
       # Only the sum of its local and remote lag puts the group "slow" above the threshold.
       - {series: 'weir_group_lag_records{group="slow",topic="t"}', values: "6000x20"}
       - {series: 'weir_group_remote_offset{group="slow",topic="t",partition="1"}', values: "44000x20"}
@@ -37,4 +38,5 @@ tests:
           - {labels: '{alertname="WeirRequestErrors",error="UNKNOWN_SERVER_ERROR"}', value: 1}
           - {labels: '{alertname="WeirViewSkipsRecords",name="skips"}', value: 1}
           - {labels: '{alertname="WeirViewSkipsRecords",name="late"}', value: 1}
+          - {labels: '{alertname="WeirDeadLettersFailing",group="workers"}', value: 1}
           - {labels: '{alertname="WeirConsumerLag",group="slow",topic="t"}', value: 1}

@@ -41,6 +41,28 @@ size_t add_share_lags(MetricRows& rows, const std::string& group, const share::G
   return looked_at;
 }
 
+void add_dead_letter_metrics(std::string& text, const std::map<std::string, share::DeadLetterStatus>& groups) {
+  const auto label = [](const std::string& group) { return fmt::format("group=\"{}\"", escaped_label(group)); };
+  const auto add_counter = [&](std::string_view name, std::string_view help, int64_t share::DeadLetterCounts::* field) {
+    MetricRows rows(text, name, "counter", help);
+    for (const auto& [group, status] : groups) rows.add(label(group), status.counts.*field);
+  };
+  add_counter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount_total", "Records written to the dead-letter topic.",
+              &share::DeadLetterCounts::records);
+  add_counter("kafka_server_sharegroupmetrics_deadletterqueuetotalproducerequests_total",
+              "Produce requests to the dead-letter topic.", &share::DeadLetterCounts::requests);
+  add_counter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
+              "Failed produce requests to the dead-letter topic.", &share::DeadLetterCounts::failed_requests);
+  add_counter("weir_share_dead_letter_omitted_copies_total", "Dead letters whose key and value could not be copied.",
+              &share::DeadLetterCounts::omitted_copies);
+  MetricRows pending(text, "weir_share_dead_letter_pending_records", "gauge", "Records that wait for the dead-letter topic.");
+  for (const auto& [group, status] : groups) pending.add(label(group), status.pending);
+  MetricRows errors(text, "weir_share_dead_letter_error", "gauge", "1 while a group cannot write to its dead-letter topic.");
+  for (const auto& [group, status] : groups) {
+    if (status.error != ErrorCode::kNone) errors.add(fmt::format("{},error=\"{}\"", label(group), name_of(status.error)), 1);
+  }
+}
+
 }  // namespace
 
 Task<void> add_lag_metrics(std::string& text, runtime::Executor& executor, const GroupCoordinator& groups,
@@ -86,6 +108,7 @@ void add_share_metrics(std::string& text, const share::SharePartitionManager& sh
   rows.add("acktype=\"accept\"", counts.accepted);
   rows.add("acktype=\"release\"", counts.released);
   rows.add("acktype=\"reject\"", counts.rejected);
+  add_dead_letter_metrics(text, shares.dead_letter_status());
 }
 
 }  // namespace weir::coordinator

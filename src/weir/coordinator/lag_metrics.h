@@ -1,4 +1,4 @@
-// Group metrics for /metrics: consumer lag, share sessions and acknowledgements.
+// Group metrics for /metrics: consumer lag, share sessions, acknowledgements and dead letters.
 #pragma once
 
 #include <string>

@@ -1,6 +1,7 @@
 #include "weir/coordinator/share_groups.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "weir/base/assert.h"
@@ -21,17 +22,23 @@ struct Initialization {
   int32_t epoch;
   rpc::Patience patience;
   modern::Partitions done;
+  std::set<Uuid> known_topics;  // their new partitions start at offset 0, whatever share.auto.offset.reset is
+  std::set<Uuid> failed_topics;
 };
 
 // State left behind by an earlier group with the same ID is reset.
 Task<void> initialize_one(std::shared_ptr<Initialization> all, modern::TopicPartition one) {
   const share::ShareKey key{all->group, one.topic, one.partition};
-  Result<void> done = co_await all->persister.initialize(key, all->epoch, kNoOffset, all->patience);
+  const Offset start = all->known_topics.contains(one.topic) ? Offset(0) : kNoOffset;
+  Result<void> done = co_await all->persister.initialize(key, all->epoch, start, all->patience);
   if (!done && done.error().code() == ErrorCode::kFencedStateEpoch) {
     const Result<share::SavedState> known = co_await all->persister.summary(key, all->patience);
-    if (known) done = co_await all->persister.initialize(key, known->state_epoch + 1, kNoOffset, all->patience);
+    if (known) done = co_await all->persister.initialize(key, known->state_epoch + 1, start, all->patience);
   }
-  if (done) all->done.push_back(one);
+  if (done)
+    all->done.push_back(one);
+  else
+    all->failed_topics.insert(one.topic);
 }
 
 share::ShareGroup& share_group_of(const GroupEntry* entry) {
@@ -95,12 +102,19 @@ Task<void> ShareGroups::initialize_state(std::string group, std::vector<std::str
     current.initializing = finished;
     const auto all =
         std::make_shared<Initialization>(*persister_, group, current.group().epoch, rpc::Patience{deadline, stop_.token()});
+    const bool reads_new_partitions_whole = services_.context.image().feature_level("share.version") >= 2;
+    if (reads_new_partitions_whole) {
+      for (const auto& [id, topic] : current.group().initialized) all->known_topics.insert(id);
+    }
     for (size_t from = 0; from < missing.size(); from += kInitializeBatchSize) {
       runtime::TaskGroup requests(executor);
       for (size_t i = from; i < std::min(missing.size(), from + kInitializeBatchSize); ++i)
         requests.spawn(&initialize_one, all, missing[i]);
       (void)co_await requests.join();
     }
+    // Otherwise the next attempt would take the failed partitions for new ones.
+    if (reads_new_partitions_whole)
+      std::erase_if(all->done, [&](const modern::TopicPartition& one) { return all->failed_topics.contains(one.topic); });
     if (!all->done.empty()) (void)co_await record_initialized(group, all->done, {});
     end_state_change(group, finished);
     co_return;

@@ -201,7 +201,7 @@ void Broker::init_share_groups() {
   persister_ = std::make_unique<coordinator::share::Persister>(coordinator_environment_, *share_states_, *peers_);
   shares_ = std::make_unique<coordinator::share::SharePartitionManager>(
       coordinator::share::ShareServices{coordinator_environment_, metadata, options.static_config, partitions, context_.codecs,
-                                        *persister_, self},
+                                        *persister_, *peers_, self},
       share_options);
   groups_->share_groups().set_persister(*persister_);
   groups_->delegate_topic_creation(*peers_);
@@ -273,7 +273,8 @@ void Broker::cordon() {
   dynamic_config_->cordon_by_default();
   context_.environment.log.info(
       "this cluster has Apache Kafka controllers: broker {0} is cordoned and only receives explicitly assigned partitions "
-      "(kafka-topics.sh --create --topic NAME --replica-assignment {0}), unless cordoned.log.dirs is set",
+      "(kafka-topics.sh --create --topic NAME --replica-assignment {0}), unless cordoned.log.dirs is set; "
+      "Kafka 4.4 also rejects explicit assignments until you run: weir config set broker {0} cordoned.log.dirs=",
       context_.options.server.node_id);
 }
 
@@ -331,6 +332,7 @@ Task<Result<void>> Broker::join_cluster() {
   transactions_->start();
   co_await metadata.subscribe(*share_states_);
   share_states_->start();
+  co_await metadata.subscribe(*shares_);
   co_return co_await membership_->unfence(patience);
 }
 
@@ -418,6 +420,7 @@ Task<Result<void>> Broker::stop() {
   controller_.metadata().unsubscribe(*groups_);
   controller_.metadata().unsubscribe(*transactions_);
   controller_.metadata().unsubscribe(*share_states_);
+  controller_.metadata().unsubscribe(*shares_);
   groups_->resign();
   transactions_->resign();
   shares_->resign();

@@ -109,7 +109,7 @@ class ReplicatingBroker {
     share_states_ = std::make_unique<coordinator::share::ShareCoordinator>(place, *logs_, coordinator::share::Options());
     persister_ = std::make_unique<coordinator::share::Persister>(environment_, *share_states_, peers_);
     shares_ = std::make_unique<coordinator::share::SharePartitionManager>(
-        coordinator::share::ShareServices{environment_, metadata_, config_, *partitions_, codecs_, *persister_, self_},
+        coordinator::share::ShareServices{environment_, metadata_, config_, *partitions_, codecs_, *persister_, peers_, self_},
         coordinator::share::Options());
     options_.node_id = self_;
     options_.listeners.push_back({.name = "PLAINTEXT", .bind = {"", kBrokerPort}});

@@ -183,6 +183,11 @@ GroupRecords remove_members(const GroupState& group, VolatileState& volatile_sta
     volatile_state.deadlines.remove(member);
   }
   draft.bump_epoch();
+  // The timestamp 0 spares the next member the assignment interval.
+  if (draft.state().members.empty() && context.image.feature_level("share.version") >= 2) {
+    draft.put(
+        TargetEpochRecord{{.group_id = group.id}, protocol::ShareGroupTargetAssignmentMetadataValue{draft.state().epoch, 0}});
+  }
   return std::move(draft).take();
 }
 

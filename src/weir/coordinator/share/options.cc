@@ -1,6 +1,7 @@
 #include "weir/coordinator/share/options.h"
 
 #include "weir/coordinator/group/group_values.h"
+#include "weir/metadata/dead_letter_config.h"
 
 namespace weir::coordinator::share {
 namespace {
@@ -44,9 +45,12 @@ Options options_from(const metadata::StaticConfig& fixed) {
 GroupSettings settings_of(const metadata::ConfigContext& context, std::string_view group) {
   const group::GroupValues values(context, group);
   const auto count = [&](const GroupOption& option) { return static_cast<int32_t>(values.number(option)); };
+  const bool has_dead_letter_topic = !metadata::dead_letter_config(context.image, group).topic.empty() &&
+                                     metadata::check_dead_letter_feature(context.image).has_value();
   return {.limits = {.deliveries = count(kDeliveries),
                      .records = count(kLocks),
-                     .lock = std::chrono::milliseconds(values.number(kLockDuration))},
+                     .lock = std::chrono::milliseconds(values.number(kLockDuration)),
+                     .has_dead_letter_topic = has_dead_letter_topic},
           .is_read_committed = values.text("share.isolation.level") == "read_committed",
           .may_renew = values.text("share.renew.acknowledge.enable") != "false",
           .reset = values.text("share.auto.offset.reset"),

@@ -20,6 +20,12 @@ int64_t throttled_count(int64_t records, int16_t deliveries, const Limits& limit
   return std::max<int64_t>(1, records >> (deliveries - throttle_threshold(limits) + 1));
 }
 
+// Locks are not saved.
+RecordState durable_state(RecordState state) {
+  const bool is_kept = state == RecordState::kAcknowledged || state == RecordState::kArchiving || state == RecordState::kArchived;
+  return is_kept ? state : RecordState::kAvailable;
+}
+
 }  // namespace
 
 struct SharePartition::Acquisition {
@@ -56,7 +62,9 @@ SharePartition::SharePartition(Offset start, std::span<const StateBatch> saved, 
     Run between{.last = first.prev()};
     if (planted_.lock_lost_on_reload) between.state = RecordState::kAcquired;
     if (end_ < first) runs_.emplace(end_, between);
-    const RecordState state = is_completed(batch.state) ? batch.state : RecordState::kAvailable;
+    RecordState state = durable_state(batch.state);
+    if (planted_.archiving_lost_on_reload && state == RecordState::kArchiving) state = RecordState::kArchived;
+    if (state == RecordState::kArchiving) archiving_count_ += records_in(first, batch.last);
     runs_.emplace(first, Run{.last = batch.last, .state = state, .deliveries = batch.deliveries});
     end_ = batch.last.next();
   }
@@ -98,7 +106,12 @@ void SharePartition::coalesce(Offset first, Offset last) {
   }
 }
 
-void SharePartition::change(Run& run, RecordState state) {
+void SharePartition::change(Offset first, Run& run, RecordState state) {
+  if (run.state == RecordState::kArchiving) archiving_count_ -= records_in(first, run.last);
+  if (state == RecordState::kArchiving)
+    archiving_count_ += records_in(first, run.last);
+  else
+    run.cause = FailureCause::kUnknown;
   run.state = state;
   run.pending_state = RecordState::kAcquired;
   run.holder = kNoHolder;
@@ -121,7 +134,7 @@ void SharePartition::complete_available(Offset first, Offset last) {
   if (last < first) return;
   split(last.next());
   for (auto it = split(first); it != runs_.end() && it->first <= last; ++it) {
-    if (it->second.state == RecordState::kAvailable) change(it->second, RecordState::kArchived);
+    if (it->second.state == RecordState::kAvailable) change(it->first, it->second, RecordState::kArchived);
   }
   if (last < end_) return;
   const Offset from = std::exchange(end_, last.next());
@@ -142,7 +155,7 @@ void SharePartition::acquire_range(Acquisition& acquisition, Offset first, Offse
     if (it->second.state != RecordState::kAvailable) continue;
     if (it->second.deliveries >=
         acquisition.limits.deliveries) {  // the limit was lowered, or the leader changed during the last delivery
-      change(it->second, RecordState::kArchived);
+      change(it->first, it->second, note_failure(it->second, FailureCause::kDeliveryLimit, acquisition.limits));
       it->second.save = next_save_;
       has_changed_ = true;
       continue;
@@ -201,8 +214,14 @@ Result<void> SharePartition::check(Holder holder, const Acknowledgement& batch) 
   return {};
 }
 
-RecordState SharePartition::state_after_release(const Run& run, const Limits& limits) const {
-  return run.deliveries >= limits.deliveries ? RecordState::kArchived : RecordState::kAvailable;
+RecordState SharePartition::note_failure(Run& run, FailureCause cause, const Limits& limits) {
+  if (!limits.has_dead_letter_topic) return RecordState::kArchived;
+  run.cause = cause;
+  return RecordState::kArchiving;
+}
+
+RecordState SharePartition::note_release(Run& run, const Limits& limits) {
+  return run.deliveries >= limits.deliveries ? note_failure(run, FailureCause::kDeliveryLimit, limits) : RecordState::kAvailable;
 }
 
 void SharePartition::acknowledge_one(Holder holder, Offset first, Offset last, AckType ack_type, const Limits& limits,
@@ -216,7 +235,8 @@ void SharePartition::acknowledge_one(Holder holder, Offset first, Offset last, A
       continue;
     }
     run.pending_state = ack_type == AckType::kAccept    ? RecordState::kAcknowledged
-                        : ack_type == AckType::kRelease ? state_after_release(run, limits)
+                        : ack_type == AckType::kRelease ? note_release(run, limits)
+                        : ack_type == AckType::kReject  ? note_failure(run, FailureCause::kRejected, limits)
                                                         : RecordState::kArchived;
     run.save = next_save_;
     has_changed_ = true;
@@ -251,7 +271,7 @@ Result<uint64_t> SharePartition::acknowledge(Holder holder, std::span<const Ackn
 }
 
 void SharePartition::release_run(Offset first, Run& run, const Limits& limits) {
-  change(run, state_after_release(run, limits));
+  change(first, run, note_release(run, limits));
   run.save = next_save_;
   has_changed_ = true;
   available_from_ = std::min(available_from_, first);
@@ -285,13 +305,49 @@ MonoTime SharePartition::next_expiry() const {
   return next;
 }
 
-void SharePartition::update_log_start_offset(Offset offset) {
+void SharePartition::update_log_start_offset(Offset offset, const Limits& limits) {
   if (offset <= start_) return;
+  const auto kept = std::ranges::find_if(runs_, [&](const auto& entry) {
+    const Run& run = entry.second;
+    return run.state == RecordState::kArchiving || run.pending_state == RecordState::kArchiving ||
+           (limits.has_dead_letter_topic && run.state == RecordState::kAcquired);
+  });
+  if (kept != runs_.end() && kept->first < offset) {
+    const Offset last_deleted = offset.prev();
+    offset = kept->first;
+    complete_available(offset, last_deleted);
+    coalesce(offset, last_deleted);
+  }
   runs_.erase(runs_.begin(), split(offset));
   start_ = offset;
   end_ = std::max(end_, offset);
   available_from_ = std::max(available_from_, offset);
   advance_start();
+}
+
+std::vector<Archiving> SharePartition::archiving(const Limits& limits) const {
+  std::vector<Archiving> ranges;
+  if (archiving_count_ == 0 || must_save_all_) return ranges;
+  for (const auto& [first, run] : runs_) {
+    if (run.state != RecordState::kArchiving || run.save != 0) continue;
+    const FailureCause derived = run.deliveries >= limits.deliveries ? FailureCause::kDeliveryLimit : FailureCause::kRejected;
+    ranges.push_back({first, run.last, run.deliveries, run.cause == FailureCause::kUnknown ? derived : run.cause});
+  }
+  return ranges;
+}
+
+void SharePartition::archive(std::span<const Archiving> ranges, Offset last) {
+  for (const Archiving& range : ranges) {
+    if (range.first > last) break;
+    const Offset to = std::min(range.last, last);
+    split(to.next());
+    for (auto it = split(range.first); it != runs_.end() && it->first <= to; ++it) {
+      WEIR_ASSERT(it->second.state == RecordState::kArchiving, it->first);
+      change(it->first, it->second, RecordState::kArchived);
+      it->second.save = next_save_;
+      has_changed_ = true;
+    }
+  }
 }
 
 void SharePartition::advance_start() {
@@ -323,7 +379,7 @@ StateUpdate SharePartition::begin_state_write() {
     }
     if (is_completed(after)) update.delivery_complete_count += static_cast<int32_t>(records_in(first, run.last));
     if (!must_save_all_ && run.save != number) continue;
-    const RecordState state = is_completed(after) ? after : RecordState::kAvailable;
+    const RecordState state = durable_state(after);
     const bool is_contiguous = !update.batches.empty() && update.batches.back().last.next() == first &&
                                update.batches.back().state == state && update.batches.back().deliveries == run.deliveries;
     if (is_contiguous)
@@ -342,7 +398,7 @@ uint64_t SharePartition::end_state_write(bool is_saved) {
     if (run.save != number) continue;
     run.save = 0;
     if (run.pending_state == RecordState::kAcquired) continue;
-    if (is_saved) change(run, run.pending_state);
+    if (is_saved) change(first, run, run.pending_state);
     run.pending_state = RecordState::kAcquired;  // after a failed save the run keeps its lock
     if (run.state == RecordState::kAvailable) available_from_ = std::min(available_from_, first);
   }

@@ -8,14 +8,18 @@
 //  lock expiry v   |
 //            available
 //
-// Implements KIP-932, KIP-1206 (strict record limits), KIP-1222 (lock renewal) and KIP-1226 (the delivery complete count).
+// In a group with a dead-letter topic, a record that is rejected or reaches the delivery limit is archiving until archive()
+// completes it.
+//
+// Implements KIP-932, KIP-1191 (dead-letter topics), KIP-1206 (strict record limits), KIP-1222 (lock renewal) and KIP-1226 (the
+// delivery complete count).
 //
 // Owner: SharePartitionDriver.
 //
 // Shard: runs on the broker shard.
 //
 // Invariants:
-// - The runs cover start() to end() without gaps or overlaps. A record that is neither acquired nor completed can be acquired.
+// - The runs cover start() to end() without gaps or overlaps. Only an available record can be acquired.
 // - start() never passes a record that is not completed, or whose completion has not been saved.
 // - Every acquired record has a lock that expires, even if its acknowledgement could not be saved.
 // - At most one save is in progress. An acknowledgement waits for the state write whose number acknowledge() returned.
@@ -38,7 +42,7 @@ using Holder = uint64_t;
 inline constexpr Holder kNoHolder = 0;
 
 // The values are stored in __share_group_state.
-enum class RecordState : int8_t { kAvailable = 0, kAcquired = 1, kAcknowledged = 2, kArchived = 4 };
+enum class RecordState : int8_t { kAvailable = 0, kAcquired = 1, kAcknowledged = 2, kArchiving = 3, kArchived = 4 };
 // The values are those of the ShareAcknowledge API.
 enum class AckType : int8_t { kGap = 0, kAccept = 1, kRelease = 2, kReject = 3, kRenew = 4 };
 
@@ -46,6 +50,7 @@ struct Limits {
   int32_t deliveries = 5;   // maximum deliveries per record
   int32_t records = 2'000;  // maximum records between start() and end(); a batch may exceed it
   Duration lock = 30s;
+  bool has_dead_letter_topic = false;
 };
 
 // Consecutive records with the same state, as they are saved.
@@ -79,6 +84,17 @@ struct Acquired {
   friend bool operator==(const Acquired&, const Acquired&) = default;
 };
 
+enum class FailureCause : int8_t { kUnknown, kRejected, kDeliveryLimit };
+
+// Records that must be written to the dead-letter topic.
+struct Archiving {
+  Offset first;
+  Offset last;
+  int16_t deliveries = 0;
+  FailureCause cause = FailureCause::kUnknown;
+  friend bool operator==(const Archiving&, const Archiving&) = default;
+};
+
 // Acknowledges the records from `first` to `last`. `ack_types` has either one element for all records or one per record.
 struct Acknowledgement {
   Offset first;
@@ -90,6 +106,7 @@ struct Acknowledgement {
 struct PlantedBugs {
   bool lock_lost_on_reload = false;          // records acquired before a reload stay acquired without a holder
   bool start_offset_skips_acquired = false;  // the start offset passes acquired records
+  bool archiving_lost_on_reload = false;     // archiving records are restored as archived
 };
 
 class SharePartition {
@@ -129,8 +146,16 @@ class SharePartition {
   void expire(const Limits& limits, MonoTime now);
   // When the next lock expires; kFarFuture if there is none.
   MonoTime next_expiry() const;
-  // Advances start() to the new log start offset.
-  void update_log_start_offset(Offset offset);
+  // Advances start() to the new log start offset, but not past a record that needs a dead letter or may still need one.
+  void update_log_start_offset(Offset offset, const Limits& limits);
+
+  // The archiving records whose state has been saved. The cause is not saved, so after a reload it is derived from the delivery
+  // count.
+  std::vector<Archiving> archiving(const Limits& limits) const;
+  // The number of archiving records, saved or not.
+  int64_t archiving_count() const { return archiving_count_; }
+  // Completes the records up to `last` of `ranges`, an earlier result of archiving().
+  void archive(std::span<const Archiving> ranges, Offset last);
 
   bool must_save() const { return !is_saving_ && (has_changed_ || must_save_all_); }
   // Must not be called while a save is in progress. After a failed save, the next one contains the full state.
@@ -144,6 +169,7 @@ class SharePartition {
     RecordState state = RecordState::kAvailable;
     int16_t deliveries = 0;
     RecordState pending_state = RecordState::kAcquired;  // the state once saved; kAcquired if no change is pending
+    FailureCause cause = FailureCause::kUnknown;
     Holder holder = kNoHolder;
     MonoTime lock_deadline = kFarFuture;
     uint64_t save = 0;  // number of the save that persists the pending state, or 0
@@ -160,9 +186,11 @@ class SharePartition {
 
   Runs::iterator split(Offset at);
   void coalesce(Offset first, Offset last);
-  void change(Run& run, RecordState state);
+  void change(Offset first, Run& run, RecordState state);
   void complete_available(Offset first, Offset last);
-  RecordState state_after_release(const Run& run, const Limits& limits) const;
+  // These return the next state of `run`, and store the cause if that is kArchiving.
+  static RecordState note_failure(Run& run, FailureCause cause, const Limits& limits);
+  static RecordState note_release(Run& run, const Limits& limits);
   void release_run(Offset first, Run& run, const Limits& limits);
   void acknowledge_one(Holder holder, Offset first, Offset last, AckType ack_type, const Limits& limits, MonoTime now);
   Result<void> check(Holder holder, const Acknowledgement& batch) const;
@@ -176,6 +204,7 @@ class SharePartition {
   Offset end_;
   Offset available_from_;  // no record below this offset is available
   Runs runs_;
+  int64_t archiving_count_ = 0;
   uint64_t next_save_ = 1;
   bool is_saving_ = false;
   bool has_changed_ = false;

@@ -10,7 +10,9 @@ constexpr size_t kReadBytes = 1 << 20;  // per read of the log
 constexpr int kReadsMax = 16;           // per request, while reads find nothing to deliver
 constexpr Duration kLoadTimeout = 10s;
 constexpr Duration kSaveTimeout = 5s;
-constexpr Duration kSavePause = 1s;  // after a failed save
+constexpr Duration kSavePause = 1s;       // after a failed save
+constexpr Duration kArchivePause = 25ms;  // doubles with each failed write of dead letters
+constexpr int kArchiveFailuresMax = 6;    // from here on, the pause is constant and the failure is reported
 
 // Whether another leader or an administrator has changed or deleted the state.
 bool is_fenced(ErrorCode code) {
@@ -20,22 +22,9 @@ bool is_fenced(ErrorCode code) {
 
 }  // namespace
 
-Result<replication::PartitionRef> find_led_partition(const ShareServices& services, const ShareKey& key) {
-  replication::PartitionRef partition = services.partitions.find(key.topic, key.partition);
-  if (partition) {
-    WEIR_CHECK(partition->check_leader(kNoLeaderEpoch));
-    return partition;
-  }
-  const metadata::Topic* const topic = services.metadata.image()->topic(key.topic);
-  if (topic == nullptr) return fail(ErrorCode::kUnknownTopicId);
-  const ErrorCode code = services.partitions.absence(key.topic, key.partition);
-  const bool is_elsewhere = code == ErrorCode::kUnknownTopicOrPartition && topic->partition(key.partition) != nullptr;
-  return fail(is_elsewhere ? ErrorCode::kNotLeaderOrFollower : code);
-}
-
-SharePartitionDriver::SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch,
-                                           PlantedBugs planted)
-    : services_(services), tasks_(tasks), key_(std::move(key)), epoch_(epoch), planted_(planted) {}
+SharePartitionDriver::SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, DeadLetterWriter& dead_letters,
+                                           ShareKey key, LeaderEpoch epoch, PlantedBugs planted)
+    : services_(services), tasks_(tasks), dead_letters_(dead_letters), key_(std::move(key)), epoch_(epoch), planted_(planted) {}
 
 GroupSettings SharePartitionDriver::settings() const {
   const metadata::MetadataImage& image = *services_.metadata.image();
@@ -73,6 +62,7 @@ Task<void> SharePartitionDriver::load(std::shared_ptr<SharePartitionDriver> self
   self->is_saving_ = false;
   if (!read && !self->is_closed()) self->close(read.error().code());
   self->loaded_.set();
+  self->archive_if_needed();
 }
 
 Task<Result<void>> SharePartitionDriver::read_state() {
@@ -125,7 +115,7 @@ Task<Result<void>> SharePartitionDriver::read_and_acquire(const FetchParams& par
     const GroupSettings current = settings();
     const auto isolation =
         current.is_read_committed ? replication::Isolation::kReadCommitted : replication::Isolation::kReadUncommitted;
-    state_->update_log_start_offset(partition->log_start_offset());
+    state_->update_log_start_offset(partition->log_start_offset(), current.limits);
     const std::optional<Offset> from = state_->next_read(current.limits);
     if (!from || *from >= partition->readable_end(isolation)) break;
     const auto fetched =
@@ -195,9 +185,55 @@ Task<void> SharePartitionDriver::save(std::shared_ptr<SharePartitionDriver> self
     self->state_->expire(self->settings().limits, executor.now());  // locks that expired during the save
     self->arm_at(self->state_->next_expiry());
     self->wake_next();
+    self->archive_if_needed();
     if (!written) (void)co_await runtime::sleep_until(executor, executor.now() + kSavePause);
   }
   self->is_saving_ = false;
+}
+
+void SharePartitionDriver::archive_if_needed() {
+  if (is_archiving_ || pending_dead_letters() == 0) return;
+  is_archiving_ = true;
+  tasks_.spawn(&SharePartitionDriver::archive, shared_from_this());
+}
+
+Task<void> SharePartitionDriver::archive(std::shared_ptr<SharePartitionDriver> self) {
+  while (!self->is_closed()) {
+    if (const Result<replication::PartitionRef> partition = self->leader_partition(); !partition) {
+      self->close(partition.error().code());
+      break;
+    }
+    const std::vector<Archiving> ranges = self->state_->archiving(self->settings().limits);
+    if (ranges.empty()) break;
+    const Result<Offset> last = co_await self->dead_letters_.write(self->key_, ranges, self->closed_.token());
+    if (self->is_closed()) break;
+    if (!last) {
+      co_await self->back_off(last.error());
+      continue;
+    }
+    self->dead_letter_failures_ = 0;
+    self->dead_letter_error_ = ErrorCode::kNone;
+    self->state_->archive(ranges, *last);
+    self->save_if_needed();
+  }
+  self->is_archiving_ = false;
+}
+
+// The first failures are expected while a topic is created, a leader changes or records are downloaded from tiered storage.
+Task<void> SharePartitionDriver::back_off(Error error) {
+  const bool has_timed_out = error.code() == ErrorCode::kRequestTimedOut || error.code() == ErrorCode::kDeadlineExceeded;
+  dead_letter_failures_ = has_timed_out ? kArchiveFailuresMax : std::min(dead_letter_failures_ + 1, kArchiveFailuresMax);
+  if (dead_letter_failures_ == kArchiveFailuresMax && std::exchange(dead_letter_error_, error.code()) != error.code()) {
+    services_.environment.log.warning("share group {} cannot write to its dead-letter topic and will retry: {}", key_.group,
+                                      error.describe());
+  }
+  const MonoTime next = now() + kArchivePause * (1 << dead_letter_failures_);
+  const Result<void> slept = co_await runtime::sleep_until(services_.environment.executor, next, closed_.token());
+  if (!slept) co_return;
+  // A stalled partition saves nothing, so it would not notice that an administrator has reset or deleted its state.
+  const rpc::Patience patience{Deadline::at(now() + kSaveTimeout), closed_.token()};
+  const Result<SavedState> saved = co_await services_.persister.summary(key_, patience);
+  if (saved && (saved->start == kNoOffset || saved->state_epoch != state_epoch_)) close(ErrorCode::kNotLeaderOrFollower);
 }
 
 void SharePartitionDriver::arm_at(MonoTime when) {
@@ -240,6 +276,7 @@ void SharePartitionDriver::on_progress() {
 void SharePartitionDriver::close(ErrorCode reason) {
   if (is_closed()) return;
   close_reason_ = reason;
+  closed_.request_stop();
   runtime::Timer::disarm();
   next_save_->error = reason;
   next_save_->done.set();

@@ -1,5 +1,5 @@
-// Performs the I/O of one SharePartition on its leader: reads the log to acquire records for members, and saves their
-// acknowledgements.
+// Performs the I/O of one SharePartition on its leader: reads the log to acquire records for members, saves their
+// acknowledgements, and passes archiving records to the DeadLetterWriter.
 //
 // Owner: SharePartitionManager. Tasks and requests share it.
 //
@@ -9,6 +9,7 @@
 // - At most one log read is in progress, because a concurrent read would return the same records.
 // - At most one save is in progress; acknowledgements that arrive meanwhile are included in the next save.
 // - After a failed save, the acknowledged records stay acquired until their locks expire.
+// - At most one dead-letter write is in progress. A failed one is repeated until the driver is closed.
 // - The driver is closed when the leadership ends, or when another leader or an administrator has changed the state.
 //
 // Errors: any request can fail with a partition error (such as kNotLeaderOrFollower or kUnknownTopicId) or an error from
@@ -17,23 +18,9 @@
 
 #include <memory>
 
-#include "weir/coordinator/share/persister.h"
+#include "weir/coordinator/share/dead_letter_writer.h"
 
 namespace weir::coordinator::share {
-
-struct ShareServices {
-  runtime::Environment& environment;
-  metadata::MetadataService& metadata;
-  const metadata::StaticConfig& static_config;
-  replication::PartitionManager& partitions;
-  codec::Codecs& codecs;
-  Persister& persister;
-  BrokerId self;
-};
-
-// Returns the partition of `key` if this broker leads it. Errors: kUnknownTopicId, kUnknownTopicOrPartition (the topic has no
-// such partition), kNotLeaderOrFollower (also on a broker without a replica), kKafkaStorageError.
-Result<replication::PartitionRef> find_led_partition(const ShareServices& services, const ShareKey& key);
 
 // A fetch request that waits for records from several partitions. A partition wakes one waiter at a time, which must either fetch
 // or wake the next.
@@ -45,7 +32,8 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
                                    replication::PartitionWatch,
                                    runtime::Timer {
  public:
-  SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, ShareKey key, LeaderEpoch epoch, PlantedBugs planted);
+  SharePartitionDriver(ShareServices services, runtime::TaskGroup& tasks, DeadLetterWriter& dead_letters, ShareKey key,
+                       LeaderEpoch epoch, PlantedBugs planted);
   ~SharePartitionDriver() override = default;
 
   const ShareKey& key() const { return key_; }
@@ -84,6 +72,14 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   // Whether no record is acquired and all changes are saved.
   bool is_idle() const { return !is_saving_ && (!state_ || (!state_->must_save() && state_->next_expiry() == kFarFuture)); }
 
+  int64_t pending_dead_letters() const { return state_ && !is_closed() ? state_->archiving_count() : 0; }
+  // The last error if the writes of dead letters fail repeatedly, otherwise kNone.
+  ErrorCode dead_letter_error() const { return is_closed() ? ErrorCode::kNone : dead_letter_error_; }
+  // Marks a driver that is kept only for its pending dead letters. An administrator can change the offsets of an empty group,
+  // so the next consumer needs a new driver.
+  void set_unused(bool is_unused) { is_unused_ = is_unused; }
+  bool may_be_stale() const { return is_unused_ && dead_letter_failures_ > 0 && is_idle(); }
+
   struct WaitEntry : ListHook {
     Waiter* waiter = nullptr;
     bool was_woken = false;
@@ -104,6 +100,9 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   Task<Result<void>> read_and_acquire(const FetchParams& params, FetchResult& result);
   static Task<void> save(std::shared_ptr<SharePartitionDriver> self);
   void save_if_needed();
+  void archive_if_needed();
+  static Task<void> archive(std::shared_ptr<SharePartitionDriver> self);
+  Task<void> back_off(Error error);
   void arm_at(MonoTime when);
   bool has_available();
   void on_progress() override;
@@ -112,6 +111,7 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
 
   ShareServices services_;
   runtime::TaskGroup& tasks_;
+  DeadLetterWriter& dead_letters_;
   const ShareKey key_;
   const LeaderEpoch epoch_;
   const PlantedBugs planted_;
@@ -123,6 +123,11 @@ class SharePartitionDriver final : public std::enable_shared_from_this<SharePart
   Offset downloading_ = kNoOffset;                   // not available until tiered storage calls on_progress()
   bool is_reading_ = false;
   bool is_saving_ = false;
+  bool is_archiving_ = false;
+  bool is_unused_ = false;
+  int dead_letter_failures_ = 0;  // since the last success
+  ErrorCode dead_letter_error_ = ErrorCode::kNone;
+  runtime::StopSource closed_;
   std::shared_ptr<Save> next_save_ = std::make_shared<Save>();
   MonoTime armed_for_ = kFarFuture;
   IntrusiveList<WaitEntry> wait_entries_;

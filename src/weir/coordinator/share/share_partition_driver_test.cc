@@ -81,7 +81,8 @@ TEST(SharePartitionDriver, locks_expire_after_a_failed_save) {
       FlakyPeers peers;
       peers.state.start = Offset(0);
       Persister persister(kit.environment, states, peers);
-      SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
+      SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, peers, kSelf},
+                                   {});
       const auto shared = shares.find({writes ? "g" : "h", topic, PartitionIndex(0)});
       EXPECT_TRUE(shared && co_await (*shared)->wait_loaded({Deadline::at(kit.now() + 5s), {}}));
       const SharePartitionDriver::FetchParams params{.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true};
@@ -130,7 +131,8 @@ TEST(SharePartitionDriver, a_lowered_delivery_limit_does_not_stall) {
     peers.state.start = Offset(0);
     peers.state.batches = {{Offset(0), Offset(9), RecordState::kAvailable, 5}};
     Persister persister(kit.environment, states, peers);
-    SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, kSelf}, {});
+    SharePartitionManager shares({kit.environment, *kit.metadata, fixed, *kit.partitions, kit.codecs, persister, peers, kSelf},
+                                 {});
     const auto shared = shares.find({"g", topic, PartitionIndex(0)});
     EXPECT_TRUE(shared && co_await (*shared)->wait_loaded({Deadline::at(kit.now() + 5s), {}}));
     const auto taken = co_await (*shared)->fetch({.holder = 1, .bytes_max = 1 << 20, .at_least_one_batch = true});
@@ -177,6 +179,10 @@ TEST(ShareCoordinator, state_is_readable_after_a_restart) {
         const Result<Offset> read = state_partition->update_leader_epoch(key, LeaderEpoch(0));
         EXPECT_TRUE(read.has_value() && *read == Offset(2));
         EXPECT_TRUE(co_await state_partition->wait_committed(Offset(2)));
+      }
+      if (state_partition != nullptr && is_restart) {
+        EXPECT_TRUE(state_partition->update(key, 1, LeaderEpoch(0), {Offset(1), 7, {}}));
+        EXPECT_EQ(state_partition->find(key)->start, Offset(3)) << "a late write moved the start offset back";
       }
       kit.metadata->unsubscribe(states);
       states.resign();

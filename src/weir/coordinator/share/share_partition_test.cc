@@ -17,12 +17,17 @@ struct RecordHistory {
   int deliveries = 0;  // as known to the current leader
   bool is_completed = false;
   bool is_exhausted = false;
+  bool is_accepted = false;
+  bool has_dead_letter = false;
+  bool was_rejected = false;    // even if that was not saved
+  bool is_owed_letter = false;  // a consumer was told that its rejection succeeded, or the saved state was archiving
 };
 
 // One group and one partition with data batches, control batches and gaps.
 class Model {
  public:
-  Model(uint64_t seed, PlantedBugs planted) : random_(seed), planted_(planted) {
+  Model(uint64_t seed, PlantedBugs planted, bool has_dead_letter_topic) : random_(seed), planted_(planted) {
+    limits_.has_dead_letter_topic = has_dead_letter_topic;
     for (Offset at{0}; at < Offset(kRecords);) {
       const Offset last = std::min(at + static_cast<int64_t>(random_.below(9)), Offset(kRecords - 1));
       const bool is_there = random_.below(10) != 0;
@@ -46,6 +51,9 @@ class Model {
       now_ = now_ + std::chrono::seconds(random_.below(20));
     if (random_.below(3) != 0) save(random_.below(5) == 0);
     partition_->expire(limits_, now_);
+    if (!limits_.has_dead_letter_topic) return;
+    if (random_.below(4) == 0) write_dead_letters(random_.below(3) == 0);
+    if (random_.below(60) == 0) log_start_ = std::min(log_start_ + static_cast<int64_t>(random_.below(30)), Offset(kRecords));
   }
 
   // Consumes all remaining records without faults.
@@ -54,6 +62,7 @@ class Model {
       fetch(9);
       acknowledge(9, true);
       save(false);
+      write_dead_letters(false);
       now_ = now_ + 40s;
       partition_->expire(limits_, now_);
     }
@@ -64,10 +73,15 @@ class Model {
     for (const LogBatch& batch : log_) {
       for (Offset at = batch.first; batch.is_deliverable && at <= batch.last; at = at.next()) {
         const RecordHistory& history = histories_[static_cast<size_t>(at.value())];
+        if (history.is_owed_letter && !history.has_dead_letter) return fmt::format("{} lost its dead letter", at);
+        if (at < log_start_) continue;
+        if (limits_.has_dead_letter_topic && !history.is_accepted && !history.has_dead_letter)
+          return fmt::format("{} has no dead letter", at);
         if (!history.is_completed && !history.is_exhausted) return fmt::format("{} is lost", at);
       }
     }
     if (partition_->next_expiry() != kFarFuture) return "a record is still locked";
+    if (partition_->archiving_count() != 0) return "a record is still archiving";
     return violation_;
   }
 
@@ -91,6 +105,7 @@ class Model {
   void load() {
     held_.clear();
     waiting_.clear();
+    writing_.clear();
     each(Offset(0), Offset(kRecords - 1), [](RecordHistory& history) { history.deliveries = 0; });
     for (const StateBatch& batch : saved_.batches) {
       each(batch.first, batch.last, [&](RecordHistory& history) { history.deliveries = batch.deliveries; });
@@ -102,7 +117,25 @@ class Model {
     for (Waiting& one : waiting_) one.holder = one.holder == holder ? kNoHolder : one.holder;
     held_.erase(holder);
   }
+  // Ends the write that the previous call began, and begins the next. A write covers only a prefix.
+  void write_dead_letters(bool fails) {
+    if (!writing_.empty() && !fails) {
+      const Offset last = writing_.front().first + static_cast<int64_t>(random_.below(20));
+      for (const Archiving& range : writing_) {
+        each(range.first, std::min(range.last, last), [&](RecordHistory& history) {
+          history.has_dead_letter = true;
+          if (!(range.cause == FailureCause::kRejected ? history.was_rejected : history.is_exhausted))
+            violation_ = fmt::format("wrong cause for {}..{}", range.first, range.last);
+        });
+      }
+      partition_->archive(writing_, last);
+    }
+    writing_ = partition_->archiving(limits_);
+    for (const Archiving& range : writing_)
+      each(range.first, range.last, [](RecordHistory& history) { history.is_owed_letter = true; });
+  }
   void fetch(Holder holder) {
+    partition_->update_log_start_offset(log_start_, limits_);
     const std::optional<Offset> from = partition_->next_read(limits_);
     if (!from || *from >= Offset(kRecords)) return;
     std::vector<LogBatch> read;
@@ -119,6 +152,7 @@ class Model {
       taken += range.last - range.first + 1;
       each(range.first, range.last, [&](RecordHistory& history) {
         ++history.deliveries;
+        if (history.is_owed_letter) violation_ = fmt::format("a dead letter in {}..{} was delivered", range.first, range.last);
         history.is_exhausted |= history.deliveries == limits_.deliveries;
         if (history.deliveries > limits_.deliveries)
           violation_ = fmt::format("a record in {}..{} exceeded the delivery limit", range.first, range.last);
@@ -134,6 +168,9 @@ class Model {
       const auto number = static_cast<int8_t>(ack_type);
       const Acknowledgement batch{held.range.first, held.range.last, {&number, 1}};
       const Result<uint64_t> wait = partition_->acknowledge(holder, {&batch, 1}, limits_, now_);
+      if (wait && ack_type == AckType::kReject)
+        each(batch.first, batch.last, [](RecordHistory& history) { history.was_rejected = true; });
+      if (wait && *wait == 0 && limits_.has_dead_letter_topic && held.until > now_) violation_ = "an acknowledgement was ignored";
       if (wait && *wait != 0) waiting_.push_back({*wait, holder, held, ack_type});
     }
   }
@@ -149,7 +186,12 @@ class Model {
       if (one.save != number) continue;
       if (fails && one.holder != kNoHolder) held_[one.holder].push_back(one.held);  // the consumer may retry
       if (!is_written || one.ack_type == AckType::kRelease) continue;
-      each(one.held.range.first, one.held.range.last, [](RecordHistory& history) { history.is_completed = true; });
+      each(one.held.range.first, one.held.range.last, [&](RecordHistory& history) {
+        history.is_completed = true;
+        history.is_accepted |= one.ack_type == AckType::kAccept;
+        history.is_owed_letter |=
+            limits_.has_dead_letter_topic && !fails && one.ack_type == AckType::kReject && one.held.until > now_;
+      });
     }
   }
 
@@ -158,6 +200,8 @@ class Model {
   Limits limits_{.deliveries = 3, .records = 40, .lock = 30s};
   MonoTime now_{0};
   std::vector<LogBatch> log_;
+  Offset log_start_{0};
+  std::vector<Archiving> writing_;
   SavedState saved_;
   std::unique_ptr<SharePartition> partition_;
   std::map<Holder, std::vector<Held>> held_;
@@ -166,8 +210,8 @@ class Model {
   std::vector<RecordHistory> histories_ = std::vector<RecordHistory>(kRecords);
 };
 
-std::string run(uint64_t seed, PlantedBugs planted = {}) {
-  Model model(seed, planted);
+std::string run(uint64_t seed, PlantedBugs planted = {}, bool has_dead_letter_topic = false) {
+  Model model(seed, planted, has_dead_letter_topic);
   for (int i = 0; i < 300; ++i) model.step();
   model.drain();
   return model.violation();
@@ -180,6 +224,37 @@ TEST(SharePartition, every_record_is_eventually_settled) {
     const std::string violation = run(seed);
     ASSERT_TRUE(violation.empty()) << "seed " << seed << ": " << violation;
   }
+}
+
+// Property: with a dead-letter topic, each record is accepted or gets a dead letter with its cause, also when writes fail and
+// retention deletes it. Fails if one is missing, if its record is delivered again, or if the model misses the injected bug.
+TEST(SharePartition, every_failed_record_gets_a_dead_letter) {
+  for (uint64_t seed = 1; seed <= 300; ++seed) ASSERT_EQ(run(seed, {}, true), "") << "seed " << seed;
+  int found = 0;
+  for (uint64_t seed = 1; seed <= 20; ++seed) found += run(seed, {.archiving_lost_on_reload = true}, true).empty() ? 0 : 1;
+  EXPECT_GT(found, 0);
+}
+
+// Property: archiving records count toward the in-flight limit, and a gap is not archiving. Fails if an unavailable dead-letter
+// topic lets the state grow without a bound.
+TEST(SharePartition, archiving_records_stay_in_flight) {
+  const Limits limits{.records = 3, .has_dead_letter_topic = true};
+  SharePartition partition(Offset(0), {});
+  const LogBatch batch{Offset(0), Offset(2)};
+  (void)partition.acquire({.holder = 1}, Offset(0), {&batch, 1}, limits, MonoTime());
+  const std::vector<int8_t> reject_gap_accept{3, 0, 1};
+  const Acknowledgement ack{Offset(0), Offset(2), reject_gap_accept};
+  ASSERT_TRUE(partition.acknowledge(1, {&ack, 1}, limits, MonoTime()));
+  EXPECT_EQ(partition.begin_state_write().delivery_complete_count, 2);
+  EXPECT_TRUE(partition.archiving(limits).empty());
+  partition.end_state_write(true);
+  const std::vector<Archiving> expected{{Offset(0), Offset(0), 1, FailureCause::kRejected}};
+  ASSERT_EQ(partition.archiving(limits), expected);
+  EXPECT_EQ(partition.next_read(limits), std::nullopt);
+  partition.archive(expected, Offset(0));
+  EXPECT_EQ(partition.begin_state_write().start, Offset(3));
+  partition.end_state_write(true);
+  EXPECT_EQ(partition.next_read(limits), Offset(3));
 }
 
 // Property: the model detects both injected bugs. Fails if it misses one.

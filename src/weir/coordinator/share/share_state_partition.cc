@@ -45,6 +45,13 @@ Result<SharedBytes> encoded_key(const ShareKey& key) {
   return protocol::encode_key(Key{.group_id = key.group, .topic_id = key.topic, .partition = key.partition});
 }
 
+void warn_of_discarded_dead_letters(const Logger& log, const ShareKey& key, const SavedState& state) {
+  int64_t count = 0;
+  for (const StateBatch& batch : state.batches)
+    count += batch.state == RecordState::kArchiving ? batch.last - batch.first + 1 : 0;
+  if (count > 0) log.warning("share state {} was reset or deleted; discarding {} pending dead letters", key.text(), count);
+}
+
 }  // namespace
 
 std::string ShareKey::text() const { return fmt::format("{}:{}:{}", group, topic, partition); }
@@ -135,6 +142,7 @@ Result<Offset> ShareStatePartition::initialize(const ShareKey& key, int32_t stat
   next.state.start = start;
   next.state.delivery_complete_count = start == kNoOffset ? -1 : 0;
   WEIR_TRY(const Offset offset, write_snapshot(key, next));
+  if (found != entries_.end()) warn_of_discarded_dead_letters(log_, key, found->second.state);
   entries_.insert_or_assign(key, std::move(next));
   return offset;
 }
@@ -157,7 +165,9 @@ Result<Offset> ShareStatePartition::update(const ShareKey& key, int32_t state_ep
   const SavedState& state = found->second.state;
   if (leader_epoch < state.leader_epoch) return fail(ErrorCode::kFencedLeaderEpoch);
   if (state_epoch != state.state_epoch) return fail(ErrorCode::kFencedStateEpoch);
-  return write_change(key, found->second, update, leader_epoch);
+  if (update.start == kNoOffset || update.start >= state.start) return write_change(key, found->second, update, leader_epoch);
+  // As in Kafka 4.4, a late write does not move the start offset back.
+  return write_change(key, found->second, {state.start, state.delivery_complete_count, update.batches}, leader_epoch);
 }
 
 Result<Offset> ShareStatePartition::remove(const ShareKey& key) {
@@ -165,6 +175,7 @@ Result<Offset> ShareStatePartition::remove(const ShareKey& key) {
   if (found == entries_.end()) return end_.prev();
   WEIR_TRY(SharedBytes key_bytes, encoded_key<protocol::ShareSnapshotKey>(key));
   WEIR_TRY(const Offset offset, write(std::move(key_bytes), std::nullopt));
+  warn_of_discarded_dead_letters(log_, key, found->second.state);
   entries_.erase(found);
   return offset;
 }
