@@ -86,7 +86,9 @@ consumer groups
   --session TIME              session timeout (default 45s)
 
 share groups (each record is delivered to one member)
-  --share-group NAME          consume in this group until Ctrl-C, --idle or --max, and acknowledge the printed records
+  --share-group NAME          consume in this group until Ctrl-C, --idle or --max, and accept the printed records
+  --reject                    reject them instead; they are written to the group's dead-letter topic, if it has one
+  --release                   release them instead; they are delivered again, up to the group's delivery limit
 
 examples
   weir consume clicks --from -10
@@ -325,7 +327,9 @@ std::function<int()> declare_consume(OptionList& options) {
   options.text("--instance", args->instance).needs(group);
   options.any_of("--assignor", args->assignors, {"range", "roundrobin", "cooperative-sticky"}).needs(group);
   options.duration("--session", args->session_ms, INT32_MAX).needs(group);
-  options.text("--share-group", args->share_group).excludes(group);
+  const Option share_group = options.text("--share-group", args->share_group).excludes(group);
+  const Option reject = options.flag("--reject", args->reject).needs(share_group);
+  options.flag("--release", args->release).needs(share_group).excludes(reject);
   options.duration("--idle", args->idle_ms);
   return [args] { return consume(*args); };
 }

@@ -27,6 +27,8 @@ struct ConsumeArgs {
   std::vector<std::string> assignors;
   int64_t session_ms = 45'000;
   std::optional<std::string> share_group;  // as one of those who share a queue
+  bool reject = false;
+  bool release = false;
   std::optional<int64_t> idle_ms;  // stop after so long without a record
 };
 

@@ -88,7 +88,10 @@ Task<Result<void>> run_consume_share(ClientContext& context, ConsumeArgs args) {
   WEIR_CO_CHECK(check_share_args(args));
   WEIR_CO_TRY(RecordFormat format, ConsumeOutput::parse_format(args));
   WEIR_CO_CHECK(co_await command::find_topic(context, args.topic));
-  client::ShareConsumer consumer(context.cluster, {.group = *args.share_group, .topics = {args.topic}});
+  client::ShareOptions options{.group = *args.share_group, .topics = {args.topic}};
+  if (args.reject) options.ack_type = client::ShareAckType::kReject;
+  if (args.release) options.ack_type = client::ShareAckType::kRelease;
+  client::ShareConsumer consumer(context.cluster, std::move(options));
   ConsumeOutput output(context, args, std::move(format));
   const Result<void> done = co_await print_shared(context, args, output, consumer);
   const Result<void> left = co_await consumer.close({Deadline::at(context.env.executor.now() + kShareLeaveTimeout), {}});

@@ -167,7 +167,7 @@ Task<Result<void>> ShareConsumer::fetch_once(BrokerId broker, BrokerSession& ses
   for (const Ack& ack : std::exchange(session.acks, {})) {
     if (session.epoch == 0) continue;  // its session no longer exists
     row_of(ack.key).acknowledgement_batches.push_back(
-        {.first_offset = ack.first, .last_offset = ack.last, .acknowledge_types = {ack.type}});
+        {.first_offset = ack.first, .last_offset = ack.last, .acknowledge_types = {static_cast<int8_t>(ack.type)}});
   }
   for (const PartitionId& key : session.partitions) {
     if (!is_last && !wanted.contains(key))
@@ -244,10 +244,24 @@ void ShareConsumer::acknowledge(const Ack& ack) {
     acks.push_back(ack);
 }
 
+// Offsets without a record stay accepted, so that they do not become dead letters.
+void ShareConsumer::apply_ack_type(std::span<const record::Record> records) {
+  if (options_.ack_type == ShareAckType::kAccept) return;
+  auto next = records.begin();
+  for (Ack rest : std::exchange(last_poll_acks_, {})) {
+    for (; next != records.end() && next->offset <= rest.last; ++next) {
+      if (rest.first < next->offset) last_poll_acks_.push_back({rest.key, rest.first, next->offset.prev()});
+      last_poll_acks_.push_back({rest.key, next->offset, next->offset, options_.ack_type});
+      rest.first = next->offset.next();
+    }
+    last_poll_acks_.push_back(rest);
+  }
+}
+
 void ShareConsumer::acknowledge_last_poll() {
   for (const Ack& one : std::exchange(last_poll_acks_, {})) {
-    acknowledge({one.key, one.first, std::min(one.last, release_from_.prev()), kAccept});
-    acknowledge({one.key, std::max(one.first, release_from_), one.last, kRelease});
+    acknowledge({one.key, one.first, std::min(one.last, release_from_.prev()), one.type});
+    acknowledge({one.key, std::max(one.first, release_from_), one.last, ShareAckType::kRelease});
   }
   release_from_ = Offset(INT64_MAX);
 }
@@ -291,6 +305,7 @@ Result<std::optional<SharedRecords>> ShareConsumer::next_records() {
       found.deliveries.push_back(range->deliveries);
       found.batch.records.push_back(*one);
     }
+    apply_ack_type(found.batch.records);
     if (!found.batch.records.empty()) return found;
     acknowledge_last_poll();
   }

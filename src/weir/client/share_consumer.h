@@ -5,7 +5,7 @@
 // Shard: confined to a single shard. Calls to poll() and close() must not overlap.
 //
 // Invariants:
-// - The next poll or close accepts the records of the previous poll, except those released by release_from().
+// - The next poll or close acknowledges the records of the previous poll, except those released by release_from().
 // - Records that are not acknowledged within share.record.lock.duration.ms are redelivered (at-least-once).
 // - Each broker has at most one request in flight and one buffered response.
 #pragma once
@@ -19,12 +19,15 @@
 
 namespace weir::client {
 
+enum class ShareAckType : int8_t { kAccept = 1, kRelease = 2, kReject = 3 };
+
 struct ShareOptions {
   std::string group;
   std::vector<std::string> topics;
   int32_t records_max = 500;  // record limit per request; may be exceeded by one batch
   int32_t bytes_max = 50 << 20;
   Duration wait_max = 500ms;
+  ShareAckType ack_type = ShareAckType::kAccept;  // for the records that poll() returns
 };
 
 // Records of one partition.
@@ -55,9 +58,6 @@ class ShareConsumer {
   std::optional<Error> stall(Duration at_least) const;
 
  private:
-  static constexpr int8_t kAccept = 1;
-  static constexpr int8_t kRelease = 2;
-
   using PartitionId = std::pair<Uuid, PartitionIndex>;
   struct Range {
     Offset first;
@@ -68,7 +68,7 @@ class ShareConsumer {
     PartitionId key;
     Offset first;
     Offset last;
-    int8_t type = kAccept;
+    ShareAckType type = ShareAckType::kAccept;
   };
   // The share session with one partition leader.
   struct BrokerSession {
@@ -97,6 +97,7 @@ class ShareConsumer {
   bool has_leaderless_partition() const;
   std::set<PartitionId> partitions_led_by(BrokerId broker) const;
   Result<std::optional<SharedRecords>> next_records();
+  void apply_ack_type(std::span<const record::Record> records);
   void acknowledge_last_poll();
   void acknowledge(const Ack& ack);
 

@@ -7,6 +7,7 @@
 
 #include "weir/base/loopback.h"
 #include "weir/cli/cluster/sql_jobs.h"
+#include "weir/cli/doctor/dead_letters.h"
 #include "weir/cli/doctor/log_directories.h"
 #include "weir/cli/doctor/served_certificate.h"
 
@@ -45,6 +46,7 @@ Task<Result<BrokerId>> check_node_views(command::ClientContext* context, command
   if (topics != nullptr) {
     const Result<std::string> metrics = co_await command::get_text_from_node(plain, where, "/metrics", kViewsTimeout);
     check_log_directories(fmt::format("broker {}", id), metrics, report->findings);
+    if (metrics) check_dead_letters(*metrics, report->findings);
   }
   const Result<codec::JsonValue> response = co_await command::get_from_node(plain, where, "/api/jobs", kViewsTimeout);
   std::optional<admin::SqlJobs> jobs = response ? parse_sql_jobs(*response) : std::nullopt;
