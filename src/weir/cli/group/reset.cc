@@ -157,6 +157,14 @@ void print_plan(const Moves& moves, const GroupResetArgs& args) {
   if (!args.cluster.json) table.print();
 }
 
+// GroupAdmin::describe() does not find share groups.
+Task<Result<std::optional<admin::Group>>> find_share_group(client::Cluster* cluster, std::string name) {
+  WEIR_CO_TRY(const admin::GroupsSnapshot snapshot, co_await admin::read_groups(cluster, nullptr, name));
+  if (snapshot.groups.empty() || snapshot.groups[0].type != "share") co_return std::nullopt;
+  if (snapshot.groups[0].error) co_return fail(*snapshot.groups[0].error);
+  co_return snapshot.groups[0];
+}
+
 Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
   WEIR_CO_CHECK(check_target(args));
   const std::string name = args.name;
@@ -164,16 +172,27 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
   WEIR_CO_TRY(PartitionSet partitions, co_await find_partitions(context, args.topics));
   // With topics named, a group that does not exist yet may be given positions.
   std::optional<client::GroupDescription> group;
+  std::optional<admin::Group> share_group;
   auto described = co_await admin.describe(name, context.patience());
   if (described) {
     group = std::move(*described);
   } else if (described.error().code() != ErrorCode::kGroupIdNotFound) {
     co_return fail(described.error());
-  } else if (args.topics.empty()) {
+  } else {
+    WEIR_CO_TRY(share_group, co_await find_share_group(&context.cluster, name));
+  }
+  if (!group && !share_group && args.topics.empty()) {
     WEIR_CO_TRY(group, co_await find_group(context, name));
   }
   if (group && group->is_in_use() && args.execute) co_return fail(in_use_error(*group, "its offsets were not changed"));
-  WEIR_CO_TRY(const CommittedOffsets committed, co_await admin.offsets(name, context.patience()));
+  CommittedOffsets committed;
+  if (share_group) {
+    for (const auto& [key, partition] : share_group->partitions) {
+      if (partition.committed) committed[key].offset = *partition.committed;
+    }
+  } else {
+    WEIR_CO_TRY(committed, co_await admin.offsets(name, context.patience()));
+  }
   if (args.topics.empty()) {
     for (const auto& [key, position] : committed) partitions.insert(key);
   }
@@ -181,7 +200,11 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
     co_return fail(ErrorCode::kNotFound, fmt::format("group \"{}\" has no committed offsets; specify topics with --topic", name));
   }
   WEIR_CO_TRY(const Moves moves, co_await plan(context, args, partitions, committed));
-  if (args.execute) {
+  if (args.execute && share_group) {
+    std::map<PartitionKey, Offset> wanted;
+    for (const auto& [key, move] : moves) wanted[key] = move.to;
+    WEIR_CO_CHECK(co_await admin::store_offsets(&context.cluster, &*share_group, std::move(wanted)));
+  } else if (args.execute) {
     CommittedOffsets wanted;
     for (const auto& [key, move] : moves) wanted[key].offset = move.to;
     const Result<void> stored = co_await admin.set_offsets(name, std::move(wanted), context.patience());
