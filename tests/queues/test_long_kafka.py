@@ -1,0 +1,138 @@
+"""Compares dead-letter topics with those of Apache Kafka 4.4."""
+
+import json
+import subprocess
+from pathlib import Path
+
+from dead_letters import (
+    AUTO_CREATE,
+    EXCEEDED,
+    RELEASE_4_4,
+    SMALL_STATE,
+    Letter,
+    configure,
+    consume,
+    create_queue,
+    expect_letters,
+    letter_of,
+    records,
+    rejected,
+)
+
+# isort: split
+from apache import NEWEST, Kafka, java, output_of
+from clients import Client, definitions, first_error, wire
+from mirrored import wait
+from support.cluster import ClusterTest
+from test_long_newer_kafka import Successor
+from tier.tiered import wait_for_finding
+
+OPTIONS = (
+    *SMALL_STATE,
+    "share.coordinator.state.topic.replication.factor=1",
+    "share.coordinator.state.topic.min.isr=1",
+    "group.share.min.record.lock.duration.ms=1000",
+    "group.share.min.heartbeat.interval.ms=500",
+    "group.share.heartbeat.interval.ms=500",
+)
+# The groups of Failures.java, and the number of dead letters of each.
+GROUPS = {"copy": 7, "headers": 7, "release": 1, "close": 1, "timeout": 1}
+ARCHIVING = 3
+
+
+class KafkaTest(ClusterTest):
+    def fail_records(self, server):
+        """Returns the dead letters of each group, and the configuration of a topic that the broker created."""
+        client = Client(server)
+        client.create_topic("t", partitions=3)
+        client.create_topic("one")
+        client.append("one", [("key", "value")])
+        client.append("t", [("k", "grüße"), "good", ("tombstone", None), ("", "")], codec="gzip")
+        client.append("t", [("large", "x" * 3000), "after"], partition=1)
+        for value in "first", "second":
+            source = server.work / "value"
+            source.write_text(value)
+            server.command("produce", "t", source, "--partition", "2", "--header", "trace=7", "--compression", "zstd")
+        create_queue(server, "--partitions", "2", "--config", "max.message.bytes=2000", group="copy")
+        for group in GROUPS:
+            lock_ms = 2000 if group == "timeout" else 60_000
+            configure(server, f"share.record.lock.duration.ms={lock_ms}", group=group, copies=group != "headers")
+        command = java("broker", Path(__file__).with_name("Failures.java"), server.bootstrap, version=NEWEST)
+        self.addCleanup(self.enterContext(subprocess.Popen(command)).kill)
+        letters = {}
+        for group, count in GROUPS.items():
+            wait(lambda group=group: len(records(server, group)), count, what=f"the dead letters of {group}")
+            letters[group] = sorted(records(server, group), key=lambda record: json.dumps(record["headers"]))
+            for record in letters[group]:
+                del record["offset"], record["timestamp"]
+        options = map(json.loads, server.command("config", "get", "topic", "dlq.close", "--json").splitlines())
+        return letters, [option for option in options if option["from"] == "topic"]
+
+    def test_same_dead_letters(self):
+        """Property: partitions, keys, values and headers equal Kafka's, except for the header that explains a missing copy."""
+        self.maxDiff = None
+        letters, options = self.fail_records(self.start_node(*RELEASE_4_4, *OPTIONS, AUTO_CREATE))
+        (large,) = (record for record in letters["copy"] if letter_of(record).copy_error)
+        large["headers"].pop()
+        self.assertEqual(len(options), 2)
+        self.assertEqual((letters, options), self.fail_records(self.manage(Kafka(*OPTIONS, AUTO_CREATE)).create()))
+
+    def store_archiving_state(self, kafka, offset):
+        """Kafka leaves this state within moments, so the test writes it to Kafka's share coordinator."""
+        topic = Client(kafka).describe("t")["TopicId"]
+        with wire.Connection(definitions(), *kafka.bootstrap.split(":")) as connection:
+
+            def call(api, **partition):
+                response = connection.call(api, 0, {"GroupId": "g", "Topics": [{"TopicId": topic, "Partitions": [partition]}]})
+                self.assertEqual(first_error(response), 0, response)
+                return response["Results"][0]["Partitions"][0]
+
+            epoch = Client(kafka).partition("t")["LeaderEpoch"]
+            state = call("ReadShareGroupState", LeaderEpoch=epoch)
+            batch = {"FirstOffset": offset, "LastOffset": offset, "DeliveryState": ARCHIVING, "DeliveryCount": 2}
+            call(
+                "WriteShareGroupState",
+                StateEpoch=state["StateEpoch"],
+                LeaderEpoch=epoch,
+                StartOffset=offset,
+                StateBatches=[batch],
+            )
+
+    def test_archiving_state_goes_both_ways(self):
+        """Property: each broker writes the dead letters that are pending in the other's directory."""
+        kafka = self.manage(Kafka(*OPTIONS)).create()
+        node, client = self.new_node(node_class=Successor), Client(kafka)
+        node.broker = kafka.brokers[0]
+        configure(kafka)
+        create_queue(kafka)
+        client.create_topic("t")
+        client.append("t", ["rejected on Kafka"])
+        consume(kafka, 1, "--reject")
+        expected = rejected(["rejected on Kafka"])
+        expect_letters(kafka, expected)
+        self.store_archiving_state(kafka, client.append("t", ["left by Kafka"]))
+        kafka.kill()
+
+        output_of([node.weir, "adopt", kafka.work / "1"])
+        node.start()
+        expect_letters(node, [*expected, Letter(1, "left by Kafka", 2, EXCEEDED)])
+        client.delete_topic("dlq.g")
+        client.append("t", ["left by Weir"])
+        consume(node, 1, "--reject")
+        node.stop()
+
+        output_of([node.weir, "adopt", "--undo", kafka.work / "1"])
+        create_queue(kafka.start())
+        client.end("dlq.g")
+        client.append("t", ["next"])
+        self.assertEqual(consume(kafka, 1), ["next"])
+        expect_letters(kafka, [Letter(2, "left by Weir")])
+
+    def test_lowered_feature_is_reported(self):
+        """Fails if a group keeps its option but writes no dead letters, and nothing says so."""
+        node = self.start_node(*RELEASE_4_4, AUTO_CREATE)
+        configure(node)
+        words = ["--bootstrap-server", node.bootstrap, "downgrade", "--feature", "share.version=1"]
+        output_of(java("broker", "org.apache.kafka.tools.FeatureCommand", *words, version=NEWEST))
+        self.assertIn("weir cluster upgrade", wait_for_finding(node, "dead-letter")["advice"])
+        wait(lambda: "share group g writes no dead letters" in node.log)
