@@ -9,7 +9,8 @@ from nodes import FIRST_NODES, Cluster, WeirCluster
 
 from tools import tool
 
-KAFKA_VERSION = "4.3.1"
+KAFKA_VERSION = os.environ.get("KAFKA_PEER_VERSION", "4.3.1")
+ASSIGNS_TO_CORDONED = KAFKA_VERSION.startswith("4.3.")  # later controllers reject even explicit assignments
 INTERNAL_PARTITIONS = 4  # of each coordinator's internal topic
 
 

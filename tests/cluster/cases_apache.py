@@ -4,7 +4,7 @@ import glob
 import os
 
 import load
-from apache import INTERNAL_PARTITIONS, MixedCluster
+from apache import ASSIGNS_TO_CORDONED, INTERNAL_PARTITIONS, MixedCluster
 from cases import case
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
@@ -17,6 +17,8 @@ PARTITIONS = 4
 
 def spread(cluster, topic, count, **configs):
     """Creates a topic with a replica on each broker. Kafka leads the even partitions and Weir the odd ones."""
+    if not ASSIGNS_TO_CORDONED:
+        cluster.weir("config", "set", "broker", cluster.guest.id, "cordoned.log.dirs=", node=cluster.guest)
     turns = [[cluster.kafka.id, cluster.guest.id], [cluster.guest.id, cluster.kafka.id]] * count
     new = NewTopic(topic, count, replica_assignment=turns[:count], config=configs)
     admin = AdminClient({"bootstrap.servers": cluster.kafka.address, **load.RECONNECT})

@@ -4,7 +4,7 @@ import os
 
 import load
 import pages
-from apache import Apache, controller_of, properties_of
+from apache import ASSIGNS_TO_CORDONED, Apache, controller_of, properties_of
 from cases import case
 from certificates import make_certificates
 from nodes import WeirCluster
@@ -69,6 +69,8 @@ class SecureMixedCluster(WeirCluster):
             "weir.http.listener": f"{self.guest.host}:{self.guest.port + pages.PORT}",
             "weir.postgres.listener": f"{self.guest.host}:{self.guest.port + 3}",
         }
+        if not ASSIGNS_TO_CORDONED:
+            own["cordoned.log.dirs"] = ""
         with open(properties_of(self.guest), "w", encoding="utf-8") as file:
             file.writelines(f"{name}={value}\n" for name, value in (self.common_options() | own).items())
 

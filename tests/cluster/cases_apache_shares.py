@@ -69,7 +69,7 @@ def shares_beside_kafka(cluster, _):
     groups, at = ["group0", "group1"], ["--bootstrap-server", cluster.kafka.address]
     for group in groups:  # the names hash to different coordinators
         about = ["--entity-type", "groups", "--entity-name", group]
-        tool("kafka.admin.ConfigCommand", *at, "--alter", *about, "--add-config", "share.auto.offset.reset=earliest")
+        tool("ConfigCommand", *at, "--alter", *about, "--add-config", "share.auto.offset.reset=earliest")
     writing = load.Load(cluster.bootstrap(), "shared", PARTITIONS)
     writing.start()
     clients = Clients(cluster.folder)

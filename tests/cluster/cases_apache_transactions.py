@@ -32,7 +32,7 @@ def transactions_beside_kafka(cluster, _):
 
     def await_more():
         for copier in copiers:
-            copier.await_seen(len(copier.seen) + STEP)
+            copier.await_seen(min(len(copier.seen) + STEP, COUNT * PARTITIONS))  # a slow restart lets a copier finish
 
     try:
         for end in cluster.kill, cluster.stop:

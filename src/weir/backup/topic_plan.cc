@@ -40,6 +40,7 @@ constexpr BrokerOption kBrokerOptions[] = {
     {"compression.type", "compression.type"},
     {"delete.retention.ms", "log.cleaner.delete.retention.ms"},
     {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
+    {"max.decompressed.message.bytes", "max.decompressed.message.bytes"},
     {"max.message.bytes", "message.max.bytes"},
     {"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
     {"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"},
@@ -190,6 +191,10 @@ TopicConfigs loading_configs(const TopicPlan& plan, const TargetDefaults& defaul
   for (const std::string_view name : kTimestampLimits) {
     if (defaults.contains("segment.ms") && !defaults.contains(name)) continue;  // the target has listed its options
     require(name, std::string(kUnlimitedMs), [](const std::string& value) { return value == kUnlimitedMs; });
+  }
+  if (defaults.contains("max.decompressed.message.bytes")) {
+    const std::string unlimited = "2147483639";
+    require("max.decompressed.message.bytes", unlimited, [&](const std::string& value) { return value == unlimited; });
   }
   const auto bytes = static_cast<int64_t>(records.batch_bytes_max);
   const auto has_room = [&](const std::string& value) { return config_number(value) >= bytes; };

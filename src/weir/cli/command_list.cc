@@ -23,13 +23,13 @@ namespace weir::cli {
 extern const Command kServeCommand, kFormatCommand, kAdoptCommand, kLogCommand, kLogDumpCommand, kDocCommand,
     kDocConfigurationCommand, kTopicCommand, kTopicListCommand, kTopicDescribeCommand, kTopicCreateCommand, kTopicDeleteCommand,
     kTopicAlterCommand, kTopicDeleteRecordsCommand, kProduceCommand, kConsumeCommand, kClusterCommand, kClusterInviteCommand,
-    kClusterWaitCommand, kClusterBalanceCommand, kClusterRemoveCommand, kClusterElectCommand, kClusterRecoverCommand,
-    kConfigCommand, kConfigGetCommand, kConfigSetCommand, kGroupCommand, kGroupListCommand, kGroupDescribeCommand,
-    kGroupRebalancesCommand, kGroupResetCommand, kGroupDeleteCommand, kQuotaCommand, kQuotaListCommand, kQuotaSetCommand,
-    kQuotaDeleteCommand, kUserCommand, kUserAddCommand, kUserListCommand, kUserRemoveCommand, kLoginCommand, kLogoutCommand,
-    kCertCommand, kCertShowCommand, kCertIssueCommand, kCertImportCommand, kCertTrustCommand, kAclCommand, kAclAllowCommand,
-    kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand, kTxnCommand,
-    kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
+    kClusterWaitCommand, kClusterBalanceCommand, kClusterRemoveCommand, kClusterUpgradeCommand, kClusterElectCommand,
+    kClusterRecoverCommand, kConfigCommand, kConfigGetCommand, kConfigSetCommand, kGroupCommand, kGroupListCommand,
+    kGroupDescribeCommand, kGroupRebalancesCommand, kGroupResetCommand, kGroupDeleteCommand, kQuotaCommand, kQuotaListCommand,
+    kQuotaSetCommand, kQuotaDeleteCommand, kUserCommand, kUserAddCommand, kUserListCommand, kUserRemoveCommand, kLoginCommand,
+    kLogoutCommand, kCertCommand, kCertShowCommand, kCertIssueCommand, kCertImportCommand, kCertTrustCommand, kAclCommand,
+    kAclAllowCommand, kAclDenyCommand, kAclListCommand, kAclRemoveCommand, kAclCheckCommand, kAuditCommand, kAuditVerifyCommand,
+    kTxnCommand, kTxnListCommand, kTxnDescribeCommand, kTxnDiagnoseCommand, kTxnAbortCommand, kDoctorCommand, kCompletionCommand,
     kVersionCommand, kAlertCommand, kAlertListCommand, kAlertShowCommand, kSqlRunCommand, kSqlLoadCommand, kSqlExportCommand,
     kSqlTestCommand, kTierCommand, kTierCheckCommand, kTierRestoreCommand, kMirrorCommand, kMirrorCreateCommand,
     kMirrorStatusCommand, kMirrorPromoteCommand, kMirrorPauseCommand, kMirrorResumeCommand, kMirrorVerifyCommand,
@@ -54,7 +54,7 @@ clients and administration (Weir or Kafka clusters)
   config get|set              configure topics, brokers, groups and client metrics
   txn COMMAND                 manage transactions: list, describe, diagnose, abort
   quota list|set|delete       manage client quotas
-  cluster [COMMAND]           show cluster status, or: invite, wait, balance, remove, recover
+  cluster [COMMAND]           show cluster status, or: invite, wait, balance, remove, upgrade, recover
 
 security
   login HOST                  save credentials for later commands; logout deletes them
@@ -134,6 +134,7 @@ std::span<const Command> command_list() {
       kClusterWaitCommand,
       kClusterBalanceCommand,
       kClusterRemoveCommand,
+      kClusterUpgradeCommand,
       kClusterElectCommand,
       kClusterRecoverCommand,
       kConfigCommand,

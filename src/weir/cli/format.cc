@@ -29,6 +29,7 @@ weir serve formats an empty directory automatically; use this command to choose 
 already formatted is left unchanged.
 
   --cluster-id ID           cluster ID (default: generate one)
+  --release-version VERSION use the feature versions of Kafka 4.3 (default) or 4.4
   --data-dir DIR            data directory; logs are stored in DIR/log
   --override KEY=VALUE      set one property; repeatable
 )";
@@ -36,11 +37,13 @@ already formatted is left unchanged.
 struct FormatArgs {
   ConfigArgs config;
   std::string cluster_id;
+  std::optional<std::string> release;
 };
 
 struct Formatting {
   std::vector<std::string> dirs;
   metadata::FormatOptions options;
+  bool has_release = false;
 };
 
 runtime::Task<int> run_format(runtime::Environment& environment, Formatting wanted) {
@@ -54,6 +57,8 @@ runtime::Task<int> run_format(runtime::Environment& environment, Formatting want
     report(formatted.error());
     co_return kFailed;
   }
+  if (already > 0 && wanted.has_release)
+    report_warning("--release-version has no effect on a formatted node; start it and run weir cluster upgrade");
   const bool nothing_new = already == wanted.dirs.size();
   fmt::print("{} cluster {}, node {}\n", nothing_new ? "already formatted:" : "formatted:", formatted->front().cluster_id,
              formatted->front().node_id);
@@ -68,6 +73,12 @@ int format(const FormatArgs& args) {
   for (const std::string& warning : configuration->warnings) report_warning(warning);
   Formatting wanted{configuration->options.logs.dirs,
                     {.cluster_id = args.cluster_id, .node_id = configuration->options.server.node_id}};
+  wanted.options.release = args.release.value_or(std::string(metadata::initial_release(configuration->options.static_config)));
+  wanted.has_release = args.release.has_value();
+  if (const auto known = metadata::features_of_release(wanted.options.release); !known) {
+    report(known.error());
+    return kUsage;
+  }
   runtime::RealProcess process({.log_level = LogLevel::kWarning});
   return process.run(run_format, wanted);
 }
@@ -76,6 +87,7 @@ std::function<int()> declare_format(OptionList& options) {
   const auto args = std::make_shared<FormatArgs>();
   declare_config(options, args->config);
   options.text("--cluster-id", args->cluster_id);
+  options.text("--release-version", args->release);
   return [args] { return format(*args); };
 }
 

@@ -5,13 +5,17 @@
 #include <fmt/format.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/client/admin_features.h"
 #include "weir/protocol/alter_partition_reassignments.h"
+#include "weir/protocol/api_versions.h"
 #include "weir/protocol/describe_cluster.h"
 #include "weir/protocol/describe_quorum.h"
 #include "weir/protocol/elect_leaders.h"
 #include "weir/protocol/list_partition_reassignments.h"
 #include "weir/protocol/remove_raft_voter.h"
 #include "weir/protocol/unregister_broker.h"
+#include "weir/protocol/unregister_controller.h"
+#include "weir/protocol/update_features.h"
 
 namespace weir::client {
 namespace {
@@ -217,6 +221,35 @@ Task<Result<void>> ClusterAdmin::unregister(BrokerId id, Patience patience) {
   request.broker_id = id;
   const auto response = co_await call_controller(cluster_, request, patience);
   if (!response && response.error().code() != ErrorCode::kBrokerIdNotRegistered) co_return fail(response.error());
+  co_return Result<void>();
+}
+
+Task<Result<FeatureLevels>> finalized_features(Cluster& cluster, Patience patience) {
+  protocol::ApiVersionsRequest request;
+  request.client_software_name = "weir";
+  request.client_software_version = "1";
+  WEIR_CO_TRY(const auto response, co_await call_controller(cluster, std::move(request), patience));
+  FeatureLevels levels;
+  for (const auto& feature : response.finalized_features) levels[feature.name] = feature.max_version_level;
+  co_return levels;
+}
+
+Task<Result<void>> upgrade_features(Cluster& cluster, FeatureLevels levels, bool validate_only, Patience patience) {
+  protocol::UpdateFeaturesRequest request;
+  request.validate_only = validate_only;
+  for (const auto& [name, level] : levels) request.feature_updates.push_back({.feature = name, .max_version_level = level});
+  WEIR_CO_TRY(const auto response, co_await call_controller(cluster, std::move(request), patience));
+  for (const auto& result : response.results) {
+    if (result.error_code != ErrorCode::kNone) co_return broker_error(result.error_code, result.error_message);
+  }
+  co_return Result<void>();
+}
+
+Task<Result<void>> unregister_controller(Cluster& cluster, BrokerId id, Patience patience) {
+  protocol::UnregisterControllerRequest request;
+  request.controller_id = id;
+  const auto response = co_await call_controller(cluster, request, patience);
+  if (!response && response.error().code() != ErrorCode::kControllerIdNotRegistered) co_return fail(response.error());
   co_return Result<void>();
 }
 

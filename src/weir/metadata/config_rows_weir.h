@@ -53,6 +53,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "URL at which a reverse proxy publishes the web console and the HTTP API, such as https://tools.example.com/weir."},
     {"weir.http.trusted.proxies", kString, "", any(), kRestart,
      kHonoured, "Addresses or CIDR ranges of the reverse proxies whose X-Forwarded-For and X-Forwarded-Proto headers identify the client."},
+    {"weir.initial.release.version", kString, "4.3", one_of("4.3,4.4"), kRestart,
+     kHonoured, "Kafka release whose feature versions a new cluster gets. For an existing cluster, run weir cluster upgrade."},
     {"weir.join.secret", kPassword, kNull, any(), kRestart,
      kHonoured, "Secret with which a new node joins the cluster: one printed by weir cluster invite, or one of at least 32 characters that all nodes share. weir serve --secret-file reads it from a file."},
     {"weir.journal.bytes", kLong, "33554432", between(0, 268435456), kRestart,

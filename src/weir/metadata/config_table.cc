@@ -7,6 +7,7 @@
 #include "weir/metadata/config_rows_broker.h"
 #include "weir/metadata/config_rows_client_metrics.h"
 #include "weir/metadata/config_rows_group.h"
+#include "weir/metadata/config_rows_sasl.h"
 #include "weir/metadata/config_rows_topic.h"
 #include "weir/metadata/config_rows_weir.h"
 
@@ -16,10 +17,11 @@ namespace {
 // Kafka's options and Weir's own, sorted by name.
 constexpr auto kBrokerOptions = [] {
   std::array<ConfigOption, std::size(config_rows::kBrokerRows) + std::size(config_rows::kAuthorizerRows) +
-                               std::size(config_rows::kWeirRows)>
+                               std::size(config_rows::kSaslRows) + std::size(config_rows::kWeirRows)>
       all{};
   auto end = std::ranges::copy(config_rows::kBrokerRows, all.begin()).out;
   end = std::ranges::copy(config_rows::kAuthorizerRows, end).out;
+  end = std::ranges::copy(config_rows::kSaslRows, end).out;
   std::ranges::copy(config_rows::kWeirRows, end);
   std::ranges::sort(all, {}, &ConfigOption::name);
   return all;
@@ -55,6 +57,7 @@ constexpr BrokerSynonym kBrokerSynonyms[] = {
     {"local.retention.bytes", "log.local.retention.bytes"},
     {"local.retention.ms", "log.local.retention.ms"},
     {"max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms"},
+    {"max.decompressed.message.bytes", "max.decompressed.message.bytes"},
     {"max.message.bytes", "message.max.bytes"},
     {"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
     {"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"},
@@ -63,6 +66,8 @@ constexpr BrokerSynonym kBrokerSynonyms[] = {
     {"min.compaction.lag.ms", "log.cleaner.min.compaction.lag.ms"},
     {"min.insync.replicas", "min.insync.replicas"},
     {"preallocate", "log.preallocate"},
+    {"remote.copy.lag.bytes", "log.remote.copy.lag.bytes"},
+    {"remote.copy.lag.ms", "log.remote.copy.lag.ms"},
     {"retention.bytes", "log.retention.bytes"},
     {"retention.ms", "log.retention.ms"},
     {"retention.ms", "log.retention.minutes", kMinuteMs},

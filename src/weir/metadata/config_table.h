@@ -1,8 +1,8 @@
-// Every configuration option that Weir knows: Kafka 4.3's topic, broker, group and client-metrics options under Kafka's
+// Every configuration option that Weir knows: Kafka 4.4's topic, broker, group and client-metrics options under Kafka's
 // names, and Weir's own. One constexpr row each (config_rows_*.h); whoever parses a file, validates a request or describes
 // a resource reads the rows, so that an option is written down once.
 //
-// Source   the option definitions of Apache Kafka 4.3.1 (names, types, defaults, ranges, how each may be changed).
+// Source   the option definitions of Apache Kafka 4.4.0 (names, types, defaults, ranges, how each may be changed).
 #pragma once
 
 #include <cstdint>

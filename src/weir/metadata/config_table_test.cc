@@ -74,14 +74,14 @@ TEST(ConfigTable, internal_topics_are_always_flushed) {
   }
 }
 
-// Property: no option of Kafka 4.3.1 is missing, and samples change the way they do there.
+// Property: no option of Kafka 4.4.0 is missing, and samples change the way they do there.
 TEST(ConfigTable, has_all_options_of_kafka_and_knows_how_they_change) {
   const auto kafkas = [](ConfigScope scope) {
     return std::ranges::count_if(options_of(scope), [](const ConfigOption& option) { return !option.name.starts_with("weir."); });
   };
-  EXPECT_EQ(kafkas(ConfigScope::kTopic), 34);
-  EXPECT_EQ(kafkas(ConfigScope::kBroker), 360 + 3 + 2);  // and three that can only be set while brokers run, two of the authorizer
-  EXPECT_EQ(kafkas(ConfigScope::kGroup), 17);
+  EXPECT_EQ(kafkas(ConfigScope::kTopic), 38);
+  EXPECT_EQ(kafkas(ConfigScope::kBroker), 379 + 3 + 2);  // and three that can only be set while brokers run, two of the authorizer
+  EXPECT_EQ(kafkas(ConfigScope::kGroup), 27);
   EXPECT_EQ(kafkas(ConfigScope::kClientMetrics), 3);
   EXPECT_EQ(find_option(ConfigScope::kBroker, "message.max.bytes")->update, ConfigUpdate::kClusterWide);
   EXPECT_EQ(find_option(ConfigScope::kBroker, "listeners")->update, ConfigUpdate::kPerBroker);
@@ -166,7 +166,7 @@ TEST(TopicConfigs, precedence_follows_kafka) {
   EXPECT_EQ(effective_topic_config(context, {}).max_message_bytes, 7000);
 
   const auto rows = describe_topic_config(context, overrides);
-  EXPECT_EQ(rows.size(), 34u);  // all but internal.segment.bytes
+  EXPECT_EQ(rows.size(), 38u);  // all but internal.segment.bytes
   for (const DescribedConfig& row : rows) {
     if (row.name != "max.message.bytes") continue;
     const std::vector<ConfigSynonym> expected = {

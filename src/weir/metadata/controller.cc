@@ -84,7 +84,7 @@ Task<Result<void>> Controller::wait_until_active(rpc::Patience patience) {
 
 Task<void> Controller::activate(Controller* self, LeadershipPtr leadership) {
   const ActivationContext activation{self->environment_.disk, self->quorum_, self->images_, self->registration_,
-                                     self->options_.bootstrap_path};
+                                     self->options_.log_dir};
   const Result<void> activated = co_await activate_controller(activation, leadership->writes);
   if (activated && !leadership->writes.failure()) {
     WEIR_ASSERT(leadership == self->leadership_);  // renounce() closes the write queue
@@ -140,7 +140,7 @@ Task<Result<void>> Controller::handle(rpc::Call call) {
   const PendingChanges::Guard guard(changes_);
   const LeadershipPtr leadership = leadership_;
   const ControllerContext context = leadership->writes.context();
-  DecisionInputs inputs{context, leadership->cluster.sessions(), environment_.executor.now()};
+  DecisionInputs inputs{context, leadership->cluster.sessions(), environment_.executor.now(), quorum_};
   WEIR_CO_TRY(ControllerResult result, decide(inputs, call.request, call.answer));
   if (is_call_of(call, protocol::ApiKey::kBrokerRegistration)) on_broker_registration(call.request, result);
   leadership->cluster.on_sessions_changed();

@@ -43,7 +43,7 @@ struct ControllerOptions {
   BrokerId node_id;
   std::vector<raft::ListenerAddress> listeners;  // the listeners of this node's controller
   StaticConfig static_config;
-  std::string bootstrap_path;  // path of bootstrap.checkpoint, which holds the initial records of a cluster
+  std::string log_dir;  // the directory that holds the initial records of a cluster
 };
 
 class Controller {

@@ -56,6 +56,14 @@ Result<ControllerResult> by_sessions(DecisionInputs& inputs, const void* request
   return store_response<Request>((inputs.sessions.*kFunction)(inputs.context, requested, inputs.now), result);
 }
 
+Result<ControllerResult> decide_features(DecisionInputs& inputs, const void* request, void* result) {
+  using Request = protocol::UpdateFeaturesRequest;
+  const raft::QuorumDescription quorum = inputs.quorum.describe();
+  QuorumFacts facts{{}, quorum.kraft_version};
+  for (const raft::Voter& voter : quorum.voter_set) facts.voters.push_back(voter.id);
+  return store_response<Request>(update_features(inputs.context, *static_cast<const Request*>(request), facts), result);
+}
+
 constexpr auto make_requests() {
   std::array<DecideFunction, protocol::kApiKeysEnd> rows{};
 #define WEIR_DECIDES(Name, function) \
@@ -72,8 +80,8 @@ constexpr auto make_requests() {
   WEIR_DECIDES(CreateAcls, create_acls)
   WEIR_DECIDES(DeleteAcls, delete_acls)
   WEIR_DECIDES(AlterPartition, alter_partition)
-  WEIR_DECIDES(UpdateFeatures, update_features)
   WEIR_DECIDES(UnregisterBroker, unregister_broker)
+  WEIR_DECIDES(UnregisterController, unregister_controller)
   WEIR_DECIDES(AllocateProducerIds, allocate_producer_ids)
   WEIR_DECIDES(ControllerRegistration, register_controller)
   WEIR_DECIDES(AssignReplicasToDirs, assign_replicas_to_dirs)
@@ -84,6 +92,7 @@ constexpr auto make_requests() {
   WEIR_DECIDES(BrokerHeartbeat, heartbeat)
 #undef WEIR_DECIDES
   rows[static_cast<size_t>(protocol::ApiKey::kEnvelope)] = &decide_envelope;
+  rows[static_cast<size_t>(protocol::ApiKey::kUpdateFeatures)] = &decide_features;
   return rows;
 }
 

@@ -6,6 +6,7 @@
 
 #include "weir/metadata/controller/broker_sessions.h"
 #include "weir/metadata/controller/decision.h"
+#include "weir/raft/quorum.h"
 
 namespace weir::metadata {
 
@@ -14,6 +15,7 @@ struct DecisionInputs {
   const ControllerContext& context;
   BrokerSessions& sessions;
   MonoTime now;
+  const raft::Quorum& quorum;
 };
 
 struct ControllerResult {

@@ -216,6 +216,10 @@ struct MetadataDelta::Applier {
     image.controllers.set(record.controller_id, std::make_shared<const ControllerRegistration>(std::move(controller)));
     return {};
   }
+  Result<void> operator()(const UnregisterControllerRecord& record) {
+    if (image.controllers.erase(record.controller_id)) return {};
+    return wrong(fmt::format("cannot unregister unknown controller {}", record.controller_id));
+  }
 
   // The rest
 

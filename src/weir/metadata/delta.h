@@ -22,7 +22,7 @@ class MetadataDelta {
   static MetadataDelta from_empty(const MetadataImage& image);
 
   // Errors: kInternal with a sentence, when the record cannot follow on the image (a partition of an unknown topic).
-  // The image is then as it was before the record. All 26 record types of Kafka 4.3 are applied.
+  // The image is then as it was before the record. All 27 record types of Kafka 4.4 are applied.
   Result<void> apply(const MetadataRecord& record, Offset offset);
   // Notes where the log stands after the records applied.
   void advance(Offset offset, LeaderEpoch epoch, TimestampMs timestamp);

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "weir/metadata/controller/features.h"
-#include "weir/metadata/metadata_version.h"
 #include "weir/metadata/records.h"
 #include "weir/raft/snapshot.h"
 
@@ -13,21 +11,16 @@ namespace {
 using runtime::Task;
 using storage::MetaProperties;
 
-// Features at level 0 have no record: only what is fully served is published.
-Result<std::vector<Bytes>> bootstrap_values() {
+Result<std::vector<Bytes>> bootstrap_values(const ReleaseFeatures& features) {
   std::vector<MetadataRecord> records;
-  records.emplace_back(protocol::FeatureLevelRecord{"metadata.version", kMetadataVersion});
-  for (const std::string_view name : {"group.version", "share.version", "streams.version", "transaction.version"}) {
-    const auto served = std::ranges::find(supported_features(), name, &SupportedFeature::name);
-    if (served != supported_features().end()) records.emplace_back(protocol::FeatureLevelRecord{std::string(name), served->max});
-  }
-  return encode_records(records, kMetadataVersion);
+  for (const auto& [name, level] : features) records.emplace_back(protocol::FeatureLevelRecord{std::string(name), level});
+  return encode_records(records, features.front().level);
 }
 
-Task<Result<void>> write_bootstrap(runtime::Environment& environment, std::string dir) {
+Task<Result<void>> write_bootstrap(runtime::Environment& environment, std::string dir, ReleaseFeatures features) {
   raft::SnapshotContent content;
   content.last_timestamp = 0;
-  WEIR_CO_TRY(content.values, bootstrap_values());
+  WEIR_CO_TRY(content.values, bootstrap_values(features));
   co_return co_await raft::write_snapshot_file(environment.disk, dir, std::string(raft::kBootstrapCheckpoint), std::move(content),
                                                LeaderEpoch(0), environment.clock.wall_ms());
 }
@@ -49,6 +42,7 @@ Result<void> check_same(const MetaProperties& found, const FormatOptions& option
 
 Task<Result<std::vector<MetaProperties>>> format(runtime::Environment& environment, std::vector<std::string> dirs,
                                                  FormatOptions options) {
+  WEIR_CO_TRY(const ReleaseFeatures features, features_of_release(options.release));
   std::vector<MetaProperties> all;
   std::vector<bool> fresh;
   for (const std::string& dir : dirs) {
@@ -67,7 +61,7 @@ Task<Result<std::vector<MetaProperties>>> format(runtime::Environment& environme
     const Uuid id = i < options.directory_ids.size() ? options.directory_ids[i] : environment.random.uuid();
     all[i] = {1, options.cluster_id, options.node_id, id};
     // meta.properties last: with it the directory counts as formatted.
-    if (options.begins_cluster) WEIR_CO_CHECK(co_await write_bootstrap(environment, dirs[i]));
+    if (options.begins_cluster) WEIR_CO_CHECK(co_await write_bootstrap(environment, dirs[i], features));
     WEIR_CO_CHECK(co_await storage::write_meta_properties(environment.disk, dirs[i], all[i]));
   }
   co_return all;

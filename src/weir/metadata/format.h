@@ -10,6 +10,7 @@
 
 #include "weir/base/error.h"
 #include "weir/base/ids.h"
+#include "weir/metadata/releases.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task.h"
 #include "weir/storage/meta_properties.h"
@@ -21,6 +22,7 @@ struct FormatOptions {
   BrokerId node_id{1};
   std::vector<Uuid> directory_ids = {};  // of the fresh ones, in order; missing ones are random
   bool begins_cluster = true;       // else the directories wait for the metadata of a cluster that is there
+  std::string release = std::string(kDefaultRelease);  // whose feature levels the cluster begins with
 };
 
 // Formats every directory of `dirs` (the first is the metadata log directory) with one cluster id and a directory id each,

@@ -6,7 +6,6 @@
 
 #include "weir/metadata/controller.h"
 #include "weir/metadata/controller/features.h"
-#include "weir/raft/snapshot.h"
 #include "weir/rpc/pool.h"
 #include "weir/storage/log.h"
 
@@ -83,7 +82,7 @@ class Service final : public MetadataService {
         ControllerOptions{.node_id = options_.quorum.node_id,
                           .listeners = options_.quorum.listeners,
                           .static_config = options_.static_config,
-                          .bootstrap_path = fmt::format("{}/{}", options_.quorum.dir, raft::kBootstrapCheckpoint)});
+                          .log_dir = options_.quorum.dir});
     here_ = std::make_unique<LocalController>(*controller_);
     snapshots_ = std::make_unique<Snapshots>(environment_, *quorum_, images_, options_.snapshots);
     follower_.connect(*controller_);

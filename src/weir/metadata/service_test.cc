@@ -167,7 +167,7 @@ Task<Result<void>> first_steps(Environment environment) {
   EXPECT_EQ(result.error_code, ErrorCode::kNone) << result.error_message.value_or("");
   EXPECT_EQ(result.num_partitions, 3);
   EXPECT_EQ(result.replication_factor, 1);
-  EXPECT_EQ(result.configs->size(), 34u);
+  EXPECT_EQ(result.configs->size(), 38u);
   const Topic* topic = kit.service->image()->topic("orders");
   EXPECT_EQ(topic->id, result.topic_id);
   EXPECT_EQ(topic->partition(PartitionIndex(2))->leader, BrokerId(1));
@@ -371,12 +371,12 @@ Task<Result<void>> open_with(Environment environment, std::string feature, int16
 // Property: a directory with features that are not fully served is refused with a sentence that names the feature.
 TEST(MetadataService, refuses_features_it_does_not_serve) {
   const std::tuple<const char*, int16_t, const char*> cases[] = {
-      {"metadata.version", 31, "metadata.version 31"},
-      {"metadata.version", 33, "weir mirror create"},
+      {"metadata.version", 34, "metadata.version 34, but this version of Weir supports 7 to 33"},
+      {"metadata.version", 34, "weir mirror create"},
       {"metadata.version", 6, "metadata.version 6"},
       {"transaction.version", 3, "transaction.version"},
       {"group.version", 2, "group.version 2"},
-      {"share.version", 2, "share.version 2"},
+      {"share.version", 3, "share.version 3"},
       {"somebody.elses", 3, "somebody.elses"},
   };
   uint64_t seed = 0;
@@ -388,6 +388,31 @@ TEST(MetadataService, refuses_features_it_does_not_serve) {
     EXPECT_EQ(opened.error().code(), ErrorCode::kUnsupportedFeature);
     EXPECT_THAT(opened.error().message(), HasSubstr(words));
   }
+}
+
+Task<Result<void>> start_from_initial_snapshot(Environment environment) {
+  WEIR_CO_CHECK(co_await format_with(environment, "metadata.version", kMetadataVersion));
+  std::vector<MetadataRecord> records;
+  records.emplace_back(protocol::FeatureLevelRecord{"metadata.version", kMetadataVersionMax});
+  raft::SnapshotContent content;
+  content.last_timestamp = 0;
+  WEIR_CO_TRY(content.values, encode_records(records, kMetadataVersionMax));
+  const std::string dir = "/data/__cluster_metadata-0";
+  const std::string name = raft::snapshot_file_name({Offset(0), LeaderEpoch(0)});
+  WEIR_CO_CHECK(co_await environment.disk.create_directories(dir));
+  WEIR_CO_CHECK(co_await raft::write_snapshot_file(environment.disk, dir, name, std::move(content), LeaderEpoch(0), 0));
+  Kit kit(environment);
+  WEIR_CO_CHECK(co_await kit.open());
+  EXPECT_EQ(kit.service->image()->feature_level("metadata.version"), kMetadataVersionMax);
+  co_return co_await kit.stop();
+}
+
+// Property: the records that Kafka 4.4 formats into the snapshot at offset 0 take precedence over bootstrap.checkpoint.
+TEST(MetadataService, bootstraps_from_the_initial_snapshot) {
+  SimWorld world(1);
+  SimNode& node = world.add_node("node");
+  const auto done = world.run(node, start_from_initial_snapshot(node.environment()));
+  EXPECT_TRUE(done.has_value()) << done.error().describe();
 }
 
 Task<Result<void>> live_at_level(Environment environment, int16_t level) {
@@ -414,7 +439,7 @@ Task<Result<void>> live_at_level(Environment environment, int16_t level) {
 // Property: a cluster of every metadata.version that we say we serve can be lived in: brokers register, topics are created,
 // snapshots are written and read. Fails when a record is given a field that its version at that level has no place for.
 TEST(MetadataService, lives_at_every_level_that_it_serves) {
-  for (int16_t level = kMetadataVersionMin; level <= kMetadataVersion; ++level) {
+  for (int16_t level = kMetadataVersionMin; level <= kMetadataVersionMax; ++level) {
     SimWorld world(static_cast<uint64_t>(level));
     SimNode& node = world.add_node("node");
     const auto done = world.run(node, live_at_level(node.environment(), level));

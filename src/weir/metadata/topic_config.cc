@@ -139,6 +139,7 @@ TopicConfig effective_topic_config(const ConfigContext& context, const ConfigMap
   read.number("flush.ms", config.flush_ms);
   read.number("index.interval.bytes", config.index_interval_bytes);
   read.number("max.compaction.lag.ms", config.max_compaction_lag_ms);
+  read.number("max.decompressed.message.bytes", config.max_decompressed_message_bytes);
   read.number("max.message.bytes", config.max_message_bytes);
   read.number("message.timestamp.after.max.ms", config.message_timestamp_after_max_ms);
   read.number("message.timestamp.before.max.ms", config.message_timestamp_before_max_ms);

@@ -39,6 +39,7 @@ struct TopicConfig {
   int64_t flush_ms = INT64_MAX;
   int32_t index_interval_bytes = 4096;
   int64_t max_compaction_lag_ms = INT64_MAX;
+  int32_t max_decompressed_message_bytes = 2'147'483'639;
   int32_t max_message_bytes = 1'048'588;
   int64_t message_timestamp_after_max_ms = 3'600'000;
   int64_t message_timestamp_before_max_ms = INT64_MAX;

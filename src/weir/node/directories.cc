@@ -4,11 +4,10 @@
 
 #include <fmt/ranges.h>
 
-#include "weir/base/internal_topics.h"
 #include "weir/node/join/join_wait_log.h"
 #include "weir/node/join/registration.h"
 #include "weir/node/join/seeds.h"
-#include "weir/raft/snapshot.h"
+#include "weir/raft/bootstrap.h"
 #include "weir/storage/clean_shutdown.h"
 
 namespace weir::node {
@@ -102,9 +101,11 @@ Task<Result<void>> Directories::check_new_seed() {
   WEIR_CO_TRY(const bool formatted, co_await is_formatted());
   if (formatted) {
     WEIR_CO_TRY(const auto properties, co_await storage::read_meta_properties(disk, dir));
-    WEIR_CO_TRY(const bool has_log, co_await has_entry(&disk, dir, kMetadataLogName));
-    WEIR_CO_TRY(const bool can_bootstrap, co_await has_entry(&disk, dir, raft::kBootstrapCheckpoint));
-    if (!properties || has_log || !can_bootstrap) {
+    WEIR_CO_TRY(const raft::MetadataLogState log, co_await raft::metadata_log_state(disk, dir));
+    WEIR_CO_TRY(const bool has_checkpoint, co_await has_entry(&disk, dir, raft::kBootstrapCheckpoint));
+    const bool is_new =
+        log == raft::MetadataLogState::kBootstrapOnly || (log == raft::MetadataLogState::kAbsent && has_checkpoint);
+    if (!properties || !is_new) {
       options.seeds.addresses.clear();
       co_return Result<void>();
     }
@@ -152,6 +153,7 @@ Task<Result<bool>> Directories::is_formatted() {
 Task<Result<void>> Directories::format_new_cluster() {
   const NodeOptions& options = context_.options;
   metadata::FormatOptions format{.cluster_id = options.logs.cluster_id, .node_id = options.server.node_id};
+  format.release = metadata::initial_release(options.static_config);
   WEIR_CO_TRY(formatted_, co_await metadata::format(context_.environment, options.logs.dirs, std::move(format)));
   context_.environment.log.info("formatted {} for the new cluster {}", fmt::join(options.logs.dirs, ", "),
                                 formatted_.front().cluster_id);
@@ -190,8 +192,8 @@ Task<Result<void>> Directories::rejoin_cluster() {
   if (!options.has_node_id && properties->node_id >= BrokerId(0)) set_node_id(options, properties->node_id);
   if (options.join.empty() || options.seeds.forms_cluster) co_return Result<void>();
   const std::string& dir = options.logs.dirs.front();
-  WEIR_CO_TRY(const bool has_log, co_await has_entry(&context_.environment.disk, dir, kMetadataLogName));
-  if (!has_log) {
+  WEIR_CO_TRY(const raft::MetadataLogState log, co_await raft::metadata_log_state(context_.environment.disk, dir));
+  if (log != raft::MetadataLogState::kInQuorum) {
     // Without a leader to follow, this node would form a second cluster with the same cluster ID.
     WEIR_CO_TRY(const DiscoveredCluster found, co_await find_cluster(cluster_access(context_), options.join, context_.stop));
     options.quorum.bootstrap = found.controllers;

@@ -119,7 +119,7 @@ void DynamicConfig::apply_cordon(const metadata::MetadataImage& image) {
   if (!resolved.unknown.empty()) environment_.log.warning("{}", unknown_paths_message(resolved, options.logs.dirs));
   const bool is_supported = metadata_version_ >= metadata::kLevelCordoned;
   if (!is_supported && !resolved.directories.empty()) {
-    environment_.log.warning("{} has no effect before metadata.version 4.3-IV0; upgrade it with kafka-features.sh",
+    environment_.log.warning("{} has no effect before metadata.version 4.3-IV0; run weir cluster upgrade",
                              metadata::kCordonedLogDirs);
     resolved.directories.clear();
   }

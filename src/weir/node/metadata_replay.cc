@@ -10,7 +10,7 @@
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
-#include "weir/raft/snapshot.h"
+#include "weir/raft/bootstrap.h"
 #include "weir/record/batches.h"
 #include "weir/storage/segment_files.h"
 
@@ -28,7 +28,11 @@ class MetadataReplay {
     result_.end = id.end;
     result_.epoch = id.epoch;
     result_.timestamp = snapshot.control.snapshot_timestamp.value_or(kNoTimestamp);
-    return raft::visit_snapshot(snapshot, [&](const std::vector<ByteView>& values) { return apply(values, id.end); });
+    return id.end == Offset(0) ? Result<void>() : apply_records(snapshot);
+  }
+
+  Result<void> apply_records(const raft::LoadedSnapshot& snapshot) {
+    return raft::visit_snapshot(snapshot, [&](const std::vector<ByteView>& values) { return apply(values, result_.end); });
   }
 
   // Stops at a torn batch, which was never acknowledged.
@@ -57,7 +61,6 @@ class MetadataReplay {
   }
 
   bool is_empty() const { return delta_.after().features.empty(); }
-  raft::SnapshotId position() const { return {result_.end, result_.epoch}; }
 
   Result<ReplayedMetadata> finish() {
     if (delta_.in_transaction()) WEIR_CHECK(delta_.apply(protocol::AbortTransactionRecord(), result_.end));
@@ -108,10 +111,12 @@ runtime::Task<Result<ReplayedMetadata>> replay_metadata(runtime::Disk& disk, std
     WEIR_CO_CHECK(replay.apply_segment(bytes));
   }
   if (replay.is_empty()) {
-    // The directory was formatted but never started, so its first records are still in bootstrap.checkpoint.
-    const auto bootstrap = co_await raft::load_snapshot_file(disk, fmt::format("{}/{}", dir, raft::kBootstrapCheckpoint));
+    // The directory was formatted but never started, so its first records are not in the log yet.
+    const bool has_snapshot = newest && newest->end == Offset(0);
+    WEIR_CO_TRY(const std::string path, co_await raft::find_bootstrap_file(disk, dir, has_snapshot));
+    const auto bootstrap = co_await raft::load_snapshot_file(disk, path);
     if (!bootstrap && bootstrap.error().code() != ErrorCode::kNotFound) co_return fail(bootstrap.error());
-    if (bootstrap) WEIR_CO_CHECK(replay.load_snapshot(*bootstrap, replay.position()));
+    if (bootstrap) WEIR_CO_CHECK(replay.apply_records(*bootstrap));
   }
   co_return replay.finish();
 }

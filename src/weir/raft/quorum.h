@@ -138,6 +138,7 @@ struct QuorumDescription {
   // This node leads or receives responses from the leader. If not, `leader` may name a node that has failed.
   bool has_leader_contact = false;
   bool is_committed_voter = false;  // this node, with its directory, is in the last voter set that it has applied
+  bool has_initial_snapshot = false;  // at offset 0, from Kafka's storage tool
 };
 
 class Quorum {

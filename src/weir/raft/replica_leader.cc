@@ -93,6 +93,7 @@ QuorumDescription Replica::describe() const {
   description.kraft_version = applier_.control().kraft_version;
   description.high_watermark = core_->high_watermark();
   description.voter_set = core_->log().voters().voters();
+  description.has_initial_snapshot = store_.has_snapshot(SnapshotId());
   description.is_committed_voter = VoterSet(applier_.control().voters).contains({options_.node_id, options_.directory_id});
   const MonoTime now = environment_.executor.now();
   const TimestampMs wall = environment_.clock.wall_ms();

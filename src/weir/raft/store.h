@@ -66,10 +66,10 @@ class Store {
   // A fetched snapshot is written to a temporary file, then validated and renamed.
   runtime::Task<Result<std::unique_ptr<runtime::File>>> begin_snapshot_download(SnapshotId id);
   runtime::Task<Result<LoadedSnapshot>> finish_snapshot_download(SnapshotId id, std::unique_ptr<runtime::File> file);
+  bool has_snapshot(SnapshotId id) const;
 
  private:
   std::string path_of(SnapshotId id) const;
-  bool has_snapshot(SnapshotId id) const;
   runtime::Task<Result<void>> check_topic_id();
   // Whether this node must join an existing quorum rather than form a new one.
   runtime::Task<Result<bool>> starts_as_follower(ElectionState election);

@@ -74,6 +74,7 @@ void Partition::configure(const PartitionConfig& config) {
   log_.set_options(options);
   flush_setting_ = config.flush_on_ack;
   rules_ = config.rules;
+  record_bytes_max_ = config.record_bytes_max;
   mirror_ = config.mirror;
   commit_rules_.min_insync_replicas = config.min_insync_replicas;
   commit_rules_.lag_max = config.lag_max;

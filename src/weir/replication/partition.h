@@ -146,6 +146,7 @@ class Partition final : private storage::LogObserver {
   Task<void> wait_for_truncation();
   void configure(const PartitionConfig& config);
   const record::ValidationRules& rules() const { return rules_; }
+  std::optional<int32_t> record_bytes_max() const { return record_bytes_max_; }
   // Called on topic deletion or shutdown. All waiting and later requests fail with `reason`.
   void retire(ErrorCode reason);
   // Waits until no PartitionRef is left. Call only after retire().
@@ -324,6 +325,7 @@ class Partition final : private storage::LogObserver {
   CommitRules commit_rules_;  // its flush_on_ack is kAlways until flush_offset() is reached, and otherwise flush_setting_
   metadata::FlushOnAck flush_setting_ = metadata::FlushOnAck::kAuto;
   record::ValidationRules rules_;
+  std::optional<int32_t> record_bytes_max_;
   Offset high_watermark_{0};
   Offset saved_start_offset_;
   Offset flush_offset_;  // starts at the log end, because it is not stored

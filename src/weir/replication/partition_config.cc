@@ -45,6 +45,8 @@ PartitionConfig partition_config(const metadata::ConfigContext& context, const m
 
   result.rules.batch_bytes_max = static_cast<size_t>(config.max_message_bytes);
   result.rules.decompressed_bytes_max = static_cast<size_t>(effective_broker_number(context, "weir.batch.unpacked.bytes.max"));
+  if (config.max_decompressed_message_bytes != metadata::TopicConfig().max_decompressed_message_bytes)
+    result.record_bytes_max = config.max_decompressed_message_bytes;
   result.rules.timestamp_type = config.message_timestamp_type == metadata::TimestampType::kLogAppendTime
                                     ? record::TimestampType::kLogAppendTime
                                     : record::TimestampType::kCreateTime;

@@ -25,6 +25,7 @@ struct PartitionConfig {
   // Whether a copy counts only as far as it is synced; the partition sets `log.flush_on_ack` by it and the in-sync set.
   metadata::FlushOnAck flush_on_ack = metadata::FlushOnAck::kAuto;
   std::shared_ptr<const MirrorTopic> mirror = nullptr;  // set while the topic is read-only
+  std::optional<int32_t> record_bytes_max = std::nullopt;  // max.decompressed.message.bytes, unless it is the default
 };
 
 PartitionConfig partition_config(const metadata::ConfigContext& context, const metadata::Topic& topic);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/base/assert.h"
+#include "weir/metadata/acl_host.h"
 
 namespace weir::security {
 namespace {
@@ -58,6 +59,7 @@ void AclIndex::Names::collect(std::string_view name, Permissions& into) const {
 }
 
 AclIndex::Acls& AclIndex::acls_of(const metadata::Acl& acl) {
+  if (const auto range = metadata::parse_acl_range(acl.host)) return for_ranges_[range->bits][range->network][acl.principal];
   return acl.host == kWildcard ? for_any_host_[acl.principal] : for_one_host_[acl.host][acl.principal];
 }
 
@@ -102,6 +104,7 @@ void AclIndex::remove(const metadata::Acl& acl) {
 void AclIndex::clear() {
   for_any_host_.clear();
   for_one_host_.clear();
+  for_ranges_.clear();
   for_any_principal_ = Acls();
   size_ = 0;
 }
@@ -116,6 +119,12 @@ void AclIndex::visit(std::string_view principal, std::string_view host, const Vi
     }
   };
   both(for_any_host_);
+  if (const auto address = for_ranges_.empty() ? std::nullopt : metadata::parse_acl_address(host)) {
+    for (const auto& [bits, networks] : for_ranges_) {
+      const auto network = networks.find(metadata::network_of(*address, bits));
+      if (network != networks.end()) both(network->second);
+    }
+  }
   if (for_one_host_.empty()) return;
   const auto found = for_one_host_.find(host);
   if (found != for_one_host_.end()) both(found->second);

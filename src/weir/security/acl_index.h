@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -80,9 +81,10 @@ class AclIndex {
   template <typename Visit>
   void visit(std::string_view principal, std::string_view host, const Visit& each) const;
 
-  ByText<Acls> for_any_host_;          // by principal
-  ByText<ByText<Acls>> for_one_host_;  // by host, then principal; rare
-  Acls for_any_principal_;             // all ACLs, ignoring principal and host
+  ByText<Acls> for_any_host_;                          // by principal
+  ByText<ByText<Acls>> for_one_host_;                  // by host, then principal; rare
+  std::map<size_t, ByText<ByText<Acls>>> for_ranges_;  // by prefix length, network, then principal
+  Acls for_any_principal_;                             // all ACLs, ignoring principal and host
   size_t size_ = 0;
 };
 

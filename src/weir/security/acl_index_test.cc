@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
+#include "weir/metadata/acl_host.h"
 
 namespace weir::security {
 namespace {
@@ -19,7 +20,7 @@ struct ReferenceAuthorizer {
     return acl.resource_name == resource.name || acl.resource_name == "*";
   }
   static bool is_for(const Acl& acl, std::string_view principal, std::string_view host) {
-    return (acl.principal == principal || acl.principal == "User:*") && (acl.host == host || acl.host == "*");
+    return (acl.principal == principal || acl.principal == "User:*") && metadata::acl_host_matches(acl.host, host);
   }
   static bool gives(int8_t entries, Operation operation) {
     const auto has = static_cast<Operation>(entries);
@@ -44,7 +45,7 @@ struct ReferenceAuthorizer {
 
 constexpr const char* kNames[] = {"a", "ab", "abc", "b", "orders", "orders.eu", "*"};
 constexpr const char* kPrincipals[] = {"User:alice", "User:bob", "User:*"};
-constexpr const char* kHosts[] = {"10.0.0.1", "10.0.0.2", "*"};
+constexpr const char* kHosts[] = {"10.0.0.1", "10.0.0.2", "*", "10.0.0.0/31", "10.0.0.0/8", "10.9.9.9/8", "::/0"};
 
 template <typename T, size_t kSize>
 T one_of(Prng& draw, const T (&from)[kSize]) {

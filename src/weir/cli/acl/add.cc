@@ -25,7 +25,7 @@ usage: weir acl allow USER OPERATION[,OPERATION...] TYPE NAME [options]
   TYPE                        topic, group, transactional-id, cluster (takes no name), user, delegation-token
   NAME                        resource name; 'orders.*' matches the prefix "orders."; '*' matches all names
 
-  --host ADDRESS              apply only to clients at this IP address
+  --host ADDRESS              apply only to clients at this IP address or in this CIDR range
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
@@ -42,7 +42,7 @@ constexpr std::string_view kAclDenyPage = R"(weir acl deny: deny a permission to
 
 usage: weir acl deny USER OPERATION[,OPERATION...] TYPE NAME [options]
 
-  --host ADDRESS              apply only to clients at this IP address
+  --host ADDRESS              apply only to clients at this IP address or in this CIDR range
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory

@@ -9,6 +9,7 @@
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
 #include "weir/command/output.h"
+#include "weir/metadata/acl_host.h"
 #include "weir/security/acl_index.h"
 
 namespace weir::cli {
@@ -53,7 +54,7 @@ struct Verdict {
 
 bool applies_to(const AclBinding& rule, const AclBinding& request) {
   const bool is_for = rule.principal == request.principal || rule.principal == security::kWildcardPrincipal;
-  return is_for && (rule.host == security::kWildcard || rule.host == request.host);
+  return is_for && metadata::acl_host_matches(rule.host, request.host);
 }
 
 // Returns whether `rule` on its own allows or denies the requested operation.
@@ -127,6 +128,7 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   if (request.pattern_type != static_cast<int8_t>(security::PatternType::kLiteral)) {
     co_return fail(ErrorCode::kInvalidArgument, "NAME must be a resource name, not a pattern");
   }
+  if (request.host.contains('/')) co_return fail(ErrorCode::kInvalidArgument, "--host must be one IP address, not a range");
   const bool is_for_nodes = apply_internal_rules(request);
   WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, request));
   if (is_for_nodes && !verdict.is_allowed)

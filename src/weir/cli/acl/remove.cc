@@ -22,7 +22,7 @@ usage: weir acl remove USER OPERATION[,OPERATION...] TYPE NAME [options]
        weir acl remove USER --all [options]
 
   --all                       remove all of the user's ACLs
-  --host ADDRESS              remove the ACLs for this IP address
+  --host ADDRESS              remove the ACLs for this IP address or CIDR range
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory

@@ -42,6 +42,7 @@ usage: weir cluster [options]
   wait                        wait until all replicas are in sync, as during a rolling restart
   balance                     add missing replicas and distribute replicas and leaders evenly
   remove ID                   decommission a node
+  upgrade                     raise the feature versions after the last node is upgraded
   elect                       elect leaders for partitions that have none, and accept the loss of records
   recover                     rebuild the cluster from one node after the controller quorum is lost permanently
 

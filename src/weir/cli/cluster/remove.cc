@@ -8,12 +8,14 @@
 #include "weir/cli/cluster/moves.h"
 #include "weir/cli/cluster/sql_jobs.h"
 #include "weir/cli/cluster/state.h"
+#include "weir/client/admin_features.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/confirm.h"
 #include "weir/command/output.h"
 #include "weir/command/report.h"
+#include "weir/metadata/metadata_version.h"
 
 namespace weir::cli {
 
@@ -135,6 +137,18 @@ Task<Result<void>> remove_vote(ClientContext& context, BrokerId id) {
   co_return Result<void>();
 }
 
+Task<Result<void>> unregister_former_voter(ClientContext& context, BrokerId id) {
+  const client::Patience patience = context.patience();
+  WEIR_CO_TRY(client::FeatureLevels levels, co_await client::finalized_features(context.cluster, patience));
+  if (levels["metadata.version"] < metadata::kLevelUnregisterController) co_return Result<void>();
+  for (int attempt = 0;; ++attempt) {
+    Result<void> done = co_await client::unregister_controller(context.cluster, id, patience);
+    // A removed leader rejects the request until it has resigned.
+    if (done || done.error().code() != ErrorCode::kInvalidRequest) co_return done;
+    WEIR_CO_CHECK(co_await context.cluster.back_off(attempt, done.error(), patience));
+  }
+}
+
 // Waits for broker metadata to show the finished reassignments. A replica that remains after that belongs to a new topic.
 Task<Result<void>> await_empty(ClientContext& context, BrokerId id) {
   const MonoTime until = context.env.executor.now() + kMetadataDelayMax;
@@ -157,7 +171,13 @@ Task<Result<void>> execute_removal(ClientContext& context, Moves moves, BrokerId
   if (has_jobs) WEIR_CO_CHECK(co_await drain_jobs(&context, id));
   if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
   if (is_broker) WEIR_CO_CHECK(co_await admin.unregister(id, context.patience()));
-  if (is_voter) WEIR_CO_CHECK(co_await remove_vote(context, id));
+  if (!is_voter) co_return Result<void>();
+  WEIR_CO_CHECK(co_await remove_vote(context, id));
+  const Result<void> unregistered = co_await unregister_former_voter(context, id);
+  if (!unregistered) {
+    command::report_warning(fmt::format("controller {} stays registered: {}; run kafka-cluster.sh unregister-controller", id,
+                                        unregistered.error().describe()));
+  }
   co_return Result<void>();
 }
 

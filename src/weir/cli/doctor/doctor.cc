@@ -21,6 +21,7 @@
 #include "weir/cli/doctor/served_certificate.h"
 #include "weir/cli/doctor/views.h"
 #include "weir/client/admin_brokers.h"
+#include "weir/client/admin_features.h"
 #include "weir/command/broker_probe.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
@@ -127,7 +128,11 @@ class Doctor {
     for (const auto& [id, options] : options_) {
       if (has_quorum) check_audit(fmt::format("broker {}", id), options, log == topics_.end() ? nullptr : log->get(), full_, findings_);
     }
-    if (const auto rules = co_await client::describe_acls(context_.cluster, {}, context_.patience())) check_acls(*rules, findings_);
+    if (const auto rules = co_await client::describe_acls(context_.cluster, {}, context_.patience())) {
+      check_acls(*rules, findings_);
+      auto levels = co_await client::finalized_features(context_.cluster, context_.patience());
+      if (levels) check_acl_ranges(*rules, (*levels)["metadata.version"], findings_);
+    }
     if (has_quorum) co_await look_at_topics();
     const command::NodeArgs node{.url = args_.url, .config = args_.cluster.config, .data_dir = args_.cluster.data_dir};
     ViewReport views = co_await check_cluster_views(&context_, &options_, &topics_, node);

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 
 #include "weir/cli/acl/rule.h"
+#include "weir/metadata/acl_host.h"
+#include "weir/metadata/metadata_version.h"
 #include "weir/node/listeners.h"
 
 namespace weir::cli {
@@ -64,8 +66,8 @@ std::string why_unmatchable(const client::AclBinding& rule) {
   if (!rule.principal.starts_with(kUser) && !rule.principal.starts_with(kRole)) {
     return fmt::format("\"{}\" is not a valid principal; use User:NAME", rule.principal);
   }
-  if (rule.host.find('/') != std::string::npos)
-    return fmt::format("\"{}\" is not an IP address; network ranges are not supported", rule.host);
+  if (rule.host.contains('/'))
+    return metadata::parse_acl_range(rule.host) ? "" : fmt::format("\"{}\" is not a valid CIDR range", rule.host);
   const bool is_address = rule.host == "*" || rule.host.find(':') != std::string::npos ||
                           rule.host.find_first_not_of("0123456789.") == std::string::npos;
   if (!is_address) return fmt::format("\"{}\" is a host name; ACLs match only IP addresses", rule.host);
@@ -173,6 +175,15 @@ void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings
   if (found == 0 && !rules.empty()) {
     findings.push_back({Severity::kOk, "access rules", fmt::format("all {} ACLs are well-formed", rules.size()), ""});
   }
+}
+
+void check_acl_ranges(const std::vector<client::AclBinding>& rules, int16_t metadata_version, Findings& findings) {
+  const auto has_range = [](const client::AclBinding& rule) { return metadata::parse_acl_range(rule.host).has_value(); };
+  const auto rule = std::ranges::find_if(rules, has_range);
+  if (rule == rules.end() || metadata_version >= metadata::kLevelAclRanges) return;
+  findings.push_back({Severity::kWarning, "access rules",
+                      fmt::format("brokers without support for Kafka 4.4 ignore CIDR ranges, as in \"{}\"", text_of(*rule)),
+                      fmt::format("upgrade every node, then run {}", metadata::kUpgradeCommand)});
 }
 
 }  // namespace weir::cli

@@ -18,5 +18,7 @@ void check_audit(const std::string& subject, const Options& options, const clien
                  const std::set<BrokerId>& full_disk_brokers, Findings& findings);
 // Checks for ACLs that Kafka accepts but that can never match.
 void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings);
+// Checks for CIDR ranges that were stored before the metadata version that makes every broker evaluate them.
+void check_acl_ranges(const std::vector<client::AclBinding>& rules, int16_t metadata_version, Findings& findings);
 
 }  // namespace weir::cli

@@ -102,9 +102,14 @@ TEST(DoctorSecurity, acls_that_never_match) {
   Findings findings;
   check_acls({rule("User:alice", "*"), rule("User:*", "10.0.0.1"), rule("User:alice", "0:0:0:0:0:0:0:1")}, findings);
   EXPECT_THAT(warnings_of(findings), testing::IsEmpty());
-  check_acls({rule("user:alice", "*"), rule("Group:x", "*"), rule("User:alice", "10.0.0.0/8"), rule("User:alice", "box")},
+  check_acls({rule("user:alice", "*"), rule("Group:x", "*"), rule("User:alice", "10.0.0.0/33"), rule("User:alice", "box")},
              findings);
   EXPECT_EQ(warnings_of(findings).size(), 4u);
+  check_acls({rule("User:alice", "10.0.0.0/8")}, findings);
+  check_acl_ranges({rule("User:alice", "10.0.0.0/8")}, 32, findings);
+  EXPECT_EQ(warnings_of(findings).size(), 4u);
+  check_acl_ranges({rule("User:alice", "10.0.0.0/8")}, 31, findings);
+  EXPECT_EQ(warnings_of(findings).size(), 5u);
 }
 
 // Property: the certificate is checked on a TLS client listener, whatever its name. Fails if the owner, who connects through a

@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/acl_filter.h"
+#include "weir/metadata/acl_host.h"
+#include "weir/metadata/controller/features.h"
+#include "weir/metadata/metadata_version.h"
 
 namespace weir::metadata {
 namespace {
@@ -16,7 +19,16 @@ constexpr std::string_view kClusterResource = "kafka-cluster";
 
 std::unexpected<Error> invalid_acl(std::string why) { return fail(ErrorCode::kInvalidRequest, std::move(why)); }
 
-Result<void> check_acl(const AclCreation& creation) {
+Result<void> check_acl_host(const MetadataImage& image, std::string_view host) {
+  if (host.empty()) return invalid_acl("the host is empty; use * for all hosts");
+  if (!host.contains('/')) return {};
+  WEIR_CHECK(require_metadata_version(image, kLevelAclRanges, "a CIDR range as the host of an ACL"));
+  if (is_portable_acl_range(host)) return {};
+  return invalid_acl(
+      fmt::format("invalid CIDR range \"{}\": expected a form such as 10.0.0.0/8 for IPv4 or fd00::/8 for IPv6", host));
+}
+
+Result<void> check_acl(const MetadataImage& image, const AclCreation& creation) {
   if (creation.resource_type <= kAclAny || creation.resource_type > kAclTypeMax) return invalid_acl("Invalid resourceType");
   if (creation.resource_pattern_type != kPatternLiteral && creation.resource_pattern_type != kPatternPrefixed) {
     return invalid_acl("Invalid patternType: expected LITERAL or PREFIXED");
@@ -30,7 +42,7 @@ Result<void> check_acl(const AclCreation& creation) {
   if (!creation.principal.contains(':')) {
     return invalid_acl(fmt::format("invalid principal \"{}\": expected User:NAME", creation.principal));
   }
-  return {};
+  return check_acl_host(image, creation.host);
 }
 
 auto key_of(const Acl& acl) {
@@ -69,7 +81,7 @@ Decision<protocol::CreateAclsResponse> create_acls(const ControllerContext& cont
   for (const AclCreation& creation : request.creations) {
     auto& result = decision.response.results.emplace_back();
     result.error_message.reset();
-    if (const Result<void> sound = check_acl(creation); !sound) {
+    if (const Result<void> sound = check_acl(context.image, creation); !sound) {
       set_error(result, sound.error());
     } else if (Acl acl = acl_of(creation); known.insert(acl).second) {
       decision.records.emplace_back(acl_record(context.random.uuid(), acl));

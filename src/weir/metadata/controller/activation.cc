@@ -12,7 +12,7 @@
 #include "weir/metadata/delta.h"
 #include "weir/metadata/metadata_version.h"
 #include "weir/metadata/records.h"
-#include "weir/raft/snapshot.h"
+#include "weir/raft/bootstrap.h"
 
 namespace weir::metadata {
 namespace {
@@ -31,9 +31,10 @@ Task<Result<void>> abort_open_transaction(const ActivationContext& activation) {
   co_return Result<void>();
 }
 
-// Appends the first records of a cluster, from bootstrap.checkpoint.
+// Appends the first records of a cluster.
 Task<Result<void>> bootstrap_cluster(const ActivationContext& activation, WriteQueue& writes) {
-  const std::string& path = activation.bootstrap_path;
+  const bool has_snapshot = activation.quorum.describe().has_initial_snapshot;
+  WEIR_CO_TRY(const std::string path, co_await raft::find_bootstrap_file(activation.disk, activation.log_dir, has_snapshot));
   WEIR_CO_TRY(const raft::LoadedSnapshot snapshot, co_await raft::load_snapshot_file(activation.disk, path));
   std::vector<MetadataRecord> records;
   const Result<void> read = raft::visit_snapshot(snapshot, [&](const std::vector<ByteView>& values) -> Result<void> {

@@ -21,7 +21,7 @@ struct ActivationContext {
   raft::Quorum& quorum;
   const ImagePublisher& images;
   const SelfRegistration& registration;
-  const std::string& bootstrap_path;
+  const std::string& log_dir;
 };
 
 // Aborts a metadata transaction that the previous controller left open, starts `writes`, bootstraps a new cluster, checks the

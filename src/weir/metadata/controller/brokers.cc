@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "weir/metadata/controller/broker_partitions.h"
+#include "weir/metadata/controller/features.h"
 #include "weir/metadata/metadata_version.h"
 
 namespace weir::metadata {
@@ -83,6 +84,21 @@ Result<Decision<protocol::ControllerRegistrationResponse>> register_controller(
   Decision<protocol::ControllerRegistrationResponse> decision;
   decision.response.error_message.reset();
   decision.records.emplace_back(std::move(record));
+  return decision;
+}
+
+Result<Decision<protocol::UnregisterControllerResponse>> unregister_controller(
+    const ControllerContext& context, const protocol::UnregisterControllerRequest& request) {
+  const BrokerId id = request.controller_id;
+  if (id == context.node) {
+    return fail(ErrorCode::kInvalidRequest, fmt::format("controller {} is active; remove it from the quorum first", id));
+  }
+  WEIR_CHECK(require_metadata_version(context.image, kLevelUnregisterController, "unregistering a controller"));
+  if (!context.image.controllers.contains(id)) {
+    return fail(ErrorCode::kControllerIdNotRegistered, fmt::format("controller {} is not registered", id));
+  }
+  Decision<protocol::UnregisterControllerResponse> decision;
+  decision.records.emplace_back(protocol::UnregisterControllerRecord{id});
   return decision;
 }
 

@@ -6,6 +6,7 @@
 #include "weir/protocol/broker_registration.h"
 #include "weir/protocol/controller_registration.h"
 #include "weir/protocol/unregister_broker.h"
+#include "weir/protocol/unregister_controller.h"
 
 namespace weir::metadata {
 
@@ -39,5 +40,10 @@ Result<Decision<protocol::UnregisterBrokerResponse>> unregister_broker(const Con
 // Where a controller is reached and what it supports. Errors: kUnsupportedVersion (metadata.version below 15).
 Result<Decision<protocol::ControllerRegistrationResponse>> register_controller(
     const ControllerContext& context, const protocol::ControllerRegistrationRequest& request);
+
+// A voter that still runs registers again. Errors: kInvalidRequest (the active controller), kUnsupportedVersion,
+// kControllerIdNotRegistered.
+Result<Decision<protocol::UnregisterControllerResponse>> unregister_controller(
+    const ControllerContext& context, const protocol::UnregisterControllerRequest& request);
 
 }  // namespace weir::metadata

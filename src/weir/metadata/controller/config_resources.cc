@@ -7,6 +7,7 @@
 
 #include "weir/metadata/client_metrics.h"
 #include "weir/metadata/controller/topic_names.h"
+#include "weir/metadata/dead_letter_config.h"
 #include "weir/metadata/dynamic_options.h"
 #include "weir/metadata/metadata_version.h"
 
@@ -109,7 +110,7 @@ Result<void> check_key_may_change(const ControllerContext& context, const Config
   if (resource.type != ConfigResourceType::kBroker) return {};
   WEIR_CHECK(check_dynamic_key(key, resource.name.empty()));
   if (key == kCordonedLogDirs && context.image.feature_level("metadata.version") < kLevelCordoned) {
-    return fail(ErrorCode::kInvalidConfig, fmt::format("{} requires metadata.version 4.3-IV0; upgrade it with kafka-features.sh", key));
+    return fail(ErrorCode::kInvalidConfig, fmt::format("{} requires metadata.version 4.3-IV0; run weir cluster upgrade", key));
   }
   return {};
 }
@@ -124,6 +125,7 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
                 fmt::format("unknown {} option \"{}\"{}", word_for(resource.type), key,
                             nearest.empty() ? std::string() : fmt::format("; did you mean {}?", nearest)));
   }
+  if (key == kDeadLetterTopicOption) return check_dead_letter_option(context.configs(), value);
   const Result<ConfigValue> parsed = parse_value(*option, value);
   if (!parsed) return fail(code_of_bad_value(resource), parsed.error().message());
   if (key == "unclean.leader.election.enable" && resource.type == ConfigResourceType::kBroker && !resource.name.empty() &&

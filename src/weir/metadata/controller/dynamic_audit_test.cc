@@ -18,37 +18,42 @@ namespace {
 
 // Broker options, other than topic defaults, whose code reads them from the metadata image.
 constexpr std::string_view kReadFromTheImage[] = {
-    "cordoned.log.dirs",                               // node/dynamic_config.cc
-    "follower.replication.throttled.rate",             // replication/partition_manager.cc
-    "leader.replication.throttled.rate",               // replication/partition_manager.cc
-    "group.consumer.assignment.interval.ms",           // coordinator/group/consumer/group_context.cc
-    "group.share.assignment.interval.ms",              // coordinator/share/options.cc
-    "group.streams.assignment.interval.ms",            // coordinator/group/streams/options.cc
-    "log.cleaner.backoff.ms",                          // node/node_cleaner_config.cc
-    "log.cleaner.dedupe.buffer.size",                  // node/node_cleaner_config.cc
-    "log.cleaner.io.buffer.load.factor",               // node/node_cleaner_config.cc
-    "log.cleaner.io.buffer.size",                      // node/node_cleaner_config.cc
-    "log.cleaner.io.max.bytes.per.second",             // node/node_cleaner_config.cc
-    "max.connection.creation.rate",                    // server/broker_server.cc
-    "max.connections",                                 // server/broker_server.cc
-    "max.connections.per.ip",                          // server/broker_server.cc
-    "num.recovery.threads.per.data.dir",               // node/broker.cc
-    "producer.id.expiration.ms",                       // replication/partition_config.cc
-    "replica.alter.log.dirs.io.max.bytes.per.second",  // replication/log_moves.cc
-    "transaction.partition.verification.enable",       // server/handlers/00_produce.cc
-    "weir.balance.auto",                               // balance/balancer.cc
-    "weir.balance.disk.percent",                       // balance/survey.cc
-    "weir.balance.down.ms",                            // balance/balancer.cc
-    "weir.balance.replicas.min",                       // balance/survey.cc
-    "weir.balance.throttle.bytes",                     // balance/round.cc
-    "weir.sql.drain",                                  // node/sql/registered_nodes.cc
+    "cordoned.log.dirs",                                 // node/dynamic_config.cc
+    "errors.deadletterqueue.auto.create.topics.enable",  // metadata/dead_letter_config.cc
+    "errors.deadletterqueue.topic.name.prefix",          // metadata/dead_letter_config.cc
+    "follower.replication.throttled.rate",               // replication/partition_manager.cc
+    "leader.replication.throttled.rate",                 // replication/partition_manager.cc
+    "group.consumer.assignment.interval.ms",             // coordinator/group/consumer/group_context.cc
+    "group.share.assignment.interval.ms",                // coordinator/share/options.cc
+    "group.streams.assignment.interval.ms",              // coordinator/group/streams/options.cc
+    "log.cleaner.backoff.ms",                            // node/node_cleaner_config.cc
+    "log.cleaner.dedupe.buffer.size",                    // node/node_cleaner_config.cc
+    "log.cleaner.io.buffer.load.factor",                 // node/node_cleaner_config.cc
+    "log.cleaner.io.buffer.size",                        // node/node_cleaner_config.cc
+    "log.cleaner.io.max.bytes.per.second",               // node/node_cleaner_config.cc
+    "max.connection.creation.rate",                      // server/broker_server.cc
+    "max.connections",                                   // server/broker_server.cc
+    "max.connections.per.ip",                            // server/broker_server.cc
+    "num.recovery.threads.per.data.dir",                 // node/broker.cc
+    "producer.id.expiration.ms",                         // replication/partition_config.cc
+    "replica.alter.log.dirs.io.max.bytes.per.second",    // replication/log_moves.cc
+    "transaction.partition.verification.enable",         // server/handlers/00_produce.cc
+    "weir.balance.auto",                                 // balance/balancer.cc
+    "weir.balance.disk.percent",                         // balance/survey.cc
+    "weir.balance.down.ms",                              // balance/balancer.cc
+    "weir.balance.replicas.min",                         // balance/survey.cc
+    "weir.balance.throttle.bytes",                       // balance/round.cc
+    "weir.sql.drain",                                    // node/sql/registered_nodes.cc
 };
 
 // Dynamic options without effect that concern only performance.
 constexpr std::string_view kOnlyTuning[] = {
     "background.threads",
     "follower.fetch.last.tiered.offset.enable",
+    "group.consumer.assignor.offload.enable",
     "group.coordinator.cached.buffer.max.bytes",
+    "group.share.assignor.offload.enable",
+    "group.streams.assignor.offload.enable",
     "internal.segment.bytes",
     "log.cleaner.threads",
     "log.preallocate",
@@ -67,7 +72,7 @@ constexpr std::string_view kOnlyTuning[] = {
 
 // Tiered storage reads its options from the image, and not through TopicConfig.
 bool is_tier_option(const ConfigOption& option) {
-  return option.name.starts_with("remote.") || option.name.contains("local.retention.") || option.name == "weir.tier.roll.ms";
+  return option.name.contains("remote.") || option.name.contains("local.retention.") || option.name == "weir.tier.roll.ms";
 }
 
 bool may_lack_effect(const ConfigOption& option) { return std::ranges::find(kOnlyTuning, option.name) != std::end(kOnlyTuning); }
@@ -124,7 +129,8 @@ TEST(DynamicAudit, an_accepted_topic_option_is_applied) {
   for (const ConfigOption& option : options_of(ConfigScope::kTopic)) {
     if (status_of(option.effect) == ConfigStatus::kAccepted) EXPECT_TRUE(may_lack_effect(option)) << option.name;
     if (status_of(option.effect) != ConfigStatus::kHonoured || is_tier_option(option)) continue;
-    if (option.name.ends_with(".throttled.replicas")) continue;  // ReplicationQuota's tests cover them
+    if (option.name.ends_with(".throttled.replicas")) continue;          // ReplicationQuota's tests cover them
+    if (option.name == "errors.deadletterqueue.group.enable") continue;  // tests/queues covers it
     ConfigMap overrides;
     overrides.set(std::string(option.name), audit_value(option));
     EXPECT_FALSE(effective_topic_config(cluster.context().configs(), overrides) == before) << option.name;

@@ -15,8 +15,8 @@ constexpr SupportedFeature kSupported[] = {
     {kElrFeature, 0, 1},
     {"group.version", 0, 1},
     {"kraft.version", 0, raft::kKraftVersionMax},
-    {"metadata.version", kMetadataVersionMin, kMetadataVersion},
-    {"share.version", 0, 1},
+    {"metadata.version", kMetadataVersionMin, kMetadataVersionMax},
+    {"share.version", 0, 2},
     {"streams.version", 0, 1},
     {kTransactionFeature, 0, kTransactionVersion},
 };
@@ -25,8 +25,8 @@ constexpr SupportedFeature kRegistered[] = {
     {kElrFeature, 0, 1},
     {"group.version", 0, 1},
     {"kraft.version", 0, raft::kKraftVersionMax},
-    {"metadata.version", kMetadataVersionMin, kMetadataVersion},
-    {"share.version", 0, 1},
+    {"metadata.version", kMetadataVersionMin, kMetadataVersionMax},
+    {"share.version", 0, 2},
     {"streams.version", 0, 1},
     {kTransactionFeature, 0, 2},
     {kQuickSessions, 0, 1},
@@ -47,12 +47,19 @@ std::optional<bool> is_led_by_weir(const MetadataImage& image) {
 }
 
 Result<void> check_metadata_version(int16_t level) {
-  if (level <= kMetadataVersion) return {};
+  if (level <= kMetadataVersionMax) return {};
   return fail(ErrorCode::kUnsupportedFeature,
               fmt::format("this cluster has metadata.version {}, but this version of Weir supports {} to {}\n"
                           "use a newer version of Weir, or mirror the cluster into a new one: "
                           "weir mirror create NAME --from HOST:PORT",
-                          level, kMetadataVersionMin, kMetadataVersion));
+                          level, kMetadataVersionMin, kMetadataVersionMax));
+}
+
+Result<void> require_metadata_version(const MetadataImage& image, int16_t level, std::string_view subject) {
+  const int16_t current = image.feature_level("metadata.version");
+  if (current >= level) return {};
+  return fail(ErrorCode::kUnsupportedVersion,
+              fmt::format("{} requires metadata.version {}, but the cluster has {}; run {}", subject, level, current, kUpgradeCommand));
 }
 
 Result<void> check_features(const MetadataImage& image) {

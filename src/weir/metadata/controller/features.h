@@ -35,13 +35,15 @@ struct SupportedFeature {
 std::span<const SupportedFeature> supported_features();
 
 // What a broker registers with. A cluster takes only brokers that know each feature that it has finalized, so these are all of
-// Apache Kafka 4.3. The broker is cordoned there: it has the partitions that it is given by name.
+// Apache Kafka 4.4. The broker is cordoned there: it has the partitions that it is given by name.
 std::span<const SupportedFeature> registered_features();
 
 // Errors: kUnsupportedFeature with a sentence that names the feature, its level and the way out.
 Result<void> check_features(const MetadataImage& image);
-// Errors: kUnsupportedFeature if `level` is newer than kMetadataVersion.
+// Errors: kUnsupportedFeature if `level` is newer than kMetadataVersionMax.
 Result<void> check_metadata_version(int16_t level);
+// Errors: kUnsupportedVersion, with the upgrade command, if the cluster is below the `level` that `subject` needs.
+Result<void> require_metadata_version(const MetadataImage& image, int16_t level, std::string_view subject);
 
 // Whose controller leads: Weir's, or Apache Kafka's. None while the leader is unknown or has not registered.
 std::optional<bool> is_led_by_weir(const MetadataImage& image);

@@ -133,7 +133,7 @@ TEST(UpdateFeatures, validates_each_level) {
   GrowingCluster cluster;
   const FeatureCase cases[] = {
       {"metadata.version", 30, 1, ErrorCode::kNone},
-      {"metadata.version", 31, 1, ErrorCode::kInvalidUpdateVersion},
+      {"metadata.version", 34, 1, ErrorCode::kInvalidUpdateVersion},
       {"metadata.version", 29, 1, ErrorCode::kInvalidUpdateVersion},
       {"metadata.version", 29, 2, ErrorCode::kInvalidUpdateVersion},
       {"group.version", 2, 1, ErrorCode::kInvalidUpdateVersion},

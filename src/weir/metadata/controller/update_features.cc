@@ -17,34 +17,39 @@ using Update = protocol::UpdateFeaturesRequest::FeatureUpdateKey;
 enum class Direction : int8_t { kUpgrade = 1, kSafeDowngrade = 2, kUnsafeDowngrade = 3 };
 
 // The levels of metadata.version that added records or fields. A downgrade below one of them would lose metadata.
-constexpr int16_t kLevelsWithNewRecords[] = {7, 8, 11, 13, 14, 15, 17, 23, 30};
+constexpr int16_t kLevelsWithNewRecords[] = {7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33};
 
 std::unexpected<Error> bad_update(const Update& update, std::string_view why) {
   return fail(ErrorCode::kInvalidUpdateVersion,
               fmt::format("cannot set {} to {}: {}", update.feature, update.max_version_level, why));
 }
 
-template <typename Members>
-Result<void> check_members(const Members& members, std::string_view kind, const Update& update) {
-  for (const auto& [id, member] : members) {
-    const FeatureRange* found = member->features.find(update.feature);
-    const FeatureRange range = found == nullptr ? FeatureRange() : *found;
-    if (update.max_version_level < range.min || update.max_version_level > range.max) {
-      return bad_update(update, fmt::format("{} {} supports {} to {}", kind, id, range.min, range.max));
-    }
-  }
-  return {};
+template <typename Member>
+Result<void> check_member(const Member& member, std::string_view kind, const Update& update) {
+  const FeatureRange* found = member.features.find(update.feature);
+  const FeatureRange range = found == nullptr ? FeatureRange() : *found;
+  if (update.max_version_level >= range.min && update.max_version_level <= range.max) return {};
+  return bad_update(update, fmt::format("{} {} supports {} to {}", kind, member.id, range.min, range.max));
 }
 
-Result<void> check_support(const MetadataImage& image, const Update& update) {
+Result<void> check_support(const ControllerContext& context, const QuorumFacts& quorum, const Update& update) {
   const auto ours = supported_features();
   const auto known = std::ranges::find(ours, update.feature, &SupportedFeature::name);
   if (known == ours.end()) return bad_update(update, "this controller does not support the feature");
   if (update.max_version_level < known->min || update.max_version_level > known->max) {
     return bad_update(update, fmt::format("this controller supports {} to {}", known->min, known->max));
   }
-  WEIR_CHECK(check_members(image.brokers, "broker", update));
-  return check_members(image.controllers, "controller", update);
+  for (const auto& [id, broker] : context.image.brokers) WEIR_CHECK(check_member(*broker, "broker", update));
+  if (context.image.feature_level("metadata.version") < kLevelControllers) return {};
+  // Only voters count. A removed controller cannot be unregistered before metadata.version 33, so it must not prevent that
+  // upgrade.
+  for (const BrokerId id : quorum.voters) {
+    if (id == context.node) continue;
+    const auto* const controller = context.image.controllers.find(id);
+    if (controller == nullptr) return bad_update(update, fmt::format("controller {} has not registered", id));
+    WEIR_CHECK(check_member(**controller, "controller", update));
+  }
+  return {};
 }
 
 // Request version 0 has only the allow_downgrade flag.
@@ -69,9 +74,13 @@ Result<void> check_direction(int16_t now, const Update& update) {
   return loses ? bad_update(update, "the downgrade might lose metadata") : Result<void>();
 }
 
-Result<void> update_one(Draft& draft, const Update& update) {
-  if (update.feature == "kraft.version") return bad_update(update, "it is upgraded automatically when a controller is added");
-  WEIR_CHECK(check_support(draft.image(), update));
+Result<void> update_one(const ControllerContext& before, const QuorumFacts& quorum, Draft& draft, const Update& update) {
+  if (update.feature == "kraft.version") {
+    if (update.max_version_level == quorum.kraft_version) return {};  // kafka-features.sh --release-version sends every feature
+    return bad_update(
+        update, "it is upgraded automatically when a controller is added; for the other features, run weir cluster upgrade");
+  }
+  WEIR_CHECK(check_support(before, quorum, update));
   const int16_t now = draft.image().feature_level(update.feature);
   WEIR_CHECK(check_direction(now, update));
   if (update.max_version_level == now) return {};
@@ -94,7 +103,8 @@ Result<void> update_one(Draft& draft, const Update& update) {
 }  // namespace
 
 Result<Decision<protocol::UpdateFeaturesResponse>> update_features(const ControllerContext& context,
-                                                                   const protocol::UpdateFeaturesRequest& request) {
+                                                                   const protocol::UpdateFeaturesRequest& request,
+                                                                   const QuorumFacts& quorum) {
   Decision<protocol::UpdateFeaturesResponse> decision;
   protocol::UpdateFeaturesResponse& response = decision.response;
   response.error_message.reset();
@@ -102,7 +112,7 @@ Result<Decision<protocol::UpdateFeaturesResponse>> update_features(const Control
   for (const bool is_needed_by_others : {true, false}) {
     for (const Update& update : request.feature_updates) {
       if ((update.feature == "metadata.version") != is_needed_by_others) continue;
-      const Result<void> updated = update_one(draft, update);
+      const Result<void> updated = update_one(context, quorum, draft, update);
       if (updated) continue;
       set_error(response, updated.error());
       return decision;

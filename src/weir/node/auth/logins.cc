@@ -82,7 +82,18 @@ class LoginChooser {
     if (!rules.keys_url.empty() && !oauth::is_provider_url(rules.keys_url))
       problem(kKeysUrl,
               fmt::format("invalid value \"{}\" for {}: expected an https, http or file URL", rules.keys_url, kKeysUrl));
+    if (!rules.keys_url.empty()) {
+      if (rules.audiences.empty()) check_unverified("sasl.oauthbearer.allow.unverified.audience", "audience");
+      if (rules.issuer.empty()) check_unverified("sasl.oauthbearer.allow.unverified.issuer", "issuer");
+    }
     listener_.bearer_rules = std::make_shared<const auth::BearerRules>(std::move(rules));
+  }
+
+  // Only an explicit false counts, so that a configuration from before Kafka 4.4 still starts.
+  void check_unverified(std::string_view option, std::string_view claim) {
+    const std::string name = nearest(auth::kOauthBearer, option);
+    if (!name.empty() && number_of(settings_, name) == 0)
+      problem(name, fmt::format("{}=false requires sasl.oauthbearer.expected.{}", name, claim));
   }
 
   void choose_trust(auth::BearerRules& rules, const std::string& name, const auth::JaasEntry& entry) {

@@ -39,6 +39,7 @@
 #include "weir/protocol/read_share_group_state_summary.h"
 #include "weir/protocol/remove_raft_voter.h"
 #include "weir/protocol/unregister_broker.h"
+#include "weir/protocol/unregister_controller.h"
 #include "weir/protocol/update_features.h"
 #include "weir/protocol/update_raft_voter.h"
 #include "weir/protocol/vote.h"
@@ -103,6 +104,7 @@ WEIR_REQUIRES(kDescribe, DescribeLogDirs)
 WEIR_REQUIRES(kDescribe, DescribeQuorum)
 WEIR_REQUIRES(kAlter, UpdateFeatures)
 WEIR_REQUIRES(kAlter, UnregisterBroker)
+WEIR_REQUIRES(kAlter, UnregisterController)
 WEIR_REQUIRES(kAlter, AddRaftVoter)
 WEIR_REQUIRES(kAlter, RemoveRaftVoter)
 WEIR_REQUIRES(kClusterAction, Envelope)

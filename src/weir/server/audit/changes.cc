@@ -32,6 +32,7 @@
 #include "weir/protocol/remove_raft_voter.h"
 #include "weir/protocol/renew_delegation_token.h"
 #include "weir/protocol/unregister_broker.h"
+#include "weir/protocol/unregister_controller.h"
 #include "weir/protocol/update_features.h"
 
 namespace weir::server::audit {
@@ -315,6 +316,11 @@ void add_entries(AuditEntries& entries, const protocol::UpdateFeaturesRequest& r
 void add_entries(AuditEntries& entries, const protocol::UnregisterBrokerRequest& request,
                  const protocol::UnregisterBrokerResponse& response) {
   entries.add(fmt::format("node {}", request.broker_id), "", response.error_code);
+}
+
+void add_entries(AuditEntries& entries, const protocol::UnregisterControllerRequest& request,
+                 const protocol::UnregisterControllerResponse& response) {
+  entries.add(fmt::format("node {}", request.controller_id), "", response.error_code);
 }
 
 void add_entries(AuditEntries& entries, const protocol::AddRaftVoterRequest& request,

@@ -61,6 +61,7 @@ WEIR_AUDITED(AlterReplicaLogDirs)
 WEIR_AUDITED(ElectLeaders)
 WEIR_AUDITED(UpdateFeatures)
 WEIR_AUDITED(UnregisterBroker)
+WEIR_AUDITED(UnregisterController)
 WEIR_AUDITED(AddRaftVoter)
 WEIR_AUDITED(RemoveRaftVoter)
 #undef WEIR_AUDITED

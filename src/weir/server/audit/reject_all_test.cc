@@ -28,6 +28,7 @@
 #include "weir/protocol/remove_raft_voter.h"
 #include "weir/protocol/renew_delegation_token.h"
 #include "weir/protocol/unregister_broker.h"
+#include "weir/protocol/unregister_controller.h"
 #include "weir/protocol/update_features.h"
 
 namespace weir::server::audit {
@@ -36,16 +37,15 @@ namespace {
 template <typename Request>
 class RejectAll : public testing::Test {};
 
-using Changes =
-    testing::Types<protocol::CreateTopicsRequest, protocol::DeleteTopicsRequest, protocol::DeleteRecordsRequest,
-                   protocol::CreatePartitionsRequest, protocol::CreateAclsRequest, protocol::DeleteAclsRequest,
-                   protocol::AlterConfigsRequest, protocol::IncrementalAlterConfigsRequest, protocol::AlterClientQuotasRequest,
-                   protocol::AlterUserScramCredentialsRequest, protocol::CreateDelegationTokenRequest,
-                   protocol::RenewDelegationTokenRequest, protocol::ExpireDelegationTokenRequest, protocol::DeleteGroupsRequest,
-                   protocol::OffsetDeleteRequest, protocol::AlterShareGroupOffsetsRequest,
-                   protocol::DeleteShareGroupOffsetsRequest, protocol::AlterPartitionReassignmentsRequest,
-                   protocol::AlterReplicaLogDirsRequest, protocol::ElectLeadersRequest, protocol::UpdateFeaturesRequest,
-                   protocol::UnregisterBrokerRequest, protocol::AddRaftVoterRequest, protocol::RemoveRaftVoterRequest>;
+using Changes = testing::Types<
+    protocol::CreateTopicsRequest, protocol::DeleteTopicsRequest, protocol::DeleteRecordsRequest,
+    protocol::CreatePartitionsRequest, protocol::CreateAclsRequest, protocol::DeleteAclsRequest, protocol::AlterConfigsRequest,
+    protocol::IncrementalAlterConfigsRequest, protocol::AlterClientQuotasRequest, protocol::AlterUserScramCredentialsRequest,
+    protocol::CreateDelegationTokenRequest, protocol::RenewDelegationTokenRequest, protocol::ExpireDelegationTokenRequest,
+    protocol::DeleteGroupsRequest, protocol::OffsetDeleteRequest, protocol::AlterShareGroupOffsetsRequest,
+    protocol::DeleteShareGroupOffsetsRequest, protocol::AlterPartitionReassignmentsRequest, protocol::AlterReplicaLogDirsRequest,
+    protocol::ElectLeadersRequest, protocol::UpdateFeaturesRequest, protocol::UnregisterBrokerRequest,
+    protocol::UnregisterControllerRequest, protocol::AddRaftVoterRequest, protocol::RemoveRaftVoterRequest>;
 TYPED_TEST_SUITE(RejectAll, Changes);
 
 // Property: the rejection of any change request can be encoded in the request's version and carries the error. Fails if a client

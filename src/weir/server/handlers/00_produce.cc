@@ -15,9 +15,12 @@
 #include <map>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/protocol/produce.h"
+#include "weir/record/record.h"
 #include "weir/record/validate.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/transactional.h"
@@ -141,6 +144,26 @@ bool check_keys(HandlerContext& context, const replication::Partition& partition
   return false;
 }
 
+// max.decompressed.message.bytes. As in Kafka, it does not apply to a batch that was sent uncompressed.
+Result<void> check_record_sizes(Services& services, const replication::Partition& partition, const SharedBytes& sent) {
+  WEIR_TRY(const record::BatchView batch, record::BatchView::parse(sent));
+  if (batch.compression() == codec::Compression::kNone) return {};
+  const auto records = record::Records::open(batch, services.codecs, partition.rules().decompressed_bytes_max, services.scratch);
+  if (!records) {
+    const bool is_too_large = records.error().code() == ErrorCode::kOutputTooLarge;
+    return fail(is_too_large ? ErrorCode::kMessageTooLarge : ErrorCode::kInvalidRecord, records.error().message());
+  }
+  const int32_t limit = *partition.record_bytes_max();
+  for (Reader in(records->body()); !in.failed() && !in.rest().empty();) {
+    const int32_t size = in.varint();
+    if (size < 0 || size > limit) {
+      return fail(ErrorCode::kInvalidRecord, fmt::format("a record has {} bytes, but max.decompressed.message.bytes is {}", size, limit));
+    }
+    in.skip(static_cast<size_t>(size));
+  }
+  return {};
+}
+
 // Validates and queues one partition's batch; plain, so that requests reach the log in the order in which they came.
 std::optional<Pending> append(HandlerContext& context, BatchValidator& validator, const replication::PartitionRef& partition,
                               const ProduceRequest::PartitionProduceData& data, const ProduceRequest& request, const Leave& leave,
@@ -163,6 +186,10 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
   }
   const TimestampMs now = context.wall_ms();
   auto validated = validator.validate(*partition, data.records.joined(), now);
+  if (validated && partition->record_bytes_max()) {
+    const Result<void> fits = check_record_sizes(context.services(), *partition, data.records.joined());
+    if (!fits) validated = std::unexpected(record::Refusal(fits.error()));
+  }
   if (!validated) {
     refuse(response, validated.error());
     tell_log_start(*partition, response);

@@ -1,6 +1,8 @@
-// ApiVersions 0-4: what this listener serves. Answered before anything else, in any state of the connection.
+// ApiVersions 0-5: what this listener serves. Answered before anything else, in any state of the connection.
 //   A version from the future is answered in version 0 with UNSUPPORTED_VERSION and the range of this API alone.
 //   3+: a client software name or version with characters outside [a-zA-Z0-9.-] is INVALID_REQUEST.
+//   5+: a client may name the cluster and node that it expects (KIP-1242). Only one of them is INVALID_REQUEST; on a broker
+//   listener, a wrong one is REBOOTSTRAP_REQUIRED.
 //   Produce is announced from 0 although 0-2 are refused: old librdkafka gives up compression otherwise (KAFKA-18659).
 //   Features are announced only when they are fully served; one whose least level is 0 appears from version 4 (KAFKA-17011).
 #include "weir/metadata/controller/features.h"
@@ -24,6 +26,13 @@ bool is_legal_software_text(std::string_view text) {
     if (!is_alphanumeric(c) && c != '-' && c != '.') return false;
   }
   return true;
+}
+
+ErrorCode check_destination(HandlerContext& context, const protocol::ApiVersionsRequest& request) {
+  if (request.cluster_id.has_value() != (request.node_id != kNoBroker)) return ErrorCode::kInvalidRequest;
+  if (!request.cluster_id || context.on_controller()) return ErrorCode::kNone;
+  const bool is_here = *request.cluster_id == context.image().cluster_id && request.node_id == context.self();
+  return is_here ? ErrorCode::kNone : ErrorCode::kRebootstrapRequired;
 }
 
 void add_apis(const HandlerContext& context, ApiVersionsResponse& response) {
@@ -69,6 +78,8 @@ Task<ApiVersionsResponse> api_versions(HandlerContext& context, const protocol::
     response.error_code = ErrorCode::kInvalidRequest;
     co_return response;
   }
+  response.error_code = check_destination(context, request);
+  if (response.error_code != ErrorCode::kNone) co_return response;
   if (context.version() >= kFirstVersionWithSoftware) {
     context.request().session->software = request.client_software_name + ' ' + request.client_software_version;
   }

@@ -110,5 +110,7 @@ Task<protocol::AlterShareGroupOffsetsResponse> alter_share_group_offsets(
     HandlerContext& context, const protocol::AlterShareGroupOffsetsRequest& request);  // 91
 Task<protocol::DeleteShareGroupOffsetsResponse> delete_share_group_offsets(
     HandlerContext& context, const protocol::DeleteShareGroupOffsetsRequest& request);  // 92
+Task<protocol::StreamsGroupTopologyDescriptionUpdateResponse> streams_group_topology_description_update(
+    HandlerContext& context, const protocol::StreamsGroupTopologyDescriptionUpdateRequest& request);  // 93
 
 }  // namespace weir::server
