@@ -126,7 +126,9 @@ Task<Result<void>> Log::Core::write_final_state() {
   WEIR_ASSERT(status.is_closing() && !status.has_failed());
   Result<void> done;
   const Offset end = context_.offsets.end;
-  const bool snapshot_due = end > Offset(0) && !snapshots_.covers(end);
+  // A snapshot from before a promotion has the source's producers, which Apache Kafka would not forget.
+  const bool replaces = context_.options.promotion_epoch != kNoLeaderEpoch;
+  const bool snapshot_due = end > Offset(0) && !snapshots_.covers(replaces ? end.next() : end);
   const Bytes snapshot = snapshot_due ? producers_.snapshot() : Bytes();
   if (snapshot_due) done = co_await snapshots_.write(end, snapshot);
   for (size_t i = 0; done && i < segments_.size(); ++i) {
