@@ -16,6 +16,7 @@ import wire
 VERSIONS = {
     "AddPartitionsToTxn": 1,
     "AlterPartitionReassignments": 0,
+    "CreateAcls": 1,
     "CreatePartitions": 1,
     "CreateTopics": 4,
     "DeleteRecords": 1,

@@ -4,6 +4,8 @@ import hashlib
 import json
 import re
 import subprocess
+import urllib.error
+import urllib.request
 
 from clients import CODECS, CORRUPT_MESSAGE, POLICY_VIOLATION, BrokerError, Client, Producer
 from support.cluster import ClusterTest, retry
@@ -102,6 +104,22 @@ def compact(client, topic, is_done):
 def table_of(client, topic):
     newest = {record.key: record.value for record in client.records(topic)}
     return {key: value for key, value in newest.items() if value is not None}
+
+
+def registry(client, path, body=None, method=None):
+    data = body and json.dumps(body).encode()
+    request = urllib.request.Request(
+        f"{client.server.url}/registry{path}", data, {"Content-Type": "application/json"}, method=method
+    )
+    try:
+        with urllib.request.urlopen(request) as response:
+            return json.load(response)
+    except urllib.error.HTTPError as error:
+        return json.load(error)
+
+
+def register(client, subject, kind):
+    return registry(client, f"/subjects/{subject}/versions", {"schema": json.dumps(kind)})
 
 
 class Mirror:

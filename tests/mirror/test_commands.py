@@ -1,27 +1,10 @@
 """What users see of a mirror: its status in every place, verify, views, and the schema registry."""
 
 import json
-import urllib.error
 import urllib.request
 
 from clients import Producer
-from mirrored import Mirror, MirrorTest, run_weir, wait, wait_until_writable, write_every_kind
-
-
-def registry(client, path, body=None, method=None):
-    data = body and json.dumps(body).encode()
-    request = urllib.request.Request(
-        f"{client.server.url}/registry{path}", data, {"Content-Type": "application/json"}, method=method
-    )
-    try:
-        with urllib.request.urlopen(request) as response:
-            return json.load(response)
-    except urllib.error.HTTPError as error:
-        return json.load(error)
-
-
-def register(client, subject, kind):
-    return registry(client, f"/subjects/{subject}/versions", {"schema": json.dumps(kind)})
+from mirrored import Mirror, MirrorTest, register, registry, run_weir, wait, wait_until_writable, write_every_kind
 
 
 class CommandsTest(MirrorTest):
@@ -74,7 +57,7 @@ class CommandsTest(MirrorTest):
         self.fails(1, "no topics to verify", "verify")
 
     def test_registry_import(self):
-        """Property: --registry keeps IDs, deletions and levels, and a conflict creates no mirror."""
+        """Property: --registry follows IDs, deletions and levels, is the only writer, and a conflict creates no mirror."""
         source, target = self.source, self.target
         options = ("--registry", f"{source.server.url}/registry")
         register(source, "a%2F%C3%A4", "int")
@@ -84,8 +67,10 @@ class CommandsTest(MirrorTest):
         self.fails(1, "old", "status")
         target.delete_topic("_schemas")
         self.mirror.create(*options)
-        self.assertEqual(registry(target, "/subjects"), ["a/ä", "b"])
+        wait(lambda: registry(target, "/subjects"), ["a/ä", "b"])
+        self.assertEqual(register(target, "local", "string")["error_code"], 42205)
         register(source, "c", "float")
+        wait(lambda: registry(target, "/subjects"), ["a/ä", "b", "c"])
         registry(source, "/subjects/b", method="DELETE")
         registry(source, "/config", {"compatibility": "FULL"}, "PUT")
         self.mirror.command("promote")

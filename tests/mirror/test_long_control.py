@@ -8,7 +8,7 @@ from clients import Client
 from mirrored import SMALL_COORDINATORS, Mirror, MirrorTest, run_weir, wait
 from support.node import Node, temporary_directory
 from support.ports import free_ports
-from support.secure_node import AUTHORIZER, OwnedNode
+from support.secure_node import AUTHORIZER, AuthenticatingNode, OwnedNode
 
 PASSWORD = 'se"cr\\et word'
 
@@ -118,6 +118,20 @@ class ControlTest(MirrorTest):
         for operation, expected in (("alter-configs", [False, False]), ("describe", [True, False]), ("alter", [True, True])):
             target.server.command("acl", "allow", "alice", operation, "cluster")
             self.assertEqual([exit_code(verb) == 0 for verb in ("status", "pause")], expected, operation)
+
+    def test_acls_with_cidr_hosts(self):
+        """Fails if a permission is copied without its denial, or if both do not follow the upgrade."""
+        source = self.start_weir("weir.initial.release.version=4.4", node_class=AuthenticatingNode)
+        target = self.start_weir(node_class=AuthenticatingNode)
+        read = {"ResourceType": 2, "ResourceName": "t", "ResourcePatternType": 3, "Principal": "User:alice", "Operation": 3}
+        deny, allow = {"Host": "10.0.0.0/8", "PermissionType": 2}, {"Host": "*", "PermissionType": 3}
+        source.call("CreateAcls", Creations=[read | deny, read | allow])
+        mirror = self.create_mirror(source, target, "--acls")
+        mirror.wait_for_text("weir cluster upgrade", "a denial that cannot be copied", "group configurations")
+        self.assertEqual(mirror.status()["acls"], 0)
+        target.server.command("cluster", "upgrade", "--release-version", "4.4", "--yes")
+        wait(lambda: (mirror.status()["acls"], skipped(mirror, "acl")), (2, []))
+        self.assertIn("10.0.0.0/8", target.server.command("acl", "list"))
 
     def test_owner_of_a_node_that_requires_a_login(self):
         source, node = self.start_weir(), self.new_node(*SMALL_COORDINATORS, node_class=OwnedNode)

@@ -88,7 +88,7 @@ class FailbackTest(MirrorTest):
         self.assertEqual(a.start("expired"), 5)
 
     def test_groups_that_are_no_longer_copied(self):
-        """One is used locally without a change on the source. The other is hidden while the destination is down."""
+        """One is used locally without a change on the source. The other is hidden. The status outlasts a restart."""
         a, b = self.a, self.b
         a.create_topic("events")
         a.append("events", range(5))
@@ -109,7 +109,17 @@ class FailbackTest(MirrorTest):
         b.server.stop()
         a.server.command("acl", "remove", "mirror", "describe", "group", "hidden")
         b.server.start()
-        promotion = mirror.run("promote")
+        wait(lambda: sorted(skipped_groups(mirror)), ["hidden", "used"])
+        mirror.pause()
+        a.append("events", range(7))
+        wait(lambda: mirror.status()["lag"], 7)
+        [log] = b.server.work.glob("data/**/__cluster_metadata-0/*.log")
+        wait(lambda: b" -1 12\0" in log.read_bytes() and b"name=hidden" in log.read_bytes(), what="the stored status")
+        a.server.stop()
+        b.server.restart()
+        wait(lambda: mirror.status()["lag"], 7)
+        promotion = mirror.run("promote", "--force")
+        self.assertIn("last known lag: events-0 (7)", promotion.stderr)
         self.assertEqual(promotion.returncode, 0, promotion.stderr)
         self.assertIn("group hidden was not copied: the source user lacks the permission Describe", promotion.stderr)
         self.assertNotIn("group local", promotion.stderr)

@@ -55,10 +55,22 @@ class ApacheSourceTest(KafkaTest):
     def test_kafka_2_8(self):
         source = self.start_kafka(*FAST_CLEANUP, "fetch.max.bytes=1024", version=WITH_ZOOKEEPER)
         target = self.check_exact_copy(source)
-        source.create_topic("legacy", "message.format.version=0.10.2")
-        source.append("legacy", ["format 1"])
-        self.create_mirror(source, target, "--topics", "legacy", name="legacy").wait_for_error("legacy", "format")
-        self.assertEqual(target.end("legacy"), 0)
+        topics = {"format0": "0.9.0", "format1": "0.10.2"}
+        for topic, version in topics.items():
+            source.create_topic(topic, f"message.format.version={version}")
+            source.append(topic, ["old", "older"], codec="gzip")
+            source.append(topic, ["old"])
+            source.alter(topic, "message.format.version=2.8")
+        source.server.brokers[0].stop()
+        source.server.start()
+        mirror = self.create_mirror(source, target, "--topics", "format.", name="legacy")
+        for number, topic in enumerate(topics):
+            mirror.wait_for_error(topic, f"message format {number}")
+            self.assertEqual(target.end(topic), 0)
+            self.assertIn(f"{topic}-0", mirror.run("promote", "--timeout", "1s").stderr)
+            # As the error advises.
+            source.delete_records(topic, source.append(topic, ["new"]))
+            mirror.wait_until_equal(topic)
 
     def test_java_consumer_after_20_elections(self):
         """With the source's leader epoch in its commit, the consumer would wait for that epoch and receive nothing."""

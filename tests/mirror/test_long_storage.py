@@ -1,10 +1,11 @@
 """Mirrored partitions with lost ranges, throttles, local compaction, tiered storage and views."""
 
 import re
+import shutil
 import time
 import urllib.request
 
-from clients import Producer
+from clients import Producer, wire
 from mirrored import COMPACTED, FAST_CLEANUP, MirrorTest, compact, table_of, wait
 from support.node import temporary_directory
 
@@ -44,6 +45,36 @@ class StorageTest(MirrorTest):
         target.server.restart()
         mirror.wait_for_text("offsets 1 to 4")
         self.assertEqual(metric(target, "weir_mirror_lost_offsets"), 4)
+
+    def test_local_limits_and_another_cluster(self):
+        """Size, timestamp and retention limits do not apply to the copy. Nothing is copied from a new cluster at the address."""
+        source, target = self.start_weir("log.initial.task.delay.ms=86400000"), self.start_weir(*FAST_CLEANUP)
+        source.create_topic("events")
+        source.append("events", ["x" * 5000], first_timestamp=wire.now_ms() - 86_400_000)
+        source.alter("events", "max.message.bytes=100", "message.timestamp.before.max.ms=1", "retention.ms=1")
+        mirror = self.create_mirror(source, target)
+        mirror.wait_until_equal("events")
+        target.create_topic("expiring", "retention.ms=1")
+        target.append("expiring", ["old"])
+        wait(lambda: target.start("expiring"), 1)
+        source.server.stop()
+        shutil.rmtree(source.server.work / "data")
+        source.server.start()
+        mirror.wait_for_error("events", "cluster ID")
+        self.assertEqual(target.values("events"), ["x" * 5000])
+
+    def test_copying_waits_for_min_insync_replicas(self):
+        source, target = self.start_weir(), self.start_weir(nodes=3)
+        source.create_topic("events")
+        mirror = self.create_mirror(source, target)
+        target.alter("events", "min.insync.replicas=3")
+        target.server[2].stop()
+        mirror.wait_for_error("events", "min.insync.replicas")
+        source.append("events", ["held"])
+        wait(lambda: mirror.status()["lag"], 1)
+        self.assertFalse(any(b"held" in path.read_bytes() for path in target.server.work.glob("*/data/log/events-0/*.log")))
+        target.server.start()
+        mirror.wait_until_equal("events")
 
     def test_throttle(self):
         source, target = self.start_weir(), self.start_weir()

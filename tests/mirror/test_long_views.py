@@ -20,6 +20,29 @@ def ride(time):
 
 
 class Views(MirrorTest):
+    def test_frozen_source(self):
+        """Fails if time counts as idle while the source does not respond, so that its next record is late."""
+        source, target = self.start_weir(), self.start_weir()
+        node = target.server
+        source.create_topic("rides")
+        target.create_topic("walks")
+        source.append("rides", [ride("00:59")])
+        self.create_mirror(source, target).wait_until_equal("rides")
+        wait(lambda: node.psql("SELECT * FROM topics.rides").stderr, "")
+        source.server.pause()
+        for name in ("rides", "walks"):
+            node.sql(OBJECTS.format(name))
+        wait(lambda: node.query("SELECT n FROM rides_total"), ["1"])
+        target.append("walks", [ride("00:57")])
+        wait(lambda: node.query("SELECT n FROM walks_closed"), ["1"])
+        self.assertEqual(node.query("SELECT n FROM rides_closed"), [])
+        wait(lambda: "may be outdated" in node.psql("SELECT * FROM rides_total").stderr)
+        node.pause()
+        source.server.resume()
+        source.append("rides", [ride("00:59")])
+        node.resume()
+        wait(lambda: node.query("SELECT n FROM rides_closed"), ["2"])
+
     def test_outdated_mirror(self):
         """Fails if a warning is missing, stays or names the source, or if a window closes during a pause."""
         source, target = self.start_weir(), self.start_weir()

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/mirror_skips.h"
 #include "weir/admin/partitions.h"
 #include "weir/base/amounts.h"
 #include "weir/codec/json_writer.h"
@@ -20,6 +21,15 @@ void check_one_mirror(const MirrorStatus& mirror, Findings& findings) {
     findings.push_back({Severity::kWarning, about, std::move(what), std::move(advice)});
   };
   const std::optional<int64_t> lag = mirror.lag();
+  std::vector<std::string> skipped;
+  std::vector<std::string> incomplete;
+  for (const MirrorSkip& skip : mirror.skipped) {
+    if (skip.kind == kMissingRecords)
+      incomplete.push_back(skip.name);
+    else if (skip.needs_attention)
+      skipped.push_back(skip.kind + " " + skip.name);
+  }
+  if (!incomplete.empty()) warn("has promoted an incomplete copy of " + some_names(incomplete), see_status);
   if (state == "promoted") {
     findings.push_back({Severity::kOk, about, "promoted"});
     return;
@@ -40,10 +50,6 @@ void check_one_mirror(const MirrorStatus& mirror, Findings& findings) {
   }
   if (const std::vector<std::string> warnings = mirror_warnings(mirror); !warnings.empty())
     warn(warnings.front() + (warnings.size() > 1 ? fmt::format(" (and {} more)", warnings.size() - 1) : ""), see_status);
-  std::vector<std::string> skipped;
-  for (const MirrorSkip& skip : mirror.skipped) {
-    if (skip.needs_attention) skipped.push_back(skip.kind + " " + skip.name);
-  }
   if (!skipped.empty()) warn("does not copy " + some_names(skipped), see_status);
 }
 

@@ -21,13 +21,6 @@ void visit_fields(auto& field, MirrorTopicStatus& topic) {
   field("partition", topic.partitions);
 }
 
-void visit_fields(auto& field, MirrorSkip& skip) {
-  field("kind", skip.kind);
-  field("name", skip.name);
-  field("reason", skip.reason);
-  field("attention", skip.needs_attention);
-}
-
 void visit_fields(auto& field, MirrorStatus& status) {
   field("definition", status.definition);
   field("topic", status.topics);
@@ -37,6 +30,7 @@ void visit_fields(auto& field, MirrorStatus& status) {
   field("synced", status.synced_at);
   field("groups", status.groups);
   field("acls", status.acls);
+  field("schemas_age", status.schemas_age_ms);
 }
 
 void visit_fields(auto& field, MirrorStatusList& list) { field("mirror", list.mirrors); }
@@ -83,10 +77,15 @@ bool is_source_option(std::string_view name) {
   return name == "security.protocol" || name == "client.id" || name.starts_with("sasl.") || name.starts_with("ssl.");
 }
 
+bool is_registry_option(std::string_view name) {
+  return name == "basic.auth.user.info" || name == "bearer.auth.token" || name.starts_with("ssl.");
+}
+
 bool is_secret_option(std::string_view name) {
   const std::string lowercase = ascii_lower(name);
   return lowercase.contains("password") || lowercase.contains("secret") || lowercase.contains("passphrase") ||
-         name == "ssl.keystore.key" || name == "sasl.jaas.config" || name.starts_with("user_");
+         name.ends_with("ssl.keystore.key") || name.ends_with(".user.info") || name.ends_with(".auth.token") ||
+         name == "sasl.jaas.config" || name.starts_with("user_");
 }
 
 bool has_literal_secret(std::string_view name, std::string_view value) {

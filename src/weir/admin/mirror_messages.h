@@ -36,6 +36,15 @@ void visit_fields(auto& field, MirrorPartitionStatus& status) {
   field("failed", status.is_failed);
   field("error", status.error);
   field("warning", status.warning);
+  field("confirmed_end", status.confirmed_end);
+  field("confirmed_age", status.confirmed_age_ms);
+}
+
+void visit_fields(auto& field, MirrorSkip& skip) {
+  field("kind", skip.kind);
+  field("name", skip.name);
+  field("reason", skip.reason);
+  field("attention", skip.needs_attention);
 }
 
 protocol::DescribeConfigsRequest mirror_status_request(int8_t type, std::string name);
@@ -46,6 +55,8 @@ Result<std::string> mirror_outcome(const protocol::IncrementalAlterConfigsRespon
 
 // Whether a client option affects the connection to a source.
 bool is_source_option(std::string_view name);
+// The same for its schema registry, without kRegistryOptionPrefix.
+bool is_registry_option(std::string_view name);
 // Whether a client option, or an option of sasl.jaas.config, holds a secret.
 bool is_secret_option(std::string_view name);
 // Whether the value has a secret that is not a reference.

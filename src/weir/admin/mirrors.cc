@@ -89,6 +89,30 @@ std::optional<int64_t> total_mirror_lag(const auto& parts) {
   return total;
 }
 
+Result<SourceConfig> mirror_options_of(std::string_view prefix, bool (*is_option)(std::string_view), const std::string& path,
+                                       std::string_view text, std::vector<std::string>& ignored) {
+  const Result<std::vector<Property>> properties = parse_property_lines(text);
+  if (!properties) return fail(ErrorCode::kInvalidArgument, fmt::format("{}:{}", path, properties.error().message()));
+  SourceConfig config;
+  for (const Property& property : *properties) {
+    const std::string_view value = trim(property.value);
+    const std::string name = property.key.starts_with(prefix) ? property.key : std::string(prefix) + property.key;
+    if (!is_option(name.substr(prefix.size()))) {
+      ignored.push_back(property.key);
+    } else if (!has_literal_secret(property.key, value)) {
+      config[name] = value;
+    } else if (path.find_first_of(":}") != std::string::npos || path.starts_with("/dev/fd/") || path.starts_with("/proc/") ||
+               path == "/dev/stdin") {
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("the brokers cannot read {} from {}; use a regular file without ':' or '}}' in its path",
+                              property.key, path));
+    } else {
+      config[name] = fmt::format("${{file:{}:{}}}", path, property.key);
+    }
+  }
+  return config;
+}
+
 }  // namespace
 
 std::optional<int64_t> MirrorPartitionStatus::lag() const {
@@ -129,25 +153,11 @@ client::Task<Result<std::vector<MirrorStatus>>> describe_mirrors(client::Cluster
 }
 
 Result<SourceConfig> source_config_of(const std::string& path, std::string_view text, std::vector<std::string>& ignored) {
-  const Result<std::vector<Property>> properties = parse_property_lines(text);
-  if (!properties) return fail(ErrorCode::kInvalidArgument, fmt::format("{}:{}", path, properties.error().message()));
-  SourceConfig config;
-  for (const Property& property : *properties) {
-    const std::string_view value = trim(property.value);
-    if (!is_source_option(property.key)) {
-      ignored.push_back(property.key);
-    } else if (!has_literal_secret(property.key, value)) {
-      config[property.key] = value;
-    } else if (path.find_first_of(":}") != std::string::npos || path.starts_with("/dev/fd/") || path.starts_with("/proc/") ||
-               path == "/dev/stdin") {
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("the brokers cannot read {} from {}; use a regular file without ':' or '}}' in its path",
-                              property.key, path));
-    } else {
-      config[property.key] = fmt::format("${{file:{}:{}}}", path, property.key);
-    }
-  }
-  return config;
+  return mirror_options_of("", &is_source_option, path, text, ignored);
+}
+
+Result<SourceConfig> registry_config_of(const std::string& path, std::string_view text, std::vector<std::string>& ignored) {
+  return mirror_options_of(kRegistryOptionPrefix, &is_registry_option, path, text, ignored);
 }
 
 client::Task<Result<void>> create_mirror(client::Cluster& cluster, MirrorDefinition definition, CreateMirrorOptions options,

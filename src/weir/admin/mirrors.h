@@ -24,6 +24,9 @@ struct MirrorPartitionStatus {
   bool is_failed = false;         // `error` is permanent
   std::string error;
   std::string warning;  // for example, offsets that the source deleted before they were copied
+  // The source ended at `confirmed_end` this long ago, and that offset is committed here.
+  Offset confirmed_end = kNoOffset;
+  int64_t confirmed_age_ms = 0;
 
   std::optional<int64_t> lag() const;  // in offsets
 };
@@ -38,7 +41,7 @@ struct MirrorTopicStatus {
 
 // Something that is not copied.
 struct MirrorSkip {
-  std::string kind;  // topic, config, group, acl, user or other
+  std::string kind;  // topic, records, config, group, subject, acl, user or other
   std::string name;
   std::string reason;
   bool needs_attention = false;  // false if it follows from the definition or the design
@@ -55,6 +58,7 @@ struct MirrorStatus {
   TimestampMs synced_at = kNoTimestamp;  // the last one without an error, since the coordinator changed
   int64_t groups = 0;                    // whose offsets are copied
   int64_t acls = 0;
+  int64_t schemas_age_ms = -1;  // since the last complete import from definition.registry began
 
   // comparing, promoting, promoted, paused, error, starting or mirroring
   std::string_view state() const;
@@ -70,6 +74,10 @@ client::Task<Result<std::vector<MirrorStatus>>> describe_mirrors(client::Cluster
 // The security options in `text`, the content of the client.properties file at the absolute `path`. Each literal secret becomes
 // the reference ${file:PATH:KEY}, so every broker needs that file. The names of all other options are added to `ignored`.
 Result<SourceConfig> source_config_of(const std::string& path, std::string_view text, std::vector<std::string>& ignored);
+
+// The same for the client of a schema registry. The names get kRegistryOptionPrefix, and are stored with those above.
+Result<SourceConfig> registry_config_of(const std::string& path, std::string_view text, std::vector<std::string>& ignored);
+inline constexpr std::string_view kRegistryOptionPrefix = "schema.registry.";
 
 struct CreateMirrorOptions {
   bool may_truncate = false;  // also attach topics that were promoted here later than on the source

@@ -1,7 +1,6 @@
 #include "weir/backup/schema_restore.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,30 +8,10 @@
 #include "weir/backup/batch_file.h"
 #include "weir/base/amounts.h"
 #include "weir/base/is_among.h"
-#include "weir/client/producer.h"
-#include "weir/registry/registry.h"
 
 namespace weir::backup {
 
 using registry::kSchemasTopic;
-using registry::SubjectVersion;
-
-namespace {
-
-Task<Result<void>> send_schema_records(ClientContext* context, client::Producer* producer,
-                                       const std::vector<registry::SchemasRecord>* records) {
-  std::vector<client::Delivery> deliveries;
-  for (const registry::SchemasRecord& record : *records) {
-    client::OutRecord out{.topic = kSchemasTopic, .partition = PartitionIndex(0), .key = as_bytes(record.key)};
-    if (record.value) out.value = as_bytes(*record.value);
-    WEIR_CO_TRY(client::Delivery delivery, co_await producer->send(out, context->patience()));
-    deliveries.push_back(std::move(delivery));
-  }
-  for (client::Delivery& delivery : deliveries) WEIR_CO_CHECK(co_await delivery.wait(context->env.executor, context->patience()));
-  co_return Result<void>();
-}
-
-}  // namespace
 
 Task<Result<void>> SchemaRestore::prepare(const Manifest* manifest) {
   const auto topic = std::ranges::find(manifest->topics, kSchemasTopic, &BackupTopic::name);
@@ -91,68 +70,28 @@ Task<Result<void>> SchemaRestore::read_saved(const BackupTopic* topic) {
   co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt: {} has a wrong checksum", partition.file));
 }
 
-// Two registries can spell one schema differently.
-bool SchemaRestore::has_same_schema(int32_t id) const {
-  const registry::VersionList stored = target_.subjects().with_id(id);
-  if (stored.empty()) return false;
-  const registry::SchemaSource& source = saved_.with_id(id).front()->source;
-  if (stored.front()->source == source) return true;
-  const Result<registry::SchemaPtr> theirs = target_.subjects().parse(stored.front()->source);
-  const Result<registry::SchemaPtr> ours = saved_.parse(source);
-  return theirs && ours && stored.front()->source.references == source.references &&
-         (*theirs)->normalized_text() == (*ours)->normalized_text();
-}
-
-std::unexpected<Error> SchemaRestore::schema_conflict(std::string_view what) const {
-  return fail(ErrorCode::kAlreadyExists,
-              fmt::format("{} another schema in this cluster than in the {}\n"
-                          "{} into another cluster; or, if no topic here needs its schemas, delete topic {} first",
-                          what, is_import_ ? "source registry" : "backup", is_import_ ? "mirror" : "restore", kSchemasTopic));
-}
-
 Result<void> SchemaRestore::plan_merge() {
-  const registry::Subjects& target = target_.subjects();
-  // In the order of their IDs, so that none looks deleted after an interruption.
-  registry::VersionList versions = saved_.all();
-  std::ranges::sort(versions, {}, &SubjectVersion::id);
-  std::set<std::string> subjects{""};  // with the global settings
-  for (const SubjectVersion* version : versions) {
-    if (!target.with_id(version->id).empty() && !has_same_schema(version->id))
-      return schema_conflict(fmt::format("schema ID {} stands for", version->id));
-    if (target.with_id(version->id).empty() && version->id <= target.highest_id() && saved_topic_ != target_topic_)
-      return schema_conflict(fmt::format("schema ID {} was deleted permanently, and may have stood for", version->id));
-    const SubjectVersion* const stored = target.find(version->subject, version->number);
-    if (stored != nullptr && stored->id != version->id)
-      return schema_conflict(fmt::format("version {} of subject \"{}\" stands for", version->number, version->subject));
-    subjects.insert(version->subject);
-    if (stored != nullptr && (stored->is_deleted == version->is_deleted || (version->is_deleted && !is_import_))) continue;
-    added_.push_back(registry::version_record(*version));
-    ++added_versions_;
-  }
-  if (saved_.highest_id() > target.highest_id()) added_.push_back(registry::highest_id_record(saved_.highest_id()));
-  for (const std::string& subject : subjects) {
-    const registry::SubjectConfig* const saved = saved_.own_config(subject);
-    const registry::SubjectConfig* const stored = target.own_config(subject);
-    if (saved != nullptr &&
-        (stored == nullptr || (is_import_ && (stored->level != saved->level || stored->normalize != saved->normalize))))
-      added_.push_back(registry::config_record(subject, *saved));
-    if (!saved_.own_mode(subject).empty() && target.own_mode(subject).empty())
-      added_.push_back(registry::mode_record(subject, saved_.own_mode(subject)));
-  }
-  return {};
+  plan_ = registry::plan_merge(saved_, target_.subjects(), {.shares_history = saved_topic_ == target_topic_});
+  if (plan_.conflict.empty()) return {};
+  return fail(ErrorCode::kAlreadyExists,
+              fmt::format("{} another schema in this cluster than in the backup\n"
+                          "restore into another cluster; or, if no topic here needs its schemas, delete topic {} first",
+                          plan_.conflict, kSchemasTopic));
 }
 
 void SchemaRestore::describe(const std::map<std::string, RecordSummary>& records, PlanMessages& messages) const {
   if (is_merged_) {
     const std::string topic(kSchemasTopic);
-    messages.notes.add(topic, fmt::format("the registry keeps its schemas, and gains {}", counted(added_versions_, "version")));
+    messages.notes.add(topic, fmt::format("the registry keeps its schemas, and gains {}", counted(plan_.versions, "version")));
     if (unsupported_records_ == 0) return;
     messages.warnings.add(topic, fmt::format("skipped {}, such as those of contexts\nto restore all, delete the topic first",
                                              counted(unsupported_records_, "unsupported record")));
     return;
   }
   for (const auto& [topic, summary] : records) {
-    const auto is_wrong = [this](int32_t id) { return !saved_.with_id(id).empty() && !has_same_schema(id); };
+    const auto is_wrong = [this](int32_t id) {
+      return !saved_.with_id(id).empty() && !registry::has_same_schema(saved_, target_.subjects(), id);
+    };
     const auto id = std::ranges::find_if(summary.schema_ids, is_wrong);
     if (id == summary.schema_ids.end()) continue;
     std::string_view problem = "stands for another schema in this cluster, so they will be decoded incorrectly";
@@ -162,30 +101,14 @@ void SchemaRestore::describe(const std::map<std::string, RecordSummary>& records
   }
 }
 
-Task<Result<size_t>> SchemaRestore::import_subjects(registry::Subjects source, bool is_repeated) {
-  saved_ = std::move(source);
-  is_import_ = true;
-  WEIR_CO_TRY(const bool exists, co_await read_target());
-  if (is_repeated) saved_topic_ = target_topic_;
-  WEIR_CO_CHECK(plan_merge());
-  const size_t versions = added_versions_;
-  if (!exists)
-    WEIR_CO_CHECK(co_await context_.admin.create_topic(registry::new_schemas_topic(), args_.dry_run, context_.patience()));
-  if (!args_.dry_run) WEIR_CO_CHECK(co_await restore());
-  co_return versions;
-}
-
 Task<Result<void>> SchemaRestore::restore() {
-  if (added_.empty()) co_return Result<void>();
+  if (plan_.records.empty()) co_return Result<void>();
   // A client may have registered a schema since the check.
-  added_.clear();
   WEIR_CO_CHECK(co_await read_target());
   WEIR_CO_CHECK(plan_merge());
-  client::Producer producer(context_.cluster, {.request_bytes_max = 2 * registry::kRequestBytesMax, .ends_at_failure = true});
-  const Result<void> sent = co_await send_schema_records(&context_, &producer, &added_);
-  co_await producer.close();
-  if (!sent) co_return fail(sent.error().within(fmt::format("cannot write to topic \"{}\"", kSchemasTopic)));
-  co_return sent;
+  const client::Patience patience = context_.patience();
+  co_return co_await registry::write_records(context_.cluster, plan_.records,
+                                             patience.deadline.when - context_.env.executor.now(), patience.stop);
 }
 
 }  // namespace weir::backup

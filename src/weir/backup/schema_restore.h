@@ -10,6 +10,7 @@
 
 #include "weir/backup/run.h"
 #include "weir/backup/topic_plan.h"
+#include "weir/registry/merge.h"
 #include "weir/registry/topic_reader.h"
 
 namespace weir::backup {
@@ -28,18 +29,12 @@ class SchemaRestore {
   void describe(const std::map<std::string, RecordSummary>& records, PlanMessages& messages) const;
   // Can be repeated after an error.
   Task<Result<void>> restore();
-  // Adds the schemas of another registry instead, and follows its soft deletes and compatibility levels. `is_repeated` if they
-  // were imported before. Returns the number of changed versions. With RestoreArgs::dry_run, it only checks. Errors: as
-  // prepare().
-  Task<Result<size_t>> import_subjects(registry::Subjects source, bool is_repeated);
 
  private:
   // Returns false if the topic is missing, or is being restored.
   Task<Result<bool>> read_target();
   Task<Result<void>> read_saved(const BackupTopic* topic);
   Result<void> plan_merge();
-  std::unexpected<Error> schema_conflict(std::string_view what) const;
-  bool has_same_schema(int32_t id) const;
 
   ClientContext& context_;
   const RestoreArgs& args_;
@@ -49,9 +44,7 @@ class SchemaRestore {
   Uuid target_topic_;
   bool is_target_known_ = true;
   bool is_merged_ = false;
-  bool is_import_ = false;
-  std::vector<registry::SchemasRecord> added_;
-  size_t added_versions_ = 0;
+  registry::MergePlan plan_;
   size_t unsupported_records_ = 0;  // of the backup
 };
 

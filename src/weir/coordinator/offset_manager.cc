@@ -32,7 +32,7 @@ ErrorCode check_consumer_commit(const consumer::State& group, Commit& commit, co
       consumer::check_commit(group, commit.identity.member_id, commit.generation, commit.has_member_epoch);
   if (check.error != ErrorCode::kNone || check.member_to_check == nullptr) return check.error;
   return reject_partitions(commit, [&](const OffsetChange& change) {
-    // Transactional commits identify topics by name only.
+    // Transactional commits before version 6 identify topics by name only.
     const metadata::Topic* const topic = image.topic(std::string_view(change.place.topic));
     const bool has_id = change.value && !change.value->topic_id.is_zero();
     const Uuid id = has_id ? change.value->topic_id : topic == nullptr ? kZeroUuid : topic->id;
@@ -76,7 +76,7 @@ ErrorCode prepare_lowering(const Offsets& offsets, Commit& commit, const metadat
   for (const OffsetChange& change : std::exchange(commit.changes, {})) {
     if (!change.value) continue;
     const std::optional<MirrorTopic> topic = metadata::find_mirror_topic(image, change.value->topic_id);
-    if (!topic || topic->phase > MirrorPhase::kTruncating) return ErrorCode::kPolicyViolation;
+    if (!topic || topic->phase == MirrorPhase::kMirroring || !topic->is_read_only()) return ErrorCode::kPolicyViolation;
     const CommittedOffset* const old = offsets.find(change.place.topic, change.value->topic_id, change.place.partition);
     if (old == nullptr || old->offset < change.value->offset) continue;
     CommittedOffset lowered = *old;

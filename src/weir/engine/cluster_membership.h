@@ -22,6 +22,7 @@ struct ClusterMembership {
   bool is_draining = false;                    // weir.sql.drain
   Uuid export_topic = {};                      // the ID of TopicNames::exports(); zero if that topic does not exist
   int planner_version = sql::kPlannerVersion;  // the latest that every node which can share objects supports
+  std::set<std::string> mirrored_topics = {};  // those that are not promoted yet
   friend bool operator==(const ClusterMembership&, const ClusterMembership&) = default;
 };
 

@@ -92,13 +92,15 @@ Engine::Engine(runtime::Environment& env, client::Cluster& cluster, EngineOption
 
 Engine::~Engine() = default;
 
-Task<Result<void>> Engine::open() { return state_->directory_import.open(); }
+Task<Result<void>> Engine::open() {
+  state_->mirrors.check();
+  return state_->directory_import.open();
+}
 
 Task<Result<void>> Engine::run(runtime::StopToken stop) {
   State& state = *state_;
   runtime::Executor& executor = state.context.env.executor;
   state.system_views.start(*this);
-  state.mirrors.check();
   state.failover.limit_statements_after(stop);
   while (co_await runtime::sleep_until(executor, executor.now() + kReplacementCheck, stop)) {
     state.directory_export.check();

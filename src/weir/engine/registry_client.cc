@@ -116,12 +116,24 @@ Task<Result<streams::RegisteredSchema>> RegistryClient::fetch(const streams::Reg
   co_return streams::RegisteredSchema{registry::int_member(reply, "id").value_or(0), std::move(parsed)};
 }
 
+void RegistryClient::set_mirrored_until(std::optional<MonoTime> time) {
+  constexpr Duration kMissLifetime = 60s;  // the source can still assign the ID
+  if (time == mirrored_until_) return;
+  std::erase_if(missed_at_, [&](const auto& miss) { return mirrored_until_ > miss.second + kMissLifetime; });
+  mirrored_until_ = time;
+}
+
 Task<Result<streams::RegisteredSchema>> RegistryClient::by_id(streams::RegistryLocation registry, int32_t id,
                                                               client::Patience patience) {
   const std::string login = co_await cache_key(&registry, patience);
   const std::pair key(login, id);
   if (const auto cached = cache_.find(key); cached != cache_.end()) co_return streams::RegisteredSchema{id, cached->second};
-  WEIR_CO_TRY(streams::RegisteredSchema found, co_await fetch(&registry, fmt::format("/schemas/ids/{}", id), patience));
+  const std::optional<MonoTime> mirrored_until = registry.url.empty() ? mirrored_until_ : std::nullopt;
+  Result<streams::RegisteredSchema> fetched = co_await fetch(&registry, fmt::format("/schemas/ids/{}", id), patience);
+  if (!fetched && fetched.error().code() == ErrorCode::kNotFound && mirrored_until && missed_at_.size() < kCachedSchemasMax &&
+      *mirrored_until <= missed_at_.try_emplace(id, context_.env.executor.now()).first->second)
+    co_return fail(ErrorCode::kOperationNotAttempted, "the mirror has not copied the schema yet; see weir mirror status");
+  WEIR_CO_TRY(streams::RegisteredSchema found, std::move(fetched));
   if (cache_.size() >= kCachedSchemasMax) cache_.clear();
   cache_[key] = found.schema;
   found.id = id;

@@ -8,6 +8,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -36,6 +37,10 @@ class RegistryClient final : public streams::SchemaRegistries {
                                                                int32_t id, client::Patience patience) override;
   Task<Result<int32_t>> add(streams::RegistryLocation registry, std::string subject, std::shared_ptr<const schema::Schema> schema,
                             client::Patience patience) override;
+
+  // While a mirror copies the cluster's registry, that has the schemas of the source as of `time`. A record can arrive before its
+  // schema, so by_id() fails with kOperationNotAttempted until `time` has passed the first request for an unknown ID.
+  void set_mirrored_until(std::optional<MonoTime> time);
 
   void request_stop() {
     own_.request_stop();
@@ -70,6 +75,8 @@ class RegistryClient final : public streams::SchemaRegistries {
   // By URL and CA file. A request shares its client, so that an entry can be removed at any time.
   std::map<std::pair<std::string, std::string>, std::shared_ptr<http::Client>> clients_;
   Uuid own_topic_;
+  std::optional<MonoTime> mirrored_until_;
+  std::map<int32_t, MonoTime> missed_at_;                                                   // by ID
   std::map<std::pair<std::string, int32_t>, std::shared_ptr<const schema::Schema>> cache_;  // by URL and login, and ID
   std::map<std::pair<std::string, std::string>, SubjectHistory> histories_;                 // the same, by subject
 };

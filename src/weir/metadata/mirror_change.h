@@ -18,6 +18,7 @@ struct MirrorChange {
     kSetPhase,        // moves `topics` to `phase`, if their phase_epoch is current
     kSyncAcls,        // `added_acls` and `removed_acls`
     kSavePartitions,  // `updates`; needs no mirror
+    kSaveFindings,    // `config` has the text of each changed part
   };
 
   Kind kind = Kind::kSavePartitions;

@@ -7,8 +7,9 @@
 namespace weir::metadata {
 
 std::string MirrorPartition::encode() const {
-  return fmt::format("{} {} {} {} {} {} {} {} {} {} {}", mirror_id, saved_in, is_attached ? 1 : 0, complete_at, common_end,
-                     lost_start, lost_end, lost_offsets, truncation.epoch, truncation.offset, truncation.is_full ? 1 : 0);
+  return fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {}", mirror_id, saved_in, is_attached ? 1 : 0, complete_at, common_end,
+                     lost_start, lost_end, lost_offsets, truncation.epoch, truncation.offset, truncation.is_full ? 1 : 0,
+                     former_end, source_end);
 }
 
 MirrorPartition MirrorPartition::decode(std::string_view text) {
@@ -25,7 +26,9 @@ MirrorPartition MirrorPartition::decode(std::string_view text) {
           .lost_start = Offset(field(5, 0)),
           .lost_end = Offset(field(6, 0)),
           .lost_offsets = field(7, 0),
-          .truncation = {LeaderEpoch(static_cast<int32_t>(field(8, -1))), Offset(field(9, 0)), field(10, 0) != 0}};
+          .truncation = {LeaderEpoch(static_cast<int32_t>(field(8, -1))), Offset(field(9, 0)), field(10, 0) != 0},
+          .former_end = Offset(field(11, -1)),
+          .source_end = Offset(field(12, -1))};
 }
 
 std::string mirror_partition_key(Uuid topic_id, PartitionIndex index) {

@@ -30,6 +30,8 @@ struct MirrorPartition {
   Offset lost_end{0};
   int64_t lost_offsets = 0;
   MirrorTruncation truncation = {};
+  Offset former_end = kNoOffset;  // the log was emptied to be written again, and is incomplete until it reaches this offset
+  Offset source_end = kNoOffset;  // the last known; updated only while the copy is behind
 
   std::string encode() const;
   // Missing fields have their defaults.

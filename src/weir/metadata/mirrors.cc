@@ -5,6 +5,8 @@
 namespace weir::metadata {
 namespace {
 
+constexpr std::string_view kImportedSchemasTopic = "_schemas";
+
 const ConfigMap& mirror_entries(const MetadataImage& image) { return image.config({ConfigResourceType::kBroker, ""}); }
 
 // Calls `visit` with the rest of each key and its value.
@@ -55,6 +57,30 @@ std::map<Uuid, Acl> acls_of_mirror(const MetadataImage& image, Uuid mirror_id) {
     if (const Acl* const acl = image.acls.find(id); acl != nullptr && value == mirror_id.text()) acls.emplace(id, *acl);
   });
   return acls;
+}
+
+std::optional<MirrorDefinition> find_schema_importer(const MetadataImage& image, std::string_view topic) {
+  if (topic != kImportedSchemasTopic) return std::nullopt;
+  for (MirrorDefinition& mirror : all_mirrors(image)) {
+    if (!mirror.is_promoted && !mirror.registry.empty()) return std::move(mirror);
+  }
+  return std::nullopt;
+}
+
+std::set<std::string> mirrored_topic_names(const MetadataImage& image) {
+  std::set<std::string> names;
+  if (!has_mirrors(image)) return names;
+  for_each_mirror_entry(image, kMirrorTopicPrefix, [&](std::string_view, const std::string& value) {
+    if (MirrorTopic topic = MirrorTopic::decode(value); topic.is_read_only()) names.insert(std::move(topic.name));
+  });
+  if (find_schema_importer(image, kImportedSchemasTopic)) names.emplace(kImportedSchemasTopic);
+  return names;
+}
+
+std::string find_mirror_findings(const MetadataImage& image, Uuid mirror_id, std::string_view part) {
+  const std::string* const value =
+      mirror_entries(image).find(fmt::format("{}{}.{}", kMirrorFindingsPrefix, mirror_id.text(), part));
+  return value == nullptr ? std::string() : *value;
 }
 
 bool may_differ_in_mirrors(const MetadataImage& before, const MetadataImage& after) {

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,7 @@ inline constexpr std::string_view kMirrorFeature = "weir.mirror";
 inline constexpr std::string_view kMirrorDefinitionPrefix = "weir.mirror.state.definition.";  // and the name
 inline constexpr std::string_view kMirrorTopicPrefix = "weir.mirror.state.topic.";            // and the local topic ID
 inline constexpr std::string_view kMirrorAclPrefix = "weir.mirror.state.acl.";                // and the ID of a copied ACL
+inline constexpr std::string_view kMirrorFindingsPrefix = "weir.mirror.state.findings.";      // the mirror's ID, '.' and a part
 
 bool has_mirrors(const MetadataImage& image);
 std::vector<MirrorDefinition> all_mirrors(const MetadataImage& image);
@@ -30,6 +32,12 @@ std::optional<MirrorTopic> find_mirror_topic(const MetadataImage& image, Uuid to
 std::map<Uuid, MirrorTopic> topics_of_mirror(const MetadataImage& image, Uuid mirror_id);
 // The ACLs that the mirror has copied and that still exist.
 std::map<Uuid, Acl> acls_of_mirror(const MetadataImage& image, Uuid mirror_id);
+// The unpromoted mirror that imports the schemas of another registry, if `topic` is that of the local one.
+std::optional<MirrorDefinition> find_schema_importer(const MetadataImage& image, std::string_view topic);
+// The read-only topics, and that of the registry while schemas are imported.
+std::set<std::string> mirrored_topic_names(const MetadataImage& image);
+// What the coordinator has stored with MirrorChange::Kind::kSaveFindings; empty if nothing.
+std::string find_mirror_findings(const MetadataImage& image, Uuid mirror_id, std::string_view part);
 
 // False if the two images certainly have the same mirror state. Takes constant time.
 bool may_differ_in_mirrors(const MetadataImage& before, const MetadataImage& after);

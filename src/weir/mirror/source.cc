@@ -112,10 +112,22 @@ Result<void> Source::check_cluster_id() const {
                           definition_.source_cluster_id));
 }
 
+Task<Result<SourceConfig>> SourceFactory::registry_options(MirrorDefinition definition) {
+  SourceConfig config;
+  for (const auto& option : definition.source_config) {
+    if (!option.first.starts_with(admin::kRegistryOptionPrefix)) continue;
+    const std::string name = option.first.substr(admin::kRegistryOptionPrefix.size());
+    if (!admin::is_registry_option(name)) co_return invalid_source(fmt::format("{} is not supported for a registry", name));
+    WEIR_CO_TRY(config[name], co_await resolve_source_option(context_, name, option.second));
+  }
+  co_return config;
+}
+
 Task<Result<std::unique_ptr<Source>>> SourceFactory::open(MirrorDefinition definition) {
   SourceConfig config;
   for (const auto& option : definition.source_config) {
     const std::string& name = option.first;
+    if (name.starts_with(admin::kRegistryOptionPrefix)) continue;
     if (!admin::is_source_option(name)) co_return invalid_source(fmt::format("{} is not supported for a source", name));
     if (name != "client.id" && !definition.source_config.contains("security.protocol"))
       co_return invalid_source(fmt::format("{} has no effect without security.protocol", name));

@@ -49,6 +49,8 @@ class SourceFactory {
 
   // Does not connect. Errors: kInvalidConfig, kPermissionDenied, kUnavailable (a secret is missing). None contains a secret.
   Task<Result<std::unique_ptr<Source>>> open(MirrorDefinition definition);
+  // The options for definition.registry, without their prefix. Errors: as above.
+  Task<Result<SourceConfig>> registry_options(MirrorDefinition definition);
   connect::Context& context() { return context_; }
 
  private:

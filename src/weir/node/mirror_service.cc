@@ -3,6 +3,7 @@
 #include <functional>
 
 #include "weir/connect/context.h"
+#include "weir/http/outbound_dialer.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/mirror/sync/mirror_coordinator.h"
 #include "weir/node/broker.h"
@@ -20,6 +21,7 @@ struct MirrorParts final : mirror::PartitionStateStore {
       : options(context.options),
         env(context.named("mirror")),
         outside(env, options.engine.sender.outbound, options.engine.connector_access, options.engine.sender.proxy),
+        dialer(env, options.engine.sender.outbound),
         sources(outside, options.server.shards),
         transport(env.executor, services, inter_broker_address(options), "weir-mirror"),
         cluster(context.named("mirror", context.to_brokers), client_options()),
@@ -29,7 +31,8 @@ struct MirrorParts final : mirror::PartitionStateStore {
                     cluster,
                     options.static_config,
                     options.server.node_id,
-                    services.authorizer.is_enabled()},
+                    services.authorizer.is_enabled(),
+                    {.outbound = &dialer, .proxy = options.engine.sender.proxy}},
         fetchers({.env = env,
                   .partitions = services.partitions,
                   .logs = services.logs,
@@ -53,6 +56,7 @@ struct MirrorParts final : mirror::PartitionStateStore {
   const NodeOptions& options;
   runtime::Environment env;
   connect::Context outside;
+  http::OutboundDialer dialer;
   mirror::SourceFactory sources;
   LoopbackTransport transport;
   client::Cluster cluster;

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "weir/cli/mirror/mirror.h"
-#include "weir/cli/mirror/schemas.h"
 #include "weir/codec/json_writer.h"
 
 namespace weir::cli {
@@ -27,9 +26,6 @@ constexpr std::string_view kMirrorResumePage = R"(weir mirror resume: continue c
 
 usage: weir mirror resume NAME [options]
 
-For a mirror that was created with --registry, it also imports new schemas, even if the mirror is not paused.
-
-  --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
@@ -55,7 +51,6 @@ example
 )";
 
 struct MirrorChangeArgs : MirrorArgs {
-  std::string registry_config;
   bool is_forced = false;
 };
 
@@ -71,11 +66,9 @@ Task<Result<void>> run_mirror_pause(ClientContext& context, MirrorChangeArgs arg
 }
 
 Task<Result<void>> run_mirror_resume(ClientContext& context, MirrorChangeArgs args) {
-  WEIR_CO_TRY(const admin::MirrorStatus mirror, co_await find_mirror(context, args.name));
   WEIR_CO_CHECK(co_await admin::resume_mirror(context.cluster, args.name, context.patience()));
   print_mirror_change(args, "resumed");
-  const SchemaImport schemas{.url = mirror.definition.registry, .config = args.registry_config};
-  co_return co_await import_schemas(context, schemas);
+  co_return Result<void>();
 }
 
 Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorChangeArgs args) {
@@ -84,6 +77,7 @@ Task<Result<void>> run_mirror_delete(ClientContext& context, MirrorChangeArgs ar
     const admin::PromoteOptions options{.is_forced = true};
     WEIR_CO_TRY(const auto promoted, co_await admin::promote_mirror(context.cluster, args.name, options, context.patience()));
     warn_about_lag(promoted);
+    warn_about_omissions(promoted);
     deleted = co_await admin::delete_mirror(context.cluster, args.name, context.patience());
   }
   if (deleted) print_mirror_change(args, "deleted");
@@ -99,7 +93,6 @@ std::function<int()> declare_mirror_pause(command::OptionList& options) {
 std::function<int()> declare_mirror_resume(command::OptionList& options) {
   const auto args = std::make_shared<MirrorChangeArgs>();
   declare_mirror(options, *args);
-  options.text("--registry-config", args->registry_config);
   return [args] { return command::run_client(*args, args->cluster, &run_mirror_resume); };
 }
 

@@ -8,6 +8,7 @@
 #include "weir/cli/mirror/mirror.h"
 #include "weir/cli/mirror/schemas.h"
 #include "weir/command/when.h"
+#include "weir/http/url.h"
 #include "weir/runtime/wait_queue.h"
 
 namespace weir::cli {
@@ -25,7 +26,8 @@ usage: weir mirror create NAME --from HOST:PORT[,HOST:PORT...] [options]
   --groups REGEX              groups whose offsets to copy (default: all)
   --acls                      also copy ACLs
   --registry URL              import schemas from this registry, instead of mirroring the topic _schemas
-  --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*
+  --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*; brokers read it
+                              like --source-config
   --throttle BYTES            limit per second and broker, such as 50m
   --truncate                  remove the local records that the source lacks, after saving them as a backup
   --backup-dir DIR            directory for that backup (default: NAME-truncated-TIME)
@@ -124,9 +126,13 @@ Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
   if (args.source_config) {
     WEIR_CO_TRY(definition.source_config, read_source_config(*args.source_config));
   }
-  SchemaImport schemas{
-      .url = definition.registry, .config = args.registry_config, .is_repeated = args.options.replaces, .is_dry_run = true};
-  WEIR_CO_CHECK(co_await import_schemas(context, schemas));
+  if (!definition.registry.empty() && !http::Url::parse(definition.registry))
+    co_return fail(ErrorCode::kInvalidArgument,
+                   "--registry: expected http[s]://HOST[:PORT][/PATH]; pass credentials with --registry-config");
+  if (!args.registry_config.empty()) {
+    WEIR_CO_TRY(SourceConfig options, read_registry_config(args.registry_config));
+    definition.source_config.merge(options);
+  }
   WEIR_CO_CHECK(co_await admin::create_mirror(context.cluster, definition, args.options, context.patience()));
 
   const Result<bool> is_divergent = co_await save_divergent_records(context, &args);
@@ -137,9 +143,6 @@ Task<Result<void>> start_mirror(ClientContext& context, MirrorCreateArgs args) {
   if (!is_divergent) co_return fail(is_divergent.error());
   if (*is_divergent) WEIR_CO_CHECK(co_await admin::truncate_mirror(context.cluster, args.name, context.patience()));
 
-  schemas.is_dry_run = false;
-  if (const Result<void> imported = co_await import_schemas(context, schemas); !imported)
-    co_return fail(imported.error().within("the mirror was created, but weir mirror resume must import its schemas"));
   WEIR_CO_TRY(admin::MirrorStatus mirror, co_await wait_for_first_fetches(context, args.name));
   co_await replace_unused_registry(context, &mirror);
   print_mirror(mirror, args.cluster.json);

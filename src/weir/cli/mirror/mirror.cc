@@ -8,6 +8,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/admin/findings.h"
+#include "weir/admin/mirror_skips.h"
 #include "weir/base/amounts.h"
 #include "weir/command/whole_file.h"
 
@@ -35,6 +36,24 @@ examples
 
 constexpr size_t kSourceConfigBytesMax = 1 << 20;
 
+Result<SourceConfig> read_mirror_options(const std::string& flag, decltype(&admin::source_config_of) parse,
+                                         const std::string& path) {
+  const auto invalid = [&](const Error& error) { return fail(ErrorCode::kInvalidArgument, flag + ": " + error.message()); };
+  const Result<std::string> text = command::read_text_file(path, kSourceConfigBytesMax);
+  if (!text) return invalid(text.error());
+  // Symbolic links are not resolved, because their targets change when a mounted secret is rotated.
+  char here[PATH_MAX];
+  const bool is_relative = !path.starts_with('/') && getcwd(here, sizeof here) != nullptr;
+  std::vector<std::string> ignored;
+  Result<SourceConfig> config = parse(is_relative ? std::string(here) + "/" + path : path, *text, ignored);
+  if (!config) return invalid(config.error());
+  for (const char* const name : {"bootstrap.servers", "schema.registry.url", "basic.auth.credentials.source"})
+    std::erase(ignored, name);
+  if (!ignored.empty())
+    command::report_warning(fmt::format("{}: these options have no effect: {}", flag, fmt::join(ignored, ", ")));
+  return config;
+}
+
 }  // namespace
 
 void declare_mirror(command::OptionList& options, MirrorArgs& into) {
@@ -50,21 +69,11 @@ Task<Result<admin::MirrorStatus>> find_mirror(ClientContext& context, std::strin
 }
 
 Result<SourceConfig> read_source_config(const std::string& path) {
-  const auto invalid = [](const Error& error) {
-    return fail(ErrorCode::kInvalidArgument, "--source-config: " + error.message());
-  };
-  const Result<std::string> text = command::read_text_file(path, kSourceConfigBytesMax);
-  if (!text) return invalid(text.error());
-  // Symbolic links are not resolved, because their targets change when a mounted secret is rotated.
-  char here[PATH_MAX];
-  const bool is_relative = !path.starts_with('/') && getcwd(here, sizeof here) != nullptr;
-  std::vector<std::string> ignored;
-  Result<SourceConfig> config = admin::source_config_of(is_relative ? std::string(here) + "/" + path : path, *text, ignored);
-  if (!config) return invalid(config.error());
-  std::erase(ignored, "bootstrap.servers");
-  if (!ignored.empty())
-    command::report_warning(fmt::format("--source-config: these options have no effect: {}", fmt::join(ignored, ", ")));
-  return config;
+  return read_mirror_options("--source-config", &admin::source_config_of, path);
+}
+
+Result<SourceConfig> read_registry_config(const std::string& path) {
+  return read_mirror_options("--registry-config", &admin::registry_config_of, path);
 }
 
 bool needs_truncation(const admin::MirrorTopicStatus& topic, const admin::MirrorPartitionStatus& partition) {
@@ -85,8 +94,19 @@ void warn_about_lag(const admin::MirrorStatus& promoted) {
     }
   }
   command::report_warning(
-      fmt::format("the promotion was forced, so the source may have records that were not copied\nlast known lag: {}",
-                  behind.empty() ? "0" : admin::some_names(behind)));
+      fmt::format("the promotion was forced, so the source may have records{} that were not copied\nlast known lag: {}",
+                  promoted.definition.registry.empty() ? "" : " and schemas", behind.empty() ? "0" : admin::some_names(behind)));
+}
+
+// The warnings of the partitions are from before the promotion. Those that still apply have become skips.
+void warn_about_omissions(const admin::MirrorStatus& promoted) {
+  for (const std::string& warning : promoted.warnings) command::report_warning(warning);
+  for (const admin::MirrorSkip& skip : promoted.skipped) {
+    if (skip.kind == admin::kMissingRecords)
+      command::report_warning(fmt::format("{} is incomplete: {}", skip.name, skip.reason));
+    else if (skip.needs_attention)
+      command::report_warning(fmt::format("{} {} was not copied: {}", skip.kind, skip.name, skip.reason));
+  }
 }
 
 extern constinit const command::Command kMirrorCommand{"mirror", kMirrorPage, nullptr};

@@ -17,8 +17,9 @@ struct MirrorArgs {
 
 void declare_mirror(command::OptionList& options, MirrorArgs& into);
 Task<Result<admin::MirrorStatus>> find_mirror(ClientContext& context, std::string name);
-// Reads --source-config, and warns about the options that have no effect. Errors: kInvalidArgument.
+// These read --source-config and --registry-config, and warn about options without effect. Errors: kInvalidArgument.
 Result<SourceConfig> read_source_config(const std::string& path);
+Result<SourceConfig> read_registry_config(const std::string& path);
 
 // Whether the partition has records that the source lacks, and waits for their truncation.
 bool needs_truncation(const admin::MirrorTopicStatus& topic, const admin::MirrorPartitionStatus& partition);
@@ -26,5 +27,6 @@ std::string mirror_lag_text(std::optional<int64_t> lag);
 void print_mirror(const admin::MirrorStatus& mirror, bool is_json);
 // Reports what a forced promotion has not copied.
 void warn_about_lag(const admin::MirrorStatus& promoted);
+void warn_about_omissions(const admin::MirrorStatus& promoted);
 
 }  // namespace weir::cli

@@ -1,12 +1,9 @@
 // weir mirror promote.
-#include <set>
-
 #include <fmt/format.h>
 
 #include "weir/admin/mirror_health.h"
 #include "weir/base/amounts.h"
 #include "weir/cli/mirror/mirror.h"
-#include "weir/cli/mirror/schemas.h"
 #include "weir/codec/json_writer.h"
 
 namespace weir::cli {
@@ -22,7 +19,6 @@ everything is copied, and no transaction is open. If it is interrupted, run it a
   --topics REGEX              promote only these topics; the others are still copied
   --force                     do not wait for the source: give up the lag, and abort open transactions
   --timeout DURATION          fail after this time, without changing a topic (default 60s)
-  --registry-config FILE      properties file for the source's registry: basic.auth.user.info, ssl.*
   -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
@@ -37,7 +33,6 @@ struct MirrorPromoteArgs : MirrorArgs {
   std::optional<std::string> topics;
   bool is_forced = false;
   int64_t timeout_ms = 60'000;
-  std::string registry_config;
 };
 
 void print_promotion(const MirrorPromoteArgs& args, const admin::MirrorStatus& promoted) {
@@ -55,22 +50,8 @@ void print_promotion(const MirrorPromoteArgs& args, const admin::MirrorStatus& p
   }
 }
 
-void warn_about_omissions(const admin::MirrorStatus& before, const admin::MirrorStatus& after) {
-  std::set<std::string> warnings;
-  for (const admin::MirrorStatus* status : {&before, &after}) {
-    for (std::string& warning : admin::mirror_warnings(*status)) warnings.insert(std::move(warning));
-    for (const admin::MirrorSkip& skip : status->skipped) {
-      if (skip.needs_attention) warnings.insert(fmt::format("{} {} was not copied: {}", skip.kind, skip.name, skip.reason));
-    }
-  }
-  for (const std::string& warning : warnings) command::report_warning(warning);
-}
-
 Task<Result<void>> promote_mirror_topics(ClientContext& context, MirrorPromoteArgs args) {
   if (args.topics == "") co_return fail(ErrorCode::kInvalidArgument, "--topics is empty; omit it to promote all topics");
-  WEIR_CO_TRY(const admin::MirrorStatus before, co_await find_mirror(context, args.name));
-  const SchemaImport schemas{.url = before.definition.registry, .config = args.registry_config};
-  if (!args.is_forced) WEIR_CO_CHECK(co_await import_schemas(context, schemas));
   const admin::PromoteOptions options{.topics = args.topics.value_or(""),
                                       .is_forced = args.is_forced,
                                       .timeout = std::chrono::milliseconds(args.timeout_ms),
@@ -78,14 +59,7 @@ Task<Result<void>> promote_mirror_topics(ClientContext& context, MirrorPromoteAr
   const client::Patience patience{Deadline::at(context.patience().deadline.when + options.timeout), context.stop};
   WEIR_CO_TRY(const admin::MirrorStatus promoted, co_await admin::promote_mirror(context.cluster, args.name, options, patience));
   print_promotion(args, promoted);
-  warn_about_omissions(before, promoted);
-  // A producer may have registered a schema during the wait.
-  const Result<void> imported = co_await import_schemas(context, schemas);
-  if (imported) co_return imported;
-  const Error error =
-      imported.error().within("the topics are promoted, but recent schemas may be missing until this command is repeated");
-  if (!args.is_forced) co_return fail(error);
-  command::report_warning(error.message());
+  warn_about_omissions(promoted);
   co_return Result<void>();
 }
 
@@ -95,7 +69,6 @@ std::function<int()> declare_mirror_promote(command::OptionList& options) {
   options.text("--topics", args->topics);
   options.flag("--force", args->is_forced);
   options.duration("--timeout", args->timeout_ms, INT32_MAX);
-  options.text("--registry-config", args->registry_config);
   return [args] { return command::run_client(*args, args->cluster, &promote_mirror_topics); };
 }
 

@@ -87,8 +87,7 @@ void print_mirror(const admin::MirrorStatus& mirror, bool is_json) {
   if (!definition.groups.empty()) fmt::print("groups matching {}\n", command::printable(definition.groups));
   if (definition.throttle_bytes > 0)
     fmt::print("throttled to {}/s per broker\n", bytes_text(static_cast<double>(definition.throttle_bytes)));
-  if (!definition.registry.empty())
-    fmt::print("schemas from {}, imported by create, resume and promote\n", command::printable(definition.registry));
+  if (!definition.registry.empty()) fmt::print("schemas from {}\n", command::printable(definition.registry));
   command::Table table({"TOPIC", "STATE", ">PARTITIONS", ">LAG"});
   for (const admin::MirrorTopicStatus& topic : mirror.topics) {
     const bool is_promoted = topic.phase == MirrorPhase::kPromoted;

@@ -107,6 +107,7 @@ Task<TopicMirror> read_topic_mirror(ClientContext& context, std::string name) {
   const Result<admin::MirrorStatus> status = co_await find_mirror(context, found.name);
   if (!status) co_return found;
   const auto topic = std::ranges::find(status->topics, name, &admin::MirrorTopicStatus::name);
+  found.state = status->state();  // for imported schemas
   if (topic == status->topics.end()) co_return found;
   found.state = admin::mirror_topic_state(*status, *topic);
   found.lag = topic->lag();

@@ -5,13 +5,14 @@
 
 #include <fmt/core.h>
 
+#include "weir/registry/records.h"
+
 namespace weir::engine {
 namespace {
 
 constexpr Duration kMirrorWatchInterval = 1s;
 constexpr Duration kMirrorWatchTimeout = 10s;
 constexpr Duration kMirrorStaleAfter = 5s;
-constexpr int64_t kMirrorBackfillLagMin = 1000;
 
 std::string_view mirror_delay_reason(const admin::MirrorStatus& mirror, const admin::MirrorTopicStatus& topic, bool is_behind) {
   if (mirror.definition.is_paused) return "is paused";
@@ -19,7 +20,8 @@ std::string_view mirror_delay_reason(const admin::MirrorStatus& mirror, const ad
   if (std::ranges::any_of(topic.partitions, [](const auto& one) { return !one.error.empty(); }))
     return "is retrying after an error";
   if (topic.phase != MirrorPhase::kMirroring) return "has not begun copying";
-  return is_behind ? "is catching up" : "";
+  if (!is_behind) return "";
+  return topic.lag() == 0 ? "is waiting for its source" : "is catching up";
 }
 
 streams::TopicCondition delayed_by_mirror(std::string_view topic, std::string_view reason) {
@@ -32,30 +34,13 @@ streams::TopicCondition delayed_by_mirror(std::string_view topic, std::string_vi
 
 }  // namespace
 
-void MirrorWatch::Progress::update(const admin::MirrorTopicStatus& topic, MonoTime now) {
-  const std::optional<int64_t> lag = topic.lag();
-  if (!lag) return;
-  const auto is_below_target = [&](const admin::MirrorPartitionStatus& one) {
-    const auto end = target.find(one.partition);
-    return end != target.end() && one.local_end < std::min(end->second, one.source_end);
-  };
-  if (std::ranges::any_of(topic.partitions, is_below_target)) return;
-  if (!target.empty()) reached_at = target_set_at;
-  if (*lag == 0) reached_at = now;
-  for (const admin::MirrorPartitionStatus& one : topic.partitions) target[one.partition] = one.source_end;
-  target_set_at = now;
-}
-
-bool MirrorWatch::Progress::is_behind(const admin::MirrorTopicStatus& topic, MonoTime now) const {
-  if (reached_at) return now - *reached_at > kMirrorStaleAfter;
-  // In the first status, a small lag may be that of a healthy mirror.
-  return now != target_set_at || topic.lag().value_or(kMirrorBackfillLagMin) >= kMirrorBackfillLagMin;
-}
-
 void MirrorWatch::check() {
-  // Only the engine of a node has this option. Any other may be connected to Apache Kafka, which logs the request as an error.
-  if (!context_.options.may_register_schemas || context_.stop.stop_requested()) return;
-  if (!std::exchange(is_polling_, true)) tasks_.spawn(&MirrorWatch::run, this);
+  if (!context_.options.membership || context_.stop.stop_requested()) return;
+  const std::set<std::string>& topics = context_.options.membership->mirrored_topics;
+  std::erase_if(ends_, [&](const auto& one) { return !topics.contains(one.first); });
+  for (const std::string& topic : topics) ends_.try_emplace(topic);
+  publish();
+  if (!ends_.empty() && !std::exchange(is_polling_, true)) tasks_.spawn(&MirrorWatch::run, this);
 }
 
 Task<void> MirrorWatch::close() { (void)co_await tasks_.join(); }
@@ -63,50 +48,55 @@ Task<void> MirrorWatch::close() { (void)co_await tasks_.join(); }
 Task<void> MirrorWatch::run(MirrorWatch* self) {
   EngineContext& context = self->context_;
   runtime::Executor& executor = context.env.executor;
-  for (;;) {
+  while (!self->ends_.empty()) {
+    const MonoTime asked = executor.now();
     const auto mirrors = co_await admin::describe_mirrors(context.cluster, "", context.patience(kMirrorWatchTimeout));
     if (context.stop.stop_requested()) co_return;
     if (mirrors) {
-      self->on_status(*mirrors);
+      self->on_status(*mirrors, asked);
     } else {
-      self->on_unknown_status();
+      for (const auto& [name, ends] : self->ends_)
+        self->conditions_[name] = delayed_by_mirror(name, "does not report its status");
     }
-    self->is_polling_ = !self->topics_.empty();
-    if (!self->is_polling_) co_return;
+    self->publish();
     if (!co_await runtime::sleep_until(executor, executor.now() + kMirrorWatchInterval, context.stop.token())) co_return;
   }
+  self->is_polling_ = false;
 }
 
-void MirrorWatch::on_status(const std::vector<admin::MirrorStatus>& mirrors) {
-  const MonoTime now = context_.env.executor.now();
-  std::map<std::string, Progress> earlier = std::exchange(topics_, {});
-  streams::TopicConditions conditions;
+void MirrorWatch::on_status(const std::vector<admin::MirrorStatus>& mirrors, MonoTime asked) {
+  conditions_.clear();
   for (const admin::MirrorStatus& mirror : mirrors) {
+    if (mirror.schemas_age_ms >= 0) schemas_at_ = std::max(schemas_at_, asked + mirror.schemas_age_ms * -1ms);
     for (const admin::MirrorTopicStatus& topic : mirror.topics) {
-      if (topic.phase == MirrorPhase::kStopping || topic.phase == MirrorPhase::kPromoted) continue;
-      Progress& progress = topics_.emplace(topic.name, std::move(earlier[topic.name])).first->second;
-      progress.update(topic, now);
-      const std::string_view reason = mirror_delay_reason(mirror, topic, progress.is_behind(topic, now));
-      if (!reason.empty()) conditions[topic.name] = delayed_by_mirror(topic.name, reason);
-      if (!progress.reached_at) conditions[topic.name].is_delayed = true;
+      if (topic.phase >= MirrorPhase::kStopping || !ends_.contains(topic.name)) continue;
+      bool is_behind = false;
+      for (const admin::MirrorPartitionStatus& one : topic.partitions) {
+        streams::SourceLogEnd& end = ends_[topic.name][one.partition];
+        if (one.confirmed_end != kNoOffset) {
+          end = {one.confirmed_end, asked + one.confirmed_age_ms * -1ms};
+          if (topic.name == registry::kSchemasTopic) schemas_at_ = std::max(schemas_at_, end.at);
+        }
+        is_behind = is_behind || end.offset == kNoOffset || asked - end.at > kMirrorStaleAfter;
+      }
+      const std::string_view reason = mirror_delay_reason(mirror, topic, is_behind);
+      if (!reason.empty()) conditions_[topic.name] = delayed_by_mirror(topic.name, reason);
       const auto lossy = std::ranges::find_if(topic.partitions, [](const auto& one) { return !one.warning.empty(); });
       if (lossy == topic.partitions.end()) continue;
-      conditions[topic.name].warnings.push_back({"reads a topic whose mirror may have missed records",
-                                                 fmt::format("{}-{}: {}", topic.name, lossy->partition.value(), lossy->warning)});
+      conditions_[topic.name].warnings.push_back(
+          {"reads a topic whose mirror may have missed records",
+           fmt::format("{}-{}: {}", topic.name, lossy->partition.value(), lossy->warning)});
     }
   }
-  publish(std::move(conditions));
 }
 
-void MirrorWatch::on_unknown_status() {
-  streams::TopicConditions conditions;
-  for (const auto& [name, progress] : topics_) conditions[name] = delayed_by_mirror(name, "does not report its status");
-  publish(std::move(conditions));
-}
-
-void MirrorWatch::publish(streams::TopicConditions conditions) {
-  if (conditions == readers_.conditions()) return;
-  readers_.set_conditions(std::move(conditions));
+void MirrorWatch::publish() {
+  readers_.set_source_ends(ends_);
+  const bool has_schemas = ends_.contains(std::string(registry::kSchemasTopic));
+  context_.schemas.set_mirrored_until(has_schemas ? std::optional(schemas_at_) : std::nullopt);
+  std::erase_if(conditions_, [&](const auto& one) { return !ends_.contains(one.first); });
+  if (conditions_ == readers_.conditions()) return;
+  readers_.set_conditions(conditions_);
   context_.notifier.notify();
 }
 

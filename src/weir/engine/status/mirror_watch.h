@@ -2,13 +2,10 @@
 //
 // Owner: Engine, on its shard.
 //
-// Invariants: it polls only while a mirror copies, and once after check(). Its warnings quote no error, because errors
+// Invariants: it polls only while ClusterMembership::mirrored_topics is not empty. Its warnings quote no error, because errors
 // contain the addresses of the source.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
 #include <vector>
 
 #include "weir/admin/mirrors.h"
@@ -23,30 +20,21 @@ class MirrorWatch {
   MirrorWatch(EngineContext& context, streams::TopicReaders& readers)
       : context_(context), readers_(readers), tasks_(context.env.executor) {}
 
-  // Call it when a mirror may have been created.
+  // Call it before the first job starts, and when the membership has changed.
   void check();
   // Call it after EngineContext::stop was triggered.
   Task<void> close();
 
  private:
-  // The lag of a busy topic is never 0, so the copy is compared with earlier end offsets of the source.
-  struct Progress {
-    std::map<PartitionIndex, Offset> target;
-    MonoTime target_set_at;
-    std::optional<MonoTime> reached_at;  // the target_set_at of the last target that was reached
-
-    void update(const admin::MirrorTopicStatus& topic, MonoTime now);
-    bool is_behind(const admin::MirrorTopicStatus& topic, MonoTime now) const;
-  };
-
   static Task<void> run(MirrorWatch* self);
-  void on_status(const std::vector<admin::MirrorStatus>& mirrors);
-  void on_unknown_status();
-  void publish(streams::TopicConditions conditions);
+  void on_status(const std::vector<admin::MirrorStatus>& mirrors, MonoTime asked);
+  void publish();
 
   EngineContext& context_;
   streams::TopicReaders& readers_;
-  std::map<std::string, Progress> topics_;
+  streams::SourceLogEnds ends_;
+  streams::TopicConditions conditions_;
+  MonoTime schemas_at_{INT64_MIN};
   bool is_polling_ = false;
   runtime::TaskGroup tasks_;
 };

@@ -59,6 +59,7 @@ class MirrorEditor {
     if (change_.kind == kDelete) return exists ? remove() : Result<void>();
     if (!exists) return fail(ErrorCode::kResourceNotFound, fmt::format("mirror \"{}\" does not exist", change_.mirror));
     if (change_.kind == kSetPhase) return set_phase();
+    if (change_.kind == kSaveFindings) return save_findings();
     if (stored->is_promoted && !change_.definition.is_promoted)
       return fail(ErrorCode::kPolicyViolation,
                   fmt::format("mirror \"{}\" has been promoted; it can only be deleted", change_.mirror));
@@ -150,10 +151,11 @@ class MirrorEditor {
       set_state(key_of(kMirrorTopicPrefix, id), is_needed ? std::optional(state.encode()) : std::nullopt);
     }
     set_state(std::string(kMirrorDefinitionPrefix) + change_.mirror, std::nullopt);
-    // Marks that do not fit the batch remain, without effect.
+    // Entries that do not fit the batch remain, without effect.
     const ConfigMap before = entries();
     for (const auto& [key, value] : before) {
-      if (key.starts_with(kMirrorAclPrefix) && value == change_.mirror_id.text() && draft_.size() < kRecordsPerChangeMax)
+      const bool is_mark = key.starts_with(kMirrorAclPrefix) && value == change_.mirror_id.text();
+      if ((is_mark || key.starts_with(key_of(kMirrorFindingsPrefix, change_.mirror_id))) && draft_.size() < kRecordsPerChangeMax)
         set_state(key, std::nullopt);
     }
     return {};
@@ -266,6 +268,14 @@ class MirrorEditor {
     for (MetadataRecord& record : decision.records) {
       set_state(key_of(kMirrorAclPrefix, record.as<protocol::AccessControlEntryRecord>()->id), change_.mirror_id.text());
       draft_.add(std::move(record));
+    }
+    return {};
+  }
+
+  Result<void> save_findings() {
+    for (const auto& [part, text] : change_.config) {
+      if (part.size() + text.size() > kMirrorValueBytesMax) return fail(ErrorCode::kInvalidRequest, "the state is too large");
+      set_state(key_of(kMirrorFindingsPrefix, change_.mirror_id) + "." + part, text.empty() ? std::nullopt : std::optional(text));
     }
     return {};
   }

@@ -43,14 +43,24 @@ void Completeness::on_progress(Offset local_end, Offset source_end, TimestampMs 
   is_first_pass_ = would_repeat(time) && local_end < source_end;
   progress_at_ = time;
   if (local_end < target_) return;
-  complete_at_ = std::max(complete_at_, local_end >= source_end ? time : target_at_);
+  complete_at_ = local_end >= source_end ? time : target_ == kNoOffset ? complete_at_ : target_at_;
   target_ = source_end;
   target_at_ = time;
+}
+
+bool Completeness::is_overdue(int64_t retention_ms, TimestampMs now) const {
+  constexpr int64_t kClockSkewMsMax = 60'000;
+  return now - complete_at_ >= retention_ms || complete_at_ - now > kClockSkewMsMax;
 }
 
 bool Completeness::would_repeat(TimestampMs now) const {
   constexpr int64_t kInterruptionMs = 60'000;
   return is_first_pass_ && now - progress_at_ < kInterruptionMs;
+}
+
+void Confirmations::add(End source, Offset local_end) {
+  reached_ = reached(local_end);
+  if (local_end >= target_.offset || source.offset <= target_.offset) target_ = source;
 }
 
 void FetchThrottle::set_rate(int64_t bytes_per_second) {

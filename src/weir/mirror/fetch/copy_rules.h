@@ -38,7 +38,8 @@ class Completeness {
   void on_paused() { is_first_pass_ = false; }
 
   TimestampMs complete_at() const { return complete_at_; }
-  bool is_overdue(int64_t retention_ms, TimestampMs now) const { return now - complete_at_ >= retention_ms; }
+  // Also true if the clock has been set back, because the elapsed time is then unknown.
+  bool is_overdue(int64_t retention_ms, TimestampMs now) const;
   // An uninterrupted copy from the log start is not repeated, because the next one would take as long.
   bool would_repeat(TimestampMs now) const;
 
@@ -48,6 +49,22 @@ class Completeness {
   TimestampMs target_at_ = 0;
   TimestampMs progress_at_ = 0;
   bool is_first_pass_ = false;
+};
+
+// Tracks the latest end of the source that the copy has reached.
+class Confirmations {
+ public:
+  struct End {
+    Offset offset = kNoOffset;
+    MonoTime at;
+  };
+
+  void add(End source, Offset local_end);
+  End reached(Offset local_end) const { return local_end >= target_.offset ? target_ : reached_; }
+
+ private:
+  End reached_;
+  End target_;  // kept until it is reached, because a copy never has the newest records of a busy source
 };
 
 // Limits the average rate of the sessions of one mirror.

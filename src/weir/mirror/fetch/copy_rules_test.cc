@@ -85,6 +85,26 @@ TEST(CopyRules, tracks_when_the_copy_was_complete) {
   EXPECT_FALSE(completeness.would_repeat(500));
 }
 
+// With a time in the future, a copy that has missed tombstones would never be repeated.
+TEST(CopyRules, follows_a_clock_that_was_set_back) {
+  Completeness completeness(9'000'000);
+  EXPECT_TRUE(completeness.is_overdue(500, 1000));
+  completeness.on_progress(Offset(5), Offset(5), 1000);
+  EXPECT_FALSE(completeness.is_overdue(500, 1499));
+  EXPECT_TRUE(completeness.is_overdue(500, 1500));
+}
+
+// Fails if an end counts before it is committed, or if a busy source never confirms one.
+TEST(CopyRules, confirms_only_committed_ends) {
+  Confirmations confirmations;
+  confirmations.add({Offset(10), MonoTime{1}}, Offset(0));
+  confirmations.add({Offset(20), MonoTime{2}}, Offset(9));
+  EXPECT_EQ(confirmations.reached(Offset(9)).offset, kNoOffset);
+  confirmations.add({Offset(30), MonoTime{3}}, Offset(15));
+  EXPECT_EQ(confirmations.reached(Offset(29)).at.ns, 1);
+  EXPECT_EQ(confirmations.reached(Offset(30)).at.ns, 3);
+}
+
 // Concurrent sessions share the rate, and idle time is no credit.
 TEST(CopyRules, throttles_the_sum_of_responses) {
   FetchThrottle throttle;
@@ -112,7 +132,8 @@ TEST(CopyRules, forgets_only_mirrored_producers) {
 TEST(CopyRules, stored_state_round_trips) {
   using metadata::MirrorPartition;
   const MirrorPartition full{
-      Uuid{1, 2}, LeaderEpoch(3), true, 4, Offset(5), Offset(6), Offset(7), 8, {LeaderEpoch(9), Offset(10), true}};
+      Uuid{1, 2}, LeaderEpoch(3), true, 4, Offset(5), Offset(6), Offset(7), 8, {LeaderEpoch(9), Offset(10), true},
+      Offset(11), Offset(12)};
   for (const MirrorPartition& state : {full, MirrorPartition()}) EXPECT_TRUE(MirrorPartition::decode(state.encode()) == state);
 }
 

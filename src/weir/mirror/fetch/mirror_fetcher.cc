@@ -12,6 +12,7 @@ constexpr Duration kFetcherTick = 200ms;
 constexpr Duration kSourceLeadersAgeMax = 10s;
 constexpr Duration kSourceLeadersTimeout = 15s;
 constexpr Duration kPartitionSaveTimeout = 10s;
+constexpr Duration kSourceEndsInterval = 5s;  // so that the partitions share a metadata batch
 constexpr size_t kPartitionsPerSaveMax = 500;
 
 Result<const client::Partition*> find_source_partition(const std::vector<client::TopicPtr>& topics, const PartitionCopy& copy) {
@@ -56,8 +57,7 @@ void MirrorFetcher::update(const metadata::ImageRef& image, MirrorDefinition def
         copy->reload();
       } else {
         if (is_known) copy->set_source_leader(kNoBroker, kNoLeaderEpoch);
-        copy = std::make_shared<PartitionCopy>(context_, mirrored, id, state->leader_epoch,
-                                               is_known ? copy->source_end() : kNoOffset);
+        copy = std::make_shared<PartitionCopy>(context_, mirrored, id, state->leader_epoch, is_known ? copy.get() : nullptr);
       }
       copies_[copy->key()] = copy;
     }
@@ -154,12 +154,15 @@ Task<Result<void>> MirrorFetcher::find_leaders(Source& source) {
 
 Task<void> MirrorFetcher::maintain(std::shared_ptr<MirrorFetcher> self) {
   FetchServices& services = self->context_.services;
-  while (!self->stop_.stop_requested()) {
+  for (MonoTime ends_due_at{}; !self->stop_.stop_requested();) {
+    const bool are_ends_due = self->context_.now() >= ends_due_at;
+    if (are_ends_due) ends_due_at = self->context_.now() + kSourceEndsInterval;
     SourceSession::Copies copies;
     for (const auto& [key, copy] : self->copies_) copies.push_back(copy);
     bool has_new_start = false;
     for (const auto& copy : copies) {
       const bool has_moved = co_await copy->maintain();
+      copy->save_source_end(are_ends_due);
       has_new_start = has_new_start || has_moved;
     }
     if (has_new_start) (void)co_await services.logs.save_start_offsets();  // the periodic checkpoint retries

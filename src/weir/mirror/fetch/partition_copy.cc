@@ -1,5 +1,7 @@
 #include "weir/mirror/fetch/partition_copy.h"
 
+#include <cstdlib>
+
 #include <fmt/core.h>
 
 #include "weir/record/control.h"
@@ -13,6 +15,7 @@ constexpr int kSilentCopyFailuresMax = 4;
 constexpr rpc::Backoff kCopyBackoff{.first = 100ms, .max = 2s};
 constexpr Duration kCopyErrorLogInterval = 10s;
 constexpr Duration kStartOffsetTimeout = 100ms;
+constexpr Duration kSourceEndSaveInterval = 60s;
 constexpr int64_t kCompletenessIntervalMsMin = 600'000;
 
 // These are normal during an election or after retention, and are reported only if they persist.
@@ -35,7 +38,7 @@ std::string describe_lost_range(const metadata::MirrorPartition& state) {
 }  // namespace
 
 PartitionCopy::PartitionCopy(FetchContext& context, MirrorTopic topic, replication::PartitionId id, LeaderEpoch epoch,
-                             Offset source_end)
+                             const PartitionCopy* previous)
     : context_(context),
       topic_(std::move(topic)),
       id_(id),
@@ -43,7 +46,14 @@ PartitionCopy::PartitionCopy(FetchContext& context, MirrorTopic topic, replicati
       epoch_(epoch),
       stored_(metadata::find_mirror_partition(*context.image, topic_.mirror_id, id.topic_id, id.index)),
       completeness_(stored_.complete_at),
-      source_{kNoOffset, source_end} {}
+      source_{kNoOffset, stored_.source_end} {
+  if (previous == nullptr) return;
+  source_.end = previous->source_.end;
+  may_lack_deletions_ = previous->may_lack_deletions_;
+  if (previous->is_replaying() && previous->replacement_->epoch == stored_.truncation.epoch)
+    replacement_ = previous->replacement_;
+  if (topic_.phase == MirrorPhase::kStopping) source_.start = previous->source_.start;  // for the final warning
+}
 
 replication::PartitionRef PartitionCopy::pin() const {
   replication::PartitionRef partition = context_.services.partitions.find(id_.topic_id, id_.index);
@@ -83,11 +93,12 @@ void PartitionCopy::reload() {
   stored_ = metadata::find_mirror_partition(*context_.image, topic_.mirror_id, id_.topic_id, id_.index);
   if (unsaved_ != stored_) return;
   unsaved_.reset();
-  clear_error();
+  if (!has_saved_after_error_ || !uses_source()) clear_error();
 }
 
 void PartitionCopy::save(metadata::MirrorPartition state) {
   state.saved_in = epoch_;
+  state.source_end = source_.end;
   if (state != stored_) unsaved_ = state;
   start_over();
 }
@@ -119,6 +130,7 @@ void PartitionCopy::truncate_to_common_end(const replication::Partition& partiti
   // On any replica, compaction may have removed earlier records in favor of the truncated ones.
   state.is_attached = state.common_end > partition.log_start_offset() && !partition.rules().keys_required;
   state.complete_at = 0;
+  state.former_end = state.common_end;
   state.truncation = {epoch_.next(), std::exchange(state.common_end, kNoOffset), is_full};
   save(state);
 }
@@ -143,34 +155,55 @@ Result<void> PartitionCopy::abort_transactions(replication::Partition& partition
 
 // Copying continues meanwhile, because an older time is safe.
 void PartitionCopy::save_completeness() {
-  const int64_t unsaved_ms = completeness_.complete_at() - stored_.complete_at;
-  if (unsaved_ms < kCompletenessIntervalMsMin || unsaved_ms < delete_retention_ms() / 4) return;
+  const int64_t unsaved_ms = completeness_.complete_at() - stored_.complete_at;  // negative after a step of the clock
+  if (std::abs(unsaved_ms) < kCompletenessIntervalMsMin || (unsaved_ms > 0 && unsaved_ms < delete_retention_ms() / 4)) return;
   unsaved_ = stored_;
   unsaved_->complete_at = completeness_.complete_at();
+}
+
+void PartitionCopy::save_source_end(bool is_due) {
+  if (unsaved_ || topic_.phase != MirrorPhase::kMirroring || source_.end == stored_.source_end) return;
+  if (!(error_ && !has_saved_after_error_) && !(is_due && context_.now() >= next_end_save_)) return;
+  const replication::PartitionRef partition = pin();
+  if (!partition || std::max(source_.end, stored_.source_end) <= partition->log_end_offset()) return;
+  next_end_save_ = context_.now() + kSourceEndSaveInterval;
+  has_saved_after_error_ = error_.has_value();
+  unsaved_ = stored_;
+  unsaved_->source_end = source_.end;
 }
 
 Task<bool> PartitionCopy::maintain() {
   const replication::PartitionRef partition = pin();
   if (!partition || unsaved_ || topic_.phase == MirrorPhase::kAttached) co_return false;
+  Result<void> done;
   if (replication::has_truncated_records(partition->log(), stored_.truncation)) {
     if (partition->log().written_end() < partition->log_end_offset()) co_return false;  // it would fail again
     metadata::MirrorPartition state = stored_;
     state.truncation.epoch = epoch_.next();
+    if (is_replaying()) replacement_->epoch = epoch_.next();
     save(state);
+  } else if (is_replaying()) {
+    done = co_await replay(*partition);
   } else if (topic_.phase == MirrorPhase::kTruncating && has_diverged()) {
-    truncate_to_common_end(*partition);
+    const metadata::Partition* const assigned = context_.image->partition(id_.topic_id, id_.index);
+    if (partition->rules().keys_required && assigned != nullptr && assigned->replicas.size() > 1 &&
+        stored_.common_end > partition->log_start_offset())
+      done = co_await rewrite_common_records(*partition);
+    else
+      truncate_to_common_end(*partition);
   } else if (topic_.phase == MirrorPhase::kStopping) {
-    if (const Result<void> aborted = abort_transactions(*partition); !aborted) on_error(aborted.error());
+    done = abort_transactions(*partition);
+    co_await start_flush(*partition);  // nothing can be fetched again after the promotion
   }
+  if (!done) on_error(done.error());
   if (step_ != Step::kCopy) co_return false;
   if (is_held(*partition)) {
     start_over();
     co_return false;
   }
   if (must_restore_start(*partition)) {
-    warn(fmt::format("copying the partition again, because only the source has offsets {} to {}", source_.start,
-                     partition->log_start_offset().prev()));
-    restart_at(source_.start);
+    copy_again(*partition,
+               fmt::format("only the source has offsets {} to {}", source_.start, partition->log_start_offset().prev()));
     co_return false;
   }
   if (partition->rules().keys_required) save_completeness();
@@ -194,7 +227,7 @@ PartitionCopy::Need PartitionCopy::need() const {
   if (context_.now() < ready_at_) return Need::kTime;
   if (source_leader_ == kNoBroker) return Need::kLeader;
   const replication::PartitionRef partition = pin();
-  if (!partition || (unsaved_ && step_ != Step::kCopy)) return Need::kTime;
+  if (!partition || is_replaying() || (unsaved_ && step_ != Step::kCopy)) return Need::kTime;
   if (step_ == Step::kLocate) return Need::kOffsets;
   const bool is_ahead = bytes_after_target_ > kUncommittedBytesMax && partition->high_watermark() < commit_target_;
   return is_ahead ? Need::kTime : Need::kFetch;
@@ -214,6 +247,7 @@ void PartitionCopy::set_source_leader(BrokerId leader, LeaderEpoch epoch) {
 
 void PartitionCopy::clear_error() {
   failures_ = 0;
+  has_saved_after_error_ = false;
   error_.reset();
 }
 
@@ -237,43 +271,65 @@ Task<void> PartitionCopy::wait_written(Deadline deadline) {
     (void)co_await partition->log().written(partition->log_end_offset(), deadline);
 }
 
+Task<void> PartitionCopy::start_flush(replication::Partition& partition) {
+  (void)co_await partition.log().durable(partition.log_end_offset(), Deadline::at(context_.now() + 1ms));
+}
+
 bool PartitionCopy::is_ready(const replication::Partition& partition) const {
   const Offset end = partition.log_end_offset();
-  if (unsaved_ || partition.high_watermark() < end || replication::has_truncated_records(partition.log(), stored_.truncation))
+  if (unsaved_ || replacement_ != nullptr || partition.high_watermark() < end ||
+      replication::has_truncated_records(partition.log(), stored_.truncation))
     return false;
   if (topic_.phase == MirrorPhase::kAttached) return is_compared();
   if (topic_.phase == MirrorPhase::kTruncating) return !has_diverged();
   // The last stable offset does not show a transaction whose records are all deleted.
   const auto is_open = [](const storage::ProducerInfo& producer) { return producer.transaction_start != kNoOffset; };
   if (std::ranges::any_of(partition.log().producers(), is_open)) return false;
-  return topic_.phase == MirrorPhase::kStopping ||
-         (step_ == Step::kCopy && !error_ && partition.log_start_offset() >= source_.start && !must_restore_start(partition));
+  if (topic_.phase == MirrorPhase::kStopping) return partition.log().durable_end() >= end;
+  return step_ == Step::kCopy && !error_ && partition.log_start_offset() >= source_.start && !must_restore_start(partition);
+}
+
+std::string PartitionCopy::warning(const replication::Partition& partition) const {
+  const bool is_final = topic_.phase == MirrorPhase::kStopping;
+  std::string text;
+  const auto add = [&](std::string_view one) { text.append(text.empty() ? "" : "; ").append(one); };
+  if (stored_.lost_offsets > 0) add(describe_lost_range(stored_));
+  if (may_lack_deletions_)
+    add("the first copy took longer than delete.retention.ms, so it may have records that the source has deleted since");
+  if (awaits_new_copy()) {
+    add(is_final ? "the truncated log was not copied again, so it may lack earlier records"
+                 : "the truncated log may lack earlier records until it is copied again");
+  } else if (partition.high_watermark() < stored_.former_end) {
+    add(fmt::format("the log was emptied to be copied again, and {} offsets {} to {}", is_final ? "lacks" : "still lacks",
+                    partition.high_watermark(), stored_.former_end.prev()));
+  } else if (lacks_start(partition)) {
+    const bool is_expired = missing_until_ && !must_restore_start(partition);
+    add(fmt::format("only the source has offsets {} to {}{}", source_.start, partition.log_start_offset().prev(),
+                    is_expired ? "; they are not copied, because they are past the topic's retention" : ""));
+  } else if (replacement_ != nullptr && !is_replaying()) {
+    add("it is being copied again, and keeps its records until the new copy is complete");
+  }
+  return text;
 }
 
 admin::MirrorPartitionStatus PartitionCopy::status() const {
   admin::MirrorPartitionStatus status{.partition = id_.index, .leader = context_.services.self, .source_end = source_.end};
-  if (stored_.lost_offsets > 0) {
-    status.warning = describe_lost_range(stored_);
-  } else if (may_lack_deletions_) {
-    status.warning =
-        "the first copy took longer than delete.retention.ms, so it may have records that the source has deleted since";
-  }
   const replication::PartitionRef partition = context_.services.partitions.find(id_.topic_id, id_.index);
   if (!partition || partition->is_retired()) {
     status.error = "the local log is not available";
     return status;
   }
   status.local_end = partition->high_watermark();
-  if (awaits_new_copy()) {
-    status.warning = "the truncated log may lack earlier records until it is copied again";
-    if (topic_.phase == MirrorPhase::kMirroring) status.local_end = kNoOffset;  // its lag is unknown, not 0
-  } else if (status.warning.empty() && lacks_start(*partition)) {
-    const bool is_expired = missing_until_ && !must_restore_start(*partition);
-    status.warning = fmt::format("only the source has offsets {} to {}{}", source_.start, partition->log_start_offset().prev(),
-                                 is_expired ? "; they are not copied, because they are past the topic's retention" : "");
+  status.warning = warning(*partition);
+  if (topic_.phase == MirrorPhase::kMirroring && !has_diverged()) {
+    if (source_.start == kNoOffset && source_.end != kNoOffset) status.source_end = std::max(source_.end, status.local_end);
+    const Confirmations::End confirmed = confirmations_.reached(status.local_end);
+    status.confirmed_end = confirmed.offset;
+    status.confirmed_age_ms = (context_.now() - confirmed.at) / 1ms;
+    if (awaits_new_copy() || is_replaying()) status.local_end = kNoOffset;  // the lag is unknown, not 0
   }
   if (topic_.phase == MirrorPhase::kTruncating && stored_.truncation.epoch > topic_.phase_epoch)
-    status.common_end = stored_.truncation.offset;
+    status.common_end = stored_.former_end;
   const Result<void> leads = partition->check_leader(epoch_);
   status.is_ready = leads && is_ready(*partition);
   if (topic_.phase == MirrorPhase::kAttached && is_compared())

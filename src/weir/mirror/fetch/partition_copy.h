@@ -1,6 +1,7 @@
 // Copies one partition during one local leader epoch: asks for the source's offsets, compares the logs, then appends.
 // - partition_copy.cc: the stored state, the local work and the status.
 // - partition_copy_responses.cc: the responses of the source.
+// - partition_copy_replacement.cc: writing the log again.
 //
 // Owner: MirrorFetcher. A SourceSession shares it during a request.
 //
@@ -14,6 +15,7 @@
 #include "weir/mirror/fetch/comparison.h"
 #include "weir/mirror/fetch/copy_rules.h"
 #include "weir/mirror/fetch/fetch_manager.h"
+#include "weir/mirror/fetch/staged_log.h"
 
 namespace weir::mirror {
 
@@ -36,13 +38,14 @@ class PartitionCopy {
   enum class Need : uint8_t { kNothing, kTime, kLeader, kOffsets, kFetch };
   using Response = protocol::FetchResponse::PartitionData;
 
-  PartitionCopy(FetchContext& context, MirrorTopic topic, replication::PartitionId id, LeaderEpoch epoch, Offset source_end);
+  // `previous` is null unless this broker has led the partition until now.
+  PartitionCopy(FetchContext& context, MirrorTopic topic, replication::PartitionId id, LeaderEpoch epoch,
+                const PartitionCopy* previous);
 
   const client::PartitionKey& key() const { return key_; }
   const MirrorTopic& topic() const { return topic_; }
   replication::PartitionId id() const { return id_; }
   LeaderEpoch epoch() const { return epoch_; }
-  Offset source_end() const { return source_.end; }
   int64_t lost_offsets() const { return stored_.lost_offsets; }
   admin::MirrorPartitionStatus status() const;
 
@@ -51,6 +54,8 @@ class PartitionCopy {
   std::optional<metadata::MirrorPartitionUpdate> unsaved() const;
   // The work that needs no source. Returns whether the log start offset has advanced.
   Task<bool> maintain();
+  // Stores the source's end if the copy is behind: after an error, and at intervals if `is_due`.
+  void save_source_end(bool is_due);
 
   Need need() const;
   uint64_t attempt() const { return attempt_; }
@@ -63,17 +68,25 @@ class PartitionCopy {
   void on_offsets(OffsetRange source, Offset promotion_offset);
   // These two require Need::kFetch.
   client::FetchSession::Wanted next_fetch(int16_t version) const;
-  bool is_behind() const { return step_ == Step::kCopy && pin()->log_end_offset() < source_.end; }
+  bool is_behind() const { return step_ == Step::kDownload || (step_ == Step::kCopy && pin()->log_end_offset() < source_.end); }
   // Lower for the partition whose last append was earlier.
   uint64_t append_order() const { return append_order_; }
   void on_deferred(TimestampMs now) { completeness_.on_deferred(now); }
   Task<void> on_response(Response response);
   // Follows each Fetch, also if the response has omitted the partition because nothing has changed.
-  void on_fetched(TimestampMs requested_at);
+  void on_fetched(TimestampMs requested_at, MonoTime responded_at);
   Task<void> wait_written(Deadline deadline);
 
  private:
-  enum class Step : uint8_t { kLocate, kCompare, kReadMissing, kCopy };
+  enum class Step : uint8_t { kLocate, kCompare, kReadMissing, kCopy, kDownload };
+  struct Replacement {
+    StagedLog log;
+    // These three describe the start of a download.
+    Offset target;
+    LeaderEpoch source_epoch;
+    TimestampMs began_at;
+    LeaderEpoch epoch = kNoLeaderEpoch;  // of the truncation, once that is requested
+  };
 
   // Empty unless this broker can serve the partition in this epoch.
   replication::PartitionRef pin() const;
@@ -94,7 +107,19 @@ class PartitionCopy {
   void restart_at(Offset offset, std::optional<OffsetRange> lost = std::nullopt);
   void truncate_to_common_end(const replication::Partition& partition);
   Result<void> abort_transactions(replication::Partition& partition);
+  Task<void> start_flush(replication::Partition& partition);
   void save_completeness();
+  std::string warning(const replication::Partition& partition) const;
+
+  bool is_replaying() const { return replacement_ != nullptr && replacement_->epoch != kNoLeaderEpoch; }
+  void begin_replacement(const replication::Partition& partition, Offset start);
+  void commit_replacement(Offset former_end, bool is_from_source);
+  void copy_again(const replication::Partition& partition, std::string_view reason);
+  bool can_resume_download() const;
+  Task<Result<void>> download(replication::Partition& partition, std::span<const record::BatchView> batches);
+  // Each call of these two does a limited part of the work.
+  Task<Result<void>> rewrite_common_records(replication::Partition& partition);
+  Task<Result<void>> replay(replication::Partition& partition);
 
   Task<Result<void>> compare(replication::Partition& partition, std::span<const record::BatchView> source);
   void finish_comparison(const replication::Partition& partition);
@@ -109,6 +134,10 @@ class PartitionCopy {
   metadata::MirrorPartition stored_;
   std::optional<metadata::MirrorPartition> unsaved_;
   Completeness completeness_;
+  Confirmations confirmations_;
+  std::shared_ptr<Replacement> replacement_;
+  MonoTime next_end_save_{};
+  bool has_saved_after_error_ = false;
 
   Step step_ = Step::kLocate;
   uint64_t attempt_ = 0;

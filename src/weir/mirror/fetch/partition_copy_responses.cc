@@ -33,10 +33,13 @@ void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
     ready_at_ = context_.now() + kLocalRetryInterval;
     return;
   }
-  if (topic_.phase == MirrorPhase::kMirroring && awaits_new_copy()) {
-    warn("copying the partition again, because the truncated log may lack earlier records");
-    return restart_at(source.start);
+  if (can_resume_download()) {
+    step_ = Step::kDownload;
+    return;
   }
+  replacement_.reset();
+  if (topic_.phase == MirrorPhase::kMirroring && awaits_new_copy())
+    return copy_again(*partition, "the truncated log may lack earlier records");
   assumed_common_end_ = source.start;
   bool is_expected_equal = stored_.is_attached && !is_suspect_;
   if (topic_.phase == MirrorPhase::kAttached) {
@@ -85,7 +88,8 @@ client::FetchSession::Wanted PartitionCopy::next_fetch(int16_t version) const {
   const Offset end = pin()->log_end_offset();
   Offset offset = step_ == Step::kCompare ? search_->probe() : std::max(end, source_.start);
   if (step_ == Step::kReadMissing) offset = pin()->log_start_offset().prev();
-  const bool sends_epoch = offset == end && version >= kFirstFetchWithLastEpoch;
+  if (step_ == Step::kDownload) offset = replacement_->log.end();
+  const bool sends_epoch = step_ != Step::kDownload && offset == end && version >= kFirstFetchWithLastEpoch;
   return {key_,
           topic_.source_id,
           {.partition = id_.index,
@@ -115,6 +119,8 @@ Task<void> PartitionCopy::on_response(Response response) {
   if (done && !batches.empty()) {
     if (step_ == Step::kCompare) {
       done = co_await compare(*partition, batches);
+    } else if (step_ == Step::kDownload) {
+      done = co_await download(*partition, batches);
     } else if (step_ == Step::kReadMissing) {
       missing_until_ = batches.front().max_timestamp();
       step_ = Step::kCopy;
@@ -125,16 +131,17 @@ Task<void> PartitionCopy::on_response(Response response) {
   if (done) co_return;
   on_error(done.error());
   // Deleting records is how a full disk gets space.
-  if (partition->log().is_disk_full() && topic_.phase == MirrorPhase::kMirroring && search_->is_done() && pin()) {
+  if (partition->log().is_disk_full() && topic_.phase == MirrorPhase::kMirroring && search_ && search_->is_done() && pin()) {
     const Offset start = std::min(source_.start, partition->high_watermark());
     (void)co_await partition->log().advance_start_offset(start, start, Deadline::at(context_.now() + kLocalRetryInterval));
   }
 }
 
-void PartitionCopy::on_fetched(TimestampMs requested_at) {
+void PartitionCopy::on_fetched(TimestampMs requested_at, MonoTime responded_at) {
   const replication::PartitionRef partition = pin();
   if (!partition || step_ != Step::kCopy) return;
   if (partition->log_end_offset() >= source_.end) clear_error();
+  confirmations_.add({source_.end, responded_at}, partition->high_watermark());
   completeness_.on_progress(partition->high_watermark(), source_.end, requested_at);
   if (source_.start > partition->log_end_offset() && source_.start >= source_.end) start_over();
 }
@@ -180,8 +187,7 @@ Result<void> PartitionCopy::append(replication::Partition& partition, const Shar
   } else if (first > end && source_.start > end) {
     restart_at(std::min(first, source_.start), OffsetRange{end, source_.start});
   } else if (!is_empty && partition.rules().keys_required && must_copy_again(batches, end)) {
-    warn("copying the partition again, because it was behind for delete.retention.ms and the source has compacted it");
-    restart_at(source_.start);
+    copy_again(partition, "it was behind for delete.retention.ms and the source has compacted it");
   }
   if (step_ != Step::kCopy) return {};
 

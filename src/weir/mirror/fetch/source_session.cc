@@ -181,11 +181,13 @@ Task<Result<void>> SourceSession::fetch(Round round) {
     co_return Result<void>();
   }
   session_.accept(response);
+  // A response can have been in transit for any time.
+  const MonoTime responded_at = std::min(context_.now(), began + kSessionPollWait);
   // A source that enforces a quota omits partitions that have records.
   const std::chrono::milliseconds quota_wait(response.throttle_time_ms);
   const size_t bytes = co_await apply(round, std::move(response));
   for (const Requested& one : round) {
-    if (one.is_current() && quota_wait <= 0ms) one.copy->on_fetched(began_ms);
+    if (one.is_current() && quota_wait <= 0ms) one.copy->on_fetched(began_ms, responded_at);
   }
   const bool was_full = 2 * bytes >= static_cast<size_t>(context_.throttle.response_bytes());
   behind_max_ = std::max(kSessionBehindMin, 2 * (was_full ? unwritten_.size() : std::min(behind_max_, copies_.size())));

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "weir/coordinator/peers.h"
+#include "weir/http/client.h"
 #include "weir/metadata/mirror_change.h"
 #include "weir/metadata/service.h"
 #include "weir/mirror/fetch/fetch_manager.h"
@@ -24,6 +25,7 @@ struct Destination {
   const metadata::StaticConfig& config;
   BrokerId self;
   bool has_authorizer = false;
+  http::ClientOptions http_options = {};  // the outbound rules and the proxy
 
   // Returns the outcome of each change, once this broker's image has them.
   Task<Result<std::vector<Result<void>>>> apply_each(std::vector<metadata::MirrorChange> changes, runtime::StopToken stop) const;

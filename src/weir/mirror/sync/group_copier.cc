@@ -138,6 +138,7 @@ Task<Result<void>> GroupCopier::copy(Pass pass) {
         "the source lists no groups; if it has some, the source user lacks the permission Describe on them");
   std::erase_if(copied_,
                 [&](const auto& one) { return !std::ranges::binary_search(*groups, one, {}, &client::ListedGroup::name); });
+  if (!outcome || pass.limits.empty()) findings.keep(findings_);
   findings_ = std::move(findings);
   co_return outcome;
 }

@@ -19,6 +19,8 @@ class GroupCopier {
     runtime::StopToken stop;
   };
 
+  explicit GroupCopier(SyncFindings stored) : findings_(std::move(stored)) {}
+
   // Returns the first failure, after trying the other groups.
   Task<Result<void>> copy(Pass pass);
 

@@ -75,6 +75,7 @@ Result<void> MirrorCoordinator::reconcile() {
     if (!mirrors_.emplace(mirror.id, started).second) continue;
     tasks_.spawn(&Synchronizer::run_rounds, started);
     tasks_.spawn(&Synchronizer::run_phases, started);
+    tasks_.spawn(&Synchronizer::run_schemas, started);
   }
   for (const auto& [id, mirror] : former) mirror->request_stop();
   return is_active ? Result<void>() : fail(ErrorCode::kNotController, "the mirror coordinator has changed");
@@ -155,6 +156,11 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
   if (!topics)
     co_return fail(ErrorCode::kInvalidConfig,
                    fmt::format("cannot use the source {}: {}", mirror.bootstrap, failure_text(topics.error())));
+  SchemaCopier schemas(destination_, sources_);
+  const Result<void> importable = co_await schemas.check(mirror, old && !old->registry.empty(), stop);
+  if (!importable)
+    co_return fail(ErrorCode::kInvalidConfig,
+                   fmt::format("cannot import schemas from {}: {}", mirror.registry, failure_text(importable.error())));
   if (metadata::find_mirror(*destination_.service.image(), mirror.name) != old)
     co_return fail(ErrorCode::kInvalidUpdateVersion, "the mirror has changed in the meantime");
   metadata::MirrorChange change = change_of(mirror, old ? kUpdate : kCreate);

@@ -7,6 +7,8 @@
 #include "weir/admin/mirror_skips.h"
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/acl_filter.h"
+#include "weir/metadata/acl_host.h"
+#include "weir/metadata/metadata_version.h"
 #include "weir/metadata/mirrors.h"
 
 namespace weir::mirror {
@@ -186,17 +188,17 @@ client::AclBinding binding_of(const metadata::Acl& acl) {
   return {acl.resource_type, acl.resource_name, acl.pattern_type, acl.principal, acl.host, acl.operation, acl.permission_type};
 }
 
-// Weir compares hosts as text, so an address range would match no client.
-bool is_supported_acl(const client::AclBinding& acl) {
+bool is_supported_acl(const client::AclBinding& acl, bool has_ranges) {
   return acl.resource_type > metadata::kAclAny && acl.resource_type <= metadata::kAclTypeMax &&
          acl.operation > metadata::kAclAny && acl.operation <= metadata::kAclOperationMax && acl.principal.contains(':') &&
-         !acl.host.contains('/');
+         !acl.host.empty() && (!acl.host.contains('/') || (has_ranges && metadata::is_portable_acl_range(acl.host)));
 }
 
 // Why an ACL cannot be copied; empty if it can.
-std::string_view acl_problem(const client::AclBinding& acl, const std::vector<client::AclBinding>& unsupported_denials) {
-  if (!is_supported_acl(acl))
-    return acl.host.contains('/') ? "Weir does not support address ranges as hosts" : "Weir does not support this kind of ACL";
+std::string_view acl_problem(const client::AclBinding& acl, const std::vector<client::AclBinding>& unsupported_denials,
+                             bool has_ranges) {
+  if (!is_supported_acl(acl, true)) return "Weir does not support this kind of ACL";
+  if (!is_supported_acl(acl, has_ranges)) return "its host is a CIDR range; run weir cluster upgrade --release-version 4.4";
   const bool may_be_restricted = std::ranges::any_of(unsupported_denials, [&](const client::AclBinding& denial) {
     return acl.permission == metadata::kAclAllow && denial.resource_type == acl.resource_type &&
            (denial.principal == acl.principal || denial.principal == "User:*" || acl.principal == "User:*");
@@ -287,12 +289,14 @@ SyncPlan plan_acls(const metadata::MetadataImage& image, const MirrorDefinition&
   std::set<std::string> users;
   std::set<std::tuple<std::string, std::string_view, bool>> excluded;
   std::vector<client::AclBinding> unsupported_denials;
+  const bool has_ranges = image.feature_level("metadata.version") >= metadata::kLevelAclRanges;
   for (const client::AclBinding& acl : source) {
-    if (acl.permission == metadata::kAclDeny && !is_supported_acl(acl)) unsupported_denials.push_back(acl);
+    if (acl.permission == metadata::kAclDeny && !is_supported_acl(acl, has_ranges)) unsupported_denials.push_back(acl);
   }
   for (const client::AclBinding& acl : source) {
     const std::string_view exclusion = acl_exclusion(acl, topics, groups);
-    if (const std::string_view reason = exclusion.empty() ? acl_problem(acl, unsupported_denials) : exclusion; !reason.empty()) {
+    if (const std::string_view reason = exclusion.empty() ? acl_problem(acl, unsupported_denials, has_ranges) : exclusion;
+        !reason.empty()) {
       excluded.emplace(fmt::format("{} on {}", acl.principal, acl.resource), reason, exclusion.empty());
       continue;
     }
@@ -331,7 +335,8 @@ std::vector<admin::MirrorSkip> permanent_skips(const MirrorDefinition& mirror) {
   std::vector<admin::MirrorSkip> skipped;
   if (!mirror.copies_acls) skipped.push_back({"acl", "all", "the mirror was created without --acls"});
   skipped.push_back({"other", "users and delegation tokens", "their secrets cannot be read"});
-  skipped.push_back({"other", "quotas, broker and group options", "each cluster has its own"});
+  skipped.push_back({"other", "quotas and broker options", "each cluster has its own"});
+  skipped.push_back({"other", "group configurations", "set options such as timeouts and dead-letter topics here too"});
   skipped.push_back({"other", "replication factors", "topics get this cluster's default"});
   skipped.push_back({"other", "transactional IDs", "producers initialize them again"});
   skipped.push_back({"other", "SQL objects", "their topics are copied, but not their definitions or state"});

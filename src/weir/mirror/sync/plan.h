@@ -8,6 +8,7 @@
 #include "weir/metadata/mirror_change.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/mirror/name_filter.h"
+#include "weir/mirror/sync/findings.h"
 
 namespace weir::mirror {
 
@@ -17,11 +18,6 @@ struct SourceTopic {
   std::set<std::string> overrides = {};  // those that are set on the topic
   ErrorCode config_error = ErrorCode::kNone;
   std::optional<MirrorTopic> state = {};  // if the source is Weir, and has mirrored it
-};
-
-struct SyncFindings {
-  std::vector<admin::MirrorSkip> skipped;
-  std::vector<std::string> warnings;
 };
 
 struct SyncPlan {

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/admin/mirror_skips.h"
 #include "weir/mirror/sync/plan.h"
 
 namespace weir::mirror {
@@ -12,7 +13,7 @@ namespace {
 std::string_view obstacle_of(MirrorPhase phase, const admin::MirrorPartitionStatus& local, const SourceEnd* source) {
   if (source == nullptr || !source->is_current) return "missing or unavailable on the source";
   if (local.is_failed) return "stopped by an error";
-  if (local.local_end == kNoOffset) return "no local leader";
+  if (local.local_end == kNoOffset && local.source_end == kNoOffset) return "no local leader";
   if (!source->is_idle) return "not yet idle on the source";
   if (source->has_open_transaction) return "open transaction on the source";
   if (local.local_end != source->offset) return "not completely copied";
@@ -90,11 +91,25 @@ std::map<std::string, MirrorPhase> truncation_phases(const std::vector<admin::Mi
 PartitionOffsets common_ends(const std::vector<admin::MirrorTopicStatus>& topics, const std::map<std::string, MirrorPhase>& due) {
   PartitionOffsets ends;
   for (const admin::MirrorTopicStatus& topic : topics) {
-    if (topic.phase > MirrorPhase::kTruncating || !due.contains(topic.name)) continue;
+    if (topic.phase == MirrorPhase::kMirroring || !due.contains(topic.name)) continue;
     for (const admin::MirrorPartitionStatus& one : topic.partitions)
       ends[{topic.name, one.partition}] = one.common_end == kNoOffset ? one.local_end : one.common_end;
   }
   return ends;
+}
+
+std::vector<admin::MirrorSkip> missing_records(const std::vector<admin::MirrorTopicStatus>& topics,
+                                               const std::map<std::string, MirrorPhase>& due) {
+  std::vector<admin::MirrorSkip> missing;
+  for (const admin::MirrorTopicStatus& topic : topics) {
+    if (topic.phase != MirrorPhase::kStopping || !due.contains(topic.name)) continue;
+    for (const admin::MirrorPartitionStatus& one : topic.partitions) {
+      if (!one.warning.empty())
+        missing.push_back(
+            {std::string(admin::kMissingRecords), fmt::format("{}-{}", topic.name, one.partition), one.warning, true});
+    }
+  }
+  return missing;
 }
 
 PartitionOffsets commit_limits(const std::vector<admin::MirrorTopicStatus>& topics, const SourceEnds& ends) {

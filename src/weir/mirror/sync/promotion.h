@@ -38,7 +38,10 @@ PartitionOffsets commit_limits(const std::vector<admin::MirrorTopicStatus>& topi
 // forced promotion.
 client::CommittedOffsets translate_offsets(const client::CommittedOffsets& source, const PartitionOffsets& limits);
 
-// For the topics that are due to leave kAttached or kTruncating. A local offset beyond these would skip records of the source.
+// For the topics that are due to leave a phase other than kMirroring. A local offset beyond these would skip later records.
 PartitionOffsets common_ends(const std::vector<admin::MirrorTopicStatus>& topics, const std::map<std::string, MirrorPhase>& due);
+// The warnings of the partitions that are due to be promoted.
+std::vector<admin::MirrorSkip> missing_records(const std::vector<admin::MirrorTopicStatus>& topics,
+                                               const std::map<std::string, MirrorPhase>& due);
 
 }  // namespace weir::mirror

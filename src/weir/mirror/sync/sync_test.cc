@@ -76,6 +76,30 @@ TEST_F(MirrorSync, copies_effective_configuration) {
   EXPECT_EQ(local.image->topic_config("t").size(), 1U);
 }
 
+// The options of Kafka 4.4: those of tiered storage are local, and a dead-letter topic remains one.
+TEST_F(MirrorSync, classifies_newer_options) {
+  const TextMap config{
+      {"errors.deadletterqueue.group.enable", "true"}, {"remote.copy.lag.bytes", "5"}, {"remote.copy.lag.ms", "5"}};
+  const SyncPlan plan = sync({source("t", kId, 1, config)});
+  EXPECT_EQ(std::ranges::count(plan.findings.skipped, false, &admin::MirrorSkip::needs_attention), 2);
+  ASSERT_EQ(local.image->topic_config("t").size(), 1U);
+  EXPECT_TRUE(local.image->topic_config("t").contains("errors.deadletterqueue.group.enable"));
+}
+
+// Fails if many findings exceed a metadata record or are dropped in silence, or if they outlast the mirror.
+TEST_F(MirrorSync, stores_findings) {
+  SyncFindings findings{{{"group", "excluded", "expected"}}, {}};
+  findings.skipped.resize(5000, {"group", "a\nb", "hidden", true});
+  metadata::MirrorChange change = change_of(mirror, kSaveFindings);
+  change.config["groups"] = findings.encode();
+  EXPECT_EQ(apply(change), ErrorCode::kNone);
+  const SyncFindings stored = SyncFindings::decode(metadata::find_mirror_findings(*local.image, mirror.id, "groups"));
+  EXPECT_EQ(stored.skipped.at(0), findings.skipped.back());
+  EXPECT_TRUE(stored.warnings.at(0).starts_with(std::to_string(4999 - stored.skipped.size())));
+  EXPECT_EQ(apply(change_of(mirror, kDelete)), ErrorCode::kNone);
+  EXPECT_EQ(metadata::find_mirror_findings(*local.image, mirror.id, "groups"), "");
+}
+
 // A missing or recreated source topic changes nothing, and one without an ID gets a local ID.
 TEST_F(MirrorSync, identifies_topics) {
   sync({source("t", kId), source("old", kZeroUuid), source("__weir_sql_catalog", {8, 8})});

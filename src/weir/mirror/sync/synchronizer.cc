@@ -13,6 +13,8 @@ namespace {
 
 constexpr Duration kRoundInterval = 5s;
 constexpr Duration kFirstRoundTimeout = 10s;
+constexpr Duration kSchemaPollInterval = 1s;
+constexpr Duration kPromotionRetryGapMax = 30s;
 constexpr Duration kPhasePollMin = 20ms;
 constexpr Duration kPhasePollMax = 1s;
 
@@ -39,6 +41,37 @@ bool precedes_promotion(MirrorPhase phase) { return phase < MirrorPhase::kStoppi
 
 }  // namespace
 
+Synchronizer::Synchronizer(const Destination& destination, SourceFactory& sources, MirrorDefinition mirror)
+    : destination_(destination),
+      sources_(sources),
+      name_(std::move(mirror.name)),
+      id_(mirror.id),
+      groups_(stored_findings("groups")),
+      topic_findings_(stored_findings("topics")),
+      acl_findings_(stored_findings("acls")),
+      phase_findings_(stored_findings("phases")),
+      schema_findings_(stored_findings("schemas")),
+      schemas_(destination, sources) {}
+
+SyncFindings Synchronizer::stored_findings(std::string_view part) const {
+  return SyncFindings::decode(metadata::find_mirror_findings(*image(), id_, part));
+}
+
+Task<Result<void>> Synchronizer::save_findings(runtime::StopToken stop) {
+  WEIR_CO_CHECK(co_await save_turn_.acquire(executor(), 1, Deadline::never(), stop));
+  const runtime::HeldPermit held(save_turn_);
+  metadata::MirrorChange change{.kind = metadata::MirrorChange::Kind::kSaveFindings, .mirror = name_, .mirror_id = id_};
+  change.config = {{"groups", groups_.findings().encode()},
+                   {"topics", topic_findings_.encode()},
+                   {"acls", acl_findings_.encode()},
+                   {"phases", phase_findings_.encode()},
+                   {"schemas", schema_findings_.encode()}};
+  std::erase_if(change.config,
+                [&](const auto& part) { return part.second == metadata::find_mirror_findings(*image(), id_, part.first); });
+  if (change.config.empty()) co_return Result<void>();
+  co_return co_await destination_.apply(std::move(change), stop);
+}
+
 Result<MirrorDefinition> Synchronizer::definition() const {
   std::optional<MirrorDefinition> mirror = metadata::find_mirror(*image(), name_);
   if (mirror && mirror->id == id_) return std::move(*mirror);
@@ -56,6 +89,7 @@ Task<void> Synchronizer::run_rounds(std::shared_ptr<Synchronizer> self) {
     self->round_stop_ = runtime::StopSource();
     const runtime::StopForwarder forwarder(stop, self->round_stop_);
     const Result<void> done = co_await self->round(*mirror, self->round_stop_.token());
+    (void)co_await self->save_findings(self->round_stop_.token());  // the next round retries
     if (!self->round_stop_.stop_requested()) {
       const std::string error = done ? "" : failure_text(done.error());
       if (!done && error != self->error_) self->destination_.env.log.warning("mirror {}: {}", self->name_, error);
@@ -83,7 +117,7 @@ Task<void> Synchronizer::run_phases(std::shared_ptr<Synchronizer> self) {
     if (is_changing) {
       const auto topics = co_await self->destination_.read_topics(*mirror, image, stop);
       const auto due = due_phases(*mirror, topics);
-      done = co_await self->lower_offsets(common_ends(topics, due), stop);
+      done = co_await self->prepare_phases(topics, due, stop);
       if (done) done = co_await self->destination_.set_phases(*mirror, image, due, stop);
       if (done && !due.empty()) self->round_due_.set();
     }
@@ -93,9 +127,41 @@ Task<void> Synchronizer::run_phases(std::shared_ptr<Synchronizer> self) {
   }
 }
 
+Task<void> Synchronizer::run_schemas(std::shared_ptr<Synchronizer> self) {
+  const runtime::StopToken stop = self->stop_.token();
+  for (Result<MirrorDefinition> mirror = self->definition(); mirror && !stop.stop_requested(); mirror = self->definition()) {
+    co_await self->schemas_.step(*mirror, stop);
+    if (mirror->is_promoted) break;
+    if (mirror->registry.empty() || self->schemas_.complete_at()) self->schema_findings_ = self->schemas_.findings();
+    if (mirror->is_paused || !self->schemas_.is_scanning())
+      (void)co_await runtime::sleep_until(self->executor(), self->executor().now() + kSchemaPollInterval, stop);
+  }
+}
+
 // Precedes the change of the phase, so the next coordinator repeats it after a crash.
-Task<Result<void>> Synchronizer::lower_offsets(PartitionOffsets limits, runtime::StopToken stop) {
+Task<Result<void>> Synchronizer::prepare_phases(const std::vector<admin::MirrorTopicStatus>& topics,
+                                                const std::map<std::string, MirrorPhase>& due, runtime::StopToken stop) {
+  PartitionOffsets limits = common_ends(topics, due);
   if (limits.empty()) co_return Result<void>();
+  const auto warn = [&](std::string text) {
+    if (std::ranges::count(phase_findings_.warnings, text) == 0) phase_findings_.warnings.push_back(std::move(text));
+  };
+  const bool is_failback =
+      std::ranges::any_of(topics, [&](const auto& one) { return one.phase < MirrorPhase::kMirroring && due.contains(one.name); });
+  const auto share_groups = co_await lower_offsets(std::move(limits), stop);
+  if (!share_groups && is_failback) co_return fail(share_groups.error());
+  // A promotion does not wait for the group coordinators.
+  if (!share_groups)
+    warn("the committed offsets could not be checked at the promotion; reset any that are beyond the copied records");
+  if (is_failback && !share_groups->empty())
+    warn("share groups that had read truncated records skip the new ones until their offsets are reset; check " +
+         abbreviated(*share_groups));
+  phase_findings_.keep({missing_records(topics, due), {}});
+  co_return co_await save_findings(stop);
+}
+
+// Returns the share groups.
+Task<Result<std::vector<std::string>>> Synchronizer::lower_offsets(PartitionOffsets limits, runtime::StopToken stop) {
   const std::vector<BrokerId> coordinators = group_coordinators_of(*image());
   const auto share_groups = co_await lower_local_offsets(destination_.cluster, std::move(limits), stop);
   if (!share_groups)
@@ -103,12 +169,7 @@ Task<Result<void>> Synchronizer::lower_offsets(PartitionOffsets limits, runtime:
   if (std::ranges::count(coordinators, kNoBroker) > 0 || coordinators != group_coordinators_of(*image()))
     co_return fail(ErrorCode::kCoordinatorNotAvailable,
                    "cannot lower the committed offsets: a group coordinator is not available");
-  if (!share_groups->empty()) {
-    lowering_findings_.warnings = {
-        "share groups that had read truncated records skip the new ones until their offsets are reset; check " +
-        abbreviated(*share_groups)};
-  }
-  co_return Result<void>();
+  co_return share_groups;
 }
 
 Task<void> Synchronizer::synchronize_now(runtime::StopToken stop) {
@@ -153,6 +214,7 @@ Task<Result<void>> Synchronizer::sync_topics(const MirrorDefinition& mirror, boo
     if (!outcomes[i]) rejected_topics_[plan.changes[i].topics.front().name] = failure_text(outcomes[i].error());
   }
   topic_findings_ = std::move(plan.findings);
+  for (const auto& [name, reason] : rejected_topics_) topic_findings_.skipped.push_back({"topic", name, reason, true});
 
   const MonoTime asked = executor().now();
   const auto stable = co_await read_source_ends(source_->cluster(), plan.copied, client::Isolation::kReadCommitted, stop);
@@ -205,14 +267,20 @@ Task<Result<admin::MirrorStatus>> Synchronizer::status(runtime::StopToken stop) 
       if (end != ends_.end()) one.source_end = std::max(one.source_end, end->second.offset);
     }
   }
-  for (const auto& [name, reason] : rejected_topics_) status.skipped.push_back({"topic", name, reason, true});
-  for (const SyncFindings& part : {topic_findings_, groups_.findings(), acl_findings_, lowering_findings_,
+  for (const SyncFindings& part : {topic_findings_, groups_.findings(), acl_findings_, phase_findings_, schema_findings_,
                                    SyncFindings{permanent_skips(status.definition), {}}}) {
     status.skipped.insert(status.skipped.end(), part.skipped.begin(), part.skipped.end());
     status.warnings.insert(status.warnings.end(), part.warnings.begin(), part.warnings.end());
   }
   status.error = phase_error_.empty() ? error_ : phase_error_;
   status.synced_at = synced_at_;
+  if (!status.definition.registry.empty() && !status.definition.is_promoted) {
+    if (status.error.empty()) status.error = schemas_.error();
+    if (schemas_.complete_at())
+      status.schemas_age_ms = (executor().now() - *schemas_.complete_at()) / 1ms;
+    else
+      status.synced_at = kNoTimestamp;
+  }
   status.groups = groups_.count();
   status.acls = std::ssize(metadata::acls_of_mirror(*image(), id_));
   co_return status;
@@ -256,9 +324,27 @@ Task<Result<std::vector<admin::MirrorTopicStatus>>> Synchronizer::check_caught_u
   co_return fail(ErrorCode::kUnavailable, obstacles + (mirror.is_paused ? "; the mirror is paused, so resume it first" : ""));
 }
 
+// Requires an import that began after the last record, and after the first of the requests with which a command polls.
+Result<void> Synchronizer::check_schemas(const NameFilter& filter) {
+  const MonoTime now = executor().now();
+  if (!promotion_tried_at_ || now - *promotion_tried_at_ > kPromotionRetryGapMax) promotion_began_at_ = now;
+  promotion_tried_at_ = now;
+  for (const auto& [key, end] : ends_) {
+    if (filter.matches(key.topic)) promotion_began_at_ = std::max(promotion_began_at_, end.since);
+  }
+  schemas_.require(promotion_began_at_);
+  if (!schemas_.error().empty()) return fail(ErrorCode::kUnavailable, schemas_.error());
+  if (schemas_.complete_at() < promotion_began_at_)
+    return fail(ErrorCode::kUnavailable, "the latest schemas are not yet imported");
+  return {};
+}
+
 Task<Result<void>> Synchronizer::prepare_promotion(const MirrorDefinition& mirror, const NameFilter& filter, bool validate_only,
                                                    runtime::StopToken stop) {
   WEIR_CO_TRY(const auto topics, co_await check_caught_up(mirror, filter, stop));
+  if (!mirror.registry.empty() && mirror.is_paused)
+    co_return fail(ErrorCode::kUnavailable, "the mirror is paused, so resume it first");
+  if (!mirror.registry.empty()) WEIR_CO_CHECK(check_schemas(filter));
   if (validate_only) co_return Result<void>();
   WEIR_CO_CHECK(co_await sync_acls(mirror, stop));
   WEIR_CO_CHECK(co_await sync_offsets(mirror, topics, true, stop));
@@ -298,7 +384,11 @@ Task<Result<void>> Synchronizer::promote(MirrorDefinition mirror, admin::MirrorA
     if (!prepared) co_return fail(ErrorCode::kOperationNotAttempted, failure_text(prepared.error()));
   }
   if (validate_only) co_return Result<void>();
+  promotion_tried_at_.reset();
+  WEIR_CO_CHECK(co_await save_findings(stop));
   if (!is_whole) co_return co_await destination_.set_phases(mirror, image(), selected(true), stop);
+  WEIR_CO_CHECK(co_await schemas_.write_lock().acquire(executor(), 1, Deadline::never(), stop));
+  const runtime::HeldPermit held(schemas_.write_lock());
   mirror.is_promoted = true;
   round_due_.set();
   co_return co_await destination_.apply(change_of(mirror, metadata::MirrorChange::Kind::kUpdate), stop);

@@ -1,4 +1,4 @@
-// Keeps the topics, offsets and ACLs of one mirror up to date, advances its phases, and executes its commands.
+// Keeps the topics, offsets, schemas and ACLs of one mirror up to date, advances its phases, and executes its commands.
 //
 // Owner: MirrorCoordinator, with the requests in progress.
 //
@@ -10,18 +10,19 @@
 #include "weir/admin/mirror_messages.h"
 #include "weir/mirror/sync/destination.h"
 #include "weir/mirror/sync/group_copier.h"
+#include "weir/mirror/sync/schema_copier.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::mirror {
 
 class Synchronizer {
  public:
-  Synchronizer(const Destination& destination, SourceFactory& sources, MirrorDefinition mirror)
-      : destination_(destination), sources_(sources), name_(std::move(mirror.name)), id_(mirror.id) {}
+  Synchronizer(const Destination& destination, SourceFactory& sources, MirrorDefinition mirror);
 
-  // The two background tasks. They end after request_stop().
+  // The background tasks. They end after request_stop().
   static Task<void> run_rounds(std::shared_ptr<Synchronizer> self);
   static Task<void> run_phases(std::shared_ptr<Synchronizer> self);
+  static Task<void> run_schemas(std::shared_ptr<Synchronizer> self);
   void request_stop() { stop_.request_stop(); }
   void on_state_changed() { state_changed_.set(); }
 
@@ -32,7 +33,7 @@ class Synchronizer {
   Task<void> synchronize_now(runtime::StopToken stop);
 
   const std::string& name() const { return name_; }
-  bool has_error() const { return !error_.empty() || !phase_error_.empty(); }
+  bool has_error() const { return !error_.empty() || !phase_error_.empty() || !schemas_.error().empty(); }
 
  private:
   runtime::Executor& executor() const { return destination_.env.executor; }
@@ -45,7 +46,13 @@ class Synchronizer {
   Task<Result<void>> sync_offsets(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics,
                                   bool is_final, runtime::StopToken stop);
   Task<void> close_source();
-  Task<Result<void>> lower_offsets(PartitionOffsets limits, runtime::StopToken stop);
+  Task<Result<std::vector<std::string>>> lower_offsets(PartitionOffsets limits, runtime::StopToken stop);
+  Task<Result<void>> prepare_phases(const std::vector<admin::MirrorTopicStatus>& topics,
+                                    const std::map<std::string, MirrorPhase>& due, runtime::StopToken stop);
+  SyncFindings stored_findings(std::string_view part) const;
+  // Stores what has changed, for a coordinator that cannot reach the source.
+  Task<Result<void>> save_findings(runtime::StopToken stop);
+  Result<void> check_schemas(const NameFilter& filter);
 
   Task<Result<void>> promote(MirrorDefinition mirror, admin::MirrorArguments arguments, bool validate_only,
                              runtime::StopToken stop);
@@ -63,7 +70,12 @@ class Synchronizer {
   GroupCopier groups_;
   SyncFindings topic_findings_;
   SyncFindings acl_findings_;
-  SyncFindings lowering_findings_;
+  SyncFindings phase_findings_;
+  SyncFindings schema_findings_;
+  SchemaCopier schemas_;
+  MonoTime promotion_began_at_{};
+  std::optional<MonoTime> promotion_tried_at_;
+  runtime::Semaphore save_turn_{1};
   std::map<std::string, std::string> rejected_topics_;  // by the controller, with its reason
   std::string error_;
   std::string phase_error_;

@@ -82,10 +82,9 @@ Task<Result<void>> EngineHost::open(engine::EngineOptions options, client::Clien
   co_return opened;
 }
 
-Task<void> EngineHost::set_membership(engine::ClusterMembership membership, bool has_mirrors) {
-  co_await runtime::call(caller_shard_, engine_shard_, [this, &membership, has_mirrors, engine = engine_] {
-    // Each call also makes the engine look for mirrors, which takes a request.
-    if (engine == nullptr || (!has_mirrors && running_->membership == membership)) return;
+Task<void> EngineHost::set_membership(engine::ClusterMembership membership) {
+  co_await runtime::call(caller_shard_, engine_shard_, [this, &membership, engine = engine_] {
+    if (engine == nullptr || running_->membership == membership) return;
     running_->membership = membership;
     engine->set_membership(std::move(membership));
   });

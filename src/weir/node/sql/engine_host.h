@@ -32,7 +32,7 @@ class EngineHost {
   // If startup fails, every later call returns the same error.
   Task<Result<void>> start(engine::EngineOptions options, client::ClientOptions client, std::optional<tls::Settings> tls = {});
   // Makes a round trip to the engine's shard even without an engine.
-  Task<void> set_membership(engine::ClusterMembership membership, bool has_mirrors);
+  Task<void> set_membership(engine::ClusterMembership membership);
   // Makes all state durable. Safe to call even if start() was never called. No other call may be in progress.
   Task<void> stop();
 

@@ -43,7 +43,6 @@ struct ChildStart {
 struct Heartbeat {
   using Response = ProcessStats;
   engine::ClusterMembership membership;
-  bool has_mirrors = false;
 };
 
 // --- from the broker to the SQL process ---

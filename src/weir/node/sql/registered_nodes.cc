@@ -35,9 +35,8 @@ runtime::Task<void> RegisteredNodes::on_metadata(const metadata::MetadataDelta& 
   next.shares_objects = has_catalog || (next.nodes.size() > 1 && have_all_announced);
   next.is_draining = metadata::effective_broker_number({*image, *config_, next.node}, "weir.sql.drain") != 0;
   if (const metadata::Topic* const topic = image->topic(engine::TopicNames("").exports())) next.export_topic = topic->id;
-  const bool had_mirrors = has_mirrors_;
-  has_mirrors_ = metadata::has_mirrors(*image);
-  if (next != membership_ || has_mirrors_ != had_mirrors) changed_.set();
+  next.mirrored_topics = metadata::mirrored_topic_names(*image);
+  if (next != membership_) changed_.set();
   membership_ = std::move(next);
   if (has_catalog || !membership_.export_topic.is_zero()) on_catalog_();
   co_return;

@@ -30,7 +30,6 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
     changed_.reset();
     return membership_;
   }
-  bool has_mirrors() const { return has_mirrors_; }
   // Errors: kDeadlineExceeded, kCancelled.
   runtime::Task<Result<void>> wait(runtime::Executor& executor, Deadline deadline, runtime::StopToken stop) {
     return changed_.wait(executor, deadline, std::move(stop));
@@ -39,7 +38,6 @@ class RegisteredNodes final : public metadata::MetadataSubscriber {
  private:
   engine::ClusterMembership membership_;
   const metadata::StaticConfig* config_ = nullptr;
-  bool has_mirrors_ = false;
   Callback<> on_catalog_;
   runtime::Event changed_;
   runtime::SharedCounter access_changes_;

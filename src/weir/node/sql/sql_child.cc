@@ -79,7 +79,7 @@ class SqlChild {
     for (;;) {
       WEIR_CO_TRY(Heartbeat heartbeat, co_await receive_message<Heartbeat>(control));
       const bool is_recovering = !engine_started_.is_set() && environment_.executor.now() < recovery_end;
-      if (!is_recovering) co_await host_.set_membership(std::move(heartbeat.membership), heartbeat.has_mirrors);
+      if (!is_recovering) co_await host_.set_membership(std::move(heartbeat.membership));
       WEIR_CO_CHECK(co_await send_message(control, options_.process == nullptr ? ProcessStats() : options_.process->stats()));
     }
   }

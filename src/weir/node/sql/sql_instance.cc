@@ -54,7 +54,7 @@ Task<void> SqlInstance::send_heartbeats(SqlInstance* self, ChildStart start) {
   RegisteredNodes& nodes = self->context_.nodes;
   Result<void> sent = co_await send_message(control, start);
   while (sent) {
-    sent = co_await send_message(control, Heartbeat{nodes.take(), nodes.has_mirrors()});
+    sent = co_await send_message(control, Heartbeat{nodes.take()});
     const Result<ProcessStats> stats = co_await receive_message<ProcessStats>(control);
     if (!stats) co_return;
     self->stats_ = *stats;

@@ -85,7 +85,13 @@ Task<void> describe_mirror_resource(HandlerContext& context, ResourceAnswer& ans
 
 void add_mirror_topic_state(const metadata::MetadataImage& image, const std::vector<std::string>& keys, ResourceAnswer& answer) {
   if (std::ranges::count(keys, kMirrorTopicKey) == 0) return;
-  const auto state = metadata::find_mirror_topic(image, image.topic(answer.resource_name)->id);
+  auto state = metadata::find_mirror_topic(image, image.topic(answer.resource_name)->id);
+  const auto importer = metadata::find_schema_importer(image, answer.resource_name);
+  if (importer && !(state && state->is_read_only())) {  // makes the registry read-only
+    if (!state) state.emplace();
+    state->mirror = importer->name;
+    state->phase = MirrorPhase::kMirroring;
+  }
   if (!state) return;
   add_mirror_message(answer.configs, kMirrorTopicKey, state->encode());
   answer.configs.back().read_only = true;

@@ -251,7 +251,9 @@ void SourceFeed::update() {
       PartitionState& at = state(*topic, partition);
       at.taken = topic->position(partition, progress);
       const std::optional<MonoTime> confirmed_at =
-          at.taken.next == progress.position.next ? progress.end_confirmed_at : std::nullopt;
+          at.taken.next == progress.position.next
+              ? readers_.silent_until(topic->scan.topic, partition, at.taken.next, progress.end_confirmed_at)
+              : std::nullopt;
       for (const size_t source : topic->sources) {
         PartitionWatermark& watermark = watermarks_[source][at.watermark_index];
         watermark.set_position(at.taken.next, progress.end, wall);

@@ -107,6 +107,15 @@ std::shared_ptr<CutReader> TopicReaders::cut_reader(const std::string& topic) {
   return reader;
 }
 
+std::optional<MonoTime> TopicReaders::silent_until(const std::string& topic, PartitionIndex partition, Offset next,
+                                                   std::optional<MonoTime> local) const {
+  const auto ends = source_ends_.find(topic);
+  if (!local || ends == source_ends_.end()) return local;
+  const auto end = ends->second.find(partition);
+  if (end == ends->second.end() || end->second.offset != next) return std::nullopt;
+  return std::min(*local, end->second.at);
+}
+
 Task<void> TopicReaders::close() { (void)co_await tasks_.join(); }
 
 void TopicReaders::merge(TopicReader& reader) {

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -43,6 +44,13 @@ struct TopicCondition {
   friend bool operator==(const TopicCondition&, const TopicCondition&) = default;
 };
 using TopicConditions = std::map<std::string, TopicCondition>;  // by topic
+
+// The source of a mirrored partition had no record from `offset` on at the time `at`.
+struct SourceLogEnd {
+  Offset offset = kNoOffset;
+  MonoTime at;
+};
+using SourceLogEnds = std::map<std::string, std::map<PartitionIndex, SourceLogEnd>>;  // has every mirrored topic
 
 class TopicReaders {
  public:
@@ -76,6 +84,10 @@ class TopicReaders {
   bool are_records_delayed(const std::string& topic, MonoTime now) const {
     return now < delayed_until_ || (conditions_.contains(topic) && conditions_.at(topic).is_delayed);
   }
+  void set_source_ends(SourceLogEnds ends) { source_ends_ = std::move(ends); }
+  // Until when no record followed `next`, if a local broker has confirmed that at `local`. Null if that is not known.
+  std::optional<MonoTime> silent_until(const std::string& topic, PartitionIndex partition, Offset next,
+                                       std::optional<MonoTime> local) const;
 
   // The job keeps a cache, for which statements wait. Records are passed on at once, and missed deletes are only reported.
   void set_for_cache() { is_for_cache_ = true; }
@@ -108,6 +120,7 @@ class TopicReaders {
   size_t subscriptions_ = 0;
   MonoTime delayed_until_;
   TopicConditions conditions_;
+  SourceLogEnds source_ends_;
   bool is_for_cache_ = false;
   Readers readers_;
   std::map<std::string, std::weak_ptr<CutReader>> cut_readers_;  // by topic
