@@ -212,8 +212,8 @@ Task<Result<void>> Transaction::send_offsets(Committer committer, CommittedOffse
     request.topics.back().partitions.push_back({key.index, position.offset, position.leader_epoch, std::move(position.metadata)});
   }
   CoordinatorLink& group = groups_.try_emplace(committer.group, cluster_, committer.group, Coordinated::kGroup).first->second;
-  const auto response =
-      co_await group.call(std::move(request), &code_of_offsets, patience, is_version_2_ ? kTxnOffsetCommitByNameMax : kTxnOffsetCommitOneMax);
+  const auto response = co_await group.call(std::move(request), &code_of_offsets, patience,
+                                            is_version_2_ ? kTxnOffsetCommitByNameMax : kTxnOffsetCommitOneMax);
   if (!response) co_return on_error(response.error(), false);
   const ErrorCode code = code_of_offsets(*response);
   if (code == ErrorCode::kNone) co_return Result<void>();
