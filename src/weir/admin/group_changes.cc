@@ -5,18 +5,12 @@
 
 #include <fmt/format.h>
 
-#include "weir/protocol/alter_share_group_offsets.h"
-#include "weir/protocol/delete_share_group_offsets.h"
+#include "weir/admin/group_requests.h"
 
 namespace weir::admin {
 namespace {
 
 constexpr Duration kGroupChangeTimeout = 10s;
-
-Result<void> share_outcome(ErrorCode code, const std::optional<std::string>& message) {
-  if (code == ErrorCode::kNone) return {};
-  return fail(code, message.value_or(std::string(name_of(code))));
-}
 
 }  // namespace
 
@@ -38,28 +32,9 @@ Result<Offset> reset_offset(ResetTarget target, const PartitionKey& key, const G
 
 Task<Result<void>> store_offsets(client::Cluster* cluster, const Group* group, std::map<PartitionKey, Offset> offsets) {
   const client::Patience patience = within(*cluster, kGroupChangeTimeout);
-  if (group->type != "share") {
-    client::CommittedOffsets wanted;
-    for (const auto& [key, offset] : offsets) wanted[key].offset = offset;
-    client::GroupAdmin admin(*cluster);
-    const Result<void> stored = co_await admin.set_offsets(group->name, std::move(wanted), patience);
-    if (stored || stored.error().code() != ErrorCode::kUnknownMemberId) co_return stored;
-    co_return fail(ErrorCode::kNonEmptyGroup, fmt::format("group \"{}\" is in use; stop its members first", group->name));
-  }
-  protocol::AlterShareGroupOffsetsRequest request;
-  request.group_id = group->name;
-  for (const auto& [key, offset] : offsets) {
-    if (request.topics.empty() || request.topics.back().topic_name != key.topic)
-      request.topics.emplace_back().topic_name = key.topic;
-    request.topics.back().partitions.push_back({key.index, offset});
-  }
-  protocol::AlterShareGroupOffsetsResponse response;
-  WEIR_CO_CHECK(co_await call_broker(cluster, group->coordinator, {request, response}, patience));
-  WEIR_CO_CHECK(share_outcome(response.error_code, response.error_message));
-  for (const auto& topic : response.responses) {
-    for (const auto& row : topic.partitions) WEIR_CO_CHECK(share_outcome(row.error_code, row.error_message));
-  }
-  co_return Result<void>();
+  client::CommittedOffsets wanted;
+  for (const auto& [key, offset] : offsets) wanted[key].offset = offset;
+  co_return co_await write_group_offsets(cluster, group->name, group->type == "share", std::move(wanted), patience);
 }
 
 Task<Result<void>> delete_offsets(client::Cluster* cluster, const Group* group, std::string topic) {
@@ -72,14 +47,7 @@ Task<Result<void>> delete_offsets(client::Cluster* cluster, const Group* group, 
     co_return fail(ErrorCode::kNotFound, fmt::format("group \"{}\" has no offsets in topic \"{}\"", group->name, topic));
   client::GroupAdmin admin(*cluster);
   if (group->type != "share") co_return co_await admin.remove_offsets(group->name, std::move(partitions), patience);
-  protocol::DeleteShareGroupOffsetsRequest request;
-  request.group_id = group->name;
-  request.topics.emplace_back().topic_name = topic;
-  protocol::DeleteShareGroupOffsetsResponse response;
-  WEIR_CO_CHECK(co_await call_broker(cluster, group->coordinator, {request, response}, patience));
-  WEIR_CO_CHECK(share_outcome(response.error_code, response.error_message));
-  for (const auto& row : response.responses) WEIR_CO_CHECK(share_outcome(row.error_code, row.error_message));
-  co_return Result<void>();
+  co_return co_await delete_share_offsets(cluster, group->name, std::move(topic), patience);
 }
 
 }  // namespace weir::admin

@@ -1,9 +1,11 @@
 // weir group delete.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
-#include "weir/client/admin_groups.h"
+#include "weir/admin/group_requests.h"
+#include "weir/cli/group/find.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
@@ -15,7 +17,6 @@ namespace weir::cli {
 using command::ClientContext;
 using command::ClusterArgs;
 using command::Command;
-using command::find_group;
 using command::find_partitions;
 using command::in_use_error;
 using command::OptionList;
@@ -25,7 +26,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupDeletePage = R"(weir group delete: delete consumer groups or their committed offsets
+constexpr std::string_view kGroupDeletePage = R"(weir group delete: delete groups or their committed offsets
 
 usage: weir group delete NAME... [options]
 
@@ -34,6 +35,8 @@ usage: weir group delete NAME... [options]
   --command-config FILE       client.properties file with credentials and TLS settings
   --data-dir DIR              connect as the owner of the local node that uses this data directory
   --json                      print one JSON object per group
+
+The offsets of a share group can be deleted only for whole topics, and only while it has no members.
 
 examples
   weir group delete billing
@@ -46,11 +49,34 @@ struct GroupDeleteArgs {
   std::vector<std::string> topics;  // "topic" or "topic:0,3"
 };
 
+Task<Result<void>> delete_share_topics(ClientContext& context, std::string name, std::vector<std::string> topics) {
+  const std::set<std::string> distinct(topics.begin(), topics.end());
+  for (const std::string& topic : distinct) {
+    const Result<void> deleted = co_await admin::delete_share_offsets(&context.cluster, name, topic, context.patience());
+    // As for other groups, a topic without offsets is not an error.
+    if (!deleted && deleted.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return deleted;
+  }
+  co_return Result<void>();
+}
+
+Result<void> check_group_deletion(const client::GroupDescription& group, const std::vector<std::string>& topics) {
+  if (topics.empty() && group.is_in_use()) return fail(in_use_error(group, "it was not deleted"));
+  if (group.type != "share") return {};
+  if (group.is_in_use()) return fail(in_use_error(group, "its offsets were not deleted"));
+  if (std::ranges::none_of(topics, [](const std::string& topic) { return topic.contains(':'); })) return {};
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("the offsets of share group \"{}\" can be deleted only for whole topics", group.name));
+}
+
 // Deletes only the committed offsets selected by --topic.
-Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name, GroupDeleteArgs args) {
+Task<Result<void>> delete_group_offsets(ClientContext& context, std::string name, bool is_share, GroupDeleteArgs args) {
   client::GroupAdmin admin(context.cluster);
   WEIR_CO_TRY(const client::PartitionSet partitions, co_await find_partitions(context, args.topics));
-  const Result<void> deleted = co_await admin.remove_offsets(name, partitions, context.patience());
+  Result<void> deleted;
+  if (is_share)
+    deleted = co_await delete_share_topics(context, name, args.topics);
+  else
+    deleted = co_await admin.remove_offsets(name, partitions, context.patience());
   if (!deleted && deleted.error().code() == ErrorCode::kGroupSubscribedToTopic) {
     co_return fail(
         deleted.error().code(),
@@ -72,14 +98,14 @@ Task<Result<void>> delete_groups(ClientContext& context, GroupDeleteArgs args) {
   std::vector<client::GroupDescription> groups;
   // Validate all names first, so that a typo deletes nothing.
   for (const std::string& name : args.names) {
-    WEIR_CO_TRY(client::GroupDescription group, co_await find_group(context, name));
-    if (args.topics.empty() && group.is_in_use()) co_return fail(in_use_error(group, "it was not deleted"));
+    WEIR_CO_TRY(client::GroupDescription group, co_await find_any_group(context, name));
+    WEIR_CO_CHECK(check_group_deletion(group, args.topics));
     if (std::ranges::find(groups, name, &client::GroupDescription::name) == groups.end()) groups.push_back(std::move(group));
   }
   for (const client::GroupDescription& group : groups) {
     const std::string name = group.name;
     if (!args.topics.empty()) {
-      WEIR_CO_CHECK(co_await delete_group_offsets(context, name, args));
+      WEIR_CO_CHECK(co_await delete_group_offsets(context, name, group.type == "share", args));
       continue;
     }
     const Result<void> deleted = co_await admin.remove(name, context.patience());

@@ -3,7 +3,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/client/admin_groups.h"
+#include "weir/admin/group_requests.h"
+#include "weir/cli/group/find.h"
 #include "weir/command/amounts.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
@@ -22,7 +23,6 @@ using command::Command;
 using command::OptionList;
 using command::Table;
 using command::count_text;
-using command::find_group;
 using command::json_string;
 using command::offsets_at;
 using command::partitions_text;
@@ -43,6 +43,7 @@ usage: weir group describe NAME... [options]
 
 COMMITTED is the offset at which the group resumes. LAG is the number of offsets between COMMITTED and END,
 excluding those that have been deleted. Totals omit the partitions whose lag is unknown; the output counts them.
+For a share group, COMMITTED is the start offset, LAG excludes acknowledged records, and members can share a partition.
 
 example
   weir group describe billing
@@ -62,11 +63,13 @@ struct Progressed {
   std::optional<Offset> start;
   std::optional<Offset> end;
   const client::GroupMember* member = nullptr;
+  size_t member_count = 0;
+  int64_t share_lag = INT64_MAX;  // as the coordinator of a share group reports it
 
   // What can still be read: records before the log's start are gone.
   std::optional<int64_t> lag() const {
     if (!committed || !end) return std::nullopt;
-    return std::max<int64_t>(0, *end - std::max(committed->offset, start.value_or(Offset(0))));
+    return std::min(share_lag, admin::lag_between(committed->offset, start.value_or(Offset(0)), *end));
   }
 };
 using Progresses = std::map<PartitionKey, Progressed>;
@@ -88,12 +91,15 @@ std::string or_null(const std::optional<Value>& value) {
 }
 
 Task<Result<Progresses>> progress_of(ClientContext& context, const GroupDescription& group) {
-  client::GroupAdmin admin(context.cluster);
-  WEIR_CO_TRY(const client::CommittedOffsets committed, co_await admin.offsets(group.name, context.patience()));
+  WEIR_CO_TRY(const admin::GroupOffsets offsets, co_await admin::read_group_offsets(&context.cluster, group.name, group.type == "share", context.patience()));
   Progresses progresses;
-  for (const auto& [key, position] : committed) progresses[key].committed = position;
+  for (const auto& [key, position] : offsets.committed) progresses[key].committed = position;
+  for (const auto& [key, lag] : offsets.lags) progresses[key].share_lag = lag;
   for (const client::GroupMember& member : group.members) {
-    for (const PartitionKey& key : member.assigned) progresses[key].member = &member;
+    for (const PartitionKey& key : member.assigned) {
+      progresses[key].member = &member;
+      ++progresses[key].member_count;
+    }
   }
   client::PartitionSet partitions;
   for (const auto& [key, progress] : progresses) partitions.insert(key);
@@ -110,7 +116,7 @@ Task<Result<Progresses>> progress_of(ClientContext& context, const GroupDescript
 int64_t lag_of(const Progresses& progresses, const client::GroupMember* member) {
   int64_t lag = 0;
   for (const auto& [key, progress] : progresses) {
-    if (member == nullptr || progress.member == member) lag += progress.lag().value_or(0);
+    if (member == nullptr || member->assigned.contains(key)) lag += progress.lag().value_or(0);
   }
   return lag;
 }
@@ -130,6 +136,7 @@ void print_group(const GroupDescription& group, const Progresses& progresses) {
              group.coordinator.text(), count_text(static_cast<uint64_t>(lag_of(progresses, nullptr))));
   if (const int64_t unknown = count_unknown_lags(progresses); unknown > 0)
     fmt::print("the lag omits {} partition{} without a committed offset or a known end offset\n", unknown, unknown == 1 ? "" : "s");
+  if (group.type == "share" || group.type == "streams") fmt::print("type {}\n", group.type);
   if (group.epoch >= 0) fmt::print("epoch {}, assignment epoch {}\n", group.epoch, group.target_epoch);
   const bool moves = std::ranges::any_of(group.members, [](const client::GroupMember& one) { return one.target != one.assigned; });
   if (moves) {
@@ -154,7 +161,8 @@ void print_group(const GroupDescription& group, const Progresses& progresses) {
   for (const auto& [key, progress] : progresses) {
     const std::optional<Offset> committed = progress.committed ? std::optional(progress.committed->offset) : std::nullopt;
     partitions.add({printable(key.topic), fmt::to_string(key.index), or_nothing(committed), or_nothing(progress.end), or_nothing(progress.lag()),
-                    progress.member == nullptr ? std::string(kNothing) : name_of_member(*progress.member)});
+                    progress.member == nullptr ? std::string(kNothing) :
+                    progress.member_count > 1 ? fmt::format("{} members", progress.member_count) : name_of_member(*progress.member)});
   }
   fmt::print("\n");
   partitions.print();
@@ -194,7 +202,7 @@ void print_group_json(const GroupDescription& group, const Progresses& progresse
 Task<Result<void>> describe_groups(ClientContext& context, GroupDescribeArgs args) {
   bool first = true;
   for (const std::string& name : args.names) {
-    WEIR_CO_TRY(const GroupDescription group, co_await find_group(context, name));
+    WEIR_CO_TRY(const GroupDescription group, co_await find_any_group(context, name));
     WEIR_CO_TRY(const Progresses progresses, co_await progress_of(context, group));
     if (!first && !args.cluster.json) fmt::print("\n");
     first = false;

@@ -1,4 +1,4 @@
-// weir group: the parent of the consumer group commands.
+// weir group: the parent of the group commands.
 #include "weir/command/command.h"
 
 namespace weir::cli {
@@ -7,7 +7,7 @@ using command::Command;
 
 namespace {
 
-constexpr std::string_view kGroupPage = R"(weir group: manage consumer groups
+constexpr std::string_view kGroupPage = R"(weir group: manage consumer, share and streams groups
 
 usage: weir group list               list groups
        weir group describe NAME...   show members, committed offsets and lag

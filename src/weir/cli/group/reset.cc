@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/admin/group_changes.h"
-#include "weir/client/admin_groups.h"
+#include "weir/admin/group_requests.h"
 #include "weir/command/command.h"
 #include "weir/command/group_command.h"
 #include "weir/command/json_text.h"
@@ -39,7 +39,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr std::string_view kGroupResetPage = R"(weir group reset: reset the committed offsets of a consumer group
+constexpr std::string_view kGroupResetPage = R"(weir group reset: reset the committed offsets of a group
 
 usage: weir group reset NAME TARGET [--topic TOPIC[:LIST]]... [--execute]
 
@@ -61,7 +61,7 @@ TARGET is one of
   --json                      print one JSON object per partition
 
 New offsets are limited to the range of the log. The group must have no active members, because they would continue
-from their current positions and overwrite the new offsets.
+from their current positions and overwrite the new offsets. For a share group, the command sets the start offsets.
 
 examples
   weir group reset billing --to-earliest
@@ -157,42 +157,22 @@ void print_plan(const Moves& moves, const GroupResetArgs& args) {
   if (!args.cluster.json) table.print();
 }
 
-// GroupAdmin::describe() does not find share groups.
-Task<Result<std::optional<admin::Group>>> find_share_group(client::Cluster* cluster, std::string name) {
-  WEIR_CO_TRY(const admin::GroupsSnapshot snapshot, co_await admin::read_groups(cluster, nullptr, name));
-  if (snapshot.groups.empty() || snapshot.groups[0].type != "share") co_return std::nullopt;
-  if (snapshot.groups[0].error) co_return fail(*snapshot.groups[0].error);
-  co_return snapshot.groups[0];
-}
-
 Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
   WEIR_CO_CHECK(check_target(args));
   const std::string name = args.name;
-  client::GroupAdmin admin(context.cluster);
   WEIR_CO_TRY(PartitionSet partitions, co_await find_partitions(context, args.topics));
   // With topics named, a group that does not exist yet may be given positions.
   std::optional<client::GroupDescription> group;
-  std::optional<admin::Group> share_group;
-  auto described = co_await admin.describe(name, context.patience());
-  if (described) {
-    group = std::move(*described);
-  } else if (described.error().code() != ErrorCode::kGroupIdNotFound) {
-    co_return fail(described.error());
-  } else {
-    WEIR_CO_TRY(share_group, co_await find_share_group(&context.cluster, name));
-  }
-  if (!group && !share_group && args.topics.empty()) {
+  auto described = co_await admin::describe_group(&context.cluster, name, context.patience());
+  if (described) group = std::move(*described);
+  else if (described.error().code() != ErrorCode::kGroupIdNotFound) co_return fail(described.error());
+  if (!group && args.topics.empty()) {
     WEIR_CO_TRY(group, co_await find_group(context, name));
   }
+  const bool is_share = group && group->type == "share";
   if (group && group->is_in_use() && args.execute) co_return fail(in_use_error(*group, "its offsets were not changed"));
-  CommittedOffsets committed;
-  if (share_group) {
-    for (const auto& [key, partition] : share_group->partitions) {
-      if (partition.committed) committed[key].offset = *partition.committed;
-    }
-  } else {
-    WEIR_CO_TRY(committed, co_await admin.offsets(name, context.patience()));
-  }
+  WEIR_CO_TRY(const admin::GroupOffsets offsets, co_await admin::read_group_offsets(&context.cluster, name, is_share, context.patience()));
+  const CommittedOffsets& committed = offsets.committed;
   if (args.topics.empty()) {
     for (const auto& [key, position] : committed) partitions.insert(key);
   }
@@ -200,15 +180,11 @@ Task<Result<void>> reset_group(ClientContext& context, GroupResetArgs args) {
     co_return fail(ErrorCode::kNotFound, fmt::format("group \"{}\" has no committed offsets; specify topics with --topic", name));
   }
   WEIR_CO_TRY(const Moves moves, co_await plan(context, args, partitions, committed));
-  if (args.execute && share_group) {
-    std::map<PartitionKey, Offset> wanted;
-    for (const auto& [key, move] : moves) wanted[key] = move.to;
-    WEIR_CO_CHECK(co_await admin::store_offsets(&context.cluster, &*share_group, std::move(wanted)));
-  } else if (args.execute) {
+  if (args.execute) {
     CommittedOffsets wanted;
     for (const auto& [key, move] : moves) wanted[key].offset = move.to;
-    const Result<void> stored = co_await admin.set_offsets(name, std::move(wanted), context.patience());
-    if (!stored && stored.error().code() == ErrorCode::kUnknownMemberId && group) {  // somebody joined meanwhile
+    const Result<void> stored = co_await admin::write_group_offsets(&context.cluster, name, is_share, std::move(wanted), context.patience());
+    if (!stored && stored.error().code() == ErrorCode::kNonEmptyGroup && group) {  // somebody joined meanwhile
       co_return fail(in_use_error(*group, "its offsets were not changed"));
     }
     WEIR_CO_CHECK(Result<void>(stored));
