@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/backup/groups.h"
 #include "weir/backup/manifest.h"
 #include "weir/backup/run.h"
 #include "weir/backup/sql_backup.h"
@@ -15,8 +16,6 @@
 #include "weir/backup/verify.h"
 #include "weir/base/balance_state.h"
 #include "weir/base/crc32c.h"
-#include "weir/base/sink_id.h"
-#include "weir/client/admin_groups.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
@@ -108,7 +107,7 @@ class Backup {
     manifest_.cluster = context_.cluster.cluster_id();
     manifest_.made = iso_text(context_.env.clock.wall_ms());
     for (const client::TopicPtr& topic : known) report_missing_leader(*topic);
-    if (!args_.no_groups) WEIR_CO_CHECK(co_await read_groups());
+    if (!args_.no_groups) WEIR_CO_CHECK(co_await back_up_groups(&context_, &manifest_));
     // The position of a source with a connector must not be ahead of its records.
     const bool has_sql = args_.topics.empty() && !args_.no_sql;
     for (const client::TopicPtr& topic : known) {
@@ -124,6 +123,8 @@ class Backup {
     if (has_sql) WEIR_CO_CHECK(co_await add_sql());
     if (!args_.topics.empty() && !args_.no_sql) warnings_.emplace_back("SQL objects are not included, because --topic selects only some topics");
     keep_positions_of_topics();
+    if (!args_.topics.empty()) omit_unrelated_group_configs(manifest_, warnings_);
+    warnings_.insert(warnings_.end(), manifest_.group_warnings.begin(), manifest_.group_warnings.end());
     for (const auto& topic : manifest_.topics) for (const auto& one : topic.partitions) offsets_total_ += static_cast<uint64_t>(one.end - one.start);
     WEIR_CO_CHECK(co_await copy_records(true));
     WEIR_CO_CHECK(co_await copy_records(false));
@@ -161,21 +162,6 @@ class Backup {
       if (std::ranges::count(manifest_.topics, group + "-status", &BackupTopic::name) == 0) continue;
       warnings_.push_back(fmt::format("if topic {0}-catalog belongs to weir sql run --group {0}, its jobs cannot continue after a restore\n"
                                       "use --sql-group {0} to include them", group));
-    }
-    co_return Result<void>();
-  }
-
-  Task<Result<void>> read_groups() {
-    client::GroupAdmin groups(context_.cluster);
-    WEIR_CO_TRY(const auto listed, co_await groups.list(context_.patience()));
-    for (const client::ListedGroup& group : listed) {
-      if (is_sink_id(group.name)) continue;
-      const auto offsets = co_await groups.offsets(group.name, context_.patience());
-      if (!offsets) co_return fail(offsets.error().within(fmt::format("offsets of group \"{}\"", group.name)));
-      if (offsets->empty()) continue;
-      BackupGroup& kept = manifest_.groups.emplace_back();
-      kept.name = group.name;
-      for (const auto& [key, committed] : *offsets) kept.positions.push_back({key.topic, key.index.value(), committed.offset.value(), committed.metadata});
     }
     co_return Result<void>();
   }
@@ -370,13 +356,13 @@ class Backup {
     if (!args_.tails.empty()) return;
     const uint64_t objects = manifest_.sql ? manifest_.sql->objects : 0;
     if (args_.cluster.json) {
-      fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f},\"sql_objects\":{},\"warnings\":{}}}\n", json_string(args_.dir), manifest_.topics.size(),
+      fmt::print("{{\"backup\":{},\"topics\":{},\"records\":{},\"bytes\":{},\"groups\":{},\"seconds\":{:.2f},\"sql_objects\":{},\"warnings\":{},\"group_configs\":{}}}\n", json_string(args_.dir), manifest_.topics.size(),
                  manifest_.records(), manifest_.bytes(), manifest_.groups.size(), static_cast<double>(took.count()) * 1e-9, objects,
-                 codec::JsonWriter().array(warnings_).take());
+                 codec::JsonWriter().array(warnings_).take(), manifest_.group_configs.size());
       return;
     }
-    fmt::print("{}: {}, {}, {}, offsets of {}{}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
-               bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"),
+    fmt::print("{}: {}, {}, {}, {}{}, in {}\n", args_.dir, counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
+               bytes_text(static_cast<double>(manifest_.bytes())), groups_summary(manifest_),
                objects == 0 ? "" : ", " + counted(objects, "SQL object"), duration_text(took));
   }
 

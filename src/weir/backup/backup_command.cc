@@ -19,7 +19,7 @@ usage: weir backup --to DIR [options]
 
   --to DIR                    a new or empty directory for the Kafka log segments and backup.json
   --topic NAME                back up only this topic, and no SQL objects; repeatable (default: all except internal topics)
-  --no-groups                 omit the committed offsets of consumer groups
+  --no-groups                 omit the offsets and configurations of groups
   --no-sql                    omit the SQL objects and their state
   --sql-group NAME            back up the objects of weir sql run --group NAME instead of those of the cluster
   --verify                    check every checksum, batch and record of a backup; does not need a cluster

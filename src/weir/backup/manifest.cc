@@ -63,7 +63,7 @@ Result<SavedConfigs> parse_configs(const JsonValue& topic, std::string_view key,
   if (configs == nullptr || configs->kind != JsonValue::Kind::kObject) return wrong_manifest(fmt::format("\"{}\" must be an object", key));
   SavedConfigs to;
   for (const JsonField& field : configs->fields) {
-    if (field.value.kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("option \"{}\" of topic {} must be a string", field.name, name));
+    if (field.value.kind != JsonValue::Kind::kText) return wrong_manifest(fmt::format("option \"{}\" of {} must be a string", field.name, name));
     to.emplace_back(field.name, field.value.text);
   }
   return to;
@@ -81,9 +81,9 @@ Result<BackupTopic> parse_topic(const JsonValue& from) {
   if (const JsonValue* id = from.field("id")) to.id = Uuid::parse(id->text).value_or(Uuid());
   WEIR_TRY(const int64_t replicas, whole_of(from, "replication_factor", INT16_MAX));
   to.replication_factor = static_cast<int16_t>(replicas);
-  WEIR_TRY(to.configs, parse_configs(from, "configs", to.name));
+  WEIR_TRY(to.configs, parse_configs(from, "configs", "topic " + to.name));
   if (from.field("inherited_configs") != nullptr) {
-    WEIR_TRY(to.inherited_configs, parse_configs(from, "inherited_configs", to.name));
+    WEIR_TRY(to.inherited_configs, parse_configs(from, "inherited_configs", "topic " + to.name));
   }
   WEIR_TRY(const JsonValue* partitions, list_of(from, "partitions"));
   for (const JsonValue& one : partitions->items) {
@@ -108,6 +108,45 @@ Result<BackupGroup> parse_group(const JsonValue& from) {
     to.positions.push_back(std::move(position));
   }
   return to;
+}
+
+std::string group_list_text(const Manifest& manifest, bool is_share) {
+  std::string out = "[";
+  const char* comma = "";
+  for (const BackupGroup& group : manifest.groups) {
+    if (group.is_share != is_share) continue;
+    out += fmt::format("{}\n    {{\"name\": {}, \"positions\": [", std::exchange(comma, ","), json_string(group.name));
+    const char* between = "";
+    for (const BackupPosition& one : group.positions) {
+      out += fmt::format("{}\n      {{\"topic\": {}, \"partition\": {}, \"offset\": {}, \"metadata\": {}}}", std::exchange(between, ","), json_string(one.topic), one.partition,
+                         one.offset, json_string(one.metadata));
+    }
+    out += "]}";
+  }
+  return out + "\n  ]";
+}
+
+// Backups of earlier releases lack these fields.
+Result<void> parse_optional_group_fields(const JsonValue& from, Manifest& to) {
+  if (from.field("share_groups") != nullptr) {
+    WEIR_TRY(const JsonValue* groups, list_of(from, "share_groups"));
+    for (const JsonValue& one : groups->items) {
+      WEIR_TRY(BackupGroup group, parse_group(one));
+      group.is_share = true;
+      to.groups.push_back(std::move(group));
+    }
+  }
+  if (from.field("group_configs") != nullptr) {
+    WEIR_TRY(const JsonValue* groups, list_of(from, "group_configs"));
+    for (const JsonValue& one : groups->items) {
+      WEIR_TRY(const std::string name, text_of(one, "name"));
+      WEIR_TRY(to.group_configs[name], parse_configs(one, "configs", "group " + name));
+    }
+  }
+  if (const JsonValue* warnings = from.field("group_warnings")) {
+    for (const JsonValue& one : warnings->items) to.group_warnings.push_back(one.text);
+  }
+  return {};
 }
 
 Result<BackupSql> parse_sql_section(const JsonValue& from) {
@@ -170,18 +209,14 @@ std::string manifest_text(const Manifest& manifest) {
     }
     out += "]}";
   }
-  out += "\n  ],\n  \"groups\": [";
+  out += "\n  ],\n  \"groups\": " + group_list_text(manifest, false) + ",\n  \"share_groups\": " + group_list_text(manifest, true);
+  out += ",\n  \"group_configs\": [";
   comma = "";
-  for (const BackupGroup& group : manifest.groups) {
-    out += fmt::format("{}\n    {{\"name\": {}, \"positions\": [", std::exchange(comma, ","), json_string(group.name));
-    const char* between = "";
-    for (const BackupPosition& one : group.positions) {
-      out += fmt::format("{}\n      {{\"topic\": {}, \"partition\": {}, \"offset\": {}, \"metadata\": {}}}", std::exchange(between, ","), json_string(one.topic), one.partition,
-                         one.offset, json_string(one.metadata));
-    }
-    out += "]}";
+  for (const auto& [name, configs] : manifest.group_configs) {
+    out += fmt::format("{}\n    {{\"name\": {}, \"configs\": {}}}", std::exchange(comma, ","), json_string(name), configs_text(configs));
   }
-  return out + "\n  ]" + (manifest.sql ? ",\n  \"sql\": " + sql_section_text(*manifest.sql) : "") + "\n}\n";
+  out += "\n  ],\n  \"group_warnings\": " + codec::JsonWriter().array(manifest.group_warnings).take();
+  return out + (manifest.sql ? ",\n  \"sql\": " + sql_section_text(*manifest.sql) : "") + "\n}\n";
 }
 
 std::string manifest_checksum(std::string_view text) { return fmt::format("{} {:08x}", text.size(), crc32c(as_bytes(text))); }
@@ -210,6 +245,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
     WEIR_TRY(BackupGroup group, parse_group(one));
     manifest.groups.push_back(std::move(group));
   }
+  WEIR_CHECK(parse_optional_group_fields(*parsed, manifest));
   if (const JsonValue* sql = parsed->field("sql")) {
     WEIR_TRY(manifest.sql, parse_sql_section(*sql));
   }

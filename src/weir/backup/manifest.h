@@ -51,6 +51,7 @@ struct BackupPosition {
 struct BackupGroup {
   std::string name;
   std::vector<BackupPosition> positions;
+  bool is_share = false;  // the positions are start offsets
 };
 
 struct BackupSql {
@@ -67,6 +68,8 @@ struct Manifest {
   std::vector<BackupTopic> topics;
   std::vector<BackupGroup> groups;
   std::optional<BackupSql> sql = {};
+  std::map<std::string, SavedConfigs> group_configs = {};  // the overrides, by group
+  std::vector<std::string> group_warnings = {};            // about offsets and configurations that are omitted
 
   uint64_t bytes() const;
   uint64_t records() const;

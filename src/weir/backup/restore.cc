@@ -13,8 +13,10 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/group_requests.h"
 #include "weir/backup/batch_file.h"
 #include "weir/backup/existing_topics.h"
+#include "weir/backup/groups.h"
 #include "weir/backup/restored_cuts.h"
 #include "weir/backup/rewrite.h"
 #include "weir/backup/run.h"
@@ -25,7 +27,6 @@
 #include "weir/backup/verify.h"
 #include "weir/base/sink_id.h"
 #include "weir/base/terminal_text.h"
-#include "weir/client/admin_groups.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
 #include "weir/command/json_text.h"
@@ -76,8 +77,8 @@ class Restore {
       for (const BackupPartition& one : topic.partitions) jobs_.push_back({.topic = &topic, .partition = &one});
     }
     if (args_.dry_run) {
-      fmt::print("would restore {}, {}, {}, offsets of {}{}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
-                 bytes_text(static_cast<double>(manifest_.bytes())), counted(manifest_.groups.size(), "group"), sql_summary());
+      fmt::print("would restore {}, {}, {}, {}{}\n", counted(manifest_.topics.size(), "topic"), counted(manifest_.records(), "record"),
+                 bytes_text(static_cast<double>(manifest_.bytes())), groups_summary(manifest_), sql_summary());
       report_notes();
       report_sql();
       if (args_.overwrite && !existing_.empty()) fmt::print("would delete first: {}\n", existing_names());
@@ -133,6 +134,11 @@ class Restore {
     std::erase_if(manifest_.topics, [&](const BackupTopic& topic) { return !is_chosen(topic.name); });
     for (BackupGroup& group : manifest_.groups) std::erase_if(group.positions, [&](const BackupPosition& one) { return !is_chosen(one.topic); });
     std::erase_if(manifest_.groups, [&](const BackupGroup& group) { return group.positions.empty() || args_.no_groups || is_sink_id(group.name); });
+    if (!args_.topics.empty()) omit_unrelated_group_configs(manifest_, manifest_.group_warnings);
+    if (args_.no_groups) {
+      manifest_.group_configs.clear();
+      manifest_.group_warnings.clear();
+    }
     return {};
   }
 
@@ -167,7 +173,11 @@ class Restore {
     if (!found.findings.empty()) {
       co_return fail(ErrorCode::kCorruptMessage, fmt::format("the backup is corrupt\n{}\nweir backup --verify {} lists all problems", found.findings.front(), args_.dir));
     }
+    WEIR_CO_CHECK(co_await plan_groups(&context_, &manifest_, args_.overwrite));
     WEIR_CO_TRY(plan_, co_await plan_restore(&context_, {args_, manifest_, found.summaries, existing_, schemas_}));
+    plan_.warnings.insert(plan_.warnings.end(), manifest_.group_warnings.begin(), manifest_.group_warnings.end());
+    if (std::ranges::any_of(manifest_.groups, &BackupGroup::is_share))
+      plan_.notes.emplace_back("share groups resume at their start offsets: later records are delivered even if they were acknowledged, with new delivery counts");
     for (const BackupTopic& topic : manifest_.topics) {
       if (!args_.resume || !existing_.contains(topic.name)) continue;
       WEIR_CO_TRY(stages_[topic.name], co_await find_restore_stage(&context_, args_.dir, &topic));
@@ -389,18 +399,18 @@ class Restore {
   }
 
   Task<Result<void>> set_positions() {
-    client::GroupAdmin groups(context_.cluster);
+    WEIR_CO_CHECK(co_await restore_group_configs(&context_, &manifest_));
     for (const BackupGroup& group : manifest_.groups) {
       client::CommittedOffsets offsets;
       for (const BackupPosition& one : group.positions) {
         offsets[{one.topic, PartitionIndex(one.partition)}] = {.offset = Offset(translated(one)), .metadata = one.metadata};
       }
       if (args_.resume) {
-        WEIR_CO_TRY(const client::CommittedOffsets current, co_await groups.offsets(group.name, context_.patience()));
-        std::erase_if(offsets, [&](const auto& one) { return is_finished(one.first.topic) && current.contains(one.first); });
+        WEIR_CO_TRY(const admin::GroupOffsets current, co_await admin::read_group_offsets(&context_.cluster, group.name, group.is_share, context_.patience()));
+        std::erase_if(offsets, [&](const auto& one) { return is_finished(one.first.topic) && current.committed.contains(one.first); });
         if (offsets.empty()) continue;
       }
-      const auto done = co_await groups.set_offsets(group.name, std::move(offsets), context_.patience());
+      const auto done = co_await admin::write_group_offsets(&context_.cluster, group.name, group.is_share, std::move(offsets), context_.patience());
       if (!done) co_return fail(done.error().within(fmt::format("offsets of group \"{}\"", group.name)));
     }
     co_return Result<void>();
@@ -431,13 +441,14 @@ class Restore {
       std::vector<std::string> warnings = plan_.warnings;
       warnings.insert(warnings.end(), sql_.warnings().begin(), sql_.warnings().end());
       fmt::print("{{\"restored\":{},\"topics\":{},\"records\":{},\"groups\":{},\"partitions_with_moved_offsets\":{},\"seconds\":{:.2f},"
-                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{}}}\n", json_string(args_.dir),
+                 "\"sql_objects\":{},\"resume_statements\":{},\"warnings\":{},\"notes\":{},\"group_configs\":{}}}\n", json_string(args_.dir),
                  manifest_.topics.size(), records_, manifest_.groups.size(), moved, static_cast<double>(took.count()) * 1e-9, sql_.objects(),
-                 codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(warnings).take(), codec::JsonWriter().array(plan_.notes).take());
+                 codec::JsonWriter().array(sql_.paused()).take(), codec::JsonWriter().array(warnings).take(), codec::JsonWriter().array(plan_.notes).take(),
+                 manifest_.group_configs.size());
       return;
     }
-    fmt::print("restored {}, {}, offsets of {}{}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
-               counted(manifest_.groups.size(), "group"), sql_summary(), duration_text(took));
+    fmt::print("restored {}, {}, {}{}, in {}\n", counted(manifest_.topics.size(), "topic"), counted(records_, "record"),
+               groups_summary(manifest_), sql_summary(), duration_text(took));
     if (moved > 0) {
       fmt::print("records were renumbered in {} partition{} whose log did not start at 0 or had gaps (compaction, transactions);\n"
                  "committed offsets were adjusted so that each group resumes at the same record\n", moved, moved == 1 ? "" : "s");

@@ -17,7 +17,7 @@ constexpr std::string_view kRestorePage = R"(weir restore: restore a backup into
 usage: weir restore DIR [options]
 
   --topic NAME                restore only this topic, and no SQL objects; repeatable
-  --no-groups                 omit the committed offsets of consumer groups
+  --no-groups                 omit the offsets and configurations of groups
   --no-sql                    omit the SQL objects and their state
   --no-pause                  start all SQL objects at once; use it only if the original cluster no longer runs
   --replicas N                replication factor (default: as in the backup, limited to the number of brokers)

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/admin/group_requests.h"
 #include "weir/base/amounts.h"
 #include "weir/client/admin_cluster.h"
-#include "weir/client/admin_groups.h"
 #include "weir/command/words.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/protocol/describe_groups.h"
@@ -297,8 +297,7 @@ class TargetCheck {
                                  "raise that option, or {}",
                                  group->name, position.metadata.size(), limit, kHint));
     }
-    client::GroupAdmin admin(context_.cluster);
-    const auto described = co_await admin.describe(group->name, context_.patience());
+    const auto described = co_await admin::describe_group(&context_.cluster, group->name, context_.patience());
     if (!described && described.error().code() == ErrorCode::kGroupAuthorizationFailed)
       co_return require_operation(0, kReadOperation, "group", group->name);
     if (!described && described.error().code() != ErrorCode::kGroupIdNotFound) {
@@ -309,6 +308,11 @@ class TargetCheck {
       co_return fail(ErrorCode::kNonEmptyGroup,
                      fmt::format("cannot restore the offsets of group \"{}\", which has {}\nstop its consumers, or {}",
                                  group->name, counted(described->members.size(), "active member"), kHint));
+    }
+    if (described && (described->type == "share") != group->is_share) {
+      co_return fail(ErrorCode::kAlreadyExists, fmt::format("group \"{}\" is a {} group in the cluster, but not in the backup\n"
+                                                            "delete it with weir group delete, or {}",
+                                                            group->name, described->type, kHint));
     }
     const auto coordinator = co_await client::connect_to_coordinator(context_.cluster, group->name, briefly());
     if (!coordinator || (*coordinator)->version_of(protocol::ApiKey::kDescribeGroups).value_or(0) < kGroupOperationsVersionMin)
