@@ -45,8 +45,10 @@ TEST(HonouredOptions, are_read_by_somebody) {
     if (metadata::status_of(option.effect) != metadata::ConfigStatus::kHonoured || is_default_of_topics(option.name)) continue;
     EXPECT_NE(sources.find(fmt::format("\"{}\"", option.name)), std::string::npos) << option.name;
   }
-  for (const ConfigOption& option : metadata::options_of(ConfigScope::kGroup))
+  for (const ConfigOption& option : metadata::options_of(ConfigScope::kGroup)) {
+    if (metadata::status_of(option.effect) != metadata::ConfigStatus::kHonoured) continue;
     EXPECT_NE(sources.find(fmt::format("\"{}\"", option.name)), std::string::npos) << option.name;
+  }
 }
 
 // Property: what is accepted without effect, or refused, says why. Fails when a row of a new kind has no reason.

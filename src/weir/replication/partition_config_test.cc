@@ -20,14 +20,14 @@ using metadata::ConfigScope;
 std::string fields_of(const PartitionConfig& config) {
   const storage::LogOptions& log = config.log;
   const record::ValidationRules& rules = config.rules;
-  return fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {} | {} {} {} {} {} {} {} | {} {} {} {} | {}", log.segment_bytes,
+  return fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {} | {} {} {} {} {} {} {} | {} {} {} {} | {} {}", log.segment_bytes,
                      log.segment_ms, log.segment_jitter_ms, log.segment_index_bytes, log.index_interval_bytes, log.flush_messages,
                      log.flush_ms, static_cast<int>(config.flush_on_ack), log.retention_ms, log.retention_bytes,
                      log.cleanup_delete, log.file_delete_delay_ms, log.producer_id_expiration_ms, rules.batch_bytes_max,
                      static_cast<int>(rules.timestamp_type), rules.timestamp_before_max_ms, rules.timestamp_after_max_ms,
                      rules.keys_required, rules.compression ? static_cast<int>(*rules.compression) : -1, rules.compression_level,
                      config.cleaning.dirty_ratio_min, config.cleaning.lag_ms_min, config.cleaning.lag_ms_max,
-                     config.cleaning.delete_retention_ms, config.min_insync_replicas);
+                     config.cleaning.delete_retention_ms, config.min_insync_replicas, config.record_bytes_max.value_or(-1));
 }
 
 // A cluster of one topic, with values in the places where they can stand.
@@ -79,6 +79,7 @@ std::map<std::string, std::string> company_of(std::string_view name) {
 // Honoured, and neither by the controller nor by what copies between nodes (copy_throttle_test.cc).
 bool is_for_partitions(const ConfigOption& option) {
   if (option.name.starts_with("remote.") || option.name.starts_with("local.retention.")) return false;  // read by the module tier
+  if (option.name == "errors.deadletterqueue.group.enable") return false;  // read by share groups
   return metadata::status_of(option.effect) == metadata::ConfigStatus::kHonoured &&
          option.name != "unclean.leader.election.enable" && !option.name.ends_with(".replication.throttled.replicas");
 }
