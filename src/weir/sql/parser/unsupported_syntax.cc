@@ -39,6 +39,7 @@ constexpr UnsupportedSyntax kCreations[] = {
 constexpr UnsupportedSyntax kClauses[] = {
     {"emit on", "EMIT ON WINDOW CLOSE is not allowed here", "write it after the query of a materialized view, a sink or an alert",
      SqlState::kSyntaxError},
+    {"emit final", "EMIT FINAL is ksqlDB syntax and is not supported", "use EMIT ON WINDOW CLOSE", SqlState::kSyntaxError},
     {"emit", "EMIT is ksqlDB and Flink syntax and is not supported", "remove it; a view always emits its changes",
      SqlState::kSyntaxError},
     {"window tumbling", "this WINDOW clause is ksqlDB syntax and is not supported",
