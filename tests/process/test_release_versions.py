@@ -80,6 +80,16 @@ class ReleaseVersionTest(ClusterTest):
             self.assertRaisesRegex((Failure, OSError), "(?i)authoriz|permission|403", read)
         self.assertRegex(node.command("acl", "check", "bob", *rule[1:], "127.0.0.3"), "^no: .*127.0.0.2/31")
 
+        check = ("acl", "check", "bob", "read", "topic", "t")
+        self.assertRegex(node.command(*check), "^no: .*--host\n  allow .*127.0.0.0/8")
+        self.assertEqual(node.run("acl", "allow", *rule, "*").stderr, "")
+        self.assertRegex(node.command(*check), "^yes: .*--host\n  deny ")
+        self.assertTrue(json.loads(node.command(*check, "--json"))["depends_on_host"])
+        self.assertNotIn("--host", node.command(*check, "--host", "10.0.0.1"))
+        for host, example in ("127.0.0.*", "127.0.0.0/24"), ("junk", "/16"), ("127.0.0.1:9092", "/16"), ("1.2.3.256", "/16"):
+            self.assertRegex(node.run("acl", "deny", *rule, host).stderr, f"never match.*{example}")
+            self.assertRaisesRegex(Failure, "must be an IP address", node.command, *check, "--host", host)
+
     def test_format_chooses_the_release(self):
         """Fails if an unknown release formats anything, or a known one is ignored."""
         node = self.new_node()

@@ -4,6 +4,7 @@
 #include "weir/cli/acl/rule.h"
 #include "weir/command/client_command.h"
 #include "weir/command/command.h"
+#include "weir/command/report.h"
 
 namespace weir::cli {
 
@@ -64,6 +65,8 @@ Task<Result<void>> add_access_rules(ClientContext& context, AclAddArgs args) {
   WEIR_CO_TRY(const std::vector<client::AclBinding> rules, args.rule.rules(args.permission));
   WEIR_CO_CHECK(co_await client::create_acls(context.cluster, rules, context.patience()));
   for (const client::AclBinding& rule : rules) fmt::print("{}\n", args.cluster.json ? json_of(rule) : text_of(rule));
+  if (const std::string why = why_unmatchable(rules.front()); !why.empty())
+    command::report_warning(fmt::format("the ACL was added, but can never match: {}", why));
   co_return Result<void>();
 }
 

@@ -50,11 +50,11 @@ struct Verdict {
   bool is_allowed = false;
   std::string why;
   std::optional<AclBinding> rule;
+  std::vector<AclBinding> host_rules;  // without --host: those that can reverse the verdict for some addresses
 };
 
-bool applies_to(const AclBinding& rule, const AclBinding& request) {
-  const bool is_for = rule.principal == request.principal || rule.principal == security::kWildcardPrincipal;
-  return is_for && metadata::acl_host_matches(rule.host, request.host);
+bool applies_to_user(const AclBinding& rule, const AclBinding& request) {
+  return rule.principal == request.principal || rule.principal == security::kWildcardPrincipal;
 }
 
 // Returns whether `rule` on its own allows or denies the requested operation.
@@ -97,12 +97,19 @@ Task<Result<Verdict>> find_verdict(ClientContext& context, const AclBinding& req
   if (!rules) co_return fail(rules.error());
   if (const auto above = co_await verdict_without_rules(context, request.principal, !rules->empty())) co_return *above;
   Verdict verdict{.is_allowed = false, .why = "no rule allows it", .rule = std::nullopt};
+  std::vector<AclBinding> host_rules;
   for (const AclBinding& rule : *rules) {
-    if (!applies_to(rule, request) || !decides(rule, request)) continue;
-    const bool denies = rule.permission == static_cast<int8_t>(Permission::kDeny);
-    verdict = {.is_allowed = !denies, .why = "by the rule", .rule = rule};
-    if (denies) break;
+    if (!applies_to_user(rule, request) || !decides(rule, request)) continue;
+    if (metadata::acl_host_matches(rule.host, request.host)) {
+      verdict = {.is_allowed = rule.permission == static_cast<int8_t>(Permission::kAllow), .why = "by the rule", .rule = rule};
+      if (!verdict.is_allowed) co_return verdict;
+    } else if (request.host == security::kWildcard && why_unmatchable(rule).empty()) {
+      host_rules.push_back(rule);
+    }
   }
+  const auto same = static_cast<int8_t>(verdict.is_allowed ? Permission::kAllow : Permission::kDeny);
+  std::erase_if(host_rules, [same](const AclBinding& rule) { return rule.permission == same; });
+  verdict.host_rules = std::move(host_rules);
   co_return verdict;
 }
 
@@ -129,10 +136,14 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
     co_return fail(ErrorCode::kInvalidArgument, "NAME must be a resource name, not a pattern");
   }
   if (request.host.contains('/')) co_return fail(ErrorCode::kInvalidArgument, "--host must be one IP address, not a range");
+  if (request.host != security::kWildcard && !is_client_address(request.host))
+    co_return fail(ErrorCode::kInvalidArgument, fmt::format("--host must be an IP address, not \"{}\"", request.host));
   const bool is_for_nodes = apply_internal_rules(request);
   WEIR_CO_TRY(Verdict verdict, co_await find_verdict(context, request));
   if (is_for_nodes && !verdict.is_allowed)
-    verdict = {.why = "only nodes and super users may use SQL's internal topics and group", .rule = {}};
+    verdict = {.why = "only nodes and super users may use SQL's internal topics and group",
+               .rule = {},
+               .host_rules = verdict.host_rules};
   const bool makes_topic = request.resource_type == static_cast<int8_t>(security::ResourceType::kTopic) &&
                            request.operation == static_cast<int8_t>(Operation::kCreate);
   if (!verdict.is_allowed && makes_topic) {  // Create on the cluster allows creating any topic
@@ -140,17 +151,22 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
     on_cluster.resource_type = static_cast<int8_t>(security::ResourceType::kCluster);
     on_cluster.resource = security::kClusterName;
     WEIR_CO_TRY(Verdict other, co_await find_verdict(context, on_cluster));
-    if (other.is_allowed) verdict = std::move(other);
+    if (other.is_allowed)
+      verdict = std::move(other);
+    else
+      verdict.host_rules.insert(verdict.host_rules.end(), other.host_rules.begin(), other.host_rules.end());
   }
   if (args.cluster.json) {
     codec::JsonWriter json;
     json.begin_object().field("allowed", verdict.is_allowed).field("why", verdict.why);
+    json.field("depends_on_host", !verdict.host_rules.empty());
     command::print_json_line(json.key("rule").raw(verdict.rule ? json_of(*verdict.rule) : "null").end_object());
     co_return Result<void>();
   }
   fmt::print("{}: {}", verdict.is_allowed ? "yes" : "no", verdict.why);
   if (verdict.rule) fmt::print(" \"{}\"", text_of(*verdict.rule));
-  fmt::print("\n");
+  fmt::print("{}\n", verdict.host_rules.empty() ? "" : ", but these rules apply to some addresses; check one with --host");
+  for (const AclBinding& rule : verdict.host_rules) fmt::print("  {}\n", text_of(rule));
   if (!verdict.is_allowed && !verdict.rule && !is_for_nodes) fmt::print("to allow it, run: weir acl {}\n", text_of(request));
   co_return Result<void>();
 }

@@ -1,11 +1,14 @@
 #include "weir/cli/acl/rule.h"
 
 #include <algorithm>
+#include <climits>
 
 #include <fmt/format.h>
 
 #include "weir/codec/json_writer.h"
 #include "weir/command/text_width.h"
+#include "weir/metadata/acl_host.h"
+#include "weir/metadata/client_limits.h"
 
 namespace weir::cli {
 
@@ -61,6 +64,16 @@ Result<std::vector<Operation>> operations_named(std::string_view text, ResourceT
   return operations;
 }
 
+// Converts "10.2.*" to "10.2.0.0/16". Returns an arbitrary range for other text.
+std::string example_range(std::string_view host) {
+  while (host.ends_with(".*")) host.remove_suffix(2);
+  const auto bytes = std::ranges::count(host, '.') + 1;
+  std::string range(host);
+  for (auto i = bytes; i < 4; ++i) range += ".0";
+  range += fmt::format("/{}", bytes * CHAR_BIT);
+  return metadata::parse_acl_range(range) ? range : "10.1.0.0/16";
+}
+
 }  // namespace
 
 void RuleArgs::declare(command::OptionList& options) {
@@ -93,6 +106,17 @@ Result<std::vector<AclBinding>> RuleArgs::rules(Permission permission) const {
     if (!host.empty()) rule.host = host;
   }
   return rules;
+}
+
+bool is_client_address(std::string_view host) {
+  return metadata::normalize_address(host.contains(':') ? host.substr(0, host.find('%')) : host).has_value();
+}
+
+std::string why_unmatchable(const AclBinding& rule) {
+  if (!rule.principal.starts_with(kUserKind) && !rule.principal.starts_with("Role:"))
+    return fmt::format("\"{}\" is not a valid principal; use User:NAME", rule.principal);
+  if (rule.host == security::kWildcard || is_client_address(rule.host) || metadata::parse_acl_range(rule.host)) return {};
+  return fmt::format("\"{}\" is neither an IP address nor a CIDR range such as {}", rule.host, example_range(rule.host));
 }
 
 std::string to_principal(const std::string& user) {

@@ -23,6 +23,11 @@ struct RuleArgs {
   Result<std::vector<client::AclBinding>> rules(security::Permission permission) const;
 };
 
+// Whether `host` is one IP address, spelled so that it can match a client.
+bool is_client_address(std::string_view host);
+// Returns why no client can match the principal or host of `rule`, or "" if one can.
+std::string why_unmatchable(const client::AclBinding& rule);
+
 // Converts "alice" to "User:alice". A name that has a principal type is unchanged.
 std::string to_principal(const std::string& user);
 // The inverse of to_principal(), for display.

@@ -59,21 +59,6 @@ void check_tokens(const std::string& subject, const Options& options, bool has_p
                       "set sasl.oauthbearer.expected.audience"});
 }
 
-// Returns why no client can match the principal or host of `rule`, or "" if one can.
-std::string why_unmatchable(const client::AclBinding& rule) {
-  constexpr std::string_view kUser = "User:";
-  constexpr std::string_view kRole = "Role:";
-  if (!rule.principal.starts_with(kUser) && !rule.principal.starts_with(kRole)) {
-    return fmt::format("\"{}\" is not a valid principal; use User:NAME", rule.principal);
-  }
-  if (rule.host.contains('/'))
-    return metadata::parse_acl_range(rule.host) ? "" : fmt::format("\"{}\" is not a valid CIDR range", rule.host);
-  const bool is_address = rule.host == "*" || rule.host.find(':') != std::string::npos ||
-                          rule.host.find_first_not_of("0123456789.") == std::string::npos;
-  if (!is_address) return fmt::format("\"{}\" is a host name; ACLs match only IP addresses", rule.host);
-  return {};
-}
-
 }  // namespace
 
 void check_listeners(const std::string& subject, const Options& options, Findings& findings) {
