@@ -26,7 +26,8 @@ Task<Result<protocol::ApiVersionsResponse>> ask_versions(ConnectionPtr broker, P
 }  // namespace
 
 Task<Result<BrokerVersions>> describe_versions(ConnectionPtr broker, Patience patience) {
-  WEIR_CO_TRY(const auto answer, co_await ask_versions(std::move(broker), patience));
+  WEIR_CO_TRY(auto answer, co_await ask_versions(std::move(broker), patience));
+  std::ranges::sort(answer.finalized_features, {}, &protocol::ApiVersionsResponse::FinalizedFeatureKey::name);
   BrokerVersions told{.apis = answer.api_keys.size()};
   for (const auto& one : answer.finalized_features) told.features += fmt::format("{}{}={}", told.features.empty() ? "" : " ", one.name, one.max_version_level);
   co_return told;

@@ -124,6 +124,9 @@ class Doctor {
       admin::check_mirrors(mirrors, findings_);
     }
     compare_features();
+    compare_partition_counts(kOffsetsTopic, "offsets.topic.num.partitions");
+    compare_partition_counts(kTransactionsTopic, "transaction.state.log.num.partitions");
+    compare_partition_counts(kShareStateTopic, "share.coordinator.state.topic.num.partitions");
     const auto log = std::ranges::find(topics_, kAuditTopic, [](const client::TopicPtr& topic) { return std::string_view(topic->name); });
     for (const auto& [id, options] : options_) {
       if (has_quorum) check_audit(fmt::format("broker {}", id), options, log == topics_.end() ? nullptr : log->get(), full_, findings_);
@@ -235,6 +238,26 @@ class Doctor {
     std::string text;
     for (const auto& [id, features] : features_) text += fmt::format("{}broker {}: {}", text.empty() ? "" : "; ", id, features);
     add(Severity::kWarning, "cluster", fmt::format("the brokers report different feature levels: {}", text), "run the check again; if the difference persists, a broker is not receiving metadata from the controller");
+  }
+
+  // Weir maps keys to coordinators by the topic's partition count. Kafka uses `option` if it started before the topic existed.
+  void compare_partition_counts(std::string_view name, const std::string& option) {
+    const auto topic = std::ranges::find_if(topics_, [&](const client::TopicPtr& one) { return one->name == name; });
+    std::string expected = topic == topics_.end() ? "" : fmt::to_string((*topic)->partitions.size());
+    std::string origin = fmt::format("the partition count of {} is", name);
+    for (const auto& [id, options] : options_) {
+      const auto count = options.find(option);
+      if (count == options.end() || options.contains("weir.state.dir")) continue;
+      if (expected.empty()) {
+        expected = count->second;
+        origin = fmt::format("broker {} has", id);
+      }
+      if (count->second == expected) continue;
+      add(Severity::kWarning, fmt::format("broker {}", id),
+          fmt::format("{}={}, but {} {}; an Apache Kafka broker that started before the topic existed chooses the wrong coordinators",
+                      option, count->second, origin, expected),
+          fmt::format("set {}={} on this broker and restart it", option, expected));
+    }
   }
 
   Task<void> look_at_disks(client::Broker broker, client::ConnectionPtr connection, Options options) {

@@ -6,6 +6,7 @@
 #include "weir/coordinator/partition_of.h"
 #include "weir/coordinator/peers.h"
 #include "weir/coordinator/replay.h"
+#include "weir/metadata/broker_kind.h"
 #include "weir/metadata/controller/placement.h"
 #include "weir/protocol/create_topics.h"
 #include "weir/protocol/find_coordinator.h"
@@ -26,6 +27,26 @@ std::string_view replication_option_of(std::string_view topic) {
   if (topic == kOffsetsTopic) return "offsets.topic.replication.factor";
   return topic == kTransactionsTopic ? "transaction.state.log.replication.factor"
                                      : "share.coordinator.state.topic.replication.factor";
+}
+
+bool hosts_replicas(const metadata::MetadataImage& image, BrokerId broker) {
+  for (const auto& [name, topic] : image.topics_by_name) {
+    for (const auto& [index, partition] : topic->partitions) {
+      if (std::ranges::count(partition->replicas, broker) > 0) return true;
+    }
+  }
+  return false;
+}
+
+// Prefers a running broker. A stopped one is expected to return unless it has no replicas, as after a migration.
+BrokerId find_kafka_broker(const metadata::MetadataImage& image, BrokerId self) {
+  BrokerId stopped = kNoBroker;
+  for (const auto& [id, broker] : image.brokers) {
+    if (id == self || metadata::is_weir_broker(*broker)) continue;
+    if (image.is_alive(id)) return id;
+    if (stopped == kNoBroker && hosts_replicas(image, id)) stopped = id;
+  }
+  return stopped;
 }
 
 }  // namespace
@@ -75,7 +96,9 @@ Task<void> CoordinatorRuntime::ensure_topic() {
 // The broker that creates the topic on behalf of this one, or kNoBroker if this broker creates it itself.
 BrokerId CoordinatorRuntime::choose_delegate() const {
   if (peers_ == nullptr) return kNoBroker;
-  BrokerId other = kNoBroker;
+  // A running Kafka broker maps keys by its configured partition count, even if the topic is then created with another.
+  BrokerId other = find_kafka_broker(*services_.metadata.image(), services_.self);
+  if (other != kNoBroker) return other;
   for (const metadata::PlacementBroker& broker : metadata::placement_brokers(*services_.metadata.image())) {
     if (broker.id == services_.self) return kNoBroker;
     if (!broker.fenced) other = broker.id;
@@ -89,9 +112,16 @@ Task<void> CoordinatorRuntime::create_topic_via(BrokerId delegate) {
   request.key_type = key_type_of(topic_.name);
   request.coordinator_keys.emplace_back(kAnyKey);
   const auto response = co_await peers_->send_request(delegate, std::move(request), controller_deadline());
-  if (response) co_return;
-  services_.environment.log.warning("could not ask broker {} to create topic {}: {}", delegate, topic_.name,
-                                    response.error().describe());
+  const MonoTime now = services_.environment.executor.now();
+  if (now < next_creation_warning_) co_return;
+  next_creation_warning_ = now + kRetryPause;
+  if (response) {
+    services_.environment.log.info("asked broker {} to create topic {}; if this repeats, see the log of that broker and its {}",
+                                   delegate, topic_.name, replication_option_of(topic_.name));
+    co_return;
+  }
+  services_.environment.log.warning("could not ask broker {} to create topic {}: {}; start that broker, or unregister it",
+                                    delegate, topic_.name, response.error().describe());
 }
 
 Task<void> CoordinatorRuntime::create_topic() {

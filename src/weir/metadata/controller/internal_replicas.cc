@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "weir/base/weir_topics.h"
-#include "weir/metadata/controller/features.h"
+#include "weir/metadata/broker_kind.h"
 #include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/controller/partition_change.h"
 #include "weir/metadata/controller/reassignments.h"
@@ -27,10 +27,6 @@ size_t wanted_replication_factor(const ControllerContext& context, std::string_v
                                                                 : "default.replication.factor";
   const std::optional<int64_t> configured = broker_number_set(context.configs(), option);
   return configured ? static_cast<size_t>(std::max<int64_t>(*configured, 1)) : kInternalReplicationFactor;
-}
-
-bool is_weir_broker(const Broker& broker) {
-  return broker.features.contains(kQuickSessions) || broker.features.contains(kSharedSqlFeature);
 }
 
 std::vector<BrokerId> registered_replicas(const MetadataImage& image, const Partition& partition) {
