@@ -105,14 +105,16 @@ ErrorCode OffsetManager::check_fetch(const GroupEntry* group, const std::optiona
 }
 
 ErrorCode OffsetManager::check_commit(GroupEntry& entry, Commit& commit) const {
+  const bool is_share_group = group_as<share::ShareGroup>(&entry) != nullptr;
   if (commit.mirrored_since >= 0) {
     const bool lowers = commit.mirrored_since == kLoweringCommit;
-    if (!lowers && is_used_locally(entry, commit.mirrored_since)) return ErrorCode::kUnknownMemberId;
+    if (!lowers && (is_share_group || is_used_locally(entry, commit.mirrored_since))) return ErrorCode::kUnknownMemberId;
     // A local commit may be among them.
     if (entry.partition.groups_with_pending_writes().contains(commit.group)) return ErrorCode::kCoordinatorLoadInProgress;
     if (lowers) return prepare_lowering(entry.offsets, commit, services_.context.image());
     drop_repeated_offsets(entry.offsets, commit);
   }
+  if (is_share_group) return ErrorCode::kGroupIdNotFound;
   // A transactional commit may omit the member. Every version that identifies the member also supports member epochs.
   const bool is_anonymous = commit.generation < 0 && commit.identity.member_id.empty() && !commit.identity.instance_id;
   if (commit.transaction && entry.modern != nullptr) {
@@ -155,6 +157,8 @@ Task<Result<std::vector<ErrorCode>>> OffsetManager::delete_offsets(std::string g
   if (group.empty()) co_return fail(ErrorCode::kInvalidGroupId);
   WEIR_CO_TRY(const GroupEntry* const found, store_.find(group));
   if (found == nullptr || found->is_dead()) co_return fail(ErrorCode::kGroupIdNotFound);
+  // Earlier releases accepted commits for share groups. Those offsets can still be fetched and deleted.
+  if (group_as<share::ShareGroup>(found) != nullptr && found->offsets.empty()) co_return fail(ErrorCode::kGroupIdNotFound);
   std::optional<std::set<std::string, std::less<>>> subscribed = std::set<std::string, std::less<>>();
   if (found->state.phase != group::Phase::kEmpty) {
     if (!found->state.uses_consumer_protocol()) co_return fail(ErrorCode::kNonEmptyGroup);

@@ -91,7 +91,9 @@ Task<OffsetCommitResponse> offset_commit(HandlerContext& context, const OffsetCo
   }
   if (stored) co_return response;
   ErrorCode refused = stored.error().code();
-  if (refused == ErrorCode::kGroupIdNotFound && context.version() < kFirstCommitWithMemberEpoch) refused = ErrorCode::kIllegalGeneration;
+  // Without a generation, a missing group is created, so the error means a share group.
+  const bool is_missing = refused == ErrorCode::kGroupIdNotFound && request.generation_id_or_member_epoch >= 0;
+  if (is_missing && context.version() < kFirstCommitWithMemberEpoch) refused = ErrorCode::kIllegalGeneration;
   for (const CommitSlot& slot : slots) response.topics[slot.topic].partitions[slot.partition].error_code = refused;
   co_return response;
 }

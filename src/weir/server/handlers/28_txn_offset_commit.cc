@@ -93,8 +93,9 @@ Task<Result<void>> commit_txn_offsets(HandlerContext& context, const TxnOffsetCo
 }
 
 // Maps an error to one that clients of `version` can handle.
-ErrorCode to_txn_commit_error(ErrorCode code, int16_t version) {
-  if (code == ErrorCode::kGroupIdNotFound || code == ErrorCode::kStaleMemberEpoch)
+ErrorCode to_txn_commit_error(ErrorCode code, int16_t version, int32_t generation) {
+  // Without a generation, a missing group is created, so GROUP_ID_NOT_FOUND means a share group.
+  if ((code == ErrorCode::kGroupIdNotFound && generation >= 0) || code == ErrorCode::kStaleMemberEpoch)
     return version >= kFirstOffsetsWithTopicIds ? code : ErrorCode::kIllegalGeneration;
   if (code == ErrorCode::kNetworkException) code = ErrorCode::kCoordinatorLoadInProgress;
   if (code == ErrorCode::kConcurrentTransactions && version < kFirstOffsetsThatAdd) code = ErrorCode::kCoordinatorLoadInProgress;
@@ -113,7 +114,8 @@ Task<TxnOffsetCommitResponse> txn_offset_commit(HandlerContext& context, const T
   if (codes.empty()) co_return response;
   const Result<void> stored = co_await commit_txn_offsets(context, request, std::move(commit));
   if (stored) co_return response;
-  for (ErrorCode* code : codes) *code = to_txn_commit_error(stored.error().code(), context.version());
+  for (ErrorCode* code : codes)
+    *code = to_txn_commit_error(stored.error().code(), context.version(), request.generation_id_or_member_epoch);
   co_return response;
 }
 
