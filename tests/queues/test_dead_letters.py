@@ -3,6 +3,7 @@
 from dead_letters import (
     EXCEEDED,
     PENDING,
+    RELEASE_4_4,
     SMALL_STATE,
     TOPIC_NAME,
     WRITTEN,
@@ -11,6 +12,7 @@ from dead_letters import (
     consume,
     create_queue,
     expect_letters,
+    records,
 )
 from support.node import NodeTest
 from support.waiting import Failure, eventually
@@ -38,3 +40,13 @@ class DeadLetterTest(NodeTest):
         expect_letters(node, [Letter(0, "rejected"), Letter(2, "released", 2, EXCEEDED)])
         eventually(lambda: [metric(node, name) for name in (PENDING, WRITTEN, "weir_group_lag_records")], [0, 2, 0])
         self.assertNotIn("dead-letter", str(doctor(node)))
+
+    def test_own_topic_gets_no_second_dead_letter(self):
+        """Fails if a group that rejects its own dead letters writes more of them."""
+        node = self.start_node(*RELEASE_4_4)
+        configure(node)
+        create_queue(node)
+        node.produce_lines("dlq.g", ["failed"])
+        node.command("consume", "dlq.g", "--share-group", "g", "--reject", "--max", "1")
+        eventually(lambda: [metric(node, name) for name in (PENDING, "weir_group_lag_records")], [0, 0])
+        self.assertEqual(len(records(node)), 1)

@@ -21,11 +21,11 @@ from dead_letters import (
 
 # isort: split
 from apache import NEWEST, Kafka, java, output_of
-from clients import Client, definitions, first_error, wire
+from clients import TIMEOUT_MS, BrokerError, Client, definitions, first_error, wire
 from mirrored import wait
 from support.cluster import ClusterTest
 from test_long_newer_kafka import Successor
-from tier.tiered import wait_for_finding
+from tier.tiered import doctor, wait_for_finding
 
 OPTIONS = (
     *SMALL_STATE,
@@ -38,6 +38,7 @@ OPTIONS = (
 # The groups of Failures.java, and the number of dead letters of each.
 GROUPS = {"copy": 7, "headers": 7, "release": 1, "close": 1, "timeout": 1}
 ARCHIVING = 3
+GROUP_ID_NOT_FOUND = 69
 
 
 class KafkaTest(ClusterTest):
@@ -121,12 +122,38 @@ class KafkaTest(ClusterTest):
         consume(node, 1, "--reject")
         node.stop()
 
-        output_of([node.weir, "adopt", "--undo", kafka.work / "1"])
+        undone = subprocess.run([node.weir, "adopt", "--undo", kafka.work / "1"], capture_output=True, text=True, check=True)
+        self.assertRegex(undone.stderr, "pending dead letters.*: g\n")
         create_queue(kafka.start())
         client.end("dlq.g")
         client.append("t", ["next"])
         self.assertEqual(consume(kafka, 1), ["next"])
         expect_letters(kafka, [Letter(2, "left by Weir")])
+
+    def test_joined_node_uses_kafkas_partition_counts(self):
+        """Fails if Weir creates an internal topic with its own default, or if doctor misjudges a mixed cluster."""
+        kafka = self.manage(Kafka(*OPTIONS)).create()
+        node = self.start_node("cordoned.log.dirs=", arguments=["--join", kafka.bootstrap])
+        client = Client(node)
+        with wire.Connection(definitions(), *node.bootstrap.split(":")) as connection:
+            for key_type, topic in enumerate(("__consumer_offsets", "__transaction_state", "__share_group_state")):
+                request = {"KeyType": key_type, "CoordinatorKeys": ["g:AAAAAAAAAAAAAAAAAAAAAQ:0"]}
+                wait(lambda request=request: first_error(connection.call("FindCoordinator", 6, request)) == 0, what=topic)
+                self.assertEqual(len(client.describe(topic)["Partitions"]), 1, topic)
+        self.assertNotRegex(str(doctor(node)), "different feature levels|wrong coordinators")
+        client.call("CreatePartitions", Topics=[{"Name": topic, "Count": 2, "Assignments": None}], TimeoutMs=TIMEOUT_MS)
+        self.assertIn("state.topic.num.partitions=2", wait_for_finding(node, "wrong coordinators")["advice"])
+
+    def test_share_group_rejects_commits(self):
+        """Property: like Kafka, Weir stores no consumer offset for an empty share group."""
+        for server in self.start_node(*RELEASE_4_4, *OPTIONS), self.manage(Kafka(*OPTIONS)).create():
+            client = Client(server)
+            configure(server)
+            client.create_topic("t")
+            client.append("t", ["job"])
+            consume(server, 1)
+            self.assertRaisesRegex(BrokerError, f"^error {GROUP_ID_NOT_FOUND}:", client.commit, "g", "t", 1)
+            self.assertEqual(client.committed("g", "t").offset, -1)
 
     def test_lowered_feature_is_reported(self):
         """Fails if a group keeps its option but writes no dead letters, and nothing says so."""

@@ -121,6 +121,12 @@ runtime::Task<Result<int>> adopt_directories(runtime::Environment& environment, 
   if (args.undo) {
     WEIR_CO_CHECK(co_await node::undo_adoption(environment, report));
     fmt::print("{}: adoption undone; Kafka can start with all records that were written through Weir\n", report.directories.front().path);
+    if (!report.dead_letter_groups.empty()) {
+      command::report_warning(fmt::format(
+          "Kafka discards pending dead letters that it cannot write, and these share groups may have some: {}\n"
+          "unless weir_share_dead_letter_pending_records was 0 at shutdown, start Weir again and correct what weir doctor reports",
+          fmt::join(report.dead_letter_groups, ", ")));
+    }
     co_return kDone;
   }
   const bool adopts = !args.check && report.works();

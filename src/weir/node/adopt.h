@@ -51,6 +51,7 @@ struct AdoptReport {
   int16_t kraft_version = 0;
   bool is_running = false;  // a server has locked one of the directories
   bool has_mirrors = false;
+  std::vector<std::string> dead_letter_groups;  // share groups that have a dead-letter topic
   size_t brokers = 0;
   size_t topics_in_metadata = 0;
   Offset metadata_end{0};

@@ -6,6 +6,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/controller/features.h"
+#include "weir/metadata/dead_letter_config.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/node/adopt_parts.h"
 #include "weir/node/metadata_replay.h"
@@ -66,6 +67,10 @@ Task<Result<void>> inspect_metadata(runtime::Environment& environment, std::stri
   report->kraft_version = replayed->control.kraft_version;
   report->metadata_end = replayed->end;
   report->has_mirrors = metadata::has_mirrors(image);
+  for (const auto& [resource, options] : image.configs) {
+    if (resource.type != metadata::ConfigResourceType::kGroup) continue;
+    if (!metadata::dead_letter_config(image, resource.name).topic.empty()) report->dead_letter_groups.push_back(resource.name);
+  }
   report->brokers = image.brokers.size();
   report->topics_in_metadata = image.topics_by_name.size();
   for (const auto& [name, level] : image.features) report->features.emplace_back(name, level);

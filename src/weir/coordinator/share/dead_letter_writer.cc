@@ -35,6 +35,8 @@ Task<Result<Offset>> DeadLetterWriter::write(ShareKey key, std::vector<Archiving
         group, source, first, ranges.back().last);
     co_return ranges.back().last;
   }
+  // These records are in the dead-letter topic already. The group would receive their dead letters too, without end.
+  if (config.topic == topic->name) co_return ranges.back().last;
   const rpc::Patience patience{Deadline::at(environment.executor.now() + kDeadLetterTimeout), stop};
   WEIR_CO_TRY(const Target target, co_await find_target(config.topic, key.partition, patience));
   const Result<DeadLetterBatch> built = co_await build(key, ranges, config.copies_records, target.bytes_max);
