@@ -58,6 +58,16 @@ struct MirrorCreateArgs : MirrorArgs {
   uint64_t throttle = 0;
 };
 
+// Adds the whole registry, so that the saved records can be decoded without this cluster.
+Task<Result<void>> add_registry_to_backup(ClientContext& context, backup::BackupArgs* saved) {
+  const std::string name(registry::kSchemasTopic);
+  WEIR_CO_TRY(const auto found, co_await context.cluster.refresh({name}, context.patience()));
+  if (found.empty()) co_return Result<void>();
+  if (std::ranges::count(saved->topics, name) == 0) saved->topics.push_back(name);
+  saved->tails[{name, PartitionIndex(0)}] = Offset(0);
+  co_return Result<void>();
+}
+
 // Saves the local records that the source lacks. Returns whether there are any.
 Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCreateArgs* args) {
   const client::Patience patience{Deadline::at(context.env.executor.now() + kMirrorComparisonTimeout), context.stop};
@@ -88,16 +98,19 @@ Task<Result<bool>> save_divergent_records(ClientContext& context, const MirrorCr
     std::erase(time, ':');
     saved.dir = args->name + "-truncated-" + time;
   }
+  const bool truncates_schemas = std::ranges::count(saved.topics, registry::kSchemasTopic) > 0;
+  WEIR_CO_CHECK(co_await add_registry_to_backup(context, &saved));
   if (const Result<void> done = co_await backup::run_backup(context, saved); !done)
     co_return fail(done.error().within("nothing was truncated, because the backup failed"));
   command::report(
       fmt::format("truncating {}\nthe records are saved in {}\ncommitted offsets in these ranges are lowered, and compacted "
                   "partitions among them are copied again in full",
                   admin::some_names(ranges), saved.dir));
-  if (std::ranges::count(saved.topics, registry::kSchemasTopic) > 0)
+  if (truncates_schemas)
     command::report_warning(
-        "the IDs of the truncated schemas may stand for others now\nrestart this cluster's nodes and clients, which cache "
-        "schemas");
+        "the truncated schemas are only in the backup now; unless the source was promoted with --force, their IDs may stand for "
+        "others\n"
+        "restart this cluster's nodes and clients, which cache schemas");
   co_return true;
 }
 

@@ -4,7 +4,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/mirror/reserved_ids.h"
+#include "weir/record/builder.h"
 #include "weir/record/control.h"
+#include "weir/registry/failover.h"
 #include "weir/replication/mirror_truncation.h"
 
 namespace weir::mirror {
@@ -153,6 +156,26 @@ Result<void> PartitionCopy::abort_transactions(replication::Partition& partition
   return {};
 }
 
+int32_t PartitionCopy::pending_reserved_id() const {
+  const int32_t last = key_.topic == registry::kSchemasTopic ? find_last_reserved_id(*context_.image, topic_.mirror_id) : 0;
+  return last > reserved_id_ ? last : 0;
+}
+
+// The next leader appends the same record again.
+Result<void> PartitionCopy::reserve_schema_ids(replication::Partition& partition) {
+  const int32_t last = pending_reserved_id();
+  if (last == 0) return {};
+  const registry::SchemasRecord reserved = registry::reserved_ids_record(last);
+  record::BatchOptions options;
+  options.base_offset = partition.log_end_offset();
+  record::BatchBuilder builder(options);
+  builder.add(context_.wall_ms(), as_bytes(reserved.key), as_bytes(*reserved.value));
+  WEIR_TRY(const Bytes batch, std::move(builder).build(context_.services.codecs));
+  WEIR_CHECK(partition.append_mirrored(SharedBytes::copy_of(batch), epoch_, true));
+  reserved_id_ = last;
+  return {};
+}
+
 // Copying continues meanwhile, because an older time is safe.
 void PartitionCopy::save_completeness() {
   const int64_t unsaved_ms = completeness_.complete_at() - stored_.complete_at;  // negative after a step of the clock
@@ -193,6 +216,7 @@ Task<bool> PartitionCopy::maintain() {
       truncate_to_common_end(*partition);
   } else if (topic_.phase == MirrorPhase::kStopping) {
     done = abort_transactions(*partition);
+    if (done) done = reserve_schema_ids(*partition);
     co_await start_flush(*partition);  // nothing can be fetched again after the promotion
   }
   if (!done) on_error(done.error());
@@ -285,7 +309,7 @@ bool PartitionCopy::is_ready(const replication::Partition& partition) const {
   // The last stable offset does not show a transaction whose records are all deleted.
   const auto is_open = [](const storage::ProducerInfo& producer) { return producer.transaction_start != kNoOffset; };
   if (std::ranges::any_of(partition.log().producers(), is_open)) return false;
-  if (topic_.phase == MirrorPhase::kStopping) return partition.log().durable_end() >= end;
+  if (topic_.phase == MirrorPhase::kStopping) return partition.log().durable_end() >= end && pending_reserved_id() == 0;
   return step_ == Step::kCopy && !error_ && partition.log_start_offset() >= source_.start && !must_restore_start(partition);
 }
 

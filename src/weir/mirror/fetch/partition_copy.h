@@ -66,6 +66,9 @@ class PartitionCopy {
 
   // `promotion_offset` is where MirrorTopic::source_promotion_epoch begins, or kNoOffset.
   void on_offsets(OffsetRange source, Offset promotion_offset);
+  // Whether no Fetch has shown the source's end for this long, for example because of the throttle.
+  bool is_end_older_than(Duration age) const { return step_ != Step::kLocate && context_.now() - end_seen_at_ > age; }
+  void on_source_end(Offset end) { source_.end = std::max(source_.end, end); }
   // These two require Need::kFetch.
   client::FetchSession::Wanted next_fetch(int16_t version) const;
   bool is_behind() const { return step_ == Step::kDownload || (step_ == Step::kCopy && pin()->log_end_offset() < source_.end); }
@@ -107,6 +110,9 @@ class PartitionCopy {
   void restart_at(Offset offset, std::optional<OffsetRange> lost = std::nullopt);
   void truncate_to_common_end(const replication::Partition& partition);
   Result<void> abort_transactions(replication::Partition& partition);
+  // The last schema ID that this leader still has to reserve, or 0.
+  int32_t pending_reserved_id() const;
+  Result<void> reserve_schema_ids(replication::Partition& partition);
   Task<void> start_flush(replication::Partition& partition);
   void save_completeness();
   std::string warning(const replication::Partition& partition) const;
@@ -136,6 +142,8 @@ class PartitionCopy {
   Completeness completeness_;
   Confirmations confirmations_;
   std::shared_ptr<Replacement> replacement_;
+  int32_t reserved_id_ = 0;
+  MonoTime end_seen_at_{};
   MonoTime next_end_save_{};
   bool has_saved_after_error_ = false;
 

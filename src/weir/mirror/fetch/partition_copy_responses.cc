@@ -22,6 +22,7 @@ LeaderEpoch epoch_at_end_of(const record::BatchView& batch) {
 void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
   const replication::PartitionRef partition = pin();
   source_ = source;
+  end_seen_at_ = context_.now();
   if (!partition) return;
   if (is_held(*partition)) {  // only the lag is kept current
     completeness_.on_paused();
@@ -138,6 +139,7 @@ Task<void> PartitionCopy::on_response(Response response) {
 }
 
 void PartitionCopy::on_fetched(TimestampMs requested_at, MonoTime responded_at) {
+  end_seen_at_ = context_.now();
   const replication::PartitionRef partition = pin();
   if (!partition || step_ != Step::kCopy) return;
   if (partition->log_end_offset() >= source_.end) clear_error();

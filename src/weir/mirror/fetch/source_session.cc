@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kSessionIdleInterval = 50ms;
 constexpr Duration kSessionPollWait = 500ms;
+constexpr Duration kSessionEndsInterval = 1s;
 constexpr Duration kSessionWriteTimeout = 5s;
 // A request costs time for each partition of the session, so a session that has caught up lets records accumulate.
 constexpr Duration kSessionLinger = 10ms;
@@ -68,6 +69,7 @@ Task<Result<void>> SourceSession::step() {
     WEIR_CO_TRY(connection_, co_await cluster_.broker(broker_, rpc::Lane::kOwn, patience()));
   }
   if (Round round = select(PartitionCopy::Need::kOffsets); !round.empty()) WEIR_CO_CHECK(co_await locate(std::move(round)));
+  if (context_.now() >= next_ends_) WEIR_CO_CHECK(co_await refresh_ends());
   if (context_.now() < context_.throttle.ready_at()) {
     next_step_ = std::min(next_step_, context_.throttle.ready_at());
   } else if (Round round = select(PartitionCopy::Need::kFetch); !round.empty()) {
@@ -87,6 +89,23 @@ Task<Result<void>> SourceSession::locate(Round round) {
       one.copy->on_error(offsets_error(ErrorCode::kOffsetNotAvailable));
     else
       one.copy->on_offsets(one.offsets, one.promotion_offset);
+  }
+  co_return Result<void>();
+}
+
+// Keeps the lag current for partitions that wait for the throttle, for their turn, or for their followers.
+Task<Result<void>> SourceSession::refresh_ends() {
+  next_ends_ = context_.now() + kSessionEndsInterval;
+  Round round;
+  for (const auto& copy : copies_) {
+    if (copy->source_leader() == broker_ && copy->is_end_older_than(kSessionEndsInterval))
+      round.push_back({copy, copy->attempt()});
+  }
+  if (round.empty()) co_return Result<void>();
+  WEIR_CO_CHECK(co_await list_offsets(round, client::kLatest));
+  next_ends_ = context_.now() + kSessionEndsInterval;
+  for (const Requested& one : round) {
+    if (one.is_current()) one.copy->on_source_end(one.offsets.end);
   }
   co_return Result<void>();
 }

@@ -37,6 +37,7 @@ class SourceSession {
   rpc::Patience patience() const { return cluster_.one_attempt({Deadline::never(), stop_}); }
   Task<Result<void>> step();
   Task<Result<void>> locate(Round round);
+  Task<Result<void>> refresh_ends();
   Task<Result<void>> list_offsets(Round& round, int64_t timestamp);
   Task<Result<void>> find_promotion_offsets(Round& round);
   void limit_backlog(Round& round) const;
@@ -55,6 +56,7 @@ class SourceSession {
   int16_t version_ = 0;
   size_t behind_max_ = SIZE_MAX;
   size_t full_requests_ = 0;
+  MonoTime next_ends_{};
   MonoTime next_step_{};
 };
 

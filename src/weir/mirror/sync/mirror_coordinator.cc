@@ -156,6 +156,8 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
   if (!topics)
     co_return fail(ErrorCode::kInvalidConfig,
                    fmt::format("cannot use the source {}: {}", mirror.bootstrap, failure_text(topics.error())));
+  WEIR_CO_TRY(auto attached, plan_attachments(*destination_.service.image(), mirror, *topics, options.may_truncate));
+  mirror.is_failback = (old && old->is_failback) || !attached.empty();
   SchemaCopier schemas(destination_, sources_);
   const Result<void> importable = co_await schemas.check(mirror, old && !old->registry.empty(), stop);
   if (!importable)
@@ -164,8 +166,7 @@ Task<Result<void>> MirrorCoordinator::create(MirrorDefinition mirror, admin::Cre
   if (metadata::find_mirror(*destination_.service.image(), mirror.name) != old)
     co_return fail(ErrorCode::kInvalidUpdateVersion, "the mirror has changed in the meantime");
   metadata::MirrorChange change = change_of(mirror, old ? kUpdate : kCreate);
-  WEIR_CO_TRY(change.topics, plan_attachments(*destination_.service.image(), mirror, *topics, options.may_truncate));
-  change.definition.is_failback = (old && old->is_failback) || !change.topics.empty();
+  change.topics = std::move(attached);
   WEIR_CO_CHECK(co_await destination_.apply(std::move(change), stop));
   destination_.env.log.info("mirror {}: copying from {} (cluster {})", mirror.name, mirror.bootstrap, mirror.source_cluster_id);
   co_return Result<void>();

@@ -3,7 +3,9 @@
 #include <fmt/core.h>
 
 #include "weir/metadata/mirrors.h"
+#include "weir/mirror/reserved_ids.h"
 #include "weir/mirror/sync/source_reader.h"
+#include "weir/registry/failover.h"
 #include "weir/registry/merge.h"
 
 namespace weir::mirror {
@@ -23,6 +25,13 @@ Result<void> check_schema_conflict(const registry::MergePlan& plan) {
                                                      plan.conflict, registry::kSchemasTopic));
 }
 
+Result<void> check_schemas_for_failback(const registry::Subjects& source, const registry::Subjects& target) {
+  registry::Subjects moved;
+  for (const registry::SubjectVersion* version : target.all()) WEIR_CHECK(moved.apply(registry::version_record(*version)));
+  for (const registry::SchemasRecord& record : registry::move_diverged_versions(source, target)) WEIR_CHECK(moved.apply(record));
+  return check_schema_conflict(registry::plan_merge(source, moved, {.shares_history = true}));
+}
+
 }  // namespace
 
 Task<Result<void>> SchemaCopier::check(MirrorDefinition mirror, bool is_repeated, runtime::StopToken stop) {
@@ -32,10 +41,12 @@ Task<Result<void>> SchemaCopier::check(MirrorDefinition mirror, bool is_repeated
     co_return fail(ErrorCode::kInvalidConfig, fmt::format("mirror \"{}\" already imports schemas; omit --registry", other->name));
   const metadata::Topic* const topic = destination_.service.image()->topic(registry::kSchemasTopic);
   if (topic != nullptr) WEIR_CO_CHECK(metadata::check_not_mirrored(*destination_.service.image(), topic->id));
-  source_.emplace(destination_, sources_, std::move(mirror), stop);
+  source_.emplace(destination_, sources_, mirror, stop);
+  WEIR_CO_CHECK(check_cleanup_policy());
   WEIR_CO_CHECK(co_await read_target(false, stop));
   const Duration limit = target_.subjects().highest_id() == 0 ? kSchemaStepTime : kSchemaCheckTime;
   WEIR_CO_CHECK(co_await read_source(true, limit));
+  if (mirror.is_failback) co_return check_schemas_for_failback(source_->subjects(), target_.subjects());
   co_return check_schema_conflict(registry::plan_merge(source_->subjects(), target_.subjects(), {.shares_history = is_repeated}));
 }
 
@@ -51,7 +62,7 @@ Task<void> SchemaCopier::step(MirrorDefinition mirror, runtime::StopToken stop) 
   const int32_t highest_id = source_->subjects().highest_id();
   Result<void> done = co_await read_source(is_due && !scan_began_at_, kSchemaStepTime);
   if (scan_began_at_ || source_->subjects().highest_id() != highest_id) {
-    const Result<void> written = co_await write_differences(mirror.id, stop);
+    const Result<void> written = co_await write_differences(mirror, stop);
     if (done) done = written;
   }
   if (scan_began_at_ && !source_->has_pending()) {
@@ -64,6 +75,41 @@ Task<void> SchemaCopier::step(MirrorDefinition mirror, runtime::StopToken stop) 
   if (done || stop.stop_requested()) co_return;
   const std::string error = fmt::format("cannot import schemas from {}: {}", mirror.registry, failure_text(done.error()));
   if (std::exchange(error_, error).empty()) destination_.env.log.warning("mirror {}: {}", mirror.name, error);
+}
+
+Task<Result<void>> SchemaCopier::reserve_ids(MirrorDefinition mirror, std::string topics, runtime::StopToken stop) {
+  const metadata::ImageRef image = destination_.service.image();
+  const metadata::Topic* const topic = image->topic(registry::kSchemasTopic);
+  if (topic != nullptr && topic->partition_count() != 1) co_return Result<void>();  // the registry cannot use it
+  const auto own = metadata::topics_of_mirror(*image, mirror.id);
+  const bool is_own = topic != nullptr && own.contains(topic->id);
+  const bool is_read_only = is_own && own.at(topic->id).is_read_only();
+  const bool ends_copy =
+      topics.empty() ? is_own || !mirror.registry.empty() : is_read_only && NameFilter(topics).matches(topic->name);
+  if (!ends_copy) co_return Result<void>();
+
+  WEIR_CO_CHECK(co_await read_target(true, stop));
+  if (const int32_t stored = find_last_reserved_id(*image, mirror.id); stored > 0 && stored == target_.subjects().highest_id())
+    co_return Result<void>();
+  int64_t promotions = 0;
+  for (const auto& [id, state] : own) promotions = std::max(promotions, state.source_generation);
+  const int32_t last = registry::last_reserved_id(target_.subjects(), promotions);
+  metadata::MirrorChange change{
+      .kind = metadata::MirrorChange::Kind::kSaveFindings, .mirror = mirror.name, .mirror_id = mirror.id};
+  change.config = {{std::string(kReservedIdsPart), std::to_string(last)}};
+  WEIR_CO_CHECK(co_await destination_.apply(std::move(change), stop));
+  if (is_read_only) co_return Result<void>();  // its leader appends the record
+  std::vector<registry::SchemasRecord> records{registry::reserved_ids_record(last)};
+  co_return co_await registry::write_records(destination_.cluster, std::move(records), kSchemaWriteTimeout, stop);
+}
+
+Result<void> SchemaCopier::check_cleanup_policy() const {
+  const metadata::MetadataImage& image = *destination_.service.image();
+  const std::string name(registry::kSchemasTopic);
+  if (image.topic(name) == nullptr ||
+      !metadata::effective_topic_config({image, destination_.config, destination_.self}, image.topic_config(name)).cleanup_delete)
+    return {};
+  return fail(ErrorCode::kInvalidConfig, fmt::format("the cleanup.policy of the local topic {} must be compact", name));
 }
 
 Task<Result<void>> SchemaCopier::read_source(bool begins_scan, Duration limit) {
@@ -85,24 +131,31 @@ Task<Result<void>> SchemaCopier::read_target(bool creates_topic, runtime::StopTo
     client::Admin creator(cluster);
     const auto created = co_await creator.create_topic(registry::new_schemas_topic(), false, request_patience(cluster, stop));
     if (!created && created.error().code() != ErrorCode::kTopicAlreadyExists) co_return fail(created.error());
-  } else if (metadata::effective_topic_config({*image, destination_.config, destination_.self}, image->topic_config(name))
-                 .cleanup_delete) {
-    co_return fail(ErrorCode::kInvalidConfig, fmt::format("the cleanup.policy of the local topic {} must be compact", name));
   }
   cluster.forget(name);
   WEIR_CO_TRY(const client::TopicPtr topic, co_await cluster.topic(name, request_patience(cluster, stop)));
-  co_return co_await target_.catch_up(topic, client::Isolation::kReadUncommitted, request_patience(cluster, stop));
+  // A transaction of the source may never end.
+  const auto end_by =
+      metadata::check_not_mirrored(*image, topic->id) ? client::Isolation::kReadUncommitted : client::Isolation::kReadCommitted;
+  co_return co_await target_.catch_up(topic, end_by, request_patience(cluster, stop));
 }
 
-Task<Result<void>> SchemaCopier::write_differences(Uuid mirror, runtime::StopToken stop) {
+Task<Result<void>> SchemaCopier::write_differences(const MirrorDefinition& mirror, runtime::StopToken stop) {
+  WEIR_CO_CHECK(check_cleanup_policy());
   WEIR_CO_CHECK(co_await read_target(true, stop));
-  const registry::MergePlan plan =
-      registry::plan_merge(source_->subjects(), target_.subjects(), {.follows_source = true, .shares_history = true});
   WEIR_CO_CHECK(co_await write_lock_.acquire(destination_.env.executor, 1, Deadline::never(), stop));
   const runtime::HeldPermit held(write_lock_);
   const auto importer = metadata::find_schema_importer(*destination_.service.image(), registry::kSchemasTopic);
   if (!importer) co_return Result<void>();
-  if (importer->id != mirror) co_return fail(ErrorCode::kInvalidConfig, "another mirror imports schemas");
+  if (importer->id != mirror.id) co_return fail(ErrorCode::kInvalidConfig, "another mirror imports schemas");
+  std::vector<registry::SchemasRecord> moves;
+  if (mirror.is_failback) moves = registry::move_diverged_versions(source_->subjects(), target_.subjects());
+  if (!moves.empty()) {
+    WEIR_CO_CHECK(co_await registry::write_records(destination_.cluster, std::move(moves), kSchemaWriteTimeout, stop));
+    WEIR_CO_CHECK(co_await read_target(true, stop));
+  }
+  const registry::MergePlan plan =
+      registry::plan_merge(source_->subjects(), target_.subjects(), {.follows_source = true, .shares_history = true});
   WEIR_CO_CHECK(co_await registry::write_records(destination_.cluster, plan.records, kSchemaWriteTimeout, stop));
   co_return check_schema_conflict(plan);
 }
@@ -114,6 +167,12 @@ SyncFindings SchemaCopier::findings() const {
     findings.skipped.push_back({"subject", abbreviated(source_->skipped()), "other contexts are not imported", true});
   if (complete_at_ && source_->subjects().highest_id() == 0)
     findings.warnings.emplace_back("the source registry has no schemas that its user may read");
+  std::vector<std::string> moved;
+  for (const registry::SubjectVersion* version : target_.subjects().all()) {
+    if (version->subject.ends_with(registry::kDivergedSuffix) && source_->subjects().with_id(version->id).empty())
+      moved.push_back(fmt::format("{} (ID {})", version->subject, version->id));
+  }
+  if (!moved.empty()) findings.warnings.push_back("schemas that the source lacks were moved to " + abbreviated(moved));
   return findings;
 }
 

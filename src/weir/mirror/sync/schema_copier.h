@@ -1,6 +1,6 @@
 // Imports the schemas of MirrorDefinition::registry into the local registry, which rejects other changes meanwhile.
 //
-// Owner: Synchronizer, or a request that creates a mirror. Calls of check() and step() must not overlap.
+// Owner: Synchronizer, or a request that creates a mirror. Calls of check(), step() and reserve_ids() must not overlap.
 #pragma once
 
 #include "weir/mirror/sync/plan.h"
@@ -19,6 +19,8 @@ class SchemaCopier {
   Task<Result<void>> check(MirrorDefinition mirror, bool is_repeated, runtime::StopToken stop);
   // Reads for about a second, and writes the differences. Does nothing for a mirror that has no registry.
   Task<void> step(MirrorDefinition mirror, runtime::StopToken stop);
+  // Precedes a forced promotion of `topics`, or of all if that is empty. Also applies if _schemas is mirrored as a topic.
+  Task<Result<void>> reserve_ids(MirrorDefinition mirror, std::string topics, runtime::StopToken stop);
   bool is_scanning() const { return scan_began_at_.has_value() && error_.empty(); }
   // Makes step() scan at once until complete_at() has reached `time`.
   void require(MonoTime time) { required_at_ = time; }
@@ -33,7 +35,8 @@ class SchemaCopier {
  private:
   Task<Result<void>> read_source(bool begins_scan, Duration limit);
   Task<Result<void>> read_target(bool creates_topic, runtime::StopToken stop);
-  Task<Result<void>> write_differences(Uuid mirror, runtime::StopToken stop);
+  Result<void> check_cleanup_policy() const;
+  Task<Result<void>> write_differences(const MirrorDefinition& mirror, runtime::StopToken stop);
   MonoTime now() const { return destination_.env.executor.now(); }
 
   const Destination& destination_;

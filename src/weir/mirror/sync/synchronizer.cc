@@ -6,6 +6,7 @@
 
 #include "weir/base/internal_topics.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/mirror/reserved_ids.h"
 #include "weir/runtime/stop_forwarder.h"
 
 namespace weir::mirror {
@@ -130,10 +131,12 @@ Task<void> Synchronizer::run_phases(std::shared_ptr<Synchronizer> self) {
 Task<void> Synchronizer::run_schemas(std::shared_ptr<Synchronizer> self) {
   const runtime::StopToken stop = self->stop_.token();
   for (Result<MirrorDefinition> mirror = self->definition(); mirror && !stop.stop_requested(); mirror = self->definition()) {
-    co_await self->schemas_.step(*mirror, stop);
+    // A failback can still be undone while its topics are attached.
+    const bool is_held = !mirror->registry.empty() && has_attached_topics(*self->image(), self->id_);
+    if (!is_held) co_await self->schemas_.step(*mirror, stop);
     if (mirror->is_promoted) break;
     if (mirror->registry.empty() || self->schemas_.complete_at()) self->schema_findings_ = self->schemas_.findings();
-    if (mirror->is_paused || !self->schemas_.is_scanning())
+    if (is_held || mirror->is_paused || !self->schemas_.is_scanning())
       (void)co_await runtime::sleep_until(self->executor(), self->executor().now() + kSchemaPollInterval, stop);
   }
 }
@@ -272,6 +275,10 @@ Task<Result<admin::MirrorStatus>> Synchronizer::status(runtime::StopToken stop) 
     status.skipped.insert(status.skipped.end(), part.skipped.begin(), part.skipped.end());
     status.warnings.insert(status.warnings.end(), part.warnings.begin(), part.warnings.end());
   }
+  if (const int32_t last = find_last_reserved_id(*image(), id_); last > 0) {
+    status.warnings.push_back(fmt::format(
+        "new schemas get IDs above {}; if a copied record lacks its schema, register that under its ID in IMPORT mode", last));
+  }
   status.error = phase_error_.empty() ? error_ : phase_error_;
   status.synced_at = synced_at_;
   if (!status.definition.registry.empty() && !status.definition.is_promoted) {
@@ -384,6 +391,15 @@ Task<Result<void>> Synchronizer::promote(MirrorDefinition mirror, admin::MirrorA
     if (!prepared) co_return fail(ErrorCode::kOperationNotAttempted, failure_text(prepared.error()));
   }
   if (validate_only) co_return Result<void>();
+  if (arguments.is_forced) {
+    SchemaCopier copier(destination_, sources_);  // schemas_ may be waiting for the source
+    const Result<void> reserved = co_await copier.reserve_ids(mirror, arguments.topics, stop);
+    if (!reserved) {
+      co_return fail(ErrorCode::kOperationNotAttempted,
+                     fmt::format("cannot reserve the source's schema IDs in topic {}: {}; --topics can promote the other topics",
+                                 registry::kSchemasTopic, failure_text(reserved.error())));
+    }
+  }
   promotion_tried_at_.reset();
   WEIR_CO_CHECK(co_await save_findings(stop));
   if (!is_whole) co_return co_await destination_.set_phases(mirror, image(), selected(true), stop);
