@@ -82,7 +82,8 @@ std::string resource_name_in(std::string_view message) {
   return is_partition ? std::string(partition.substr(0, dash)) : "";
 }
 
-// Quotes `text` for a shell if necessary.
+}  // namespace
+
 std::string shell_quoted(std::string_view text) {
   constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:@%+/,=";
   if (!text.empty() && text.find_first_not_of(kPlain) == std::string_view::npos) return std::string(text);
@@ -90,8 +91,6 @@ std::string shell_quoted(std::string_view text) {
   for (const char c : text) quoted += c == '\'' ? "'\\''" : std::string(1, c);
   return quoted + '\'';
 }
-
-}  // namespace
 
 std::optional<std::string> explain_missing_permission(std::string_view command, std::string_view user, const Error& error) {
   std::optional<DeniedResource> resource = denied_resource(error.code());

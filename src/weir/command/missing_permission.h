@@ -9,6 +9,9 @@
 
 namespace weir::command {
 
+// Quotes `text` for a shell if necessary.
+std::string shell_quoted(std::string_view text);
+
 // `command` is the command name without options, such as "topic describe". `user` is the authenticated user, or empty if unknown.
 // The result replaces the first line of the error's message and keeps the other lines. Returns nullopt if `error` is not an
 // authorization error.

@@ -167,7 +167,7 @@ Task<Result<void>> explain_access(ClientContext& context, AclCheckArgs args) {
   if (verdict.rule) fmt::print(" \"{}\"", text_of(*verdict.rule));
   fmt::print("{}\n", verdict.host_rules.empty() ? "" : ", but these rules apply to some addresses; check one with --host");
   for (const AclBinding& rule : verdict.host_rules) fmt::print("  {}\n", text_of(rule));
-  if (!verdict.is_allowed && !verdict.rule && !is_for_nodes) fmt::print("to allow it, run: weir acl {}\n", text_of(request));
+  if (!verdict.is_allowed && !verdict.rule && !is_for_nodes) fmt::print("to allow it, run: {}\n", command_for("allow", request));
   co_return Result<void>();
 }
 

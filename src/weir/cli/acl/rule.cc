@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json_writer.h"
+#include "weir/command/missing_permission.h"
 #include "weir/command/text_width.h"
 #include "weir/metadata/acl_host.h"
 #include "weir/metadata/client_limits.h"
@@ -151,6 +152,16 @@ std::string text_of(const AclBinding& rule) {
   const RuleFields fields = fields_of(rule);
   std::string text = fmt::format("{} {} {} {}", fields.permission, fields.user, fields.operation, fields.resource);
   if (!fields.host.empty()) text += fmt::format(" --host {}", fields.host);
+  return text;
+}
+
+std::string command_for(std::string_view subcommand, const AclBinding& rule) {
+  const RuleFields fields = fields_of(rule);
+  const size_t space = fields.resource.find(' ');
+  std::string text = fmt::format("weir acl {} {} {} {}", subcommand, command::shell_quoted(fields.user), fields.operation,
+                                 fields.resource.substr(0, space));
+  if (space != std::string::npos) text += " " + command::shell_quoted(fields.resource.substr(space + 1));
+  if (rule.host != security::kWildcard) text += " --host " + command::shell_quoted(fields.host);
   return text;
 }
 

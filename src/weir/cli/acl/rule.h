@@ -40,6 +40,8 @@ struct RuleFields {
 RuleFields fields_of(const client::AclBinding& rule);
 // Formats an ACL as the arguments of `weir acl`.
 std::string text_of(const client::AclBinding& rule);
+// The `weir acl` command for an ACL, quoted for a shell.
+std::string command_for(std::string_view subcommand, const client::AclBinding& rule);
 std::string json_of(const client::AclBinding& rule);
 
 // Builds the ACLs for a consumer (read `topics` in `groups`) and for a producer (write to `topics`).

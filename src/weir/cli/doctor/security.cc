@@ -149,9 +149,8 @@ void check_acls(const std::vector<client::AclBinding>& rules, Findings& findings
     const std::string why = why_unmatchable(rule);
     if (why.empty()) continue;
     if (++found > kRulesNamedMax) continue;
-    const std::string text = text_of(rule);  // starts with "allow" or "deny"
-    findings.push_back({Severity::kWarning, "access rules", fmt::format("\"{}\" can never match: {}", text, why),
-                        fmt::format("weir acl remove{}", text.substr(text.find(' ')))});
+    findings.push_back({Severity::kWarning, "access rules", fmt::format("\"{}\" can never match: {}", text_of(rule), why),
+                        command_for("remove", rule)});
   }
   if (found > kRulesNamedMax) {
     findings.push_back(

@@ -110,6 +110,8 @@ TEST(DoctorSecurity, acls_that_never_match) {
   EXPECT_EQ(warnings_of(findings).size(), 4u);
   check_acl_ranges({rule("User:alice", "10.0.0.0/8")}, 31, findings);
   EXPECT_EQ(warnings_of(findings).size(), 5u);
+  check_acls({rule("User:a b", " 10.0.0.1")}, findings);
+  EXPECT_EQ(findings.back().advice, "weir acl remove 'a b' Read topic orders --host ' 10.0.0.1'");
 }
 
 // Property: the certificate is checked on a TLS client listener, whatever its name. Fails if the owner, who connects through a
