@@ -80,7 +80,7 @@ class ForcedTest(MirrorTest):
         wait(lambda: again.status()["state"], "mirroring")
 
     def test_unused_reservation(self):
-        """It outlasts compaction and a backup. A second failover avoids it, although the REST API does not show it."""
+        """It outlasts compaction and a backup. A second failover avoids it."""
         a, b = self.a, self.b
         self.create_mirror(a, b, "--registry", f"{a.server.url}/registry").promote("--force")
         self.create_mirror(b, a, "--registry", f"{b.server.url}/registry").promote("--force")
@@ -92,6 +92,14 @@ class ForcedTest(MirrorTest):
         restored = self.start_weir()
         restored.server.command("restore", b.server.work / "saved")
         self.assertEqual(register(restored, "s", "long"), {"id": FIRST_NEW_ID})
+
+    def test_reservation_reaches_a_rebuilt_cluster(self):
+        register(self.a, "s", "int")
+        self.create_mirror(self.a, self.b, "--registry", f"{self.a.server.url}/registry").promote("--force")
+        self.b.create_topic("u")
+        rebuilt = self.start_weir()
+        self.create_mirror(self.b, rebuilt, "--registry", f"{self.b.server.url}/registry").promote()
+        self.assertEqual(register(rebuilt, "other", "long"), {"id": FIRST_NEW_ID})
 
     def test_lag_while_throttled(self):
         """The first batch exhausts the throttle for longer than the test, so no Fetch shows the later records."""

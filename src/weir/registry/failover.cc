@@ -11,7 +11,7 @@ constexpr int64_t kLastReservedIdMax = 2'100'000'000;  // leaves room for new sc
 
 }  // namespace
 
-// The REST API does not show what the original has reserved itself, so each earlier promotion counts.
+// What the original has reserved itself may not have been copied yet, so each earlier promotion counts.
 int32_t last_reserved_id(const Subjects& copy, int64_t promotions) {
   int64_t last = kLastReservedIdMin;
   for (const SubjectVersion* version : copy.all()) last = std::max(last, version->id + kReservedIdsPerPromotion);

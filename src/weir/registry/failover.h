@@ -6,6 +6,8 @@
 namespace weir::registry {
 
 inline constexpr std::string_view kDivergedSuffix = ".diverged";
+// A response header with Subjects::highest_id(), which includes reserved and permanently deleted IDs.
+inline constexpr std::string_view kHighestIdHeader = "Weir-Highest-Schema-Id";
 
 // The last of the IDs that are left to the original of `copy`, which has been through this many earlier promotions.
 int32_t last_reserved_id(const Subjects& copy, int64_t promotions);

@@ -10,6 +10,7 @@
 #include "weir/client/transaction.h"
 #include "weir/http/text.h"
 #include "weir/registry/call.h"
+#include "weir/registry/failover.h"
 #include "weir/registry/topic_reader.h"
 #include "weir/runtime/semaphore.h"
 
@@ -90,6 +91,7 @@ class Registry::Store {
 
   client::Patience new_patience() const { return {Deadline::at(executor_.now() + kRequestTimeout), stop_.token()}; }
   void request_stop() { stop_.request_stop(); }
+  int32_t highest_id() const { return highest_id_; }
 
   // Catches up and evaluates `call`, if it is not null. Writes nothing.
   Task<Result<ApiResult<Reply>>> evaluate(Call* call, client::Isolation end_by, client::Patience patience) {
@@ -98,6 +100,7 @@ class Registry::Store {
     WEIR_CO_TRY(const client::TopicPtr topic, co_await find_topic(patience));
     if (topic == nullptr) reader_.reset();
     if (topic != nullptr) WEIR_CO_CHECK(co_await reader_.catch_up(topic, end_by, patience));
+    highest_id_ = reader_.subjects().highest_id();
     if (call == nullptr) co_return ApiResult<Reply>();
     if (call->route->method == "POST") co_return co_await evaluate_offloaded(call, end_by);
     if (call->format == SchemaFormat::kStored) co_return call->route->evaluate(reader_.subjects(), *call);
@@ -203,6 +206,7 @@ class Registry::Store {
   runtime::Executor& executor_;
   TopicReader reader_;
   ParsedSchemas parsed_;
+  int32_t highest_id_ = 0;            // of the last evaluation
   runtime::Semaphore read_lock_{1};   // guards reader_ and parsed_
   runtime::Semaphore write_lock_{1};  // keeps the requests of this node from fencing each other
   runtime::StopSource stop_;
@@ -250,7 +254,9 @@ Task<http::Response> Registry::handle(auth::Caller caller, http::Request request
     co_await access_control_->end_change(caller, action, resource, reply ? std::string() : reply.error().message);
   }
   if (!reply) co_return respond(reply.error());
-  co_return http::Response{.content_type = std::string(kContentType), .fields = {}, .body = std::move(reply->body)};
+  co_return http::Response{.content_type = std::string(kContentType),
+                           .fields = {{std::string(kHighestIdHeader), std::to_string(store_->highest_id())}},
+                           .body = std::move(reply->body)};
 }
 
 }  // namespace weir::registry

@@ -165,7 +165,7 @@ SyncFindings SchemaCopier::findings() const {
   if (!source_) return findings;
   if (!source_->skipped().empty())
     findings.skipped.push_back({"subject", abbreviated(source_->skipped()), "other contexts are not imported", true});
-  if (complete_at_ && source_->subjects().highest_id() == 0)
+  if (complete_at_ && source_->subjects().all().empty())
     findings.warnings.emplace_back("the source registry has no schemas that its user may read");
   std::vector<std::string> moved;
   for (const registry::SubjectVersion* version : target_.subjects().all()) {

@@ -1,11 +1,13 @@
 #include "weir/mirror/sync/source_registry.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
 #include "weir/codec/percent.h"
+#include "weir/registry/failover.h"
 #include "weir/registry/registry.h"
 #include "weir/tls/options.h"
 
@@ -14,6 +16,14 @@ namespace {
 
 constexpr Duration kSourceRegistryTimeout = 10s;
 constexpr size_t kSourceRegistryBytesMax = 16 << 20;
+constexpr std::string_view kAllSubjectsPath = "/subjects?deleted=true";
+
+// 0 unless the source is Weir.
+int32_t highest_id_in(const http::Response& response) {
+  const std::string* const text = http::find_field(response.fields, registry::kHighestIdHeader);
+  int32_t id = 0;
+  return text != nullptr && std::from_chars(text->data(), text->data() + text->size(), id).ec == std::errc() ? id : 0;
+}
 
 bool is_in_other_context(std::string_view subject) { return subject.starts_with(":."); }
 
@@ -46,6 +56,7 @@ Task<Result<codec::JsonValue>> SourceRegistry::get(std::string path) {
                                    .response_bytes_max = kSourceRegistryBytesMax,
                                    .stop = stop_};
   const Result<http::Response> response = co_await client_->send(std::move(request), limits);
+  if (response && path == kAllSubjectsPath) WEIR_CO_CHECK(subjects_.apply(registry::highest_id_record(highest_id_in(*response))));
   if (response && response->status == 200) co_return codec::parse_json(response->body);
   if (response && response->status == 404) co_return codec::JsonValue();
   client_.reset();
@@ -56,7 +67,7 @@ Task<Result<codec::JsonValue>> SourceRegistry::get(std::string path) {
 }
 
 Task<Result<void>> SourceRegistry::begin_scan() {
-  WEIR_CO_TRY(const codec::JsonValue names, co_await get("/subjects?deleted=true"));
+  WEIR_CO_TRY(const codec::JsonValue names, co_await get(std::string(kAllSubjectsPath)));
   if (names.kind != codec::JsonValue::Kind::kArray)
     co_return fail(ErrorCode::kUnavailable, "GET /subjects did not return a list");
   WEIR_CO_CHECK(co_await read_config(""));
