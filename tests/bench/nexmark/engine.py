@@ -12,6 +12,8 @@ from support.node import SqlRunner
 from support.waiting import WAIT_SECONDS, Failure
 
 SECONDS_MAX = 1800  # only detects a hang
+# Like Flink, such a view discards state as soon as the watermark allows.
+NO_LATENESS = "WITH (allowed_lateness = '0 seconds')"
 
 
 def cpu_seconds(pid):
@@ -70,19 +72,18 @@ class Engine(SqlRunner):
             time.sleep(interval)
         return metrics
 
-    def materialize(self, query, records):
+    def materialize(self, query, records, options=NO_LATENESS):
         """Creates the view `result`, and waits until it has read `records` records."""
-        # Like Flink, it discards state as soon as the watermark allows.
-        self.sql(f"CREATE MATERIALIZED VIEW result WITH (allowed_lateness = '0 seconds') AS {query}")
+        self.sql(f"CREATE MATERIALIZED VIEW result {options} AS {query}")
         metrics = self.wait("records_total", records)
         if metrics.get("up") == 0 or metrics.get("bad_records_total") or metrics.get("late_rows_total"):
             raise Failure(f"the view stopped or skipped rows: {metrics}")
 
-    def discard(self, query, records):
+    def discard(self, query, records, options=NO_LATENESS):
         """Weir has no blackhole sink. Counting every column computes all of the result, and keeps none of it."""
         self.sql(f"CREATE VIEW measured AS {query}")
         columns = [line.split()[0] for line in self.sql("DESCRIBE measured")["text"].splitlines()]
         counts = ", ".join(f'count("{column}") AS c{number}' for number, column in enumerate(columns))
-        self.materialize(f"SELECT {counts} FROM measured", records)
+        self.materialize(f"SELECT {counts} FROM measured", records, options)
         # During a backfill, state is written once per second.
         time.sleep(1.1)
