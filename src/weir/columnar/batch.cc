@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/columnar/fixed_type.h"
+#include "weir/columnar/jsonb_index.h"
 
 namespace weir::columnar {
 
@@ -136,6 +137,7 @@ ColumnPtr pick(const Column& column, std::span<const uint32_t> rows) {
   Column picked{.type = column.type, .rows = count, .valid = picked_validity(column, rows)};
   if (fixed_width(column.type.kind) == 0) {
     pick_bytes(column, rows, picked);
+    if (column.jsonb_index != nullptr) picked.jsonb_index = column.jsonb_index->pick(rows);
   } else {
     with_fixed_type(column.type.kind, [&](auto zero) {
       constexpr size_t kWidth = sizeof(zero);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/columnar/fixed_type.h"
+#include "weir/columnar/jsonb_index.h"
 
 namespace weir::columnar {
 
@@ -25,6 +26,13 @@ Value Column::value(uint32_t row) const {
             else
               return get<T>(row);
           })};
+}
+
+size_t Column::index_bytes() const { return jsonb_index == nullptr ? 0 : jsonb_index->memory_bytes(); }
+
+JsonbIndex& ColumnBuilder::jsonb_index() {
+  if (jsonb_index_ == nullptr) jsonb_index_ = std::make_shared<JsonbIndex>();
+  return *jsonb_index_;
 }
 
 void ColumnBuilder::reserve(uint32_t rows, size_t heap_bytes) {
@@ -77,6 +85,7 @@ void ColumnBuilder::truncate(uint32_t rows) {
     std::memset(column_.fixed.data() + rows * width_, 0, before - rows * width_);
     return;
   }
+  if (jsonb_index_ != nullptr) jsonb_index_->truncate(rows);
   column_.ends.resize(rows);
   column_.heap.resize(rows == 0 ? 0 : column_.ends.back());
 }
@@ -84,6 +93,7 @@ void ColumnBuilder::truncate(uint32_t rows) {
 ColumnPtr ColumnBuilder::finish() {
   column_.fixed.resize(column_.rows * width_);
   if (!column_.valid.empty()) column_.valid.resize((column_.rows + 63) / 64, ~uint64_t{0});
+  column_.jsonb_index = std::move(jsonb_index_);
   const Type kept = type();
   return std::make_shared<const Column>(std::exchange(column_, Column{.type = kept}));
 }

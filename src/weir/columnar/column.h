@@ -18,6 +18,8 @@
 
 namespace weir::columnar {
 
+class JsonbIndex;  // jsonb_index.h
+
 struct Column {
   Type type;
   uint32_t rows = 0;
@@ -25,6 +27,7 @@ struct Column {
   std::vector<std::byte> fixed;  // rows * fixed_width bytes; the slot of a NULL is zero
   std::vector<uint32_t> ends;    // text, jsonb and arrays: the end offset of each row in `heap`
   std::string heap;
+  std::shared_ptr<const JsonbIndex> jsonb_index = {};  // may be null
 
   bool is_null(uint32_t row) const { return !valid.empty() && ((valid[row / 64] >> (row % 64)) & 1) == 0; }
   template <typename T>
@@ -38,6 +41,7 @@ struct Column {
     return {heap.data() + begin, ends[row] - begin};
   }
   Value value(uint32_t row) const;
+  size_t index_bytes() const;
 };
 using ColumnPtr = std::shared_ptr<const Column>;
 
@@ -74,6 +78,18 @@ class ColumnBuilder {
     column_.ends.push_back(static_cast<uint32_t>(column_.heap.size()));
     ++column_.rows;
   }
+  // Adds the text that `write(char* out)` produces in place. It may use `bytes_max` bytes, and returns the end of the text.
+  template <typename Write>
+  void write_text(size_t bytes_max, Write write) {
+    const size_t begin = column_.heap.size();
+    WEIR_ASSERT(width_ == 0 && bytes_max <= UINT32_MAX - begin, width_, bytes_max, begin);
+    column_.heap.resize_and_overwrite(begin + bytes_max,
+                                      [&](char* heap, size_t) { return static_cast<size_t>(write(heap + begin) - heap); });
+    column_.ends.push_back(static_cast<uint32_t>(column_.heap.size()));
+    ++column_.rows;
+  }
+  // Creates the index if the column has none yet.
+  JsonbIndex& jsonb_index();
   // Copies a row of `from`, which must have this column's type.
   void add_from(const Column& from, uint32_t row);
   // `value` must be NULL or of this column's kind.
@@ -90,6 +106,7 @@ class ColumnBuilder {
   // Until finish(), `fixed` has spare capacity and `valid` may end after the last NULL. Its bits beyond the last row are set.
   Column column_;
   size_t width_;  // bytes per value in `fixed`
+  std::shared_ptr<JsonbIndex> jsonb_index_;
 };
 
 }  // namespace weir::columnar

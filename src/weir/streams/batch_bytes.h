@@ -12,7 +12,7 @@ inline constexpr size_t kMapEntryBytes = 48;
 
 inline size_t memory_bytes(const columnar::Column& column) {
   return sizeof(column) + column.fixed.capacity() + column.heap.capacity() + column.ends.capacity() * sizeof(uint32_t) +
-         column.valid.capacity() * sizeof(uint64_t);
+         column.valid.capacity() * sizeof(uint64_t) + column.index_bytes();
 }
 
 inline size_t memory_bytes(const columnar::Batch& batch) {

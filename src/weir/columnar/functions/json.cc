@@ -8,8 +8,10 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/json_path.h"
+#include "weir/columnar/functions/substrings.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
+#include "weir/columnar/jsonb_index.h"
 #include "weir/columnar/row.h"
 
 namespace weir::columnar {
@@ -81,6 +83,73 @@ struct PartOfJson {
   }
   CachedPath known;
 };
+
+// Follows one path in the rows of a column that has an index.
+class IndexedPath {
+ public:
+  // `steps` is not empty. Without `has_indexes`, it is one field name.
+  IndexedPath(const Column& column, std::span<const std::string> steps, bool has_indexes)
+      : column_(column),
+        steps_(steps),
+        has_indexes_(has_indexes),
+        quoted_(QuotedName().of(steps.front())),
+        lookup_(*column.jsonb_index, quoted_) {}
+
+  std::optional<std::string_view> find(uint32_t row) const {
+    if (steps_.size() == 1 && lookup_.contains(row)) return lookup_.find(row, column_.text(row));
+    const std::string_view found = scan(row);
+    return found.empty() ? std::nullopt : std::optional(found);
+  }
+
+ private:
+  // Empty if there is no such value.
+  [[gnu::noinline]] std::string_view scan(uint32_t row) const {
+    const std::string_view json = column_.text(row);
+    if (!has_indexes_) return json_field(json, quoted_).value_or("");
+    auto found = lookup_.contains(row) ? lookup_.find(row, json) : step_into(json, steps_.front());
+    for (size_t i = 1; i < steps_.size() && found; ++i) found = step_into(*found, steps_[i]);
+    return found.value_or("");
+  }
+
+  const Column& column_;
+  std::span<const std::string> steps_;
+  bool has_indexes_;
+  std::string quoted_;  // the first step
+  JsonbIndex::Lookup lookup_;
+};
+
+template <TypeKind kind>
+void read_indexed_path(Frame& frame, std::span<const std::string> steps, bool has_indexes) {
+  const IndexedPath path(frame.arguments[0].column(), steps, has_indexes);
+  const auto find = [&](uint32_t row) { return path.find(row); };
+  if (kind == kJsonb) return write_substrings(frame, find);
+  write_substrings(frame, find, [](std::string_view value) -> std::optional<std::string_view> {
+    if (value.front() == 'n') return std::nullopt;
+    return value.front() == '"' ? std::string_view(value.data() + 1, value.size() - 2) : value;
+  });
+  if (!frame.result.heap.contains('\\')) return;
+  // A string with escapes is not a part of the input.
+  frame.result.heap.clear();
+  write_varlen_results(frame, [&](uint32_t row, std::string& out) { put_json<kind>(path.find(row), out); });
+}
+
+bool can_use_jsonb_index(const Frame& frame) {
+  return frame.arguments[0].column().jsonb_index != nullptr && frame.arguments[1].is_constant() && is_input_within_limit(frame);
+}
+
+template <TypeKind kind>
+void read_json_field(Frame& frame) {
+  if (!can_use_jsonb_index(frame)) return each_with<FieldOfJson<kind>>(frame);
+  const std::string name(frame.arguments[1].get<std::string_view>(0));
+  read_indexed_path<kind>(frame, {&name, 1}, false);
+}
+
+template <TypeKind kind>
+void read_json_part(Frame& frame) {
+  const auto path = can_use_jsonb_index(frame) ? read_json_path(frame.arguments[1].get<std::string_view>(0)) : std::nullopt;
+  if (!path || path->empty()) return each_with<PartOfJson<kind>>(frame);
+  read_indexed_path<kind>(frame, *path, true);
+}
 
 struct HasName {
   bool operator()(std::string_view json, std::string_view name) {
@@ -167,12 +236,12 @@ double json_to_float(std::string_view json, Row& row) { return to_double(json_to
 double json_to_real(std::string_view json, Row& row) { return nearest_real(json_to_number<kFloat4>(json, row)); }
 
 constexpr Function kJson[] = {
-    {"->", {kJsonb, kText}, kJsonb, each_with<FieldOfJson<kJsonb>>, false},
+    {"->", {kJsonb, kText}, kJsonb, read_json_field<kJsonb>, false},
     {"->", {kJsonb, kInteger}, kJsonb, each<element_of_json<kJsonb>>, false},
-    {"->>", {kJsonb, kText}, kText, each_with<FieldOfJson<kText>>, false},
+    {"->>", {kJsonb, kText}, kText, read_json_field<kText>, false},
     {"->>", {kJsonb, kInteger}, kText, each<element_of_json<kText>>, false},
-    {"#>", {kJsonb, kText}, kJsonb, each_with<PartOfJson<kJsonb>>, true, true, true},
-    {"#>>", {kJsonb, kText}, kText, each_with<PartOfJson<kText>>, true, true, true},
+    {"#>", {kJsonb, kText}, kJsonb, read_json_part<kJsonb>, true, true, true},
+    {"#>>", {kJsonb, kText}, kText, read_json_part<kText>, true, true, true},
     {"?", {kJsonb, kText}, kBoolean, each_with<HasName>, false},
     {"@>", {kJsonb, kJsonb}, kBoolean, each<json_contains>, false},
     {"<@", {kJsonb, kJsonb}, kBoolean, each<is_contained>, false},

@@ -18,6 +18,9 @@
 #include "weir/columnar/json/json_template.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/json/json_value.h"
+#include "weir/columnar/json/jsonb_writer.h"
+#include "weir/columnar/json/template_cache.h"
+#include "weir/columnar/padded_text.h"
 
 namespace weir::columnar {
 
@@ -78,27 +81,6 @@ std::unexpected<Error> invalid_json(std::string_view reason) {
 
 std::unexpected<Error> expected(std::string_view what, uint32_t at) {
   return invalid_json(fmt::format("expected {} at byte {}", what, at));
-}
-
-// Converts the first `count` (1 to 8) of eight readable bytes in parallel. Returns -1 unless all are digits.
-inline int64_t parse_eight_digits(const char* at, size_t count) {
-  uint64_t word;
-  std::memcpy(&word, at, sizeof word);
-  word = (word ^ 0x3030303030303030) << (8 * (sizeof word - count));
-  if (((word | (word + 0x7676767676767676)) & 0x8080808080808080) != 0) return -1;
-  word = (word * 10 + (word >> 8)) & 0x00FF00FF00FF00FF;
-  word = (word * 100 + (word >> 16)) & 0x0000FFFF0000FFFF;
-  return static_cast<int64_t>((word * 10'000 + (word >> 32)) & 0xFFFFFFFF);
-}
-
-// The value of a JSON integer of up to 16 digits without a sign; -1 for any other token. The token must be followed by padding.
-inline int64_t parse_padded_digits(std::string_view token) {
-  constexpr size_t kEight = 8;
-  if (token.size() > 2 * kEight || (token.front() == '0' && token.size() > 1)) return -1;
-  if (token.size() <= kEight) return parse_eight_digits(token.data(), token.size());
-  const int64_t high = parse_eight_digits(token.data(), token.size() - kEight);
-  const int64_t low = parse_eight_digits(token.data() + token.size() - kEight, kEight);
-  return high < 0 || low < 0 ? -1 : high * 100'000'000 + low;
 }
 
 // Finds the offsets of a record's brackets, colons, commas, strings and other values, using simdjson's stage 1.
@@ -169,9 +151,11 @@ struct JsonReader::State {
   ObjectColumns root;
   std::vector<std::unique_ptr<ObjectColumns>> objects;  // by column; null unless it is a kObject
   StructureFinder finder;
-  detail::JsonTemplates templates;
-  std::string buffer;     // a copy of the record, with padding
-  std::string unescaped;  // the last string that had escapes
+  detail::TemplateCache<detail::JsonTemplate> templates;
+  std::vector<detail::JsonGap> gaps = std::vector<detail::JsonGap>(detail::JsonTemplate::kGapsMax);  // of the last match
+  std::vector<std::unique_ptr<detail::JsonbWriter>> jsonb_writers;  // by column; null unless it is jsonb and projected
+  std::string buffer;                                               // a copy of the record, with padding
+  std::string unescaped;                                            // the last string that had escapes
 
   // The current record.
   uint64_t record_number = 0;
@@ -184,14 +168,14 @@ struct JsonReader::State {
 
   void load(std::string_view text);
   bool read_by_template(BatchBuilder& into);
-  bool add_gap(const detail::JsonGap& gap, const char* end, ColumnBuilder& column);
+  bool add_gap(const detail::JsonGap& gap, const char* end, size_t index, ColumnBuilder& column);
   Result<void> parse(BatchBuilder& into);
   Result<void> read_object(ObjectColumns& object, const uint32_t*& at, BatchBuilder& into);
   Result<void> read_nested(const FieldSlot& slot, const uint32_t* at, std::string_view value, BatchBuilder& into);
   Result<void> read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into);
   Result<void> reject_field(size_t column, std::unexpected<Error> error, BatchBuilder& into);
-  uint32_t learn_gap(std::string_view value);
-  bool add_value(std::string_view value, ColumnBuilder& column);
+  uint32_t learn_gap(std::string_view value, detail::ObjectMatcher* matcher = nullptr);
+  bool add_value(std::string_view value, size_t index, ColumnBuilder& column);
   void set_json_nulls(BatchBuilder& into) const;
   const FieldSlot& slot_of(ObjectColumns& object, size_t index, const char* name) const;
   std::unexpected<Error> type_error(std::string_view value, size_t column) const;
@@ -236,12 +220,13 @@ std::unexpected<Error> JsonReader::State::type_error(std::string_view value, siz
                           detail::json_value_hint(field.type.kind, value, unit)));
 }
 
-bool JsonReader::State::add_value(std::string_view value, ColumnBuilder& column) {
+bool JsonReader::State::add_value(std::string_view value, size_t index, ColumnBuilder& column) {
   if (value == "null") {
     column.add_null();
     if (column.type().kind == TypeKind::kJsonb) null_columns.push_back(&column);
     return true;
   }
+  if (value.front() == '{' && jsonb_writers[index] != nullptr) return jsonb_writers[index]->add(value, column);
   const bool is_nested = value.front() == '{' || value.front() == '[';
   if (is_nested && column.type().kind == TypeKind::kArray) return detail::add_json_array(column, value, unit);
   if (is_nested || column.type().kind == TypeKind::kJsonb) return detail::add_json_text(column, value);
@@ -264,9 +249,9 @@ Result<void> JsonReader::State::reject_field(size_t column, std::unexpected<Erro
   return {};
 }
 
-uint32_t JsonReader::State::learn_gap(std::string_view value) {
+uint32_t JsonReader::State::learn_gap(std::string_view value, detail::ObjectMatcher* matcher) {
   const auto begin = static_cast<size_t>(value.data() - record.data());
-  return learned ? learned->add_gap(record, begin, begin + value.size()) : 0;
+  return learned ? learned->add_gap(record, begin, begin + value.size(), matcher) : 0;
 }
 
 Result<void> JsonReader::State::read_field(const FieldSlot& slot, std::string_view value, BatchBuilder& into) {
@@ -276,9 +261,10 @@ Result<void> JsonReader::State::read_field(const FieldSlot& slot, std::string_vi
     if (!slot.is_exact) return {};
     column.truncate(into.rows());
   }
-  const uint32_t gap = learn_gap(value);
+  const uint32_t gap = learn_gap(value, jsonb_writers[*slot.column].get());
   if (learned) learned->targets.push_back({static_cast<uint32_t>(*slot.column), gap, gap});
-  return add_value(value, column) ? Result<void>() : reject_field(*slot.column, type_error(value, *slot.column), into);
+  if (add_value(value, *slot.column, column)) return {};
+  return reject_field(*slot.column, type_error(value, *slot.column), into);
 }
 
 // `at` is the first token of `value`.
@@ -309,7 +295,7 @@ Result<void> JsonReader::State::read_nested(const FieldSlot& slot, const uint32_
   WEIR_CHECK(read_object(object, at, into));
   const uint32_t last_gap = learn_gap(value.substr(value.size()));
   if (learned) learned->targets.push_back({static_cast<uint32_t>(own), first_gap, last_gap});
-  return add_value(value, into.column(own)) ? Result<void>() : reject_field(own, type_error(value, own), into);
+  return add_value(value, own, into.column(own)) ? Result<void>() : reject_field(own, type_error(value, own), into);
 }
 
 // Moves `at` from the opening brace to the closing one. The recursion depth is that of the declared objects.
@@ -370,35 +356,40 @@ Result<void> JsonReader::State::parse(BatchBuilder& into) {
   return {};
 }
 
-inline bool JsonReader::State::add_gap(const detail::JsonGap& gap, const char* end, ColumnBuilder& column) {
+[[gnu::always_inline]] inline bool JsonReader::State::add_gap(const detail::JsonGap& gap, const char* end, size_t index,
+                                                              ColumnBuilder& column) {
+  using Kind = detail::JsonGap::Kind;
   const TypeKind kind = column.type().kind;
   const std::string_view value(gap.begin, end);
-  if (gap.is_plain_string && kind != TypeKind::kJsonb) {
+  if (gap.kind == Kind::kMatchedObject) return jsonb_writers[index]->add_matched(value, column);
+  if (gap.kind == Kind::kPlainString && kind != TypeKind::kJsonb) {
     const std::string_view characters(gap.begin + 1, end - 1);
     if (kind != TypeKind::kText) return detail::add_json_string(column, characters, unit);
-    column.add_text(characters);
+    column.write_text(characters.size() + kTextPaddingBytes, [&](char* out) { return copy_padded(characters, out); });
     return true;
   }
-  const int64_t number = kind == TypeKind::kBigint || kind == TypeKind::kInteger ? parse_padded_digits(value) : -1;
+  const int64_t number = gap.kind == Kind::kDigits ? parse_padded_digits(value) : -1;
   if (number >= 0 && kind == TypeKind::kBigint) {
     column.add(number);
-  } else if (number >= 0 && number <= INT32_MAX) {
+  } else if (number >= 0 && number <= INT32_MAX && kind == TypeKind::kInteger) {
     column.add(static_cast<int32_t>(number));
+  } else if (gap.kind == Kind::kNull) {
+    column.add_null();
   } else {
-    return add_value(value, column);
+    return add_value(value, index, column);
   }
   return true;
 }
 
 // Returns false, and adds nothing, if the record needs the general parser, which also reports all errors.
 bool JsonReader::State::read_by_template(BatchBuilder& into) {
-  bool is_ascii = false;
-  const detail::JsonTemplate* const found = templates.match(record, is_ascii);
+  bool is_ascii = true;
+  const detail::JsonTemplate* const found = templates.find([&](const detail::JsonTemplate& one) {
+    return one.match(record.data(), gaps.data(), is_ascii) == record.data() + record.size();
+  });
   if (found == nullptr || (!is_ascii && !simdjson::validate_utf8(record.data(), record.size()))) return false;
-  const std::span<const detail::JsonGap> gaps = templates.gaps();
-  null_columns.clear();
   for (const detail::JsonTemplate::Target& target : found->targets) {
-    if (add_gap(gaps[target.first_gap], gaps[target.last_gap].end, into.column(target.column))) continue;
+    if (add_gap(gaps[target.first_gap], gaps[target.last_gap].end, target.column, into.column(target.column))) continue;
     discard_row(into);
     return false;
   }
@@ -465,6 +456,10 @@ JsonReader::JsonReader(SchemaPtr schema, size_t columns, EpochUnit unit, std::op
       if (is_wanted) state.objects[*outer]->projected.push_back(i);
       if (column.kind == Kind::kObject) state.objects[*outer]->nested.push_back(i);
     }
+  }
+  state.jsonb_writers.resize(columns);
+  for (const size_t i : state.projection) {
+    if (schema->fields[i].type.kind == TypeKind::kJsonb) state.jsonb_writers[i] = std::make_unique<detail::JsonbWriter>();
   }
   state.schema = std::move(schema);
 }

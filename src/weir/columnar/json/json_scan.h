@@ -18,20 +18,24 @@ inline ByteBlock load_block(const char* at) {
   return block;
 }
 
-// The index of the first byte whose high bit is set, as it is where a comparison holds; kBlockBytes if there is none.
+// Bit i is the high bit of byte i, which is set where a comparison holds.
 template <typename Block>
-size_t first_marked(Block marks) {
+uint32_t marked_bits(Block marks) {
 #if defined(__SSE2__)
   using Characters = char __attribute__((vector_size(kBlockBytes)));
-  const auto bits = static_cast<uint32_t>(__builtin_ia32_pmovmskb128(std::bit_cast<Characters>(marks)));
-  return static_cast<size_t>(std::countr_zero(bits | uint32_t{1} << kBlockBytes));
+  return static_cast<uint32_t>(__builtin_ia32_pmovmskb128(std::bit_cast<Characters>(marks)));
 #else
-  constexpr uint64_t kHighBits = 0x8080808080808080;
+  const auto gather = [](uint64_t half) { return static_cast<uint32_t>((half & 0x8080808080808080) * 0x0002040810204081 >> 56); };
   uint64_t halves[2];
   std::memcpy(halves, &marks, kBlockBytes);
-  const int low = std::countr_zero(halves[0] & kHighBits);
-  return static_cast<size_t>(low < 64 ? low : 64 + std::countr_zero(halves[1] & kHighBits)) / 8;
+  return gather(halves[0]) | gather(halves[1]) << 8;
 #endif
+}
+
+// The index of the first byte whose high bit is set; kBlockBytes if there is none.
+template <typename Block>
+size_t first_marked(Block marks) {
+  return static_cast<size_t>(std::countr_zero(marked_bits(marks) | uint32_t{1} << kBlockBytes));
 }
 
 // Finds where the plain characters of strings end.

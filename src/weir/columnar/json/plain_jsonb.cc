@@ -161,6 +161,12 @@ class PlainJsonbWriter {
 
 }  // namespace
 
+bool is_canonical_json_token(std::string_view json) {
+  std::array<char, 32> copy = {};
+  if (json.empty() || json.size() > copy.size() || json[0] <= '"' || json[0] == '{' || json[0] == '[') return false;
+  return PlainJsonbWriter(json, copy.data(), nullptr).write() == copy.data() + json.size();
+}
+
 bool write_plain_jsonb(std::string_view json, std::string& out) {
   constexpr size_t kPlainBytesMax = size_t{1} << 20;
   if (json.size() > kPlainBytesMax) return false;
