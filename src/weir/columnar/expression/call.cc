@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include <fmt/core.h>
@@ -30,10 +31,10 @@ void clear_nulls(Column& column) {
   const size_t width = fixed_width(column.type.kind);
   if (width == 0) return;
   for (size_t word = 0; word < column.valid.size(); ++word) {
-    if (column.valid[word] == ~uint64_t{0}) continue;
-    const uint32_t end = std::min<uint32_t>(column.rows, static_cast<uint32_t>(word + 1) * 64);
-    for (uint32_t row = static_cast<uint32_t>(word) * 64; row < end; ++row) {
-      if (column.is_null(row)) std::memset(column.fixed.data() + row * width, 0, width);
+    for (uint64_t nulls = ~column.valid[word]; nulls != 0; nulls &= nulls - 1) {
+      const size_t row = word * 64 + static_cast<size_t>(std::countr_zero(nulls));
+      if (row >= column.rows) return;
+      std::memset(column.fixed.data() + row * width, 0, width);
     }
   }
 }

@@ -7,6 +7,8 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/md5.h"
+#include "weir/columnar/functions/substrings.h"
+#include "weir/columnar/json/json_scan.h"
 
 namespace weir::columnar {
 namespace {
@@ -140,6 +142,35 @@ void split_part(std::string_view text, std::string_view delimiter, int32_t numbe
   out += text.substr(begin, text.find(delimiter, begin) - begin);
 }
 
+// The same as field_between() for padded text. A field that ends within 64 bytes needs no branch that depends on the text.
+inline std::string_view padded_field_between(std::string_view text, char delimiter, int32_t number) {
+  constexpr size_t kMaskBytes = 64;
+  uint64_t ends = 0;
+  for (size_t at = 0; at < kMaskBytes; at += detail::kBlockBytes)
+    ends |= uint64_t{detail::marked_bits(detail::load_block(text.data() + at) == static_cast<unsigned char>(delimiter))} << at;
+  const uint64_t text_end = uint64_t{text.size() < kMaskBytes} << (text.size() % kMaskBytes);
+  ends = (ends & (text_end - 1)) | text_end;
+  int begin = 0;
+  for (int32_t field = 1; field < number && ends != 0; ++field, ends &= ends - 1) begin = std::countr_zero(ends) + 1;
+  if (ends == 0) return field_between(text, delimiter, number);
+  return {text.data() + begin, text.data() + std::countr_zero(ends)};
+}
+
+void split_part_of_column(Frame& frame) {
+  const Operand& delimiters = frame.arguments[1];
+  const Operand& numbers = frame.arguments[2];
+  if (!delimiters.is_constant() || !numbers.is_constant() || !is_input_within_limit(frame)) return each<split_part>(frame);
+  const auto delimiter = delimiters.get<std::string_view>(0);
+  const auto number = numbers.get<int32_t>(0);
+  if (delimiter.size() != 1 || number < 1) return each<split_part>(frame);
+  const Column& from = frame.arguments[0].column();
+  write_substrings(frame, [&](uint32_t row) {
+    const std::string_view text = from.text(row);
+    return is_padded_within(text, from.heap) ? padded_field_between(text, delimiter.front(), number)
+                                             : field_between(text, delimiter.front(), number);
+  });
+}
+
 int32_t find_text(std::string_view text, std::string_view part) {
   const size_t at = text.find(part);
   return at == std::string_view::npos ? 0 : static_cast<int32_t>(count_characters(text.substr(0, at))) + 1;
@@ -232,7 +263,7 @@ constexpr Function kTextFunctions[] = {
     {"right", {kText, kInteger}, kText, each<right_of>},
     {"replace", {kText, kText, kText}, kText, each<replace_in>},
     {"repeat", {kText, kInteger}, kText, each<repeat_text>},
-    {"split_part", {kText, kText, kInteger}, kText, each<split_part>},
+    {"split_part", {kText, kText, kInteger}, kText, split_part_of_column},
     {"strpos", {kText, kText}, kInteger, each<find_text>},
     {"position", {kText, kText}, kInteger, each<find_text>},
     {"starts_with", {kText, kText}, kBoolean, each<text_starts_with>, false},

@@ -2,6 +2,7 @@
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -9,6 +10,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/zone_argument.h"
+#include "weir/columnar/padded_text.h"
 #include "weir/columnar/time/calendar.h"
 #include "weir/columnar/time/infinity.h"
 #include "weir/columnar/time/session_zone.h"
@@ -37,6 +39,22 @@ T read_integer(std::string_view text, Row& row) {
     row.fail(SqlState::kNumericValueOutOfRange, fmt::format("value \"{}\" is out of range for type {}", text, name_of({kind})));
   }
   return value;
+}
+
+template <typename T, TypeKind kind>
+void integer_from_text(Frame& frame) {
+  const Column& from = frame.arguments[0].column();
+  T* const out = frame.fixed<T>();
+  frame.each_row([&](uint32_t number) {
+    const std::string_view text = from.text(number);
+    const int64_t value = is_padded_within(text, from.heap) ? parse_padded_digits(text) : -1;
+    if (value >= 0 && std::in_range<T>(value)) {
+      out[number] = static_cast<T>(value);
+    } else {
+      Row row(frame, number);
+      out[number] = read_integer<T, kind>(text, row);
+    }
+  });
 }
 
 template <typename Float, TypeKind kind>
@@ -87,6 +105,9 @@ template <TypeKind kind>
 std::optional<int64_t> parse_time_of_kind(std::string_view text) {
   if constexpr (kind == kDate) {
     if (const std::optional<int32_t> days = parse_date(text)) return *days;
+  }
+  if constexpr (kind == kTimestamp) {
+    if (const std::optional<int64_t> time = parse_timestamp(text)) return time;
   }
   const ZoneContext& context = TimeZoneScope::current();
   const std::optional<WrittenTime> time = parse_written_time(text, context.has_zone_names);
@@ -162,9 +183,9 @@ void write_interval(Interval value, std::string& out) { out += interval_text(val
 
 constexpr Function kTextCasts[] = {
     {kCast, {kText}, kBoolean, each<read_boolean>},
-    {kCast, {kText}, kSmallint, each<read_integer<int16_t, kSmallint>>},
-    {kCast, {kText}, kInteger, each<read_integer<int32_t, kInteger>>},
-    {kCast, {kText}, kBigint, each<read_integer<int64_t, kBigint>>},
+    {kCast, {kText}, kSmallint, integer_from_text<int16_t, kSmallint>},
+    {kCast, {kText}, kInteger, integer_from_text<int32_t, kInteger>},
+    {kCast, {kText}, kBigint, integer_from_text<int64_t, kBigint>},
     {kCast, {kText}, kNumeric, numeric_from_text},
     {kCast, {kText}, kFloat4, each<read_float<float, kFloat4>>},
     {kCast, {kText}, kFloat8, each<read_float<double, kFloat8>>},

@@ -285,6 +285,25 @@ class Pairs {
   bool fits_;
 };
 
+// The start of the day that the first ten characters of `at` name, if they are a date such as "2026-12-18". Consecutive events
+// usually have the same date.
+std::optional<TimestampUs> parse_iso_day(const char* at) {
+  struct Day {
+    char text[10];
+    TimestampUs begin;
+  };
+  constinit static thread_local Day last = {{'1', '9', '7', '0', '-', '0', '1', '-', '0', '1'}, 0};
+  if (std::memcmp(at, last.text, sizeof last.text) == 0) return last.begin;
+  const Pairs month(at, Shape("0000-00-")), day(at + 2, Shape("00-00-00"));
+  if (!month.fits() || !day.fits()) return std::nullopt;
+  const CivilDate date{.year = month[0] * 100 + month[2], .month = month[5], .day = day[6]};
+  if (date.year == 0 || date.month < 1 || date.month > 12) return std::nullopt;
+  if (date.day < 1 || date.day > days_in_month(date.year, date.month)) return std::nullopt;
+  std::memcpy(last.text, at, sizeof last.text);
+  last.begin = days_of(date) * kDayUs;
+  return last.begin;
+}
+
 // A fast path for the format of almost every event: "2026-12-18T06:08:59.123Z", also with a space and without the Z. parse_moment
 // handles everything else, including errors.
 std::optional<TimestampUs> parse_common_iso(std::string_view text) {
@@ -292,13 +311,11 @@ std::optional<TimestampUs> parse_common_iso(std::string_view text) {
   if (text.ends_with('Z')) text.remove_suffix(1);
   if (text.size() < kShape.size()) return std::nullopt;
   const char* const at = text.data();
-  const Pairs month(at, Shape("0000-00-")), day(at + 7, at[10] == 'T' ? Shape("-00T00:0") : Shape("-00 00:0")),
-      clock(at + 11, Shape("00:00:00"));
-  if (!month.fits() || !day.fits() || !clock.fits()) return std::nullopt;
-  const CivilDate date{.year = month[0] * 100 + month[2], .month = month[5], .day = day[1]};
+  const std::optional<TimestampUs> day = parse_iso_day(at);
+  const Pairs clock(at + 11, Shape("00:00:00"));
+  if (!day || (at[10] != 'T' && at[10] != ' ') || !clock.fits()) return std::nullopt;
   const int hour = clock[0], minute = clock[3], second = clock[6];
-  if (date.year == 0 || date.month < 1 || date.month > 12 || date.day < 1) return std::nullopt;
-  if (hour > 23 || minute > 59 || second > 59 || date.day > days_in_month(date.year, date.month)) return std::nullopt;
+  if (hour > 23 || minute > 59 || second > 59) return std::nullopt;
   int64_t fraction = 0;
   const size_t digits = text.size() - kShape.size();
   if (digits != 0) {
@@ -312,7 +329,7 @@ std::optional<TimestampUs> parse_common_iso(std::string_view text) {
     }
     fraction *= kUnits[digits];
   }
-  return days_of(date) * kDayUs + hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
+  return *day + hour * kHourUs + minute * kMinuteUs + second * kSecondUs + fraction;
 }
 
 }  // namespace

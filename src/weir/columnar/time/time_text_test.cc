@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/prng.h"
+
 namespace weir::columnar {
 namespace {
 
@@ -26,6 +28,18 @@ TEST(TimeText, parses_timestamps) {
         "2026-01-01T24:00:01Z", "2026-01-01T00:60:00Z", "2026-01-01T00:00:00.Z", "2026-01-01T00:00:00X", "2026-01-01T00:00:00Z1",
         "2026-01-0/T00:00:00Z", "2026-01-01T", "26-01-01", "300000-01-01", "2026-01-01T00:00:00+17"}) {
     EXPECT_EQ(shown(parse_timestamptz(text)), "rejected") << text;
+  }
+}
+
+// Property: the fast path agrees with the general parser, which a leading space selects. Fails if it reuses the previous date
+// for a different or invalid one.
+TEST(TimeText, fast_path_agrees_with_the_general_parser) {
+  constexpr std::string_view kCharacters = "0123456789 T-:.x";
+  Prng random(58);
+  for (int i = 0; i < 5000; ++i) {
+    std::string text = "2024-02-29 23:08:59.123";
+    text[random.below(text.size())] = kCharacters[random.below(kCharacters.size())];
+    for (int pass = 0; pass < 2; ++pass) ASSERT_EQ(parse_timestamp(text), parse_timestamp(" " + text)) << text;
   }
 }
 
