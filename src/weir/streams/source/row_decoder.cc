@@ -1,5 +1,6 @@
 #include "weir/streams/source/row_decoder.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +18,17 @@ namespace {
 
 using FieldErrors = std::vector<columnar::FieldError>;
 
+// Records are decoded in rounds of megabytes, so they have left the nearer caches since they were fetched.
+inline void prefetch_later_value(std::span<const record::Record> records, size_t current) {
+  constexpr size_t kAheadRecords = 4;
+  constexpr size_t kLineBytes = 64;
+  constexpr size_t kLines = 6;
+  if (current + 2 * kAheadRecords >= records.size()) return;
+  __builtin_prefetch(&records[current + 2 * kAheadRecords].value);
+  const ByteView value = records[current + kAheadRecords].value.value_or(ByteView());
+  for (size_t line = 0; line < kLines; ++line) __builtin_prefetch(value.data() + std::min(line * kLineBytes, value.size()));
+}
+
 // The value is a JSON object. Key columns are read from the record's key (row_record.h).
 class JsonRowDecoder final : public RowDecoder {
  public:
@@ -27,7 +39,9 @@ class JsonRowDecoder final : public RowDecoder {
                 source.fields != nullptr ? std::span(source.fields->layout) : std::span<const columnar::JsonColumn>()) {}
 
   size_t decode(std::span<const record::Record> records, SourceBatchBuilder& into) override {
-    return into.add_each(records, [this](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {
+    size_t current = 0;
+    return into.add_each(records, [&](const record::Record& record, columnar::BatchBuilder& rows, FieldErrors& errors) {
+      prefetch_later_value(records, current++);
       return key_.empty() ? reader_.read(as_text(*record.value), rows, &errors) : read_keyed(record, rows, errors);
     });
   }
