@@ -16,6 +16,8 @@ constexpr double kMoveMargin = 1.25;
 constexpr double kReturnShare = 0.75;
 constexpr double kWriteShareMin = 0.02;
 constexpr double kWriteShareStepMax = 1.5;
+// How far small work may take a shard beyond its share.
+constexpr double kJoinedLeadMax = 128 * kOperationCost;
 constexpr double kLoadMin = 1e-3;
 
 double in_seconds(Duration duration) { return std::max(1e-9, static_cast<double>(duration.count()) * 1e-9); }
@@ -36,6 +38,7 @@ void ShardBalancer::update(std::span<const Duration> cpu_times, Duration elapsed
     shards_[i].load = history * shards_[i].load + (1 - history) * in_seconds(cpu_times[i]) / in_seconds(elapsed);
     total_load_ += shards_[i].load;
   }
+  has_small_operations_ = cost_ < 2 * kOperationCost * std::exchange(operations_, 0);
   cost_rate_ = std::exchange(cost_, 0) / in_seconds(elapsed);
   throughput_ = history * throughput_ + (1 - history) * cost_rate_;
   spreads_large_ = total_load_ >= (spreads_large_ ? kReturnShare * threshold_ : threshold_);
@@ -83,6 +86,7 @@ size_t ShardBalancer::place_stream(size_t current, const StreamTraffic& traffic,
   const auto operations = static_cast<double>(std::max<uint64_t>(1, traffic.operations));
   const double cost = bytes + operations * kOperationCost;
   cost_ += cost;
+  operations_ += operations;
   const double rate = cost / in_seconds(elapsed);
   const double load = total_load_ * rate / std::max(cost_rate_, rate);
 
@@ -101,11 +105,14 @@ size_t ShardBalancer::place_stream(size_t current, const StreamTraffic& traffic,
   return chosen;
 }
 
-size_t ShardBalancer::place_write(size_t bytes) {
+size_t ShardBalancer::place_work(size_t bytes, size_t recent) {
   const double cost = static_cast<double>(bytes) + kOperationCost;
   cost_ += cost;
+  ++operations_;
   if (!spreads(static_cast<double>(bytes))) return kControlShard;
-  const size_t chosen = least(&ShardLoad::writes);
+  size_t chosen = least(&ShardLoad::writes);
+  const bool may_join = has_small_operations_ && recent != kControlShard;
+  if (may_join && shards_[recent].writes - shards_[chosen].writes < kJoinedLeadMax) chosen = recent;
   shards_[chosen].writes += cost / shards_[chosen].write_share;
   return chosen;
 }

@@ -1,4 +1,4 @@
-// Chooses the shard of each stream and file write from the measured CPU load of the shards. No I/O.
+// Chooses the shard of each stream, file write and computation from the measured CPU load of the shards. No I/O.
 //
 // Work on another shard costs two messages, so it leaves the control shard only when that helps: large operations once the broker
 // is busy, and small ones once the control shard is nearly saturated.
@@ -38,7 +38,12 @@ class ShardBalancer {
   void update(std::span<const Duration> cpu_times, Duration elapsed);
   // `traffic` was transferred in `elapsed`. The load of the stream is attributed to the returned shard at once.
   size_t place_stream(size_t current, const StreamTraffic& traffic, Duration elapsed);
-  size_t place_write(size_t bytes);
+  // Small work joins the `recent` shard unless that is far ahead of its share. It is about to be woken anyway, and the results
+  // return together.
+  size_t place_work(size_t bytes, size_t recent = kControlShard);
+  // Whether the operations before the last update were so small that their messages should be batched. A large one must start at
+  // once, so that it runs in parallel with the rest of the sender's turn.
+  bool has_small_operations() const { return has_small_operations_; }
 
  private:
   struct ShardLoad {
@@ -56,8 +61,10 @@ class ShardBalancer {
   double threshold_;
   double total_load_ = 0;
   double cost_ = 0;        // reported since the last update, in bytes
+  double operations_ = 0;  // reported since the last update
   double cost_rate_ = 0;   // per second, between the last two updates
   double throughput_ = 0;  // cost_rate_, smoothed like the loads
+  bool has_small_operations_ = false;
   bool spreads_large_;
   bool spreads_small_;
   double unspread_throughput_max_ = 0;  // before spreads_small_ was set, extrapolated to a fully loaded control shard

@@ -42,8 +42,7 @@ struct ModelBroker {
         if (shard != kControlShard) loads[kControlShard] += message_load;
       }
       const size_t writes = write_load > 0 ? kOperations * streams.size() : 0;
-      for (size_t i = 0; i < writes; ++i)
-        loads[balancer.place_write(operation_bytes)] += write_load / static_cast<double>(writes);
+      for (size_t i = 0; i < writes; ++i) loads[balancer.place_work(operation_bytes)] += write_load / static_cast<double>(writes);
       throughput = is_limited ? 1 / std::max(1.0, busiest()) : 1;
       for (double& load : loads) load *= throughput;
       std::vector<Duration> cpu_times;
@@ -103,7 +102,7 @@ TEST(ShardBalancer, spreads_small_operations_only_at_saturation) {
   broker.run(20);
   EXPECT_LT(broker.busiest(), 0.75);
   std::set<size_t> writers;
-  for (int i = 0; i < 40; ++i) writers.insert(broker.balancer.place_write(1000));
+  for (int i = 0; i < 40; ++i) writers.insert(broker.balancer.place_work(1000));
   EXPECT_GT(writers.size(), 1U);
 }
 
@@ -132,6 +131,28 @@ TEST(ShardBalancer, takes_back_small_operations_that_gain_nothing) {
   EXPECT_THAT(broker.streams, Each(kControlShard));
   broker.run(100);
   EXPECT_EQ(broker.moves, 0);
+}
+
+// Property: only the messages of small operations are batched. Fails if a large write must wait for the end of a turn.
+TEST(ShardBalancer, tells_small_operations_from_large_ones) {
+  ModelBroker broker(4, 0, 10);
+  for (const size_t bytes : {1000U, 100'000U, 1000U}) {
+    broker.operation_bytes = bytes;
+    broker.run(1);
+    EXPECT_EQ(broker.balancer.has_small_operations(), bytes == 1000);
+  }
+}
+
+// Property: a few small writes join the shard that was used last, and many are still spread.
+TEST(ShardBalancer, small_work_joins_the_recent_shard) {
+  ModelBroker broker(4, 0, 10);
+  broker.operation_bytes = 1000;
+  broker.run(1);
+  std::set<size_t> writers;
+  for (int i = 0; i < 12; ++i) writers.insert(broker.balancer.place_work(1000, 2));
+  EXPECT_THAT(writers, testing::ElementsAre(2));
+  for (int i = 0; i < 200; ++i) writers.insert(broker.balancer.place_work(1000, 2));
+  EXPECT_EQ(writers.size(), 4U);
 }
 
 // Property: a single stream does not move, because that would gain nothing. Fails if it jumps to whichever shard is idle.

@@ -180,7 +180,7 @@ Task<Result<void>> RealFile::write_at(uint64_t position, std::span<const ByteVie
   RealShardPool* const shards = accounts_->shards;
   if (accounts_->dirty_bytes > kDirtyBytesMax) {
     error = co_await offload_.run(loop_, write);
-  } else if (const size_t shard = shards == nullptr ? kControlShard : shards->place_write(count); shard != kControlShard) {
+  } else if (const size_t shard = shards == nullptr ? kControlShard : shards->place_work(count); shard != kControlShard) {
     error = co_await call(shards->shard(kControlShard), shards->shard(shard), write);
   } else {
     error = write();

@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstddef>
 #include <mutex>
+#include <span>
 #include <vector>
 
 namespace weir::runtime {
@@ -24,6 +25,8 @@ constexpr uint32_t kWatchedEvents = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
 constexpr int kUnawaitedInputsMax = 8;
 // The same for output. A Unix socket reports free space each time that its peer reads, which doubles the wakeups of a request.
 constexpr int kUnawaitedOutputsMax = 8;
+// A batch of messages is posted early at this size, so that its receiver is not idle throughout a long turn.
+constexpr size_t kBatchedMessagesMax = 64;
 
 constinit thread_local RealLoop* running_loop = nullptr;
 
@@ -67,6 +70,10 @@ struct RealLoop::Reactor {
     std::coroutine_handle<> handle;
     ShardMessage* message = nullptr;
   };
+  struct Batch {
+    Reactor* to;
+    std::vector<Posted> messages;
+  };
   ~Reactor() {
     ::close(epoll);
     bury();
@@ -76,14 +83,35 @@ struct RealLoop::Reactor {
     dead.clear();
   }
   // Any thread.
-  void mail(Posted posted) {
+  void mail(std::span<const Posted> posted) {
     {
       const std::lock_guard lock(mutex);
-      mailbox.push_back(posted);
+      mailbox.insert(mailbox.end(), posted.begin(), posted.end());
       has_mail = true;
     }
     // A loop that is awake finds the message by itself, without a system call on either side.
     if (is_asleep.exchange(false)) ring();
+  }
+  // Any thread.
+  void post(Posted posted) {
+    if (running_loop != nullptr) {
+      Reactor& sender = *running_loop->reactor_;
+      if (batches_messages && sender.batches_messages) return sender.add_to_batch(*this, posted);
+      sender.send_batches();  // they must not be overtaken
+    }
+    mail({&posted, 1});
+  }
+  void add_to_batch(Reactor& to, Posted posted) {
+    auto batch = std::ranges::find(batches, &to, &Batch::to);
+    if (batch == batches.end()) batch = batches.insert(batch, Batch{&to, {}});
+    batch->messages.push_back(posted);
+    if (batch->messages.size() == kBatchedMessagesMax) send_batches();
+  }
+  void send_batches() {
+    for (Batch& batch : batches) {
+      if (!batch.messages.empty()) batch.to->mail(batch.messages);
+      batch.messages.clear();
+    }
   }
   void ring() {
     const uint64_t one = 1;
@@ -158,6 +186,8 @@ struct RealLoop::Reactor {
   std::vector<Posted> mailbox;            // under mutex
   std::atomic<bool> has_mail = false;     // written under mutex
   std::atomic<bool> is_asleep = false;    // the next message must ring the bell
+  std::atomic<bool> batches_messages = false;
+  std::vector<Batch> batches;             // of this turn, to other loops
   std::vector<Posted> delivering;
   std::vector<FdWatch::Core*> deferred;
   std::vector<FdWatch::Core*> telling;
@@ -199,6 +229,7 @@ void RealLoop::run() {
     turn();
     wait();
   }
+  reactor_->send_batches();
   stopping_.store(false, std::memory_order_relaxed);
   running_loop = outer;
 }
@@ -208,8 +239,9 @@ void RealLoop::stop() {
   reactor_->ring();
 }
 
-void RealLoop::post(std::coroutine_handle<> handle) { reactor_->mail({.handle = handle}); }
-void RealLoop::post(ShardMessage& message) { reactor_->mail({.message = &message}); }
+void RealLoop::post(std::coroutine_handle<> handle) { reactor_->post({.handle = handle}); }
+void RealLoop::post(ShardMessage& message) { reactor_->post({.message = &message}); }
+void RealLoop::set_batches_messages(bool batches) { reactor_->batches_messages = batches; }
 
 void RealLoop::deliver_mail() {
   {
@@ -217,6 +249,8 @@ void RealLoop::deliver_mail() {
     reactor_->delivering.swap(reactor_->mailbox);
     reactor_->has_mail = false;
   }
+  // The messages are in another core's cache.
+  for (const Reactor::Posted& posted : reactor_->delivering) __builtin_prefetch(posted.message);
   for (const Reactor::Posted& posted : reactor_->delivering) {
     if (posted.message != nullptr) posted.message->deliver();
     else queue_.schedule(posted.handle);
@@ -228,6 +262,7 @@ void RealLoop::turn() {
   ++counters_.turns;
   timers_.fire_due(now_);
   queue_.run(kStepsPerTurnMax);
+  reactor_->send_batches();
 }
 
 void RealLoop::wait() {

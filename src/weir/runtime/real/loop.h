@@ -71,6 +71,9 @@ class RealLoop final : public Executor {
   // In a later step of this loop, in the order posted. From any thread.
   void post(std::coroutine_handle<> handle);
   void post(ShardMessage& message);
+  // Between two loops that have this set, the messages of a turn are posted together at its end, with one lock and at most one
+  // wakeup. Each loop must outlive the other's run(). From any thread.
+  void set_batches_messages(bool batches);
 
   void schedule(std::coroutine_handle<> handle) override { queue_.schedule(handle); }
   void schedule_next_turn(std::coroutine_handle<> handle) override { queue_.schedule_next_turn(handle); }

@@ -4,6 +4,8 @@
 
 #include <thread>
 
+#include "weir/runtime/real/shard_pool.h"
+
 namespace weir::runtime {
 
 RealShard::RealShard(ShardId id, RealOffload& offload, Logger log, SocketOptions sockets)

@@ -28,11 +28,13 @@
 #include "weir/runtime/real/network.h"
 #include "weir/runtime/real/offload.h"
 #include "weir/runtime/real/random.h"
-#include "weir/runtime/real/shard_pool.h"
 #include "weir/runtime/real/signals.h"
 #include "weir/runtime/shard.h"
 
 namespace weir::runtime {
+
+class RealShardPool;
+class ShardPool;
 
 class RealShard final : public Shard {
  public:

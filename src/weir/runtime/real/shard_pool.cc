@@ -30,7 +30,7 @@ class RealShardPool::Worker final : public Shard {
       : id_(static_cast<int32_t>(index)), name_(fmt::format("shard.{}", index)), loop_(log.named(name_)), calls_(loop_) {}
 
   ShardId id() const override { return id_; }
-  Executor& executor() override { return loop_; }
+  RealLoop& executor() override { return loop_; }
   void post(ShardMessage& message) override { loop_.post(message); }
   TaskGroup& calls() override { return calls_; }
 
@@ -67,6 +67,7 @@ RealShardPool::~RealShardPool() { RealShardPool::stop(); }
 Shard& RealShardPool::shard(size_t index) {
   if (index == kControlShard) return control_;
   Worker& worker = *workers_.at(index - 1);
+  recent_ = index;
   if (!is_stopped_) worker.start();
   return worker;
 }
@@ -88,6 +89,9 @@ void RealShardPool::measure(MonoTime now) {
     used[i] = total - std::exchange(cpu_times_[i], total);
   }
   balancer_.update(used, now - std::exchange(measured_at_, now));
+  const bool batches = balancer_.has_small_operations();
+  dynamic_cast<RealLoop&>(control_.executor()).set_batches_messages(batches);
+  for (const auto& worker : workers_) worker->executor().set_batches_messages(batches);
 }
 
 size_t RealShardPool::place_stream(size_t current, StreamTraffic& traffic) {
@@ -99,10 +103,10 @@ size_t RealShardPool::place_stream(size_t current, StreamTraffic& traffic) {
   return chosen;
 }
 
-size_t RealShardPool::place_write(size_t bytes) {
+size_t RealShardPool::place_work(size_t bytes) {
   if (is_stopped_) return kControlShard;
   measure(control_.executor().now());
-  return balancer_.place_write(bytes);
+  return balancer_.place_work(bytes, recent_);
 }
 
 }  // namespace weir::runtime

@@ -25,11 +25,9 @@ class RealShardPool final : public ShardPool {
   size_t size() const override { return workers_.size() + 1; }
   Shard& shard(size_t index) override;
   size_t place_stream(size_t current, StreamTraffic& traffic) override;
+  size_t place_work(size_t bytes) override;
   Duration cpu_time(size_t index) const override;
   void stop() override;
-
-  // Returns the shard that should write `bytes` to a file.
-  size_t place_write(size_t bytes);
 
  private:
   class Worker;
@@ -41,6 +39,7 @@ class RealShardPool final : public ShardPool {
   ShardBalancer balancer_;
   MonoTime measured_at_;
   std::vector<Duration> cpu_times_;  // at that time
+  size_t recent_ = kControlShard;    // the worker that was used last
   bool is_stopped_ = false;
 };
 

@@ -22,6 +22,7 @@ class RotatingPool final : public ShardPool {
   size_t size() const override { return real_.size(); }
   Shard& shard(size_t index) override { return real_.shard(index); }
   size_t place_stream(size_t current, StreamTraffic& /*traffic*/) override { return (current + 1) % size(); }
+  size_t place_work(size_t bytes) override { return real_.place_work(bytes); }
   Duration cpu_time(size_t index) const override { return real_.cpu_time(index); }
   void stop() override { real_.stop(); }
 
@@ -118,6 +119,24 @@ TEST_F(ShardPoolTest, close_ends_a_read_at_any_step) {
     co_return 0;
   };
   EXPECT_EQ(process_.run(close_at_each_step, &pool_), 0);
+}
+
+// Property: messages arrive in the order sent, whether or not they are batched, and also across a change. Fails if a message
+// overtakes a batch, or by hanging if a batch is not posted.
+TEST_F(ShardPoolTest, batched_messages_keep_their_order) {
+  const auto count_in_order = [](Environment& env, ShardPool* pool) -> Task<int> {
+    const auto send = [](ShardPool* pool, int number, int* next) -> Task<void> {
+      for (size_t shard = 0; shard < 2; ++shard)
+        dynamic_cast<RealLoop&>(pool->shard(shard).executor()).set_batches_messages(number % 100 >= 10);
+      co_await call(pool->shard(kControlShard), pool->shard(1), [=] { *next += *next == number ? 1 : 0; });
+    };
+    int next = 0;
+    TaskGroup senders(env.executor);
+    for (int number = 0; number < 1000; ++number) senders.spawn(send, pool, number, &next);
+    (void)co_await senders.join();
+    co_return next;
+  };
+  EXPECT_EQ(process_.run(count_in_order, &pool_), 1000);
 }
 
 // Property: a file that several shards have written is sent whole by another shard, also from outside the page cache and after

@@ -25,6 +25,7 @@ class SimShardPool final : public ShardPool {
   size_t size() const override { return shards_.size(); }
   Shard& shard(size_t index) override;
   size_t place_stream(size_t current, StreamTraffic& traffic) override;
+  size_t place_work(size_t /*bytes*/) override { return prng_.below(shards_.size()); }
   Duration cpu_time(size_t /*index*/) const override { return 0ns; }
   void stop() override;
 
