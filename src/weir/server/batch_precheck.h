@@ -3,26 +3,26 @@
 // It knows the validation rules of the topics that its connection has already produced to, and was therefore authorized for. The
 // Produce handler uses a result only if the rules still hold; otherwise, and for an invalid batch, it validates the batch itself.
 //
-// Owner: Session.
+// Owner: RequestDecoder.
 //
 // Shard: check() runs on the connection's shard. note_rules() may run meanwhile on the control shard, and the other functions run
 // there between two calls of check().
 #pragma once
 
-#include <deque>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "weir/base/uuid.h"
+#include "weir/protocol/produce.h"
 #include "weir/record/validate.h"
 
 namespace weir::server {
 
 struct PrecheckedBatch {
   record::ValidationRules rules;
-  SharedBytes records;  // as they are in the request
+  const std::byte* records;  // where they are in the request
   record::CheckedBatch checked;
 };
 
@@ -38,16 +38,13 @@ class BatchPrecheck {
   void note_rules(Topic topic, const record::ValidationRules& rules);
   // Must precede the calls of check() for one read.
   void prepare();
-  // Ignores any frame that is not a well-formed Produce request.
-  void check(const SharedBytes& frame, TimestampMs now);
-  // Removes and returns the results for `frame`. Frames are taken in the order in which they were checked.
-  std::vector<PrecheckedBatch> take(const SharedBytes& frame);
+  // Returns the valid batches of the topics that it knows, in the order of the request.
+  std::vector<PrecheckedBatch> check(const protocol::ProduceRequest& request, TimestampMs now);
 
  private:
   std::map<Topic, record::ValidationRules> noted_;  // since prepare()
   std::map<Topic, record::ValidationRules> rules_;
   size_t recompressed_bytes_ = 0;
-  std::deque<std::pair<SharedBytes, std::vector<PrecheckedBatch>>> frames_;
 };
 
 }  // namespace weir::server

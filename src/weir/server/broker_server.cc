@@ -3,6 +3,7 @@
 #include "weir/metadata/controller/tokens.h"
 #include "weir/metadata/topic_config.h"
 #include "weir/security/stored_credentials.h"
+#include "weir/server/connection.h"
 
 namespace weir::server {
 namespace {

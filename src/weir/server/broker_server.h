@@ -14,8 +14,10 @@
 
 #include "weir/metadata/subscriber.h"
 #include "weir/runtime/task_group.h"
-#include "weir/server/connection.h"
 #include "weir/server/connection_rate.h"
+#include "weir/server/context.h"
+#include "weir/server/refusal_log.h"
+#include "weir/server/unauthenticated_connections.h"
 
 namespace weir::server {
 

@@ -11,6 +11,8 @@ constexpr Duration kRoomCheck = 100ms;
 // What arrives below a low-water mark is no activity that we hear of. Where connections are closed sooner than this, every piece of a
 // large request is heard; else one that takes longer for half a MiB has lost the patience of its client long before.
 constexpr Duration kIdleForLargeReads = 1min;
+
+bool is_produce(const Request& request) { return request.info.api_key == static_cast<int16_t>(protocol::ApiKey::kProduce); }
 }  // namespace
 
 Connection::Connection(Services& services, const ListenerOptions& listener, std::unique_ptr<runtime::Stream> stream,
@@ -108,13 +110,14 @@ Task<void> Connection::rest() {
 // Errors: kConnectionClosed, if the connection was reset or closed here.
 Task<Result<void>> Connection::read_more() {
   if (!is_outside() && stream_.should_move()) co_await stream_.move();
-  BatchPrecheck* precheck = nullptr;
-  if (stream_.shard() != runtime::kControlShard) {
-    if (session_.precheck == nullptr) session_.precheck = std::make_unique<BatchPrecheck>();
-    precheck = session_.precheck.get();
-    precheck->prepare();
+  const bool is_on_control = stream_.shard() == runtime::kControlShard;
+  if (!is_on_control && decoder_ == nullptr) {
+    decoder_ = std::make_unique<RequestDecoder>();
+    session_.precheck = &decoder_->precheck();
   }
-  const Result<size_t> count = co_await stream_.run([this, precheck](runtime::Stream& stream) { return receive(stream, precheck); });
+  if (decoder_ != nullptr) decoder_->prepare();
+  RequestDecoder* const decoder = is_on_control ? nullptr : decoder_.get();
+  const Result<size_t> count = co_await stream_.run([this, decoder](runtime::Stream& stream) { return receive(stream, decoder); });
   if (!count) co_return fail(ErrorCode::kConnectionClosed);
   if (*count == 0) {
     drain();  // as in Kafka, a client that has only stopped sending still receives its responses
@@ -129,7 +132,7 @@ Task<Result<void>> Connection::read_more() {
 }
 
 // Runs on the stream's shard.
-Task<Result<size_t>> Connection::receive(runtime::Stream& stream, BatchPrecheck* precheck) {
+Task<Result<size_t>> Connection::receive(runtime::Stream& stream, RequestDecoder* decoder) {
   if (reader_.holds_idle_block()) {
     awaits_request_ = true;
     const Result<void> readable = co_await stream.readable();
@@ -140,9 +143,9 @@ Task<Result<size_t>> Connection::receive(runtime::Stream& stream, BatchPrecheck*
   const size_t worth_waking = services_.options.connections_max_idle >= kIdleForLargeReads ? reader_.missing_bytes() : 1;
   WEIR_CO_TRY(const size_t count, co_await stream.read_some(space, worth_waking));
   reader_.filled(count);
-  if (precheck == nullptr) co_return count;
+  if (decoder == nullptr) co_return count;
   const TimestampMs now = services_.environment.clock.wall_ms();
-  reader_.peek_frames([&](const SharedBytes& frame) { precheck->check(frame, now); });
+  reader_.peek_frames([&](const SharedBytes& frame) { decoder->decode(frame, now); });
   co_return count;
 }
 
@@ -171,30 +174,33 @@ Result<void> Connection::name_by_certificate() {
   return {};
 }
 
-// Every frame that is there whole. Errors: of a frame that cannot be understood, those of FrameReader::next and read_request.
+// Every frame that is there whole. Errors: of a frame that cannot be understood, those of FrameReader::next and read_request;
+// of a login in bare frames, those of take_login_message.
 Task<Result<void>> Connection::take_frames() {
   while (!closing_ && !draining_) {
     WEIR_CO_TRY(std::optional<SharedBytes> frame, reader_.next());
     if (!frame) break;
     WEIR_CO_CHECK(check_size(frame->size()));
-    WEIR_CO_CHECK(co_await take_frame(std::move(*frame)));
+    if (session_.login != nullptr && session_.login->expects_raw_token()) {
+      WEIR_CO_CHECK(co_await take_login_message(*frame));
+    } else {
+      Result<Request> request = read_frame(std::move(*frame));
+      if (!request) co_return fail(request.error());
+      if (is_produce(*request) && may_take_more() && !is_resting()) start_produce(std::move(*request));
+      else co_await dispatch(std::move(*request));
+      if (!is_outside()) unauthenticated_.remove();
+    }
     if (has_last_answer_) co_await hear_out();
   }
   co_return Result<void>();
 }
 
-// Errors: of a frame that cannot be understood, those of read_request; of a login in bare frames, those of take_login_message.
-Task<Result<void>> Connection::take_frame(SharedBytes frame) {
-  if (session_.login != nullptr && session_.login->expects_raw_token()) co_return co_await take_login_message(frame);
-  const size_t frame_bytes = protocol::kFrameSizeBytes + frame.size();
-  std::vector<PrecheckedBatch> prechecked;
-  if (session_.precheck != nullptr) prechecked = session_.precheck->take(frame);
-  WEIR_CO_TRY(Request request, read_request(std::move(frame), session_, heard_));
-  request.info.prechecked = std::move(prechecked);
-  request.info.stop = stop_.token();
-  co_await dispatch(std::move(request), frame_bytes);
-  if (!is_outside()) unauthenticated_.remove();
-  co_return Result<void>();
+// Errors: those of read_request.
+Result<Request> Connection::read_frame(SharedBytes frame) {
+  std::shared_ptr<DecodedRequest> decoded = decoder_ == nullptr ? nullptr : decoder_->take(frame);
+  Result<Request> request = read_request(std::move(frame), session_, heard_, std::move(decoded));
+  if (request) request->info.stop = stop_.token();
+  return request;
 }
 
 // Until the last answer is sent. What the client sends meanwhile, or has sent, is read and dropped: left unread it would make the
@@ -247,25 +253,27 @@ Task<Result<void>> Connection::room_to_read() {
   co_return Result<void>();
 }
 
-Task<void> Connection::dispatch(Request request, size_t request_bytes) {
+Task<void> Connection::dispatch(Request request) {
   if (is_resting()) {
     co_await rest();
     if (draining_) co_return;
   }
-  const bool overlaps = request.info.api_key == static_cast<int16_t>(protocol::ApiKey::kProduce);
+  const bool overlaps = is_produce(request);
   // A Produce waits only for a free place; anything else also for every request before it.
   while (!closing_ && (!may_take_more() || (!overlaps && produces_in_flight_ > 0))) {
     (void)co_await room_.wait(services_.environment.executor);
   }
   if (closing_) co_return;
-  Outbox::Place* const place = &outbox_.take_place(request_bytes);
-  if (overlaps) {
-    ++produces_in_flight_;
-    tasks_.spawn(&Connection::process, this, std::move(request), place);
-    co_return;
-  }
+  if (overlaps) co_return start_produce(std::move(request));
+  Outbox::Place* const place = &outbox_.take_place(protocol::kFrameSizeBytes + request.bytes);
   Result<Answer> answer = co_await answer_request(services_, request);
   finish(*place, std::move(answer));
+}
+
+void Connection::start_produce(Request&& request) {
+  Outbox::Place* const place = &outbox_.take_place(protocol::kFrameSizeBytes + request.bytes);
+  ++produces_in_flight_;
+  tasks_.spawn(&Connection::process, this, std::move(request), place);
 }
 
 Task<void> Connection::process(Connection* self, Request request, Outbox::Place* place) {
@@ -295,6 +303,7 @@ void Connection::finish(Outbox::Place& place, Result<Answer> answer) {
 Task<void> Connection::write_answers(Connection* self) {
   while (!self->closing_) {
     const Outbox::Sent sent = co_await self->outbox_.send_ready(self->stream_, self->last_active_);
+    if (self->outbox_.encoding_error()) self->say_closing(*self->outbox_.encoding_error());
     if (sent == Outbox::Sent::kClose || (self->draining_ && self->outbox_.is_empty())) self->close();
     self->room_.notify_all();
   }

@@ -5,7 +5,7 @@
 // the logs in the order of their requests, also where one waits for its transaction's coordinator (Session::to_logs).
 //
 // Owner    BrokerServer (in its TaskGroup).
-// Shard    the control shard. The socket, the frame reader and the precheck of batches are used on the stream's shard.
+// Shard    the control shard. The socket, the frame reader and the request decoder are used on the stream's shard.
 //          Where clients are asked who they are, one that has not said it within Login::kTimeout is closed; and one whose user or
 //          password is no more ends, kFarewellMax later at the latest.
 // Bounds   kProduceOverlapMax requests, kUnsentBytesMax bytes of answers; above either, no further frame is taken.
@@ -23,6 +23,7 @@
 #include "weir/server/outbox.h"
 #include "weir/server/pipeline.h"
 #include "weir/server/refusal_log.h"
+#include "weir/server/request_decoder.h"
 
 namespace weir::server {
 
@@ -61,19 +62,20 @@ class Connection final : public ListHook, private runtime::Timer {
  private:
   Task<Result<void>> take_requests();
   Task<Result<void>> read_more();
-  Task<Result<size_t>> receive(runtime::Stream& stream, BatchPrecheck* precheck);
+  Task<Result<size_t>> receive(runtime::Stream& stream, RequestDecoder* decoder);
   static Task<void> release_idle_block(Connection* self);
   bool must_wait_for_room() const;
   Task<Result<void>> room_to_read();
   Task<Result<void>> take_frames();
-  Task<Result<void>> take_frame(SharedBytes frame);
+  Result<Request> read_frame(SharedBytes frame);
   Task<Result<void>> take_login_message(const SharedBytes& frame);
   Result<void> check_size(size_t frame_bytes) const;
   Task<void> hear_out();
   Result<void> name_by_certificate();
   bool is_outside() const { return session_.login != nullptr && !session_.login->is_authenticated(); }
   MonoTime patient_until() const;
-  Task<void> dispatch(Request request, size_t request_bytes);
+  Task<void> dispatch(Request request);
+  void start_produce(Request&& request);
   static Task<void> process(Connection* self, Request request, Outbox::Place* place);
   static Task<void> write_answers(Connection* self);
   void finish(Outbox::Place& place, Result<Answer> answer);
@@ -89,6 +91,7 @@ class Connection final : public ListHook, private runtime::Timer {
   const tls::PrincipalMapper* names_;  // until the certificate was looked at
   RefusalLog& refusals_;
   FrameReader reader_;
+  std::unique_ptr<RequestDecoder> decoder_;  // once it has left the control shard
   runtime::StopSource stop_;             // ends long polls when the connection ends
   Outbox outbox_;
   runtime::TaskGroup tasks_;

@@ -1,15 +1,8 @@
 #include "weir/server/outbox.h"
 
+#include "weir/server/decoded_request.h"
+
 namespace weir::server {
-namespace {
-
-size_t bytes_of(std::span<const protocol::FramePart> parts) {
-  size_t bytes = 0;
-  for (const protocol::FramePart& part : parts) bytes += part.size();
-  return bytes;
-}
-
-}  // namespace
 
 Outbox::Place& Outbox::take_place(size_t request_bytes) {
   Place& place = places_.emplace_back();
@@ -22,6 +15,7 @@ void Outbox::put(Place& place, Result<Answer> answer) {
   place.ready = true;
   if (answer) {
     place.parts = std::move(answer->parts);
+    place.unencoded = std::move(answer->unencoded);
     place.bytes_in_memory = answer->bytes_in_memory;
     place.close_after = answer->close_connection;
     unsent_.take(place.bytes_in_memory);
@@ -40,45 +34,67 @@ runtime::Task<Outbox::Sent> Outbox::send_ready(runtime::ShardedStream& stream, M
   sending_ = true;
   size_t bytes = 0;
   bool close_after = false;
-  while (!close_after && is_front_ready() && parts_.size() < kPartsPerWriteMax) {
-    Place& place = places_.front();
-    for (protocol::FramePart& part : place.parts) parts_.push_back(std::move(part));
+  size_t parts = 0;
+  while (!close_after && is_front_ready() && parts < kPartsPerWriteMax) {
+    const Place& place = leaving_.emplace_back(std::move(places_.front()));
+    places_.pop_front();
+    parts += place.unencoded != nullptr ? 1 : place.parts.size();
     bytes += place.bytes_in_memory;
     close_after = place.close_after;
-    places_.pop_front();
   }
-  for (size_t from = 0; from < parts_.size();) {
+  for (size_t from = 0; from < parts; parts = parts_.size()) {
     const Result<size_t> sent = co_await stream.run([this, from](runtime::Stream& socket) { return send_step(socket, from); });
     if (!sent) {
       close_after = true;
       break;
     }
     last_active = executor_.now();
-    stream.count(bytes_of(std::span(parts_).subspan(from, *sent)));
+    stream.count(step_bytes_);
     from += *sent;
   }
   unsent_.give_back(bytes);
+  leaving_.clear();
   parts_.clear();
   views_.clear();
   sending_ = false;
-  co_return close_after ? Sent::kClose : Sent::kSome;
+  co_return close_after || encoding_error_ ? Sent::kClose : Sent::kSome;
+}
+
+void Outbox::gather_parts() {
+  for (Place& place : leaving_) {
+    for (protocol::FramePart& part : place.parts) parts_.push_back(std::move(part));
+    if (place.unencoded == nullptr) continue;
+    Result<protocol::FrameWriter> frame = std::exchange(place.unencoded, nullptr)->encode_response();
+    if (!frame) {
+      encoding_error_ = frame.error();
+      return;
+    }
+    for (protocol::FramePart& part : std::move(*frame).take_parts()) parts_.push_back(std::move(part));
+  }
 }
 
 runtime::Task<Result<size_t>> Outbox::send_step(runtime::Stream& stream, size_t from) {
+  if (from == 0) gather_parts();
   size_t next = from;
-  for (size_t bytes = 0; next < parts_.size() && bytes < kBytesPerWriteMax;) {
-    WEIR_CO_TRY(const size_t sent, co_await send_some(stream, next));
-    bytes += bytes_of(std::span(parts_).subspan(next, sent));
-    next += sent;
+  for (step_bytes_ = 0; next < parts_.size() && step_bytes_ < kBytesPerWriteMax;) {
+    size_t end = next + 1;
+    if (parts_[next].file != nullptr) {
+      WEIR_CO_CHECK(co_await stream.write_file(*parts_[next].file));
+    } else {
+      end = gather_views(next);
+      const bool file_follows = end < parts_.size() && parts_[end].file != nullptr;
+      WEIR_CO_CHECK(co_await stream.write_all(views_, file_follows));
+    }
+    for (protocol::FramePart& part : std::span(parts_).subspan(next, end - next)) {
+      step_bytes_ += part.size();
+      part.bytes = {};  // only the control shard may release a file
+    }
+    next = end;
   }
   co_return next - from;
 }
 
-runtime::Task<Result<size_t>> Outbox::send_some(runtime::Stream& stream, size_t from) {
-  if (parts_[from].file != nullptr) {
-    WEIR_CO_CHECK(co_await stream.write_file(*parts_[from].file));
-    co_return size_t{1};
-  }
+size_t Outbox::gather_views(size_t from) {
   views_.clear();
   size_t bytes = 0;
   size_t next = from;
@@ -86,15 +102,14 @@ runtime::Task<Result<size_t>> Outbox::send_some(runtime::Stream& stream, size_t 
     views_.push_back(parts_[next].bytes.view());
     bytes += views_.back().size();
   }
-  const bool file_follows = next < parts_.size() && parts_[next].file != nullptr;
-  WEIR_CO_CHECK(co_await stream.write_all(views_, file_follows));
-  co_return next - from;
+  return next;
 }
 
 void Outbox::shrink() {
   if (sending_ || !is_empty()) return;
   if (parts_.capacity() > kIdlePartsMax) parts_ = {};
   if (views_.capacity() > kIdlePartsMax) views_ = {};
+  leaving_.shrink_to_fit();
   places_.shrink_to_fit();
 }
 

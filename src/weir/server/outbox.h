@@ -26,6 +26,7 @@ class Outbox final : private runtime::TurnHook {
   // A place in the order of answers.
   struct Place {
     std::vector<protocol::FramePart> parts;
+    std::shared_ptr<DecodedRequest> unencoded;  // instead of parts
     size_t request_bytes = 0;
     size_t bytes_in_memory = 0;
     bool ready = false;
@@ -48,6 +49,8 @@ class Outbox final : private runtime::TurnHook {
   // Waits for ready answers and sends what is ready. kClose: nothing may follow, or the peer does not take it.
   // `last_active` moves with each part that the peer took.
   runtime::Task<Sent> send_ready(runtime::ShardedStream& stream, MonoTime& last_active);
+  // Set if send_ready() has returned kClose for a response that cannot be encoded.
+  const std::optional<Error>& encoding_error() const { return encoding_error_; }
   // Ends the wait of send_ready().
   void wake() { output_.notify_all(); }
   // Gives back memory that a busy time left.
@@ -57,17 +60,22 @@ class Outbox final : private runtime::TurnHook {
   void on_turn_end() override {
     if (is_front_ready()) output_.notify_all();
   }
+  // Turns leaving_ into parts_, up to a response that cannot be encoded. Runs on the stream's shard.
+  void gather_parts();
   // Sends the parts from `from` on, until about kBytesPerWriteMax have left. Returns how many. Runs on the stream's shard.
   runtime::Task<Result<size_t>> send_step(runtime::Stream& stream, size_t from);
-  // Sends the parts from `from` on that one call takes. Returns how many.
-  runtime::Task<Result<size_t>> send_some(runtime::Stream& stream, size_t from);
+  // Fills views_ with the parts in memory, from `from` on, that one call takes. Returns the index after them.
+  size_t gather_views(size_t from);
   bool is_front_ready() const { return !places_.empty() && places_.front().ready; }
 
   runtime::Executor& executor_;
   std::deque<Place> places_;               // requests taken and not sent yet; stable addresses while at the ends only
   BudgetShare unsent_;                     // of answers that are ready, in memory
+  std::vector<Place> leaving_;             // of the write under way
   std::vector<protocol::FramePart> parts_; // of the write under way
   std::vector<ByteView> views_;            // of those of one call
+  size_t step_bytes_ = 0;                  // that the last send_step() has sent
+  std::optional<Error> encoding_error_;
   bool sending_ = false;
   runtime::WaitQueue output_;              // answers are ready at the front
 };

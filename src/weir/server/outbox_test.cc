@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/runtime/sim/world.h"
+#include "weir/server/decoded_request.h"
 
 namespace weir::server {
 namespace {
@@ -88,6 +89,23 @@ TEST_F(OutboxTest, an_error_closes_behind_the_answers_before_it) {
   turn();
   EXPECT_EQ(stream_.writes, std::vector<std::string>{"a"});
   EXPECT_TRUE(closed_);
+}
+
+// Property: a response that the outbox encodes keeps its place, and one that cannot be encoded closes the connection after the
+// responses before it.
+TEST_F(OutboxTest, encodes_responses_in_their_places) {
+  const auto unencoded = [](int16_t version) {
+    const auto decoded = std::make_shared<Decoded<protocol::ProduceRequest>>();
+    decoded->head.api_version = version;
+    decoded->head.correlation_id = 7;
+    return Answer{.parts = {}, .bytes_in_memory = 100, .unencoded = decoded};
+  };
+  for (const Answer& answer : {text("a"), unencoded(3), text("b"), unencoded(99), text("c")}) outbox_.put(outbox_.take_place(10), answer);
+  turn();
+  const SharedBytes frame = protocol::response_frame(protocol::ProduceResponse(), 3, 7).value().at(0);
+  EXPECT_EQ(stream_.writes, std::vector<std::string>{"a" + std::string(as_text(frame)) + "b"});
+  EXPECT_TRUE(closed_ && outbox_.encoding_error());
+  EXPECT_EQ(budget_.used(), 0u);
 }
 
 // Property: a peer that takes nothing more is told by kClose, and what was on its way is no longer counted. Fails when answers that

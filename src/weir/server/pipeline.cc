@@ -2,14 +2,15 @@
 
 #include "weir/protocol/frame.h"
 #include "weir/server/context.h"
+#include "weir/server/decoded_request.h"
 #include "weir/server/handler_table.h"
 
 namespace weir::server {
 
 namespace {
 
-Result<Request> parse_request(const SharedBytes& frame, Session& session) {
-  WEIR_TRY(protocol::RequestHead head, protocol::read_request_head(frame));
+Result<Request> parse_request(const SharedBytes& frame, Session& session, std::shared_ptr<DecodedRequest> decoded) {
+  WEIR_TRY(protocol::RequestHead head, decoded != nullptr ? Result<protocol::RequestHead>(decoded->head) : protocol::read_request_head(frame));
   Request request;
   request.info.api_key = head.api_key;
   request.info.version = head.api_version;
@@ -31,14 +32,15 @@ Result<Request> parse_request(const SharedBytes& frame, Session& session) {
     request.info.is_version_unknown = true;
     return request;
   }
-  request.body = frame.slice(head.body_at, frame.size() - head.body_at);
+  if (decoded == nullptr) request.body = frame.slice(head.body_at, frame.size() - head.body_at);
+  request.info.decoded = std::move(decoded);
   return request;
 }
 
 }  // namespace
 
-Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now) {
-  WEIR_TRY(Request request, parse_request(frame, session));
+Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now, std::shared_ptr<DecodedRequest> decoded) {
+  WEIR_TRY(Request request, parse_request(frame, session, std::move(decoded)));
   if (session.login != nullptr && !session.login->allows(request.info, now)) {
     // Such a client hears why, as from Kafka.
     request.is_out_of_turn = session.login->is_in_progress();

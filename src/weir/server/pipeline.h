@@ -16,7 +16,8 @@ struct Services;
 
 // Reads the header. Errors: kMalformedFrame, kUnsupportedVersion (an API or version not served on this listener): close.
 // `session` outlives the request; where its clients log in, `now` says whether that still counts.
-Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now = {});
+// `decoded` is the same frame, if the connection's shard has decoded it.
+Result<Request> read_request(SharedBytes frame, Session& session, MonoTime now = {}, std::shared_ptr<DecodedRequest> decoded = {});
 
 // Runs the handler. Errors: kMalformedFrame (the body cannot be read), and those of encoding the answer: close.
 // `request` must outlive the await.

@@ -12,13 +12,14 @@
 #include "weir/runtime/network.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/runtime/stop.h"
-#include "weir/server/batch_precheck.h"
 #include "weir/server/login.h"
 #include "weir/server/options.h"
 #include "weir/server/rejected_batches.h"
 
 namespace weir::server {
 
+class BatchPrecheck;
+struct DecodedRequest;
 struct HandlerRow;
 struct QuotaAccounts;
 
@@ -38,7 +39,7 @@ struct Session {
   bool is_this_node = false;                // a part of this process or another node of the cluster, which may everything
   bool is_assigning = false;                // a classic group's leader, between its JoinGroup and its SyncGroup
   std::shared_ptr<QuotaAccounts> accounts;  // once something was charged to its client
-  std::unique_ptr<BatchPrecheck> precheck;  // once its connection has left the control shard
+  BatchPrecheck* precheck = nullptr;        // once its connection has left the control shard
   RejectedBatches rejected_batches = {};
 };
 
@@ -59,7 +60,7 @@ struct RequestInfo {
   std::optional<std::string> client_id;
   Session* session = nullptr;
   runtime::StopToken stop;           // the connection is ending: nobody will read the answer
-  std::vector<PrecheckedBatch> prechecked = {};  // of a Produce request, in its order
+  std::shared_ptr<DecodedRequest> decoded = {};  // if the connection's shard has decoded it
 };
 
 // A request whose header was read.
@@ -67,7 +68,7 @@ struct Request {
   RequestInfo info;
   const HandlerRow* handler = nullptr;   // of its API
   int32_t correlation_id = 0;
-  SharedBytes body;                      // behind the header
+  SharedBytes body;                      // behind the header; empty if it is decoded
   size_t bytes = 0;                      // of the whole, without its size
   bool is_out_of_turn = false;           // it came between two messages of a login
 };
@@ -78,6 +79,7 @@ struct Answer {
   size_t bytes_in_memory = 0;               // of the parts that are not in files
   bool close_connection = false;            // after sending
   Duration rest{0};                         // for which no further request is taken
+  std::shared_ptr<DecodedRequest> unencoded = {};  // instead of parts: the connection's shard encodes its response
 };
 
 }  // namespace weir::server

@@ -4,6 +4,7 @@
 #include "weir/node/broker_fixture_test.h"
 #include "weir/protocol/incremental_alter_configs.h"
 #include "weir/record/batches.h"
+#include "weir/record/builder.h"
 
 namespace weir::node {
 namespace {
@@ -106,6 +107,42 @@ TEST(ShardsSim, recompressed_batches_are_stored) {
   const record::BatchView batch = record::BatchView::parse(stored).value();
   EXPECT_EQ(batch.compression(), record::Compression::kZstd);
   EXPECT_EQ(record::compute_crc(stored), batch.crc());
+}
+
+// The responses to seeded, pipelined Produce and Fetch requests, some of which fail, and then to a malformed one.
+std::vector<std::string> responses_to_mixed_requests(unsigned move_percent) {
+  ShardedBroker node(4);
+  node.broker.create_topic("t");
+  node.shards.set_move_percent(move_percent);
+  Wire wire = node.broker.connect();
+  Prng prng(1);
+  codec::Codecs codecs;
+  std::vector<std::string> responses;
+  for (int round = 0; round < 40; ++round) {
+    for (int i = 0; i < 4; ++i) {
+      const std::string topic = prng.chance(10) ? "missing" : "t";
+      const auto version = static_cast<int16_t>(4 + prng.below(9));
+      record::BatchBuilder builder({});
+      builder.add(1, std::nullopt, as_bytes(std::string(prng.below(1000), 'v')));
+      const SharedBytes batch = SharedBytes::copy_of(std::move(builder).build(codecs).value());
+      if (prng.chance(10)) batch.mutable_view().back() ^= std::byte{1};
+      if (prng.chance(70)) {
+        wire.ask(SimBroker::produce(topic, batch), version);
+      } else {
+        wire.ask(SimBroker::fetch(topic, Offset(2 * round)), version);
+      }
+    }
+    for (int i = 0; i < 4; ++i) responses.emplace_back(as_text(wire.receive().value()));
+  }
+  const std::string_view produce_without_body("\0\0\0\12\0\0\0\7\0\0\0\1\0\0", 14);
+  EXPECT_TRUE(wire.send(as_bytes(produce_without_body)));
+  EXPECT_EQ(wire.receive().error().code(), ErrorCode::kConnectionClosed);
+  return responses;
+}
+
+// Property: a client receives the same bytes, whichever shard decodes its requests and encodes the responses.
+TEST(ShardsSim, responses_are_the_same_on_every_shard) {
+  EXPECT_EQ(responses_to_mixed_requests(0), responses_to_mixed_requests(50));
 }
 
 // Property: a request costs two messages for its read and two for its response, however many partitions it has.

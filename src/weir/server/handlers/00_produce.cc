@@ -22,6 +22,7 @@
 #include "weir/protocol/produce.h"
 #include "weir/record/record.h"
 #include "weir/record/validate.h"
+#include "weir/server/decoded_request.h"
 #include "weir/server/handlers/handlers.h"
 #include "weir/server/transactional.h"
 #include "weir/server/leader_hint.h"
@@ -103,26 +104,30 @@ bool may_write_internal(const HandlerContext& context, std::string_view topic) {
 // Validates the batches of one request, or takes the results of the connection's shard (server/batch_precheck.h).
 class BatchValidator {
  public:
-  explicit BatchValidator(const HandlerContext& context) : context_(context), prechecked_(context.request().prechecked) {}
+  explicit BatchValidator(const HandlerContext& context) : context_(context), now_(context.wall_ms()) {
+    if (context.request().decoded != nullptr) prechecked_ = context.request().decoded->batches;
+  }
 
-  std::expected<record::ValidatedBatch, record::Refusal> validate(const replication::Partition& partition, const SharedBytes& records,
-                                                                  TimestampMs now) {
+  TimestampMs now() const { return now_; }
+
+  std::expected<record::ValidatedBatch, record::Refusal> validate(const replication::Partition& partition, const SharedBytes& records) {
     record::ValidationRules rules = partition.rules();
     rules.allows_zstd = context_.version() >= kFirstVersionWithZstd;
     // Both are in the order of the frame. The results for partitions that failed earlier are skipped.
-    while (!prechecked_.empty() && prechecked_.front().records.data() < records.data()) prechecked_ = prechecked_.subspan(1);
-    if (!prechecked_.empty() && prechecked_.front().records.data() == records.data() && prechecked_.front().rules == rules) {
-      return record::set_timestamps(prechecked_.front().checked, rules, now);
+    while (!prechecked_.empty() && prechecked_.front().records < records.data()) prechecked_ = prechecked_.subspan(1);
+    if (!prechecked_.empty() && prechecked_.front().records == records.data() && prechecked_.front().rules == rules) {
+      return record::set_timestamps(prechecked_.front().checked, rules, now_);
     }
-    if (BatchPrecheck* const precheck = context_.request().session->precheck.get()) {
+    if (BatchPrecheck* const precheck = context_.request().session->precheck) {
       const bool is_by_id = context_.version() >= kFirstVersionWithTopicIds;
       precheck->note_rules({is_by_id ? partition.topic_id() : Uuid(), is_by_id ? std::string() : partition.name().topic}, rules);
     }
-    return record::validate(records, rules, now, context_.services().codecs, context_.services().scratch);
+    return record::validate(records, rules, now_, context_.services().codecs, context_.services().scratch);
   }
 
  private:
   const HandlerContext& context_;
+  TimestampMs now_;
   std::span<const PrecheckedBatch> prechecked_;
 };
 
@@ -166,7 +171,7 @@ Result<void> check_record_sizes(Services& services, const replication::Partition
 
 // Validates and queues one partition's batch; plain, so that requests reach the log in the order in which they came.
 std::optional<Pending> append(HandlerContext& context, BatchValidator& validator, const replication::PartitionRef& partition,
-                              const ProduceRequest::PartitionProduceData& data, const ProduceRequest& request, const Leave& leave,
+                              const SharedBytes& records, Offset read_end, const ProduceRequest& request, const Leave& leave,
                               PartitionResponse& response) {
   if (leave.error != ErrorCode::kNone) {
     refuse(response, Error(leave.error, "the partition could not be added to the transaction"));
@@ -184,10 +189,9 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
     refuse(response, partition->check_writable().error());
     return std::nullopt;
   }
-  const TimestampMs now = context.wall_ms();
-  auto validated = validator.validate(*partition, data.records.joined(), now);
+  auto validated = validator.validate(*partition, records);
   if (validated && partition->record_bytes_max()) {
-    const Result<void> fits = check_record_sizes(context.services(), *partition, data.records.joined());
+    const Result<void> fits = check_record_sizes(context.services(), *partition, records);
     if (!fits) validated = std::unexpected(record::Refusal(fits.error()));
   }
   if (!validated) {
@@ -196,7 +200,7 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
     return std::nullopt;
   }
   Services& services = context.services();
-  const bool is_conditional = data.weir_read_end != kNoOffset;
+  const bool is_conditional = read_end != kNoOffset;
   if (is_conditional && services.recent_keys == nullptr) services.recent_keys = std::make_shared<RecentKeys>();
   const RecentKeys::Log log{partition->topic_id(), partition->id().index, partition->leader_epoch()};
   SharedBytes tracked_bytes;
@@ -205,12 +209,12 @@ std::optional<Pending> append(HandlerContext& context, BatchValidator& validator
     tracked_bytes = validated->bytes;
     tracked = record::read_records(validated->view(), services.codecs, partition->rules().decompressed_bytes_max, services.scratch);
     if (!tracked) refuse(response, tracked.error());
-    if (!tracked || (is_conditional && !check_keys(context, *partition, validated->view(), *tracked, data.weir_read_end, response)))
+    if (!tracked || (is_conditional && !check_keys(context, *partition, validated->view(), *tracked, read_end, response)))
       return std::nullopt;
   }
   const size_t bytes = validated->bytes.size();
   const auto record_count = static_cast<uint64_t>(validated->view().record_count());
-  const storage::AppendInfo info{.now = now, .origin = storage::AppendOrigin::kClient, .guard = leave.guard};
+  const storage::AppendInfo info{.now = validator.now(), .origin = storage::AppendOrigin::kClient, .guard = leave.guard};
   const Result<storage::AppendResult> appended = partition->append(std::move(validated->bytes), info, request.acks, request.weir_flush);
   if (!appended) {
     refuse(response, unless_stale(context, *partition, appended.error()));
@@ -333,6 +337,7 @@ Task<Result<Leaves>> take_leaves(HandlerContext& context, const ProduceRequest& 
 // Plain as `append` is: nothing of another request comes between.
 std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& request, const Leaves& leaves, ProduceResponse& response) {
   std::vector<Pending> pending;
+  if (!request.topic_data.empty()) pending.reserve(request.topic_data.front().partition_data.size());
   BatchValidator validator(context);
   RejectedBatches& rejected = context.request().session->rejected_batches;
   size_t place = 0;
@@ -353,7 +358,8 @@ std::vector<Pending> append_all(HandlerContext& context, const ProduceRequest& r
         refuse(answer, in_order.error());
         tell_log_start(**partition, answer);
       } else {
-        queued = append(context, validator, *partition, wanted, request, leave == leaves.end() ? Leave() : leave->second, answer);
+        queued = append(context, validator, *partition, records, wanted.weir_read_end, request,
+                        leave == leaves.end() ? Leave() : leave->second, answer);
       }
       rejected.note(target, records.view(), answer.error_code);
       if (queued) {
@@ -419,6 +425,8 @@ Task<ProduceResponse> produce(HandlerContext& context, const ProduceRequest& req
     if (const Result<replication::PartitionRef> partition = context.appended_to(append.partition, append.epoch); !partition) {
       acknowledged = std::unexpected(partition.error());
     } else if (request.acks == kAcksAll) {
+      // Usually committed during the wait for an earlier partition.
+      if ((*partition)->leader_epoch() == append.epoch && (*partition)->high_watermark() > append.last_offset) continue;
       acknowledged = co_await (*partition)->wait_committed(append.last_offset, append.epoch, deadline);
     } else {
       acknowledged = co_await (*partition)->wait_written(append.last_offset, append.epoch, deadline);
