@@ -85,6 +85,8 @@ class JsonScanner {
         if (!escape()) return false;
       } else if (static_cast<uint8_t>(c) < 0x20) {
         return expected("an escape sequence instead of a control character");
+      } else if (static_cast<uint8_t>(c) < 0x80) {
+        ++at_;
       } else {
         const size_t bytes = http::utf8_bytes(text_.substr(at_));
         if (bytes == 0) return expected("valid UTF-8");
@@ -153,7 +155,7 @@ class JsonScanner {
     return true;
   }
   void skip_space() {
-    while (at_ < text_.size() && std::string_view(" \t\r\n").contains(text_[at_])) ++at_;
+    for (char c = here(); c == ' ' || c == '\t' || c == '\r' || c == '\n'; c = here()) ++at_;
   }
   bool expected(std::string_view what) {
     expected_ = what;

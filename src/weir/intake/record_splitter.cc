@@ -1,5 +1,7 @@
 #include "weir/intake/record_splitter.h"
 
+#include <array>
+
 #include <fmt/format.h>
 
 #include "weir/base/text_file.h"
@@ -9,6 +11,17 @@ namespace weir::intake {
 namespace {
 
 bool is_space(char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; }
+
+// The position of the next byte that matters inside a string or a bracket, or the size of `text`.
+size_t find_structural(std::string_view text, size_t at) {
+  static constexpr std::array<bool, 256> kIsStructural = [] {
+    std::array<bool, 256> table{};
+    for (const char c : std::string_view("\"\\{}[]\n")) table[static_cast<uint8_t>(c)] = true;
+    return table;
+  }();
+  while (at < text.size() && !kIsStructural[static_cast<uint8_t>(text[at])]) ++at;
+  return at;
+}
 
 }  // namespace
 
@@ -69,6 +82,8 @@ Result<bool> RecordSplitter::skip_to_value() {
 
 bool RecordSplitter::scan_to_value_end() {
   for (; scan_ < buffer_.size(); ++scan_) {
+    if (in_string_ ? !is_escaped_ : depth_ > 0) scan_ = find_structural(buffer_, scan_);
+    if (scan_ == buffer_.size()) break;
     const char c = buffer_[scan_];
     if (in_string_) {
       if (is_escaped_)

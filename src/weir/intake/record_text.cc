@@ -91,15 +91,18 @@ Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawM
 }  // namespace
 
 Result<ParsedRecord> read_record(std::string_view text, const RecordRules& rules) {
+  constexpr size_t kUsualMembersMax = 16;
+  const bool needs_members = rules.uses_envelopes || rules.key_field;
   std::vector<RawMember> members;
-  WEIR_CHECK(check_json(text, rules.uses_envelopes || rules.key_field ? &members : nullptr));
+  if (needs_members) members.reserve(kUsualMembersMax);
+  WEIR_CHECK(check_json(text, needs_members ? &members : nullptr));
   if (rules.uses_envelopes) return read_envelope(text, members);
   ParsedRecord record;
   record.value = text;
   if (!rules.key_field) return record;
-  const std::string quoted = fmt::format("\"{}\"", *rules.key_field);
   const auto field = std::ranges::find_if(members, [&](const RawMember& member) {
-    return member.name == quoted || (member.name.contains('\\') && text_of_string(member.name) == *rules.key_field);
+    return member.name.substr(1, member.name.size() - 2) == *rules.key_field ||
+           (member.name.contains('\\') && text_of_string(member.name) == *rules.key_field);
   });
   if (field == members.end()) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("key field {} is missing", codec::json_string(*rules.key_field)));
