@@ -12,7 +12,7 @@ UserContext::UserContext(const SharedServices& services, auth::Caller caller)
                {services.access_control, caller}),
       cluster_routes_(cluster_, *backends_.engine, services.state, {services.access_control, caller}),
       history_routes_(cluster_, services.history, {services.access_control, caller}),
-      intake_(cluster_),
+      intake_(cluster_, services.shards),
       router_(http::CsrfGuard(services.names), &node_pages_),
       management_routes_(cluster_, router_),
       audit_(services.environment, services.access_control, std::move(caller), router_) {

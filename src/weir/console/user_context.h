@@ -54,6 +54,7 @@ struct SharedServices {
   HostNames names;
   StoredState& state;
   History& history;
+  runtime::ShardPool* shards = nullptr;
   std::shared_ptr<RecordBudget> record_budget = std::make_shared<RecordBudget>();
 };
 

@@ -189,7 +189,7 @@ Task<Response> Connection::respond(Exchange& exchange) {
     request.gone = disconnected_.token();
     reading_ahead_.spawn(&Connection::read_ahead, this, handled.token());
   }
-  Response response = co_await handle_decoded(&executor_, &server_.handler_, std::move(request));
+  Response response = co_await handle_decoded(&executor_, &server_.handler_, std::move(request), server_.shards_);
   is_handling_ = false;
   handled.request_stop();
   if (response.source != nullptr && exchange.sends_body && server_.streams_ >= Server::kStreamsMax) {

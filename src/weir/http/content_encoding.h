@@ -11,12 +11,14 @@
 
 #include "weir/http/handler.h"
 #include "weir/runtime/executor.h"
+#include "weir/runtime/shard_pool.h"
 
 namespace weir::http {
 
 inline constexpr size_t kDecodedPieceBytesMax = 64 << 10;
 
-// Passes the request to `handler`, with its body decoded and without Content-Encoding.
-runtime::Task<Response> handle_decoded(runtime::Executor* executor, Handler* handler, Request request);
+// Passes the request to `handler`, with its body decoded and without Content-Encoding. The `shards` decompress large bodies.
+runtime::Task<Response> handle_decoded(runtime::Executor* executor, Handler* handler, Request request,
+                                       runtime::ShardPool* shards = nullptr);
 
 }  // namespace weir::http

@@ -5,6 +5,7 @@
 
 #include "weir/codec/compression.h"
 #include "weir/http/json_response.h"
+#include "weir/runtime/sim/shard_pool.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir::http {
@@ -53,11 +54,12 @@ struct ContentEncodingTest : testing::TestWithParam<size_t> {
     } else {
       request.reader = &sliced;
     }
-    return world.run(node, handle_decoded(&node.environment().executor, &echo, std::move(request)));
+    return world.run(node, handle_decoded(&node.environment().executor, &echo, std::move(request), &shards));
   }
 
   runtime::SimWorld world{1};
   runtime::SimNode& node = world.add_node("server");
+  runtime::SimShardPool shards{node.executor(), 8, 1};
   BodyEcho echo;
 };
 INSTANTIATE_TEST_SUITE_P(Pieces, ContentEncodingTest, testing::Values(0, 1, 7, 1 << 20));
@@ -68,6 +70,17 @@ TEST_P(ContentEncodingTest, gzip_is_decoded) {
   EXPECT_EQ(post("gzip", gzipped(first) + gzipped("") + gzipped("end")).body, first + "end");
   EXPECT_EQ(post("identity, X-Gzip", gzipped("text")).body, "text");
   EXPECT_EQ(post("identity", "text").body, "text");
+}
+
+// Property: large pieces are decompressed on other shards, with the same results, and small ones cost no message.
+TEST_P(ContentEncodingTest, shards_decode_large_pieces) {
+  std::string text;
+  for (int i = 0; i < 3000; ++i) text += std::to_string(i) + std::string(50, ' ');
+  std::string body = gzipped(text);
+  EXPECT_EQ(post("gzip", body).body, text);
+  EXPECT_EQ(shards.messages() > 0, GetParam() == 0 || GetParam() > body.size());
+  body[body.size() - 5] ^= 1;  // the checksum
+  EXPECT_EQ(post("gzip", body).status, 400);
 }
 
 // Property: the route's limit counts decompressed bytes. Fails if a small body can expand without bound.

@@ -10,8 +10,8 @@ namespace {
 constexpr Duration kAcceptPause = 50ms;  // after running out of descriptors
 }
 
-Server::Server(runtime::Environment& environment, Handler& handler)
-    : environment_(environment), handler_(handler), connections_(environment.executor) {}
+Server::Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards)
+    : environment_(environment), handler_(handler), shards_(shards), connections_(environment.executor) {}
 
 Server::~Server() = default;
 

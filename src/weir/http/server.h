@@ -16,6 +16,10 @@
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task_group.h"
 
+namespace weir::runtime {
+class ShardPool;
+}
+
 namespace weir::http {
 
 class Connection;
@@ -29,8 +33,8 @@ class Server {
   // Who sends a request as soon as it has connected, and takes its answer, makes no room before that.
   static constexpr Duration kIdleMin = 1s;
 
-  // `handler` and `environment` outlive the server.
-  Server(runtime::Environment& environment, Handler& handler);
+  // `handler` and `environment` outlive the server, and so do the `shards`, if any, which decompress large bodies.
+  Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards = nullptr);
   ~Server();
 
   // Opens the port. Errors: those of Network::listen.
@@ -50,6 +54,7 @@ class Server {
 
   runtime::Environment& environment_;
   Handler& handler_;
+  runtime::ShardPool* shards_;
   std::unique_ptr<runtime::Listener> listener_;
   runtime::TaskGroup connections_;
   IntrusiveList<Connection> open_;

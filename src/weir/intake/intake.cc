@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <deque>
 
 #include <fmt/format.h>
 
@@ -16,6 +17,7 @@
 #include "weir/intake/record_splitter.h"
 #include "weir/intake/record_text.h"
 #include "weir/intake/written_dates.h"
+#include "weir/runtime/shard_work.h"
 
 namespace weir::intake {
 
@@ -38,6 +40,8 @@ constexpr std::string_view kTypes[] = {"application/json",
 constexpr Duration kDeliveryTimeout = 30s;
 constexpr Duration kSendTimeout = 30s;       // for the topic's leaders, or for buffer space
 constexpr size_t kCsvStepBytes = 128 << 10;  // of the JSON that is converted at once
+constexpr size_t kStepRecordsMax = 1024;     // that are parsed at once
+constexpr size_t kJsonByteCost = 4;          // of parsing a byte, relative to writing it to a file
 constexpr size_t kLargeRecordBytes = 64 << 10;
 
 client::ProducerOptions producer_options() {
@@ -102,20 +106,55 @@ Result<RecordRules> rules_of(const http::Request& request, std::optional<codec::
   return rules;
 }
 
-struct CsvStep {
-  std::vector<std::pair<std::string, size_t>> rows;  // as JSON, with their lines
-  Result<bool> has_more = true;                      // or the error after the rows
+// The next records of a body. Parsing them needs no state of the node, so it can run on any thread.
+struct ParsedStep {
+  std::vector<ParsedRecord> records;  // they point into the splitter or into `rows`
+  std::deque<std::string> rows;       // of CSV, as JSON
+  Result<bool> has_more = true;       // or the error after the records
+
+  // Returns whether the step has room for another record.
+  bool add(const Result<std::optional<std::string_view>>& json, const RecordRules& rules) {
+    has_more = json && json->has_value();
+    if (!json) has_more = fail(json.error());
+    if (!has_more.value_or(false)) return false;
+    Result<ParsedRecord> record = read_record(**json, rules);
+    if (!record) {
+      has_more = fail(record.error());
+      return false;
+    }
+    records.push_back(std::move(*record));
+    return records.size() < kStepRecordsMax;
+  }
+
+  void parse(RecordSplitter& splitter, const RecordRules& rules) {
+    records.clear();
+    for (bool has_room = true; has_room;) has_room = add(splitter.next(), rules);
+  }
+
+  void parse(codec::CsvConverter& csv, const RecordRules& rules) {
+    records.clear();
+    rows.clear();
+    for (size_t bytes = 0; bytes < kCsvStepBytes; bytes += rows.back().size()) {
+      Result<std::optional<std::string_view>> json = csv.next();
+      if (json && *json) **json = rows.emplace_back(**json);
+      if (!add(json, rules)) return;
+    }
+  }
 };
 
-CsvStep convert_csv_step(codec::CsvConverter& csv) {
-  CsvStep step;
-  for (size_t bytes = 0; bytes < kCsvStepBytes; bytes += step.rows.back().first.size()) {
-    const Result<std::optional<std::string_view>> text = csv.next();
-    if (!text) return {std::move(step.rows), fail(text.error())};
-    if (!*text) return {std::move(step.rows), false};
-    step.rows.emplace_back(**text, csv.line());
-  }
-  return step;
+// The result points into the arguments.
+client::OutRecord out_record_of(const ParsedRecord& record, std::string_view topic, std::vector<record::Header>& headers) {
+  const auto bytes_of = [](const std::optional<std::string>& text) {
+    return text ? std::optional(as_bytes(*text)) : std::nullopt;
+  };
+  headers.clear();
+  for (const auto& [name, value] : record.headers) headers.push_back({name, bytes_of(value)});
+  return {.topic = topic,
+          .partition = record.partition,
+          .key = bytes_of(record.key),
+          .value = record.value ? std::optional(as_bytes(*record.value)) : bytes_of(record.decoded_value),
+          .timestamp = record.timestamp,
+          .headers = headers};
 }
 
 // Fails if a new topic would reject a record of this size. A user who may not read the broker's limit passes.
@@ -144,6 +183,7 @@ struct IngestRequest {
   client::Producer& producer;
   runtime::Executor& executor;
   runtime::Offload& offload;
+  runtime::ShardPool* shards;
   std::string topic;
   RecordRules rules;
   std::optional<RecordArray> array;  // if set, it precedes the splitter
@@ -153,6 +193,7 @@ struct IngestRequest {
   bool has_topic = false;  // a missing one is created for the first valid record
   std::optional<Error> topic_error = {};
   bool knows_written_dates = false;
+  ParsedStep step = {};
 
   client::Patience patience() const { return {Deadline::at(executor.now() + kSendTimeout), {}}; }
 
@@ -178,67 +219,55 @@ struct IngestRequest {
       splitter.add(piece);
     }
     if (piece.empty()) splitter.end();
-    for (;;) {
-      const Result<std::optional<std::string_view>> text = splitter.next();
-      if (!text) deliveries.reject_next(text.error(), splitter.line());
-      if (deliveries.has_failed() || !*text) co_return;
-      co_await send(**text, splitter.line());
+    const auto parse = [this] { step.parse(splitter, rules); };
+    for (bool has_more = !deliveries.has_failed(); has_more;) {
+      co_await runtime::run_on_shard(shards, kJsonByteCost * piece.size(), parse);
+      has_more = co_await send_step(splitter.line());
     }
   }
 
   // Another thread converts CSV, because one piece can release all inspected rows, and each repeats the column names.
   Task<void> add_csv(std::string_view piece) {
     const auto inspect = [&] { return csv->add(piece); };
-    const auto convert = [&] { return convert_csv_step(*csv); };
+    const auto convert = [&] {
+      step.parse(*csv, rules);
+      return csv->line();
+    };
     const Result<void> added = co_await offload.run(executor, inspect);
     if (!added) deliveries.reject_line(added.error(), csv->line());
     if (added && csv->infers_dates() && !std::exchange(knows_written_dates, true))
       csv->keep_dates(co_await find_written_dates(&cluster, topic, {}));
-    while (!deliveries.has_failed()) {
-      const CsvStep step = co_await offload.run(executor, convert);
-      for (const auto& [text, line] : step.rows) {
-        co_await send(text, line);
-        if (deliveries.has_failed()) co_return;
-      }
-      if (!step.has_more) deliveries.reject_next(step.has_more.error(), csv->line());
-      if (!step.has_more.value_or(false)) co_return;
+    for (bool has_more = !deliveries.has_failed(); has_more;) {
+      const size_t line = co_await offload.run(executor, convert);
+      has_more = co_await send_step(line);
     }
   }
 
-  Task<void> send(std::string_view json, size_t line) {
-    const Result<ParsedRecord> parsed = read_record(json, rules);
-    if (!parsed) {
-      deliveries.reject_next(parsed.error(), line);
-      co_return;
-    }
-    const ParsedRecord& record = *parsed;
-    const auto bytes_of = [](const std::optional<std::string>& text) {
-      return text ? std::optional(as_bytes(*text)) : std::nullopt;
-    };
+  // Returns whether another step follows. `line` is where this one has ended.
+  Task<bool> send_step(size_t line) {
     std::vector<record::Header> headers;
-    for (const auto& [name, value] : record.headers) headers.push_back({name, bytes_of(value)});
-    client::OutRecord out{.topic = topic,
-                          .partition = record.partition,
-                          .key = bytes_of(record.key),
-                          .value = bytes_of(record.decoded_value),
-                          .timestamp = record.timestamp,
-                          .headers = headers};
-    if (record.value) out.value = as_bytes(*record.value);
-    if (!has_topic) co_await create_topic(out.value ? out.value->size() : 0);
-    if (!has_topic) co_return;
-    Result<client::Delivery> delivery = co_await producer.send(out, patience());
-    if (delivery)
-      deliveries.add_in_flight(std::move(*delivery));
-    else
-      deliveries.reject_next(delivery.error());
-    while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.wait_for_oldest(executor);
+    for (const ParsedRecord& record : step.records) {
+      const client::OutRecord out = out_record_of(record, topic, headers);
+      if (!has_topic) co_await create_topic(out.value ? out.value->size() : 0);
+      if (!has_topic) co_return false;
+      Result<client::Delivery> delivery = co_await producer.send(out, patience());
+      if (delivery)
+        deliveries.add_in_flight(std::move(*delivery));
+      else
+        deliveries.reject_next(delivery.error());
+      while (deliveries.in_flight_count() >= Intake::kInFlightMax) co_await deliveries.wait_for_oldest(executor);
+      if (deliveries.has_failed()) co_return false;
+    }
+    if (!step.has_more) deliveries.reject_next(step.has_more.error(), line);
+    co_return step.has_more.value_or(false);
   }
 };
 
 }  // namespace
 
-Intake::Intake(client::Cluster& cluster)
+Intake::Intake(client::Cluster& cluster, runtime::ShardPool* shards)
     : cluster_(cluster),
+      shards_(shards),
       producer_(std::make_shared<client::Producer>(cluster, producer_options())),
       closing_(cluster.environment().executor) {}
 
@@ -275,6 +304,7 @@ Task<http::Response> Intake::produce(http::Request request) {
                        .producer = *producer,
                        .executor = executor,
                        .offload = cluster_.environment().offload,
+                       .shards = shards_,
                        .topic = topic,
                        .rules = *rules,
                        .array = std::move(array),

@@ -17,6 +17,10 @@
 #include "weir/http/router.h"
 #include "weir/runtime/task_group.h"
 
+namespace weir::runtime {
+class ShardPool;
+}
+
 namespace weir::intake {
 
 class Intake {
@@ -24,7 +28,8 @@ class Intake {
   static constexpr size_t kInFlightMax = 10'000;
   static constexpr uint64_t kBodyBytesMax = 64ull << 30;
 
-  explicit Intake(client::Cluster& cluster);
+  // The `shards`, if any, parse large bodies. They outlive this object.
+  explicit Intake(client::Cluster& cluster, runtime::ShardPool* shards = nullptr);
 
   void add_routes(http::Router& router);
   runtime::Task<void> close();
@@ -37,6 +42,7 @@ class Intake {
   void replace_producer(const ProducerPtr& failed);
 
   client::Cluster& cluster_;
+  runtime::ShardPool* shards_;
   ProducerPtr producer_;
   runtime::TaskGroup closing_;
 };

@@ -32,7 +32,7 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
       ready_(options.ready),
       history_(environment_, options.history_dir),
       users_({environment_, options.access_control, options.backends, sampler_, options.fallback, allowed_host_names(options),
-              options.state, history_}),
+              options.state, history_, options.shards}),
       registry_routes_(options.registry, http::CsrfGuard(allowed_host_names(options)), authenticated_handler(options.quotas)),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)), registry_routes_,
                     options.fallback, options.provider, options.revoked_logins, console::built_assets(), options.sign_on),
@@ -40,7 +40,7 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
       owner_start_gate_(start_gate_for(options, owner_handler_)),
       registry_errors_(start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
       proxied_(options.proxy, registry_errors_),
-      server_(listener_environment_, proxied_),
+      server_(listener_environment_, proxied_, options.shards),
       serving_(environment.executor) {}
 
 console::AuthenticatedHandler& HttpService::authenticated_handler(server::Services* quotas) {

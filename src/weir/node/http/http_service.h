@@ -37,6 +37,7 @@ struct HttpServiceOptions {
   runtime::Network* tls_network = nullptr;  // the TLS network to listen on; null: the environment's network
   registry::Registry* registry = nullptr;
   console::SingleSignOn* sign_on = nullptr;
+  runtime::ShardPool* shards = nullptr;  // they decompress and parse large bodies
 };
 
 class HttpService {

@@ -73,7 +73,8 @@ Task<Result<void>> Web::open() {
                                                                    .proxy = options.http->proxy,
                                                                    .tls_network = tls_network(*options.http),
                                                                    .registry = &*registry_,
-                                                                   .sign_on = sign_on_.get()});
+                                                                   .sign_on = sign_on_.get(),
+                                                                   .shards = options.server.shards});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (options.registry)
     WEIR_CO_CHECK(co_await http_service_->listen_for_registry(options.registry->bind, tls_network(*options.registry)));

@@ -31,9 +31,10 @@ struct Gateway {
 
   Environment environment;
   client::Cluster cluster{environment, {.bootstrap = {{"broker", 9092}}, .request_timeout = 5s}};
-  intake::Intake intake{cluster};
+  runtime::SimShardPool shards{environment.executor, 3, 1};
+  intake::Intake intake{cluster, &shards};
   http::Router router{http::CsrfGuard({"gateway"})};
-  http::Server server{environment, router};
+  http::Server server{environment, router, &shards};
   bool ended = false;
 };
 
@@ -161,6 +162,21 @@ TEST_F(IntakeSim, a_hundred_thousand_lines) {
   const std::vector<std::string> found = stored("t");
   ASSERT_EQ(found.size(), 100'000u);
   for (int i = 0; i < 100'000; ++i) ASSERT_EQ(found[static_cast<size_t>(i)], fmt::format("{{\"n\":{}}}", i));
+}
+
+// Property: exactly the records before an invalid one are stored, and the error names it, wherever it is in the records that a
+// shard has parsed at once. Fails if a step drops its valid records, or reports another line.
+TEST_F(IntakeSim, an_error_on_another_shard_identifies_the_record) {
+  for (const size_t valid : {2U, 1023U, 1024U, 1025U, 3000U}) {
+    const std::string topic = fmt::format("t{}", valid);
+    std::string body;
+    for (size_t i = 0; i < 4000; ++i) body += i == valid ? "[1,]\n" : fmt::format("{}\n", i);
+    EXPECT_THAT(post("/topics/" + topic, std::move(body)), HasSubstr(fmt::format("record {0} on line {0}: ", valid + 1)));
+    const std::vector<std::string> found = stored(topic);
+    ASSERT_EQ(found.size(), valid);
+    for (size_t i = 0; i < valid; ++i) ASSERT_EQ(found[i], std::to_string(i));
+  }
+  EXPECT_GT(gateway.shards.messages(), 0U);
 }
 
 // Property: if a client disconnects mid-body, complete records are stored, the partial one is not, and other clients are still
