@@ -257,7 +257,9 @@ Task<void> Connection::send(const Message* message, size_t bytes) {
     co_return;
   }
   const auto permits = static_cast<int64_t>(bytes);
-  const Result<void> reserved = co_await server_.pending_bytes_.acquire(executor_, permits, Deadline::never(), ending_.token());
+  Result<void> reserved;
+  if (!server_.pending_bytes_.try_acquire(permits))
+    reserved = co_await server_.pending_bytes_.acquire(executor_, permits, Deadline::never(), ending_.token());
   Result<client::Delivery> delivery = fail(ErrorCode::kCancelled);
   if (reserved) delivery = co_await publisher_->send(message, server_.aborting_.token());
   if (delivery) {

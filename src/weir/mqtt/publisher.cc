@@ -46,9 +46,7 @@ Publisher::Publisher(const runtime::Environment& environment, const TopicMapping
       producer_(make_producer(cluster_)),
       closing_(environment.executor) {}
 
-Task<Result<client::Delivery>> Publisher::send(const Message* message, runtime::StopToken stop) {
-  const TopicMapping::Target target = mapping_.target_of(message->topic);
-  const std::string topic(target.topic);
+Task<Result<void>> Publisher::find_topic(std::string topic, client::Patience patience) {
   if (is_closed_to_mqtt(topic))
     co_return fail(ErrorCode::kInvalidTopicException, fmt::format("cannot write to the internal topic \"{}\"", topic));
 
@@ -57,7 +55,6 @@ Task<Result<client::Delivery>> Publisher::send(const Message* message, runtime::
     if (executor.now() < missing->second.first) co_return fail(missing->second.second);
     missing_topics_.erase(missing);
   }
-  const client::Patience patience{Deadline::at(executor.now() + kTimeout), std::move(stop)};
   const Result<void> found = co_await client::find_or_create_topic(cluster_, topic, patience);
   if (!found && found.error().code() == ErrorCode::kInvalidTopicException)
     co_return fail(ErrorCode::kInvalidTopicException, found.error().message() + "; add a rule to weir.mqtt.topic.mapping");
@@ -67,11 +64,21 @@ Task<Result<client::Delivery>> Publisher::send(const Message* message, runtime::
       missing_topics_.try_emplace(topic, executor.now() + kMissingTopicTtl, found.error());
     co_return fail(found.error());
   }
+  found_topic_ = std::move(topic);
+  found_at_ = executor.now();
+  co_return Result<void>();
+}
+
+Task<Result<client::Delivery>> Publisher::send(const Message* message, runtime::StopToken stop) {
+  const TopicMapping::Target target = mapping_.target_of(message->topic);
+  const MonoTime now = cluster_.environment().executor.now();
+  const client::Patience patience{Deadline::at(now + kTimeout), std::move(stop)};
+  if (found_at_ != now || found_topic_ != target.topic) WEIR_CO_CHECK(co_await find_topic(std::string(target.topic), patience));
 
   std::vector<record::Header> headers;
   for (const auto& [name, value] : message->headers) headers.push_back({name, as_bytes(value)});
   client::OutRecord record;
-  record.topic = topic;
+  record.topic = target.topic;
   if (target.key) {
     record.key = as_bytes(*target.key);
   } else {

@@ -36,11 +36,17 @@ class Publisher {
   Task<void> close();
 
  private:
+  // Creates the topic if it is missing.
+  Task<Result<void>> find_topic(std::string topic, client::Patience patience);
+
   const TopicMapping& mapping_;
   std::unique_ptr<BrokerAccess> access_;
   client::Cluster cluster_;
   std::shared_ptr<client::Producer> producer_;
   std::map<std::string, std::pair<MonoTime, Error>> missing_topics_;  // each error is valid until its time
+  // The messages that arrive together for one topic share a lookup.
+  std::string found_topic_;
+  MonoTime found_at_ = kFarFuture;
   runtime::TaskGroup closing_;
 };
 
