@@ -17,10 +17,12 @@ import signal
 import statistics
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 
+import ingest  # noqa: E402
 import lab  # noqa: E402
 
 CONNECTIONS = 8
@@ -40,12 +42,27 @@ WORKLOADS = {
     "many": ("produce", {"count": 1500, "partitions": 12, "connections": 64}, None),
     "consume": ("fetch", {"partitions": 12, "bytes": 1 << 20}, None),
     "tls-consume": ("fetch", {"partitions": 12, "bytes": 1 << 20, "tls": 1}, None),
+    "http": ("http", {"count": 20}, None),
+    "http-gzip": ("http", {"count": 20, "compressed": True}, None),
+    "mqtt": ("mqtt", {"count": 300}, None),
 }
+# mode: (its load generator, the offset of its port)
+INGESTION = {"http": (ingest.post, 2), "mqtt": (ingest.publish, 4)}
+MQTT_LISTENER = "weir.mqtt.listener=127.0.0.1:{port+4}"
 
 
 def thread_times(pid):
     """CPU seconds by thread ID."""
     return {task.name: int((task / "schedstat").read_text().split()[0]) / 1e9 for task in Path(f"/proc/{pid}/task").iterdir()}
+
+
+def run_load(broker: lab.harness.Weir, mode: str, topic: str, options: dict[str, int], connections: int) -> float:
+    """Returns the MiB that were transferred."""
+    if mode not in INGESTION:
+        return sum(one["mib"] for one in lab.in_parallel([lab.line_of("lone", broker, [mode, topic], options)] * connections))
+    generate, offset = INGESTION[mode]
+    with ThreadPoolExecutor(connections) as pool:
+        return sum(pool.map(lambda _: generate(broker.port + offset, topic, **options), range(connections)))
 
 
 def measure(bench, broker, workload):
@@ -56,13 +73,12 @@ def measure(bench, broker, workload):
     if mode == "fetch":
         bench.lone(broker, "produce", topic, **LARGE | {"count": int((2000 if "tls" in options else 8000) * bench.scale)})
     else:
-        options = options | {"count": int(options["count"] * bench.scale)}
+        options = options | {"count": max(1, int(options["count"] * bench.scale))}
     before = thread_times(broker.pid)
     with lab.Measured(broker) as measured:
-        done = lab.in_parallel([lab.line_of("lone", broker, [mode, topic], options)] * connections)
+        gib = run_load(broker, mode, topic, options, connections) / 1024
     used = [seconds - before.get(thread, 0) for thread, seconds in thread_times(broker.pid).items()]
     bench.drop(broker, topic)
-    gib = sum(one["mib"] for one in done) / 1024
     return {"cpu": sum(used) / gib, "busiest": max(used) / gib, "rate": gib * 1024 / measured.wall}
 
 
@@ -93,7 +109,7 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     lab.build_programs()
     bench = lab.Bench(lab.harness.definitions(), options.scale, flush=False)
-    settings = ["weir.flush.on.ack=false", lab.QUICK_DELETE, *lab.TLS_LISTENER]
+    settings = ["weir.flush.on.ack=false", lab.QUICK_DELETE, *lab.TLS_LISTENER, MQTT_LISTENER]
     with tempfile.TemporaryDirectory(prefix="weir-bench-") as folder:
         brokers = {"previous": lab.harness.Weir(options.previous, f"{folder}/previous", settings)} if options.previous else {}
         for count in options.shards.split(","):
