@@ -299,6 +299,23 @@ int64_t date_bin(Interval stride, int64_t moment, int64_t origin, Row& row) {
   return static_cast<int64_t>(begin);
 }
 
+// Consecutive rows are usually in the same bin, and then need no division.
+struct DateBin {
+  int64_t operator()(Interval stride, int64_t moment, int64_t origin, Row& row) {
+    const bool is_same_grid = stride.months == 0 && stride.days == last_stride.days &&
+                              stride.microseconds == last_stride.microseconds && origin == last_origin;
+    if (is_same_grid && moment >= begin && moment <= latest) return begin;
+    const int64_t result = date_bin(stride, moment, origin, row);
+    if (!row.failed()) *this = {stride, origin, result, moment};
+    return result;
+  }
+
+  Interval last_stride = {};
+  int64_t last_origin = 0;
+  int64_t begin = 0;
+  int64_t latest = -1;  // known to be in the bin
+};
+
 template <bool to_local>
 struct AtTimeZone {
   int64_t operator()(int64_t time, std::string_view name, Row& row) {
@@ -334,8 +351,8 @@ constexpr Function kTimeParts[] = {
     {"date_trunc", {kText, kTimestamptz}, kTimestamptz, each_with<DateTruncInSessionZone>, true, true, kChecksLiterals},
     {"date_trunc", {kText, kTimestamptz, kText}, kTimestamptz, each_with<DateTruncInZone>, true, true, kChecksLiterals},
     {"date_trunc", {kText, kInterval}, kInterval, each_with<DateTrunc<kInterval, Interval>>, true, true, kChecksLiterals},
-    {"date_bin", {kInterval, kTimestamp, kTimestamp}, kTimestamp, each<date_bin>},
-    {"date_bin", {kInterval, kTimestamptz, kTimestamptz}, kTimestamptz, each<date_bin>},
+    {"date_bin", {kInterval, kTimestamp, kTimestamp}, kTimestamp, each_with<DateBin>},
+    {"date_bin", {kInterval, kTimestamptz, kTimestamptz}, kTimestamptz, each_with<DateBin>},
     {"at time zone", {kTimestamp, kText}, kTimestamptz, each_with<AtTimeZone<false>>, true, true, kChecksLiterals},
     {"at time zone", {kTimestamptz, kText}, kTimestamp, each_with<AtTimeZone<true>>, true, true, kChecksLiterals},
     {"at time zone", {kTimestamp, kInterval}, kTimestamptz, each<at_offset<-1>>},

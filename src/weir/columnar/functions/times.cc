@@ -148,6 +148,8 @@ Interval scale_interval(Interval value, double factor, Row& row) {
     return {};
   }
   const auto scaled = [factor](double part) { return divides ? part / factor : part * factor; };
+  if (value.months == 0 && value.days == 0 && std::isfinite(factor))
+    return {.microseconds = whole_part<int64_t>(std::rint(scaled(static_cast<double>(value.microseconds))), row)};
   const double months = scaled(value.months), days = scaled(value.days);
   Interval result{.months = whole_part<int32_t>(months, row), .days = whole_part<int32_t>(days, row)};
   const double more_days = to_microsecond((months - result.months) * 30);
