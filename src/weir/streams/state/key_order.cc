@@ -213,7 +213,16 @@ KeyOrder::Leaf* KeyOrder::descend(std::string_view key, Path& path) const {
     node = inner->children[path[level].child];
     if (level + 2 >= height_) node->prefetch();  // the upper levels are in the cache
   }
-  return static_cast<Leaf*>(node);
+  recent_ = static_cast<Leaf*>(node);
+  return recent_;
+}
+
+// Operators apply their changes in key order, so a key is often between two keys of the same leaf as the previous one.
+KeyOrder::Place KeyOrder::locate(std::string_view key) const {
+  if (const size_t index = recent_->lower_bound(key); index > 0 && index < recent_->size()) return {recent_, index};
+  Path path;
+  Leaf* const leaf = descend(key, path);
+  return {leaf, leaf->lower_bound(key)};
 }
 
 void KeyOrder::insert(Entry* entry) {
@@ -222,11 +231,11 @@ void KeyOrder::insert(Entry* entry) {
   const bool is_last = last_->size() == 0 || last_->key(last_->size() - 1) < key;
   if (is_last && !last_->is_full()) return last_->insert(last_->size(), entry);
 
-  Path path;
-  Leaf* const leaf = descend(key, path);
-  const size_t index = leaf->lower_bound(key);
+  const auto [leaf, index] = locate(key);
   if (!leaf->is_full()) return leaf->insert(index, entry);
 
+  Path path;
+  descend(key, path);
   Leaf* const right = make_node<Leaf>();
   right->previous = leaf;
   right->next = leaf->next;
@@ -305,6 +314,7 @@ void KeyOrder::remove_leaf(const Path& path, Leaf* leaf) {
   (leaf->previous != nullptr ? leaf->previous->next : first_) = leaf->next;
   (leaf->next != nullptr ? leaf->next->previous : last_) = leaf->previous;
   free_node(leaf);
+  recent_ = first_;
   size_t level = height_ - 1;
   for (; path[level].node->size() == 0; --level) free_node(path[level].node);  // the root has two children or more
   const auto [node, child] = path[level];
@@ -321,25 +331,28 @@ void KeyOrder::remove_leaf(const Path& path, Leaf* leaf) {
 }
 
 void KeyOrder::replace(const Entry* entry, Entry* replacement) {
+  for (size_t index = 0; index < recent_->size(); ++index) {
+    if (recent_->entry(index) == entry) return recent_->replace(index, replacement);
+  }
   Path path;
   Leaf* const leaf = descend(entry->key(), path);
   leaf->replace(leaf->index_of(entry), replacement);
 }
 
 KeyOrder::Cursor KeyOrder::first_from(std::string_view key) const {
-  Path path;
+  const Place place = key.empty() ? Place{first_, 0} : locate(key);
   Cursor cursor;
-  cursor.leaf_ = key.empty() ? first_ : descend(key, path);
-  cursor.index_ = cursor.leaf_->lower_bound(key);
+  cursor.leaf_ = place.leaf;
+  cursor.index_ = place.index;
   if (cursor.index_ == cursor.leaf_->size()) cursor.next();
   return cursor;
 }
 
 KeyOrder::Cursor KeyOrder::last_before(std::string_view key) const {
-  Path path;
+  const Place place = locate(key);
   Cursor cursor;
-  cursor.leaf_ = descend(key, path);
-  cursor.index_ = cursor.leaf_->lower_bound(key);
+  cursor.leaf_ = place.leaf;
+  cursor.index_ = place.index;
   cursor.previous();
   return cursor;
 }

@@ -66,6 +66,12 @@ class KeyOrder {
   };
   using Path = std::array<Turn, kHeightMax>;  // from the root down; height_ elements are set
 
+  struct Place {
+    Leaf* leaf;
+    size_t index;  // the number of its keys that are less
+  };
+
+  Place locate(std::string_view key) const;
   Leaf* descend(std::string_view key, Path& path) const;
   void add_child(const Path& path, Entry* separator, KeyNode* child);
   void remove_leaf(const Path& path, Leaf* leaf);
@@ -82,6 +88,7 @@ class KeyOrder {
   Leaf* first_;
   Leaf* last_;
   KeyNode* root_;
+  mutable Leaf* recent_ = first_;  // where the last search ended
 };
 
 }  // namespace weir::streams
