@@ -1,4 +1,8 @@
 // min and max over input with retractions. State: a sorted table (group, value) -> count.
+#include <array>
+#include <utility>
+#include <vector>
+
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/accumulate_extended.h"
 #include "weir/streams/ops/accumulator.h"
@@ -23,15 +27,16 @@ class Extreme final : public Accumulator {
   std::vector<Table*> tables() override { return {&values_}; }
 
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
+    net_changes(*values, rows);
     keys_.clear();
-    for (size_t i = 0; i < rows.rows.size(); ++i) {
-      keys_.next() += groups.keys[rows.groups[i]];
-      append_key(keys_.next(), *values, rows.rows[i]);
+    for (const Change& change : changes_) {
+      keys_.next() += groups.keys[change.group];
+      append_key(keys_.next(), *values, change.row);
       keys_.keep();
     }
     const auto keys = keys_.views();
     values_.prefetch(keys);
-    for (size_t i = 0; i < keys.size(); ++i) count(keys[i], *values, rows.rows[i], rows.weights[i]);
+    for (size_t i = 0; i < keys.size(); ++i) count(keys[i], *values, changes_[i].row, changes_[i].weight);
   }
 
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
@@ -54,6 +59,34 @@ class Extreme final : public Accumulator {
  private:
   static constexpr char kAboveAll = '\xFF';  // no value's key begins with it
 
+  static constexpr size_t kNettedRowsMin = 16;
+  static constexpr int kRecentBits = 8;
+
+  struct Change {
+    uint32_t group;
+    uint32_t row;
+    int64_t weight;
+  };
+
+  // Fills changes_. Counts and times repeat often, and most repetitions are combined into one change.
+  void net_changes(const columnar::Column& values, const GroupedRows& rows) {
+    using enum columnar::TypeKind;
+    changes_.resize(rows.rows.size());
+    for (size_t i = 0; i < changes_.size(); ++i) changes_[i] = {rows.groups[i], rows.rows[i], rows.weights[i]};
+    const columnar::TypeKind kind = values.type.kind;
+    if (changes_.size() < kNettedRowsMin || (kind != kBigint && kind != kTimestamp && kind != kTimestamptz)) return;
+    std::array<Change*, size_t{1} << kRecentBits> recent{};
+    for (Change& change : changes_) {
+      const auto value = values.get<uint64_t>(change.row);
+      Change*& earlier = recent[(value + (uint64_t{change.group} << 32)) * 0x9e3779b97f4a7c15 >> (64 - kRecentBits)];
+      if (earlier != nullptr && earlier->group == change.group && values.get<uint64_t>(earlier->row) == value)
+        earlier->weight += std::exchange(change.weight, 0);
+      else
+        earlier = &change;
+    }
+    std::erase_if(changes_, [](const Change& change) { return change.weight == 0; });
+  }
+
   void count(std::string_view key, const columnar::Column& values, uint32_t row, int64_t weight) {
     cell_.clear();
     append_cell(cell_, values, row);
@@ -68,6 +101,7 @@ class Extreme final : public Accumulator {
 
   bool is_max_;
   Table values_;
+  std::vector<Change> changes_;
   KeyList keys_;
   std::string cell_;
 };

@@ -1,5 +1,6 @@
 #include "weir/streams/ops/accumulator.h"
 
+#include <numeric>
 #include <utility>
 
 #include "weir/base/assert.h"
@@ -16,6 +17,8 @@ class Count final : public Accumulator {
   using Accumulator::Accumulator;
   size_t size() const override { return sizeof(int64_t); }
   void add(const ColumnPtr&, const GroupedRows& rows, const GroupStates& groups) override {
+    if (groups.rows.size() == 1)
+      return store(groups.rows[0], std::reduce(rows.weights.begin(), rows.weights.end(), load<int64_t>(groups.rows[0])));
     update_states<int64_t>(rows, groups, [](int64_t& count, uint32_t, int64_t weight) { count += weight; });
   }
   void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {

@@ -26,6 +26,14 @@ uint64_t spread(uint64_t value) {
 
 constexpr size_t kWordColumnsMax = 64;
 
+// Most keys have a few words, for which a vectorized loop is slower.
+bool has_same_key_words(const uint64_t* a, const uint64_t* b, size_t width) {
+  for (size_t word = 0; word < width; ++word) {
+    if (a[word] != b[word]) return false;
+  }
+  return true;
+}
+
 bool has_key_word(const ColumnPtr& column) {
   const TypeKind kind = column->type.kind;
   return is_integer(kind) || kind == TypeKind::kBoolean || kind == TypeKind::kText || kind == TypeKind::kDate ||
@@ -140,15 +148,18 @@ void GroupNumbers::assign_words(std::span<const ColumnPtr> columns, std::span<co
       row_words_[i * width + columns.size()] |= uint64_t{1} << index;
     }
   }
+  std::vector<uint64_t> hashes(rows.size());
+  for (size_t word = 0; word < width; ++word) {
+    for (size_t i = 0; i < rows.size(); ++i) hashes[i] = spread(hashes[i] ^ row_words_[i * width + word]);
+  }
   for (size_t i = 0; i < rows.size(); ++i) {
+    constexpr size_t kSlotsAhead = 8;
+    __builtin_prefetch(&slots_[hashes[std::min(i + kSlotsAhead, rows.size() - 1)] & (slots_.size() - 1)]);
     const uint32_t row = rows[i];
     const uint64_t* const words = &row_words_[i * width];
-    uint64_t hash = 0;
-    for (size_t word = 0; word < width; ++word) hash = spread(hash ^ words[word]);
+    const uint64_t hash = hashes[i];
     const uint32_t number = find(hash, [&](uint32_t other) {
-      uint64_t difference = 0;
-      for (size_t word = 0; word < width; ++word) difference |= words[word] ^ group_words_[other * width + word];
-      if (difference != 0) return false;
+      if (!has_same_key_words(words, &group_words_[other * width], width)) return false;
       for (size_t text = 0; text < texts.size(); ++text) {
         if (group_texts_[other * texts.size() + text] != texts[text]->text(row) && !texts[text]->is_null(row)) return false;
       }

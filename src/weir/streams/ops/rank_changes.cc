@@ -14,6 +14,11 @@ constexpr size_t kRankRunChangesMax = 8192;
 
 void RankChanges::add(const Change& change) {
   const size_t size = change.key.bytes.size() + change.payload.size();
+  // Equal rows often follow each other, and then need not be sorted.
+  if (has_open_run_ && runs_.back()->changes.back().key.bytes == change.key.bytes) {
+    runs_.back()->changes.back().weight += change.weight;
+    return;
+  }
   if (has_open_run_ && (runs_.back()->size + size > runs_.back()->capacity || runs_.back()->changes.size() == kRankRunChangesMax))
     close_run();
   if (!has_open_run_) {

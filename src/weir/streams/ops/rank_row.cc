@@ -142,13 +142,7 @@ void take_cell(std::string_view& cells, const columnar::Field& field, ColumnBuil
   cells = rest;
 }
 
-void append_count(std::string& bytes, uint64_t count) {
-  std::byte varint[kVarlongBytesMax];
-  const std::byte* const end = put_unsigned_varint(varint, count);
-  for (const std::byte* at = varint; at != end; ++at) bytes += static_cast<char>(*at);
-}
-
-uint64_t take_count(std::string_view& bytes) {
+uint64_t take_long_count(std::string_view& bytes) {
   const auto* const begin = reinterpret_cast<const std::byte*>(bytes.data());
   uint64_t count = 0;
   const std::byte* const end = get_unsigned_varint(begin, begin + bytes.size(), kVarlongBytesMax, count);

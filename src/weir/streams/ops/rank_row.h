@@ -37,8 +37,17 @@ class RankRowCodec {
 void take_cell(std::string_view& cells, const columnar::Field& field, columnar::ColumnBuilder& into);
 
 // The fields of stored rows: a varint, and bytes that follow their size.
-void append_count(std::string& bytes, uint64_t count);
-uint64_t take_count(std::string_view& bytes);
+inline void append_count(std::string& bytes, uint64_t count) {
+  for (; count >= 0x80; count >>= 7) bytes += static_cast<char>(count | 0x80);
+  bytes += static_cast<char>(count);
+}
+uint64_t take_long_count(std::string_view& bytes);
+inline uint64_t take_count(std::string_view& bytes) {
+  if (bytes.empty() || static_cast<uint8_t>(bytes.front()) >= 0x80) return take_long_count(bytes);
+  const auto count = static_cast<uint8_t>(bytes.front());
+  bytes.remove_prefix(1);
+  return count;
+}
 void append_sized(std::string& bytes, std::string_view field);
 std::string_view take_sized(std::string_view& bytes);
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "weir/base/assert.h"
+#include "weir/base/prefetch.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/expiry_queue.h"
@@ -67,9 +68,10 @@ class PackedTopN final : public Operator {
     numbers_.assign(input_.partition_columns(), rows);
     find_partitions();
     select_candidates(rows, out);
-    for (const uint32_t number : selected_) {
-      encode_candidates(partitions_[number], delta);
-      merge_candidates(partitions_[number]);
+    for (size_t i = 0; i < selected_.size(); ++i) {
+      if (i + 1 < selected_.size()) prefetch_entries(partitions_[selected_[i + 1]].entries());
+      encode_candidates(partitions_[selected_[i]], delta);
+      merge_candidates(partitions_[selected_[i]]);
     }
     return Step::kDone;
   }
@@ -151,6 +153,7 @@ class PackedTopN final : public Operator {
       if (!stored) continue;
       if (expiry_) partition.latest = read_sorted_time(*stored);
       partition.stored = stored->substr(expiry_ ? kSortedTimeBytes : 0);
+      if (last_ > 1) prefetch_entries(partition.stored);
       int64_t rows = 0;
       for (PackedTopNReader reader(partition.stored); !reader.is_done(); reader.next()) {
         rows += reader.entry().copies;
@@ -264,13 +267,14 @@ class PackedTopN final : public Operator {
   }
 
   // Each entry's size leads to the next one, so reading them would miss the cache one after the other.
-  static void prefetch_entries(const Partition& partition) {
-    constexpr size_t kLineBytes = 64;
+  static void prefetch_entries(std::string_view entries) {
     constexpr size_t kBytesMax = 4096;
+    if (!entries.empty()) prefetch_bytes(entries.data(), std::min(entries.size(), kBytesMax));
+  }
+  static void prefetch_entries(const Partition& partition) {
     if (!partition.is_changed) return;
-    for (const std::string_view entries : {partition.stored, partition.entries()}) {
-      for (size_t at = 0; at < std::min(entries.size(), kBytesMax); at += kLineBytes) __builtin_prefetch(&entries[at]);
-    }
+    prefetch_entries(partition.stored);
+    prefetch_entries(partition.changed);
   }
 
   void finish_partition(std::string_view key, Partition& partition, Output& out) {
