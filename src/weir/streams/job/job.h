@@ -10,6 +10,7 @@
 // Invariants:
 // - State and positions are stored in one record, so after a crash every source record counts exactly once.
 // - An epoch ends at kEpochRowsMax rows, kEpochBytesMax bytes or kEpochTimeMax, or after kEpochIdleTimeout without a record.
+//   While views catch up, it may have a multiple of those bytes and that time.
 // - If a dataflow exceeds a memory limit, the current epoch is neither published nor stored, and the job ends.
 //
 // Errors: open() returns kLocked, kDiskError, or kMalformedFile for corruption other than a torn tail. run() returns

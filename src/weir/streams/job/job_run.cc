@@ -21,6 +21,9 @@ constexpr Duration kIdleEpochGrid = 250ms;
 constexpr Duration kTimerPollInterval = 50ms;
 // The chunks whose rows are passed to the dataflows together, so that a worker thread gets enough work.
 constexpr size_t kTakenChunksMax = 16;
+// While views catch up, an epoch's limits in bytes and time are extended this many times, so that a changed group or join key is
+// emitted and rewritten less often.
+constexpr size_t kEpochExtensionsMax = 3;
 // With many jobs, those that have only views share this rate of stores, because each store is followed by an fsync.
 constexpr Duration kStoreIntervalPerSubscription = 100ms;
 constexpr Duration kStoreIntervalMax = 10s;
@@ -36,6 +39,12 @@ bool is_retriable(const Error& error) { return error.code() == ErrorCode::kNoSpa
 
 void discard_table_changes(const std::vector<Table*>& tables) {
   for (Table* const table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
+}
+
+size_t pending_bytes_of_job(JobDataflows& dataflows) {
+  size_t bytes = 0;
+  for (size_t i = 0; i < dataflows.size(); ++i) bytes += dataflows.stopped(i) ? 0 : dataflows[i].pending_bytes();
+  return bytes;
 }
 
 }  // namespace
@@ -217,11 +226,20 @@ void Job::State::prefetch() const {
 Task<Result<void>> Job::State::read_records(runtime::StopToken stop) {
   size_t count = 0;
   size_t bytes = 0;
-  const MonoTime until = now() + kEpochTimeMax;
+  size_t bytes_max = kEpochBytesMax;
+  size_t extensions = 0;
+  MonoTime until = now() + kEpochTimeMax;
   if (is_paused || sync_failure) co_return Result<void>();
   while (!dataflows.is_abandoned() && !stop.stop_requested()) {
-    if (count > 0 && (count >= kEpochRowsMax || bytes >= kEpochBytesMax || now() >= until || dataflows.is_epoch_full(bytes)))
-      break;
+    if (count >= kEpochRowsMax || (count > 0 && dataflows.is_epoch_full(bytes))) break;
+    if (count > 0 && (bytes >= bytes_max || now() >= until)) {
+      if (++extensions > kEpochExtensionsMax || !is_catching_up() || !dataflows.has_only_views()) break;
+      co_await process_taken();
+      if (pending_bytes_of_job(dataflows) >= kEpochBytesMax) break;
+      bytes_max = bytes + kEpochBytesMax;
+      until = now() + kEpochTimeMax;
+      continue;
+    }
     WEIR_CO_TRY(SourceFeed::Input input, feed.take());
     if (input.chunk == nullptr) {
       input_control.update();

@@ -4,6 +4,8 @@
 
 #include "weir/base/prng.h"
 #include "weir/streams/job/job_fixture_test.h"
+#include "weir/streams/plan_fixture_test.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::streams {
 namespace {
@@ -94,6 +96,28 @@ TEST(Job, resumes_a_backfill_after_a_stop_and_a_crash) {
   dataflow = at.start();
   ASSERT_TRUE(at.wait([&] { return dataflow->table.size() == kOld; }));
   for (const auto& [key, count] : dataflow->counts()) ASSERT_EQ(count, 1) << key;
+}
+
+// Property: during a backfill, an epoch of a view takes more than kEpochBytesMax if its intermediate rows are small, and each
+// record is read once. Fails if the limit is not extended, or if the extension ignores kEpochRowsMax.
+TEST(Job, extends_the_epochs_of_a_backfill) {
+  constexpr size_t kOld = 2 * kEpochRowsMax;
+  constexpr size_t kNoteBytes = 200;
+  JobWorld at;
+  at.server.create("shop");
+  const std::vector<std::string> wide(1024, fmt::format(R"({{"note": "{}"}})", std::string(kNoteBytes, 'x')));
+  for (size_t i = 0; i < kOld / wide.size(); ++i)
+    at.server.append("shop", 0, i < kEpochRowsMax / wide.size() ? wide : events(wide.size()));
+  const SourceDefinition source = counted_source("input", "shop");
+  const PlanPtr input = fixture::leaf(PlanNode::Kind::kSource, source.schema);
+  std::vector<std::unique_ptr<Dataflow>> dataflows;
+  dataflows.push_back(
+      std::make_unique<View>(ViewDefinition{"users", fixture::group(input, {fixture::column(input, "user")}, {}), {0}}));
+  at.start({source}, std::move(dataflows));
+  ASSERT_TRUE(at.wait([&] { return at.status().records > 0; }));
+  EXPECT_GT(at.status().records, kEpochBytesMax / kNoteBytes);
+  EXPECT_LE(at.status().records, kEpochRowsMax + columnar::kBatchRowsMax);
+  EXPECT_TRUE(at.wait([&] { return at.status().records == kOld; }));
 }
 
 std::vector<std::unique_ptr<Dataflow>> dataflows_of(std::unique_ptr<CountingDataflow> first,
