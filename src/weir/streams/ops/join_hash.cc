@@ -1,6 +1,6 @@
 // The hash join of planner version 5, which is also the band, interval, window and lookup join. A batch of changes is first
 // joined with the stored rows of the other input, then added to its own. This is correct for any order of changes, and for
-// self-joins.
+// self-joins. Added rows may stay in a JoinBuffer until their key is probed or the epoch ends.
 //
 // Invariants:
 // - A stored row of a preserved input counts its matches. It is in the result with NULLs while that count is zero. Such rows
@@ -8,24 +8,26 @@
 // - A row expires only when every change of the other input that could match it is late. Result rows are kept.
 // - A lookup join (TemporalMatch::Kind::kCurrent) stores no left rows. It joins them at the end of an epoch in which the right
 //   input has caught up.
+// - A constant input has all of its rows at the end of the first epoch. From then on nothing probes the other input, whose rows
+//   are not stored if it is append-only.
 #include <algorithm>
 #include <array>
 #include <bit>
 #include <deque>
 #include <optional>
-#include <unordered_map>
 #include <utility>
 
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
-#include "weir/streams/late/origin_index.h"
 #include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/join_band.h"
+#include "weir/streams/ops/join_buffer.h"
 #include "weir/streams/ops/join_keys.h"
 #include "weir/streams/ops/join_operators.h"
 #include "weir/streams/ops/join_pairs.h"
 #include "weir/streams/ops/join_rows.h"
 #include "weir/streams/ops/join_store.h"
+#include "weir/streams/ops/join_unmatched.h"
 #include "weir/streams/ops/join_waiting.h"
 
 namespace weir::streams {
@@ -36,51 +38,13 @@ constexpr size_t kTestedPairsPerStep = size_t{8} * columnar::kBatchRowsMax;
 constexpr size_t kTestedBytesPerStep = kStepBytesMax / 2;  // each pair also loads a spilled row, and may change an unmatched one
 constexpr size_t kExpiredJoinBytesPerStep = kStepBytesMax / 2;
 
-// The net changes to the unmatched rows of one input in the current epoch.
-class UnmatchedChanges {
- public:
-  size_t bytes() const { return bytes_ + origins_.bytes(); }
-  bool is_empty() const { return weights_.empty(); }
-
-  void add(std::string_view row, int64_t weight, columnar::RowOrigin origin = nullptr) {
-    const auto [found, is_new] = weights_.try_emplace(std::string(row));
-    if (is_new) bytes_ += bytes_of(row);
-    if (origin != nullptr) origins_.add(found->first, std::move(origin));
-    found->second = static_cast<int64_t>(static_cast<uint64_t>(found->second) + static_cast<uint64_t>(weight));
-    if (found->second != 0) return;
-    bytes_ -= bytes_of(row);
-    weights_.erase(found);
-    if (weights_.empty()) origins_.clear();
-  }
-
-  // Emits one batch.
-  void emit_some(size_t input, const JoinPairs& pairs, Output& out) {
-    std::vector<const char*> cursors;
-    std::vector<int64_t> weights;
-    size_t bytes = 0;
-    auto end = weights_.begin();
-    for (; end != weights_.end() && cursors.size() < columnar::kBatchRowsMax && bytes < kStepBytesMax; ++end) {
-      cursors.push_back(end->first.data());
-      weights.push_back(end->second);
-      bytes += bytes_of(end->first);
-    }
-    pairs.emit_unmatched(input, cursors, std::move(weights), out);
-    for (auto row = weights_.begin(); origins_.bytes() > 0 && row != end; ++row)
-      out.batches.back().origins.push_back(origins_.find(row->first));
-    bytes_ -= bytes;
-    weights_.erase(weights_.begin(), end);
-    if (weights_.empty()) weights_ = Weights();  // frees the buckets
-    if (weights_.empty()) origins_.clear();
-  }
-
- private:
-  using Weights = std::unordered_map<std::string, int64_t>;
-  static size_t bytes_of(std::string_view row) { return kMapEntryBytes + sizeof(Weights::value_type) + row.size(); }
-
-  Weights weights_;
-  OriginIndex origins_;
-  size_t bytes_ = 0;
-};
+// Whether all rows of `step` derive from the single row of a query without FROM, such as those of VALUES.
+bool has_constant_rows(const PlanNode& step) {
+  using enum PlanNode::Kind;
+  if (step.inputs.empty()) return step.kind == kView && step.name.empty();
+  return (step.kind == kMap || step.kind == kUnnest || step.kind == kUnion) && step.method == nullptr &&
+         std::ranges::all_of(step.inputs, [](const PlanPtr& input) { return has_constant_rows(*input); });
+}
 
 class HashJoin final : public Operator {
  public:
@@ -107,13 +71,19 @@ class HashJoin final : public Operator {
   }
 
   Step finish_epoch(const Frontier& at, Output& out) override {
-    if (join_deferred(at, out) || emit_unmatched(out)) return Step::kMoreOutput;
+    if (join_deferred(at, out) || emit_unmatched(out) || apply_buffers(out)) return Step::kMoreOutput;
     if (progress_ && expire_some(*progress_, at.watermark)) return Step::kMoreOutput;
     has_input_ = false;
+    has_finished_epoch_ = true;
     return Step::kDone;
   }
 
+  void on_restored() override {
+    has_finished_epoch_ = std::ranges::any_of(tables(), [](const Table* table) { return table->size() > 0; });
+  }
+
   Step flush(const Frontier& at, Output& out) override {
+    if (apply_buffers(out)) return Step::kMoreOutput;
     if (waiting_) return waiting_->store_first();
     const bool is_within_change = is_probing_ && !current_;
     return emit_unmatched(out) || (!is_within_change && join_deferred(at, out)) ? Step::kMoreOutput : Step::kDone;
@@ -141,8 +111,8 @@ class HashJoin final : public Operator {
   }
 
   size_t pending_bytes() const override {
-    return sides_[0].unmatched.bytes() + sides_[1].unmatched.bytes() + deferred_bytes_ +
-           (waiting_ ? waiting_->pending_bytes() : 0);
+    return sides_[0].unmatched.bytes() + sides_[1].unmatched.bytes() + sides_[0].buffer.bytes() + sides_[1].buffer.bytes() +
+           deferred_bytes_ + (waiting_ ? waiting_->pending_bytes() : 0);
   }
 
  private:
@@ -150,13 +120,17 @@ class HashJoin final : public Operator {
     Side(const PlanNode& step, size_t input, const JoinSideSpec& side, const std::string& name)
         : spec(side),
           is_preserved(input == 0 ? step.keeps_left : step.keeps_right),
+          is_probed_once(!side.expiry && has_constant_rows(*step.inputs[1 - input]) &&
+                         properties_of(*step.inputs[input]).is_append_only),
           store(name, {side.counts_duplicates, is_preserved, side.expiry.has_value()}),
           band(side.band),
           rows(step, input) {}
 
     JoinSideSpec spec;
     bool is_preserved;
+    bool is_probed_once;  // in the first epoch
     JoinStore store;
+    JoinBuffer buffer;
     JoinBand band;
     KeyedRows rows;  // of the current batch
     UnmatchedChanges unmatched;
@@ -190,6 +164,15 @@ class HashJoin final : public Operator {
     return true;
   }
 
+  // Performs one step, and returns whether changes remain.
+  bool apply_buffers(Output& out) {
+    for (Side& side : sides_) {
+      if (!side.buffer.is_empty()) side.buffer.apply_some(side.store, out);
+      if (!side.buffer.is_empty()) return true;
+    }
+    return false;
+  }
+
   // The next batch that had to wait for the end of the epoch.
   std::optional<Batch> take_deferred(const Frontier& at) {
     if (waiting_)
@@ -211,6 +194,10 @@ class HashJoin final : public Operator {
   }
 
   Step join(size_t input, const Batch& delta, Output& out) {
+    if (Side& own = sides_[input]; own.buffer.is_full(own.store)) {
+      own.buffer.apply_some(own.store, out);
+      return Step::kMoreOutput;
+    }
     is_probing_ ? resume_probing(sides_[1 - input].store) : begin_probing(input, delta, out);
     is_probing_ = true;
     size_t tested_pairs = 0;
@@ -223,7 +210,7 @@ class HashJoin final : public Operator {
     }
     flush_pairs(input, delta, out);
     is_probing_ = false;
-    const bool is_stored = !waiting_ || input == 1;
+    const bool is_stored = waiting_ ? input == 1 : !(sides_[input].is_probed_once && has_finished_epoch_);
     if (sides_[input].is_preserved) emit_finally_unmatched(sides_[input].rows, delta, is_stored, out);
     if (is_stored) store(input, delta, out);
     return Step::kDone;
@@ -243,6 +230,7 @@ class HashJoin final : public Operator {
       own.rows.skip_late(*delta.columns[own.spec.late->column], own.spec.late->limit_at(progress_->get()), out);
     own.rows.group();
     other.store.prefetch(own.rows.keys());
+    other.buffer.apply(own.rows.keys(), other.store, out);
     key_matches_.clear();
     key_matches_of_group_.clear();
     bool needs_ranges = false;
@@ -289,18 +277,39 @@ class HashJoin final : public Operator {
   // Adds pairs from next_row_ on. Returns false if they have to be flushed before it can continue.
   bool probe(size_t input, const Batch& delta, Output& out) {
     const KeyedRows& keyed = sides_[input].rows;
+    const bool is_ordered = sides_[1 - input].band.is_ordered();
+    uint32_t listed = kNoKeyMatches;
     for (; next_row_ < delta.rows; ++next_row_) {
       if (!keyed.has_key(next_row_)) continue;
       const uint32_t index = key_matches_of_group_[keyed.group_of(next_row_)];
       if (index == kNoKeyMatches) continue;
       const KeyMatches& matches = key_matches_[index];
       if (pairs_.is_full()) return false;
-      if (matches.only)
-        add_pair(delta.weight(next_row_), *matches.only, {matches.head.key, matches.head.bytes.data(), true}, out);
-      else if (!probe_ranges(input, delta.weight(next_row_), matches.head, out))
-        return false;
+      const int64_t weight = delta.weight(next_row_);
+      if (matches.only) {
+        add_pair(weight, *matches.only, {matches.head.key, matches.head.bytes.data(), true}, out);
+      } else if (is_ordered || matches.head.chunks != 0 || !next_position_.empty()) {
+        if (!probe_ranges(input, weight, matches.head, out)) return false;
+      } else {
+        if (std::exchange(listed, index) != index) list_records(sides_[1 - input].store, matches.head);
+        if (!probe_listed(weight, matches.head, out)) return false;
+      }
     }
     return true;
+  }
+
+  // A short list without a band is decoded once for consecutive rows of its key.
+  void list_records(JoinStore& store, const JoinStore::Head& head) {
+    listed_.clear();
+    store.scan(head, {}, kEndOfPositions, [this](const JoinStore::Record& record, const JoinStore::Container&) {
+      listed_.push_back(record);
+      return true;
+    });
+  }
+  bool probe_listed(int64_t weight, const JoinStore::Head& head, Output& out) {
+    const JoinStore::Container container{head.key, head.bytes.data(), true};
+    return std::ranges::all_of(listed_,
+                               [&](const JoinStore::Record& record) { return try_add_pair(weight, record, container, out); });
   }
 
   bool probe_ranges(size_t input, int64_t weight, const JoinStore::Head& head, Output& out) {
@@ -312,12 +321,7 @@ class HashJoin final : public Operator {
     }
     const std::string resume_at = next_position_.empty() ? std::string() : std::exchange(next_position_, {});
     const auto add = [&](const JoinStore::Record& record, const JoinStore::Container& container) {
-      if (pairs_.is_full()) {
-        next_position_ = record.position;
-        return false;
-      }
-      add_pair(weight, record, container, out);
-      return true;
+      return try_add_pair(weight, record, container, out);
     };
     return std::ranges::all_of(ranges_, [&](const PositionRange& range) {
       const std::string_view from = std::max<std::string_view>(range.from, resume_at);
@@ -325,7 +329,18 @@ class HashJoin final : public Operator {
     });
   }
 
-  void add_pair(int64_t weight, const JoinStore::Record& record, const JoinStore::Container& container, Output& out) {
+  [[gnu::always_inline]] bool try_add_pair(int64_t weight, const JoinStore::Record& record, const JoinStore::Container& container,
+                                           Output& out) {
+    if (pairs_.is_full()) {
+      next_position_ = record.position;
+      return false;
+    }
+    add_pair(weight, record, container, out);
+    return true;
+  }
+
+  [[gnu::always_inline]] void add_pair(int64_t weight, const JoinStore::Record& record, const JoinStore::Container& container,
+                                       Output& out) {
     int64_t product = 0;
     if (__builtin_mul_overflow(weight, record.weight, &product)) return out.failed_rows.push_back(join_weight_overflow());
     pairs_.add(next_row_, record.row, product);
@@ -359,28 +374,38 @@ class HashJoin final : public Operator {
     pairs_.emit_unmatched(delta, rows, out);
   }
 
+  void pack(size_t input, const Batch& delta) {
+    const Side& own = sides_[input];
+    packed_.packed.assign(delta, pairs_.packed_columns(input));
+    packed_.orders.clear();
+    for (uint32_t row = 0; own.band.is_ordered() && row < delta.rows; ++row) {
+      if (own.rows.has_key(row)) own.band.append_order(row, packed_.orders.next());
+      packed_.orders.keep();
+    }
+  }
+
   void store(size_t input, const Batch& delta, Output& out) {
     Side& own = sides_[input];
     const std::span<const std::string_view> keys = own.rows.keys();
-    own.store.prefetch(keys);
-    packed_.assign(delta, pairs_.packed_columns(input));
-    orders_.clear();
-    for (uint32_t row = 0; own.band.is_ordered() && row < delta.rows; ++row) {
-      if (own.rows.has_key(row)) own.band.append_order(row, orders_.next());
-      orders_.keep();
-    }
+    pack(input, delta);
+    const bool is_buffered = own.spec.counts_duplicates && own.buffer.accepts(own.store, delta.rows, keys.size());
+    if (!is_buffered) own.store.prefetch(keys);
+    const auto& [packed, orders] = is_buffered ? own.buffer.add_batch(std::exchange(packed_, {})) : packed_;
     const columnar::Column* const times = own.spec.expiry ? delta.columns[own.spec.expiry->column].get() : nullptr;
     for (uint32_t group = 0; group < keys.size(); ++group) {
       changes_.clear();
       TimestampUs due = kEndOfTime;
       for (const uint32_t row : own.rows.rows_of(group)) {
         const auto matches = static_cast<int64_t>(own.is_preserved ? matches_[row] : 0);
-        changes_.push_back({own.band.is_ordered() ? orders_[row] : std::string_view(), packed_[row], delta.weight(row), matches});
+        changes_.push_back({own.band.is_ordered() ? orders[row] : std::string_view(), packed[row], delta.weight(row), matches});
         if (times != nullptr && !times->is_null(row)) due = std::min(due, times->get<TimestampUs>(row));
         if (own.is_preserved && matches == 0 && !delays_unmatched_)
-          own.unmatched.add(packed_[row], delta.weight(row), delta.origin(row));
+          own.unmatched.add(packed[row], delta.weight(row), delta.origin(row));
       }
-      if (!own.store.apply(keys[group], changes_, due)) out.failed_rows.push_back(join_weight_overflow());
+      if (is_buffered)
+        own.buffer.add(keys[group], changes_, due);
+      else if (!own.store.apply(keys[group], changes_, due))
+        out.failed_rows.push_back(join_weight_overflow());
     }
     own.store.flush_schedule();
   }
@@ -437,6 +462,7 @@ class HashJoin final : public Operator {
   std::optional<WaitingRows> waiting_;  // the left rows of a lookup join
   std::optional<StoredTime> progress_;  // the greatest watermark, if rows expire
   bool has_input_ = false;              // in this epoch
+  bool has_finished_epoch_ = false;
   // The changes that are joined in finish_epoch().
   size_t deferred_input_ = 0;
   std::deque<Batch> deferred_;
@@ -453,8 +479,8 @@ class HashJoin final : public Operator {
   std::vector<Candidate> candidates_;
   // Buffers that are reused between batches.
   std::vector<PositionRange> ranges_;
-  PackedRows packed_;
-  KeyList orders_;
+  std::vector<JoinStore::Record> listed_;
+  JoinBuffer::Rows packed_;
   std::vector<JoinStore::Change> changes_;
 };
 

@@ -1,11 +1,15 @@
+#include <algorithm>
 #include <array>
+#include <map>
 #include <memory>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
+#include "weir/streams/ops/join_buffer.h"
 #include "weir/streams/ops/join_operators.h"
 
 namespace weir::streams {
@@ -103,6 +107,103 @@ TEST(HashJoin, many_matches_take_several_calls) {
   join.fill_left();
   EXPECT_EQ(join.epoch(1, std::vector<JoinTestRow>(30, {1, 1, 2})), (std::pair<size_t, int64_t>(60'000, 120'000)));
   EXPECT_GE(join.pauses, 3U);
+}
+
+// A left join on the first column, and the weight that each key has in its inputs and its result.
+class CountedJoin {
+ public:
+  CountedJoin() {
+    const auto input = std::make_shared<const PlanNode>(PlanNode{.schema = join_test_schema(2)});
+    const PlanNode step{.kind = PlanNode::Kind::kJoin,
+                        .schema = join_test_schema(4),
+                        .inputs = {input, input},
+                        .join_keys = {{join_test_column(0), join_test_column(0)}},
+                        .keeps_left = true};
+    join = make_hash_join(step, {.output = {true, true, true, true}}, "j");
+  }
+
+  // Inserts and retracts random rows.
+  void change(size_t input, size_t rows, size_t keys) {
+    columnar::BatchBuilder builder(join_test_schema(2));
+    while (builder.rows() < rows) {
+      const auto key = static_cast<int64_t>(random() % keys);
+      const auto value = static_cast<int64_t>(random() % 50);
+      int64_t& count = inputs_[input][key][value];
+      const int64_t weight = count > 0 && random() % 3 != 0 ? -1 : 1;
+      count += weight;
+      builder.column(0).add(key);
+      builder.column(1).add(value);
+      builder.end_row(weight);
+    }
+    const Batch batch = builder.finish();
+    while (join->change(input, batch, out) == Step::kMoreOutput) continue;
+  }
+
+  void finish_and_compare() {
+    while (join->finish_epoch({}, out) == Step::kMoreOutput) continue;
+    EXPECT_EQ(join->pending_bytes(), 0U);
+    for (const Batch& batch : std::exchange(out.batches, {})) {
+      for (uint32_t row = 0; row < batch.rows; ++row) {
+        const auto cell = [&](size_t i) { return batch.columns[i]->is_null(row) ? -1 : batch.columns[i]->get<int64_t>(row); };
+        result_[{cell(0), cell(1), cell(3)}] += batch.weight(row);
+      }
+    }
+    std::erase_if(result_, is_zero);
+    ASSERT_TRUE(result_ == recomputed());
+  }
+
+  std::mt19937 random{54};
+  std::unique_ptr<Operator> join;
+  Output out;
+
+ private:
+  using Values = std::map<int64_t, int64_t>;
+  static constexpr auto is_zero = [](const auto& entry) { return entry.second == 0; };
+
+  std::map<JoinTestRow, int64_t> recomputed() {
+    std::map<JoinTestRow, int64_t> rows;
+    for (const auto& [key, lefts] : inputs_[0]) {
+      Values rights = inputs_[1][key];
+      std::erase_if(rights, is_zero);
+      if (rights.empty()) rights[-1] = 1;
+      for (const auto& [left, left_count] : lefts) {
+        for (const auto& [right, right_count] : rights) rows[{key, left, right}] = left_count * right_count;
+      }
+    }
+    std::erase_if(rows, is_zero);
+    return rows;
+  }
+
+  std::array<std::map<int64_t, Values>, 2> inputs_;
+  std::map<JoinTestRow, int64_t> result_;
+};
+
+// Property: the result equals a recomputation for any order of batches and flushes. Fails if a probe misses buffered rows, or if
+// they are stored with outdated matches.
+TEST(HashJoin, probes_see_the_earlier_batches_of_an_epoch) {
+  CountedJoin counted;
+  for (size_t epoch = 0; epoch < 8; ++epoch) {
+    for (int batch = 0; batch < 10; ++batch) {
+      counted.change(counted.random() % 2, 1 + counted.random() % 150, counted.random() % 2 == 0 ? 3 : 500);
+      while (batch == 6 && counted.join->flush({}, counted.out) == Step::kMoreOutput) continue;
+    }
+    counted.finish_and_compare();
+  }
+}
+
+// Property: batches leave the tables unchanged until they reach a limit in bytes. Fails if each batch rewrites its keys, or if
+// the buffer grows with the epoch.
+TEST(HashJoin, buffers_a_bounded_number_of_batches) {
+  CountedJoin counted;
+  const auto is_unchanged = [](const Table* table) { return table->changes() == 0; };
+  size_t batches = 0;
+  for (; std::ranges::all_of(counted.join->tables(), is_unchanged); ++batches) {
+    counted.change(1, columnar::kBatchRowsMax, 100);
+    ASSERT_LT(counted.join->pending_bytes(), JoinBuffer::kBytesMax + kStepBytesMax);
+  }
+  EXPECT_GT(batches, 10U);
+  counted.change(0, 200, 100);
+  counted.finish_and_compare();
 }
 
 }  // namespace

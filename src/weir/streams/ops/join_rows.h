@@ -37,6 +37,8 @@ class PackedRows {
     const size_t begin = row == 0 ? 0 : ends_[row - 1];
     return {bytes_.data() + begin, ends_[row] - begin};
   }
+  size_t size() const { return ends_.size(); }
+  size_t memory_bytes() const { return bytes_.capacity() + ends_.capacity() * sizeof(size_t); }
 
  private:
   std::string bytes_;

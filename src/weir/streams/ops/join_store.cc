@@ -8,15 +8,20 @@
 
 #include "weir/base/assert.h"
 #include "weir/base/endian.h"
+#include "weir/base/prefetch.h"
 #include "weir/streams/ops/join_rows.h"
+#include "weir/streams/ops/join_sort.h"
 
 namespace weir::streams {
 namespace {
 
 // Chunks that were filled by appending are rarely rewritten, so they may be larger. A scan reads a chunk from its start.
-constexpr size_t kAppendedChunkBytes = 4096;
+// With its key, it should still fit into a slab of the table (state/entry_allocator.h).
+constexpr size_t kAppendedChunkBytes = 4000;
 constexpr size_t kAppendedChunkRecords = 48;
 constexpr size_t kErasedJoinBytesMax = size_t{64} << 10;
+// The prefetch distance for sorted changes, whose bytes are spread over the batches of an epoch.
+constexpr size_t kJoinChangesAhead = 8;
 
 // A serial number whose bytes compare as the numbers do: their count, then the bytes in big-endian order.
 class RecordSerial {
@@ -32,26 +37,9 @@ class RecordSerial {
   std::array<std::byte, 1 + sizeof(uint64_t)> bytes_{};
 };
 
-// Like std::string_view::compare(). Positions differ within a few words, for which calling memcmp() costs more than comparing.
-int compare_positions(std::string_view a, std::string_view b) {
-  const auto* const left = reinterpret_cast<const std::byte*>(a.data());
-  const auto* const right = reinterpret_cast<const std::byte*>(b.data());
-  const size_t size = std::min(a.size(), b.size());
-  size_t at = 0;
-  for (; at + sizeof(uint64_t) <= size; at += sizeof(uint64_t)) {
-    const auto left_word = load_be<uint64_t>(left + at);
-    const auto right_word = load_be<uint64_t>(right + at);
-    if (left_word != right_word) return left_word < right_word ? -1 : 1;
-  }
-  for (; at < size; ++at) {
-    if (left[at] != right[at]) return left[at] < right[at] ? -1 : 1;
-  }
-  return a.size() == b.size() ? 0 : (a.size() < b.size() ? -1 : 1);
-}
-
-int compare_join_changes(const JoinStore::Change& a, const JoinStore::Change& b, bool by_row) {
-  const int order = compare_positions(a.order, b.order);
-  return order != 0 || !by_row ? order : compare_positions(a.row, b.row);
+// Each record's size leads to the next one, so reading them would miss the cache one after the other.
+void prefetch_join_records(std::string_view records) {
+  if (!records.empty()) prefetch_bytes(records.data(), std::min(records.size(), kAppendedChunkBytes));
 }
 
 // The shortest prefix of `next` that is greater than `last`.
@@ -241,13 +229,15 @@ void JoinStore::add_matches(const Record& record, const Container& container, in
 
 bool JoinStore::apply(std::string_view key, std::span<Change> changes, TimestampUs due) {
   Head head = find(key);
+  prefetch_join_records(head.records);
   has_overflowed_ = false;
   changes_.clear();
-  const auto is_before = [by_row = options_.counts_duplicates](const Change& a, const Change& b) {
-    return compare_join_changes(a, b, by_row) < 0;
-  };
-  if (!std::ranges::is_sorted(changes, is_before)) std::ranges::sort(changes, is_before);
+  sort_join_changes(changes, options_.counts_duplicates);
   for (size_t next = 0; next < changes.size();) {
+    if (next + kJoinChangesAhead < changes.size()) {
+      __builtin_prefetch(changes[next + kJoinChangesAhead].order.data());
+      __builtin_prefetch(changes[next + kJoinChangesAhead].row.data());
+    }
     Change change = changes[next++];
     if (!change.order.empty()) head.classes |= uint64_t{1} << change.order.front();
     if (!options_.counts_duplicates) {
@@ -328,6 +318,7 @@ void JoinStore::merge_into_chunk(Head& head, std::string_view& changes) {
     old = records;
     return false;
   });
+  prefetch_join_records(old);
   const bool is_appended = merge_records(old, changes, bound);
   std::string_view unused;
   const std::string_view records = split(head, merged_, is_appended, unused);
@@ -377,14 +368,14 @@ bool JoinStore::merge_records(std::string_view old, std::string_view& changes, s
 
 std::string_view JoinStore::split(Head& head, std::string_view rest, bool is_appended, std::string_view& bound) {
   if (rest.size() <= kChunkBytes) return rest;
-  const size_t piece_bytes = is_appended ? kAppendedChunkBytes : kChunkBytes / 2;
   // After appending only the last record remains, because the next change will append again.
   std::string_view later = rest;
   Record last = take_record(later);
   for (size_t count = 1; !later.empty(); ++count) {
     const size_t size = rest.size() - later.size();
     const Record next = take_record(later);
-    if (size >= piece_bytes || count >= kAppendedChunkRecords || later.empty()) {
+    const bool is_full = is_appended ? size + next.bytes.size() > kAppendedChunkBytes : size >= kChunkBytes / 2;
+    if (is_full || count >= kAppendedChunkRecords || later.empty()) {
       bound = bound_between_positions(last.position, next.position);
       chunks_.put(chunk_key(head.key, bound), rest.substr(0, size));
       ++head.chunks;

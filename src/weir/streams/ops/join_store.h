@@ -81,6 +81,7 @@ class JoinStore {
 
   void prefetch(std::span<const std::string_view> keys) const { heads_.prefetch(keys); }
   bool has_spilled_heads() const { return heads_.spilled_bytes() > 0; }
+  bool has_spilled_rows() const { return has_spilled_heads() || chunks_.spilled_bytes() > 0; }
   // `key` must outlive the result.
   Head find(std::string_view key) const;
   // The record of a key that has exactly one, in its head.

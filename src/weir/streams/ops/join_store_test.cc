@@ -5,12 +5,14 @@
 #include <map>
 #include <random>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
 
 #include "weir/streams/ops/join_band.h"
+#include "weir/streams/ops/join_sort.h"
 
 namespace weir::streams {
 namespace {
@@ -94,6 +96,28 @@ TEST(JoinStore, one_change_logs_one_chunk) {
     ASSERT_TRUE(store.apply("hot", changes));
     EXPECT_LT(take_logged_join_bytes(store), 2 * JoinStore::kChunkBytes);
     EXPECT_EQ(scanned_join_rows(store, "hot", {}, kEndOfPositions).size(), counts_duplicates ? rows.size() - 1 : rows.size() + 1);
+  }
+}
+
+// Property: any number of changes is sorted stably, wherever their bytes differ. Fails if the radix sort skips a differing byte,
+// or if changes that it cannot tell apart are not compared.
+TEST(JoinStore, sorts_changes_stably) {
+  std::mt19937 random(54);
+  for (size_t round = 0; round < 40; ++round) {
+    const bool by_row = round % 4 != 0;
+    std::vector<std::pair<std::string, std::string>> rows(random() % 400);
+    std::vector<JoinStore::Change> changes;
+    for (auto& [order, row] : rows) {
+      if (round % 3 != 0) order = time_order(static_cast<TimestampUs>(random() % 9) * 100 - (round % 5 == 0 ? 300 : 0));
+      row.assign(round, 'x');
+      for (size_t left = random() % 12; left > 0; --left) row += static_cast<char>(random() % 3 * 100);
+      changes.push_back({order, row, std::ssize(changes)});
+    }
+    std::vector<JoinStore::Change> expected = changes;
+    std::ranges::sort(expected, {},
+                      [&](const JoinStore::Change& one) { return std::tuple(one.order, by_row ? one.row : "", one.weight); });
+    sort_join_changes(changes, by_row);
+    ASSERT_TRUE(std::ranges::equal(changes, expected, {}, &JoinStore::Change::weight, &JoinStore::Change::weight)) << round;
   }
 }
 
