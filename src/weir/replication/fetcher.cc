@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "weir/protocol/list_offsets.h"
+#include "weir/replication/fetched_checksums.h"
 #include "weir/replication/partition_manager.h"
 
 namespace weir::replication {
@@ -19,13 +20,14 @@ constexpr int64_t kEarliestOffset = -2;
 constexpr int64_t kLatestOffset = -1;
 constexpr int16_t kFirstFetchWithReplicaState = 15;
 
-LeaderResponse response_of(FetchResponse::PartitionData data) {
+LeaderResponse response_of(FetchResponse::PartitionData data, storage::Checksums checksums) {
   LeaderResponse result{.error = data.error_code,
                         .diverging = {},
                         .records = std::move(data.records),
                         .log_start = data.log_start_offset,
                         .high_watermark = data.high_watermark,
-                        .flush_offset = data.weir_flush_offset};
+                        .flush_offset = data.weir_flush_offset,
+                        .checksums = checksums};
   if (data.diverging_epoch.end_offset != kNoOffset) {
     result.diverging = storage::EpochEnd{data.diverging_epoch.epoch, data.diverging_epoch.end_offset};
   }
@@ -200,19 +202,25 @@ Task<bool> Fetcher::fetch(rpc::Connection& connection, FetchRequest request, run
     co_return false;
   }
   const Deadline deadline = Deadline::at(environment_.executor.now() + kRequestTimeout);
-  Result<FetchResponse> response = co_await connection.call(std::move(request), {deadline, stop});
-  if (!response || response->error_code != ErrorCode::kNone) {
+  FetchResponse response;
+  rpc::ResponsePrecheck precheck{.passes = fetched_checksums_match};
+  rpc::Call call(request, response);
+  call.precheck = &precheck;
+  const Result<void> called = co_await connection.call(call, {deadline, stop});
+  if (!called || response.error_code != ErrorCode::kNone) {
     reset_session();
     co_return false;
   }
-  session_id_ = response->session_id;
+  session_id_ = response.session_id;
   session_epoch_ = session_epoch_ == INT32_MAX ? 1 : session_epoch_ + 1;
-  co_await process_response(std::move(*response));
+  // After a failed precheck, the logs find out which partition is affected.
+  const auto checksums = precheck.has_passed ? storage::Checksums::kVerified : storage::Checksums::kUnverified;
+  co_await process_response(std::move(response), checksums);
   if (session_id_ == 0) reset_session();  // the leader did not create a session
   co_return true;
 }
 
-Task<void> Fetcher::process_response(FetchResponse response) {
+Task<void> Fetcher::process_response(FetchResponse response, storage::Checksums checksums) {
   std::vector<PartitionRef> grown;
   bool has_new_start = false;
   for (auto& topic : response.responses) {
@@ -227,7 +235,7 @@ Task<void> Fetcher::process_response(FetchResponse response) {
       PartitionRef partition = partitions_.find(id.topic_id, id.index);
       if (!partition) continue;
       const bool has_records = !data.records.empty();
-      co_await partition->apply_response(requested, response_of(std::move(data)));
+      co_await partition->apply_response(requested, response_of(std::move(data), checksums));
       if (partition->has_unsaved_start_offset()) {
         start_offsets_.schedule(id);
         has_new_start = true;

@@ -81,7 +81,7 @@ class Fetcher {
   void add_to_round(Round& round, const PartitionId& id, PartitionFetchState& followed);
   void remove_from_session(Round& round, const PartitionId& id, PartitionFetchState& followed);
   runtime::Task<bool> fetch(rpc::Connection& connection, protocol::FetchRequest request, runtime::StopToken stop);
-  runtime::Task<void> process_response(protocol::FetchResponse response);
+  runtime::Task<void> process_response(protocol::FetchResponse response, storage::Checksums checksums);
   runtime::Task<void> fetch_offset_ranges(rpc::Connection& connection, std::vector<std::pair<PartitionId, FetchPosition>> ranges,
                                           runtime::StopToken stop);
 

@@ -55,7 +55,7 @@ LogUpdate FollowerState::handle_response(const FetchPosition& requested, const L
   if (response.diverging) outcome.diverging = {*response.diverging, log_.end_offset_for_epoch(response.diverging->leader_epoch)};
   const LogChange change = plan_.handle_response(requested, outcome, view(high_watermark), executor_.now());
   WEIR_ASSERT(change.append <= outcome.batches.size(), change.append, outcome.batches.size());
-  return {change, change.append > 0 ? records.slice(0, bytes_of(records, change.append)) : SharedBytes()};
+  return {change, change.append > 0 ? records.slice(0, bytes_of(records, change.append)) : SharedBytes(), response.checksums};
 }
 
 void FollowerState::on_update_failed(const FetchPosition& requested, ErrorCode error, Offset high_watermark) {

@@ -30,11 +30,13 @@ struct LeaderResponse {
   Offset log_end = kNoOffset;
   Offset high_watermark = kNoOffset;
   Offset flush_offset{0};  // see Partition::flush_offset()
+  storage::Checksums checksums = storage::Checksums::kUnverified;
 };
 
 struct LogUpdate {
   LogChange change;
   SharedBytes records;  // the first `change.append` batches of the response
+  storage::Checksums checksums = storage::Checksums::kUnverified;
 };
 
 class FollowerState {

@@ -96,7 +96,7 @@ Task<Result<void>> Partition::update_log(LogUpdate update) {
   if (!update.records.empty()) {
     // Coordinators write to the disk reserve on the leader, so the followers that they wait for must do the same.
     const bool may_use_reserve = is_required_follower() && is_coordinator_topic(name_.topic);
-    appended = log_.append_replicated(std::move(update.records), leader_epoch_, may_use_reserve);
+    appended = log_.append_replicated(std::move(update.records), leader_epoch_, may_use_reserve, update.checksums);
   }
   // The log start offset advances even if the append has failed, because deleting records is how a full disk gets space.
   if (change.high_watermark) raise_high_watermark(std::min(*change.high_watermark, log_.end_offset()));

@@ -10,6 +10,8 @@
 #include "weir/protocol/heartbeat.h"
 #include "weir/protocol/join_group.h"
 #include "weir/rpc/pool.h"
+#include "weir/runtime/sharded_stream.h"
+#include "weir/runtime/sim/shard_pool.h"
 #include "weir/runtime/sim/world.h"
 
 namespace weir::rpc {
@@ -156,6 +158,36 @@ TEST(RpcConnection, answers_in_pieces) {
     ASSERT_TRUE(one.open());
     for (int i = 0; i < 4; ++i) EXPECT_TRUE(one.call());
   }
+}
+
+bool heartbeat_has_no_error(const SharedBytes& body, int16_t version) {
+  return protocol::decode<HeartbeatResponse>(body, version)->error_code == ErrorCode::kNone;
+}
+
+// Property: while a connection moves between shards, a precheck passes only for a response that satisfies it. Fails if it runs on
+// an incomplete body, or if its result is given to another call.
+TEST(RpcConnection, precheck_belongs_to_its_response) {
+  RpcWorld one;
+  one.script.bytes_per_write = 3;
+  const Environment plain = one.us.environment();
+  runtime::SimShardPool shards(plain.executor, 3, 1);
+  runtime::ShardedNetwork network(plain.network, &shards);
+  const Environment env{plain.executor, plain.clock, plain.random, network, plain.disk, plain.offload, plain.log};
+  ConnectionPtr connection = *one.world.run(one.us, NetworkConnection::open(env, one.loops, {"peer", kPort}, {}, one.within(5s)));
+  int passed = 0;
+  for (int i = 0; i < 100; ++i) {
+    const HeartbeatRequest request;
+    HeartbeatResponse response;
+    ResponsePrecheck precheck{.passes = heartbeat_has_no_error};
+    Call call(request, response);
+    call.precheck = &precheck;
+    EXPECT_TRUE(one.world.run(one.us, connection->call(call, one.within(5s))));
+    EXPECT_TRUE(!precheck.has_passed || response.error_code == ErrorCode::kNone);
+    passed += precheck.has_passed ? 1 : 0;
+  }
+  EXPECT_GT(passed, 0);
+  std::exchange(connection, nullptr)->close();
+  one.world.run_for(1s);
 }
 
 // Property: both sides meet in the highest version that both know; an older peer's refusal of ApiVersions is followed by one

@@ -12,6 +12,7 @@
 #include "weir/protocol/foreign.h"
 #include "weir/protocol/sasl_authenticate.h"
 #include "weir/protocol/sasl_handshake.h"
+#include "weir/runtime/sharded_stream.h"
 
 namespace weir::rpc {
 
@@ -133,7 +134,7 @@ Task<Result<void>> NetworkConnection::call(Call call, Patience patience, int16_t
   const int32_t correlation = next_correlation();
   WEIR_CO_TRY(std::vector<SharedBytes> frame,
               protocol::request_frame(call.request_type, call.request, version, correlation, options_.client_id));
-  WEIR_CO_TRY(const SharedBytes body, co_await exchange({key, version, correlation}, std::move(frame), patience));
+  WEIR_CO_TRY(const SharedBytes body, co_await exchange({key, version, correlation}, std::move(frame), patience, call.precheck));
   const Result<size_t> read = protocol::decode_into(call.answer_type, version, body.view(), &body, call.answer);
   if (!read) {
     close();
@@ -152,13 +153,15 @@ Task<Result<void>> NetworkConnection::post(Call call, Patience patience, int16_t
   co_return Result<void>();
 }
 
-Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience) {
+Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience,
+                                                      ResponsePrecheck* precheck) {
   if (!open_) co_return fail(ErrorCode::kConnectionClosed, fmt::format("the connection to {} is closed", to_.text()));
   const bool is_login = id.key == ApiKey::kSaslHandshake || id.key == ApiKey::kSaslAuthenticate;
   if (!is_login && unsent_.size() + waiting_.size() >= kInFlightMax) {
     co_return fail(ErrorCode::kUnavailable, "too many in-flight requests");
   }
   const auto mine = std::make_shared<Exchange>(id, std::move(frame));
+  if (precheck != nullptr) mine->precheck.passes = precheck->passes;
   (is_login ? unsent_login_ : unsent_).push_back(mine);
   writer_.notify_all();
   // The request is already queued, so requests that arrive during re-authentication stay behind it.
@@ -172,6 +175,7 @@ Task<Result<SharedBytes>> NetworkConnection::exchange(RequestKey id, std::vector
     close_because(late);
     co_return fail(std::move(late));
   }
+  if (precheck != nullptr) precheck->has_passed = mine->precheck.has_passed;
   co_return std::move(*mine->outcome);
 }
 
@@ -214,7 +218,7 @@ Task<void> NetworkConnection::read_loop(std::shared_ptr<NetworkConnection> self)
 
 Task<Result<SharedBytes>> NetworkConnection::read_frame() {
   std::byte head[protocol::kFrameSizeBytes];
-  WEIR_CO_CHECK(co_await read_exactly(head));
+  WEIR_CO_CHECK(co_await read_exactly(*stream_, head));
   const auto size = load_be<int32_t>(head);
   if (size < 4 || static_cast<size_t>(size) > options_.frame_bytes_max) {
     if (const std::string_view other = protocol::foreign_protocol(size); !other.empty()) {
@@ -225,13 +229,36 @@ Task<Result<SharedBytes>> NetworkConnection::read_frame() {
                    fmt::format("{} sent an invalid frame size of {} bytes; check that it is a Kafka broker", to_.text(), size));
   }
   const SharedBytes frame = SharedBytes::allocate(static_cast<size_t>(size));
-  WEIR_CO_CHECK(co_await read_exactly(frame.mutable_view()));
+  WEIR_CO_CHECK(co_await read_body(frame));
   co_return frame;
 }
 
-Task<Result<void>> NetworkConnection::read_exactly(MutableBytes into) {
+// On another shard, all reads of the body and its precheck cost one message each way.
+Task<Result<void>> NetworkConnection::read_body(const SharedBytes& frame) {
+  auto* const sharded = dynamic_cast<runtime::ShardedStream*>(stream_.get());
+  if (sharded == nullptr || sharded->shard() == runtime::kControlShard || waiting_.empty())
+    co_return co_await read_exactly(*stream_, frame.mutable_view());
+  const std::shared_ptr<Exchange> due = waiting_.front();
+  const auto read = [this, &frame, id = due->id, precheck = due->precheck](runtime::Stream& stream) {
+    return read_and_precheck(stream, frame, id, precheck);
+  };
+  sharded->count(frame.size());
+  WEIR_CO_TRY(due->precheck.has_passed, co_await sharded->run(read));
+  co_return Result<void>();
+}
+
+Task<Result<bool>> NetworkConnection::read_and_precheck(runtime::Stream& stream, const SharedBytes& frame, RequestKey id,
+                                                        ResponsePrecheck precheck) const {
+  WEIR_CO_CHECK(co_await read_exactly(stream, frame.mutable_view()));
+  if (precheck.passes == nullptr) co_return false;
+  int32_t correlation = 0;
+  const auto body_at = protocol::read_response_head(frame, protocol::api_info(*id.key), id.version, correlation);
+  co_return body_at.has_value() && precheck.passes(frame.slice(*body_at, frame.size() - *body_at), id.version);
+}
+
+Task<Result<void>> NetworkConnection::read_exactly(runtime::Stream& stream, MutableBytes into) const {
   while (!into.empty()) {
-    const Result<size_t> count = co_await stream_->read_some(into, into.size());
+    const Result<size_t> count = co_await stream.read_some(into, into.size());
     if (!count) co_return fail(connection_error(count.error(), to_));
     if (*count == 0) co_return fail(ErrorCode::kConnectionClosed, fmt::format("{} closed the connection", to_.text()));
     into = into.subspan(*count);

@@ -64,6 +64,7 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
     RequestKey id;
     std::vector<SharedBytes> frame;
     std::optional<Result<SharedBytes>> outcome;
+    ResponsePrecheck precheck;
     runtime::WaitQueue waiter;
 
     void finish(Result<SharedBytes> result) {
@@ -77,14 +78,19 @@ class NetworkConnection final : public Connection, public std::enable_shared_fro
 
   // IDs only need to be unique among in-flight requests, so the counter may wrap.
   int32_t next_correlation() { return static_cast<int32_t>(next_correlation_++); }
-  Task<Result<SharedBytes>> exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience);
+  Task<Result<SharedBytes>> exchange(RequestKey id, std::vector<SharedBytes> frame, Patience patience,
+                                     ResponsePrecheck* precheck = nullptr);
   Task<Result<void>> negotiate_versions(Patience patience);
   Task<Result<void>> log_in(const auth::Identity& configured, Patience patience);
   Task<void> reauthenticate(Deadline deadline);
   static Task<void> write_loop(std::shared_ptr<NetworkConnection> self);
   static Task<void> read_loop(std::shared_ptr<NetworkConnection> self);
   Task<Result<SharedBytes>> read_frame();
-  Task<Result<void>> read_exactly(MutableBytes into);
+  Task<Result<void>> read_body(const SharedBytes& frame);
+  // These two run on the shard of `stream`.
+  Task<Result<bool>> read_and_precheck(runtime::Stream& stream, const SharedBytes& frame, RequestKey id,
+                                       ResponsePrecheck precheck) const;
+  Task<Result<void>> read_exactly(runtime::Stream& stream, MutableBytes into) const;
   Result<void> dispatch_response(const SharedBytes& frame);
   void close_because(Error why);
 

@@ -36,8 +36,8 @@ Result<AppendResult> Log::append(SharedBytes batch, const AppendInfo& info) { re
 std::optional<TransactionGuard> Log::guard_transaction(const TransactionOpening& opening, TimestampMs now) {
   return core_->producers().guard(opening, now);
 }
-Result<Offset> Log::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve) {
-  return core_->append_replicated(std::move(batches), current, may_use_reserve);
+Result<Offset> Log::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve, Checksums checksums) {
+  return core_->append_replicated(std::move(batches), current, may_use_reserve, checksums);
 }
 
 void Log::begin_epoch(LeaderEpoch epoch) { core_->assign_epoch(epoch, core_->context().offsets.end); }

@@ -62,6 +62,9 @@ enum class AppendOrigin : uint8_t {
   kRaftLeader,    // the metadata quorum: nothing about producers
 };
 
+// Whether the caller has already verified the CRC of every batch.
+enum class Checksums : uint8_t { kUnverified, kVerified };
+
 struct AppendInfo {
   LeaderEpoch leader_epoch{0};
   TimestampMs now = kNoTimestamp;                  // wall clock of the caller's validation
@@ -165,7 +168,8 @@ class Log {
   // end_offset(). Offsets rise, with gaps where the leader's log has some; sequences of producers are noted and not checked.
   // Errors, which leave no trace of any of them: kCorruptMessage (cut short, a wrong CRC, offsets that go back, or an epoch above
   // `current`), kKafkaStorageError as above. With `may_use_reserve`, only a disk without any space rejects them.
-  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve = false);
+  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve = false,
+                                   Checksums checksums = Checksums::kUnverified);
 
   // Notes that leadership in `epoch` begins at end_offset(): what a new leader does before it serves, so that questions about
   // the epoch are answered before its first record.

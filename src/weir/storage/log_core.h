@@ -45,7 +45,7 @@ class Log::Core final {
   void start_empty();
 
   Result<AppendResult> append(SharedBytes batch, const AppendInfo& info);
-  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve);
+  Result<Offset> append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve, Checksums checksums);
   void assign_epoch(LeaderEpoch epoch, Offset start);
   // Removes the producer state from before LogOptions::promotion_epoch, which a snapshot or a replay may have restored.
   void forget_mirrored_producers();

@@ -14,13 +14,13 @@ std::unexpected<Error> invalid_leader_batch(const record::AnyBatch& batch, std::
 }
 
 // Checks that `batches` are valid and can be appended at `end`. Returns the size of the largest.
-Result<size_t> check_replicated(ByteView batches, Offset end, LeaderEpoch current) {
+Result<size_t> check_replicated(ByteView batches, Offset end, LeaderEpoch current, Checksums checksums) {
   record::Batches rest(batches);
   size_t largest = 0;
   for (;;) {
     WEIR_TRY(const std::optional<record::AnyBatch> batch, rest.next());
     if (!batch) break;
-    if (!batch->crc_matches()) return invalid_leader_batch(*batch, "has a CRC mismatch");
+    if (checksums == Checksums::kUnverified && !batch->crc_matches()) return invalid_leader_batch(*batch, "has a CRC mismatch");
     if (batch->first_offset() < end) return invalid_leader_batch(*batch, fmt::format("starts before offset {}", end));
     if (batch->leader_epoch() > current) return invalid_leader_batch(*batch, fmt::format("has a leader epoch above {}", current));
     end = batch->next_offset();
@@ -32,10 +32,10 @@ Result<size_t> check_replicated(ByteView batches, Offset end, LeaderEpoch curren
 
 }  // namespace
 
-Result<Offset> Log::Core::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve) {
+Result<Offset> Log::Core::append_replicated(SharedBytes batches, LeaderEpoch current, bool may_use_reserve, Checksums checksums) {
   WEIR_CHECK(check_appendable());
   if (writer_.is_stalled()) return fail(writer_.stalled_error());
-  WEIR_TRY(const size_t largest, check_replicated(batches.view(), context_.offsets.end, current));
+  WEIR_TRY(const size_t largest, check_replicated(batches.view(), context_.offsets.end, current, checksums));
   if (!may_use_reserve) WEIR_CHECK(reserve_space(batches.size(), largest));
   const TimestampMs now = context_.wall_ms();
   record::Batches rest(batches.view());
