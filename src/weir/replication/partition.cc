@@ -309,7 +309,7 @@ void Partition::raise_high_watermark(Offset offset) {
   note_high_watermark();
   progress_.notify_all();
   watches_.for_each([this](PartitionWatch& watch) { watch.on_committed(*this); });
-  follower_watches_.for_each([](PartitionWatch& watch) { watch.on_progress(); });
+  follower_watches_.for_each([this](PartitionWatch& watch) { watch.on_committed(*this); });
 }
 
 // An unfinished initial copy of a compacted log checkpoints no high watermark, which identifies it after a restart.

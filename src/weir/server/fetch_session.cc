@@ -47,6 +47,8 @@ void CachedPartition::on_progress() {
 
 void CachedPartition::on_committed(const replication::Partition& partition) {
   if (session_ == nullptr) return;
+  // A commit gives a follower nothing to read. It learns the high watermark with its next response.
+  if (session_->broker_epoch_ != kNoBrokerEpoch) return session_->give_back(*this);
   if (session_->isolation_ == replication::Isolation::kReadCommitted) {
     const Offset stable_end = partition.last_stable_offset();
     if (std::exchange(stable_end_, stable_end) == stable_end) return session_->give_back(*this);   // told with the next answer
