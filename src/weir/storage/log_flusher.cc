@@ -175,7 +175,10 @@ Task<Result<void>> LogFlusher::sync_files(Offset target) {
   for (const auto& segment : segments) {
     if (segment->is_synced()) continue;
     const int64_t bytes = segment->written_bytes();
-    WEIR_CO_TRY(const auto file, co_await segment->log_file());
+    std::shared_ptr<runtime::File> file = segment->open_log_file();
+    if (file == nullptr) {
+      WEIR_CO_TRY(file, co_await segment->log_file());
+    }
     WEIR_CO_CHECK(co_await file->sync_data());
     segment->on_synced(bytes);
   }

@@ -31,21 +31,20 @@ struct RealOffload::Pool : std::enable_shared_from_this<Pool> {
   }
 
   void put(Queued queued) {
-    {
-      const std::lock_guard lock(mutex);
-      if (waiting.size() < kOffloadJobsMax) {
-        waiting.push_back(queued);
-        // A thread that was woken for an earlier job is idle until it has taken it: it does not count for this one.
-        if (waiting.size() > idle && threads.size() < threads_max) {
-          const std::string thread_name = name + "." + std::to_string(threads.size());
-          threads.emplace_back([self = shared_from_this(), thread_name] { self->work(thread_name); });
-        } else if (idle > 0) {
-          wake.notify_one();
-        }
-        return;
-      }
+    std::unique_lock lock(mutex);
+    if (waiting.size() >= kOffloadJobsMax) {
+      lock.unlock();
+      return run(queued);
     }
-    run(queued);
+    waiting.push_back(queued);
+    // A thread that was woken for an earlier job is idle until it has taken it: it does not count for this one.
+    if (waiting.size() > idle && threads.size() < threads_max) {
+      const std::string thread_name = name + "." + std::to_string(threads.size());
+      threads.emplace_back([self = shared_from_this(), thread_name] { self->work(thread_name); });
+    } else if (idle > 0) {
+      lock.unlock();  // or the woken thread would preempt this one only to wait for the mutex
+      wake.notify_one();
+    }
   }
   void work(const std::string& thread_name) {
     pthread_setname_np(pthread_self(), thread_name.substr(0, 15).c_str());
