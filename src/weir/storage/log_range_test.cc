@@ -35,13 +35,15 @@ Task<void> ranges_are_reads(runtime::Environment& env, uint64_t seed, bool reope
   }
   const Offset end = (*log)->end_offset();
   int found = 0;
+  Offset next = end;
   for (int i = 0; i < 400; ++i) {
-    const Offset from(prng.between(0, end.value() - 1));
+    const Offset from = next < end && prng.chance(50) ? next : Offset(prng.between(0, end.value() - 1));
     const Offset below = prng.chance(40) ? end : Offset(prng.between(from.value() + 1, end.value()));
     const size_t bytes_max = 1 + prng.below(30'000);
     const auto range = co_await (*log)->find_range(from, below, bytes_max);
     if (!range) continue;
     ++found;
+    next = range->next_offset;
     EXPECT_LE(range->file.size, bytes_max);
     Bytes bytes(range->file.size);
     auto* const file = dynamic_cast<runtime::File*>(range->file.source.get());
@@ -64,6 +66,28 @@ TEST(LogRange, is_what_a_read_gives) {
     runtime::Environment environment = node.environment();
     world.run(node, ranges_are_reads(environment, seed, seed % 2 == 0));
   }
+}
+
+Task<void> range_after_truncation(runtime::Environment& env) {
+  LogKit kit(env, 1);
+  kit.range_bytes_min = 1;
+  auto opened = co_await kit.open({}, {.clean = false});
+  Log& log = **opened;
+  for (int i = 0; i < 5; ++i) (void)log.append(make_batch({.value_bytes = 100}), client());
+  EXPECT_TRUE(co_await log.written(log.end_offset(), Deadline::never()));
+  EXPECT_TRUE(co_await log.find_range(Offset(0), Offset(5), 100'000));
+  EXPECT_TRUE(co_await log.truncate_to(Offset(2)));
+  for (int i = 0; i < 4; ++i) (void)log.append(make_batch({.value_bytes = 300}), client());
+  EXPECT_TRUE(co_await log.written(log.end_offset(), Deadline::never()));
+  const auto range = co_await log.find_range(Offset(5), Offset(6), 100'000);
+  EXPECT_TRUE(range && range->file.size == make_batch({.value_bytes = 300}).size());
+}
+// Property: after a truncation, the offset at which the last range ended is looked up again. Fails if its old position is used.
+TEST(LogRange, forgets_its_position_at_a_truncation) {
+  SimWorld world(5);
+  runtime::SimNode& node = world.add_node("broker");
+  runtime::Environment environment = node.environment();
+  world.run(node, range_after_truncation(environment));
 }
 
 Task<void> no_more_than_may_be_lent(runtime::Environment& env) {

@@ -140,6 +140,11 @@ Task<Result<ReadResult>> LogReader::read(Offset from, Offset below, size_t bytes
   co_return empty;
 }
 
+std::optional<int64_t> LogReader::known_position(const Segment& segment, Offset from) const {
+  const bool is_same_file = last_range_.generation == segments_.generation() && last_range_.segment == segment.base_offset();
+  return is_same_file && last_range_.next_offset == from ? std::optional(last_range_.position) : std::nullopt;
+}
+
 Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, size_t bytes_max) {
   below = std::min(below, context_.offsets.written);
   if (context_.status.has_failed() || segments_.is_truncating() || from < context_.offsets.local_start() || from >= below ||
@@ -151,13 +156,17 @@ Task<std::optional<LogRange>> LogReader::find_range(Offset from, Offset below, s
   const bool is_finished = segments_.is_behind_writer(*segment);
   const Offset segment_end = is_finished ? segments_[index + 1]->base_offset() : context_.offsets.written;
   below = std::min(below, segment_end);
-  Result<std::optional<LogRange>> range =
-      co_await segment->reader().find_range(from, below, segment_end, bytes_max, context_.services.range_bytes_min);
+  Result<std::optional<LogRange>> range = co_await segment->reader().find_range(
+      from, below, segment_end, bytes_max, context_.services.range_bytes_min, known_position(*segment, from));
   repair_index_if_corrupt(segment);
   // Deletion, truncation, corruption or lack of file descriptors: the caller falls back to read(), which reports the cause.
   if (!range || context_.status.has_failed() || segment->is_removed() || generation != segments_.generation() ||
       from < context_.offsets.local_start())
     co_return std::nullopt;
+  if (const std::optional<LogRange>& found = *range) {
+    const auto end = static_cast<int64_t>(found->file.position + found->file.size);
+    last_range_ = {generation, segment->base_offset(), found->next_offset, end};
+  }
   co_return std::move(*range);
 }
 

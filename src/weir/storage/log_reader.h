@@ -65,6 +65,15 @@ class LogReader {
   Task<Result<std::vector<AbortedTransaction>>> aborted_transactions(Offset from, Offset below);
 
  private:
+  // Where a file range has ended. A sequential reader continues there, and needs no index lookup for it.
+  struct RangeEnd {
+    uint64_t generation = 0;  // of the segment list
+    Offset segment = kNoOffset;
+    Offset next_offset = kNoOffset;
+    int64_t position = 0;
+  };
+
+  std::optional<int64_t> known_position(const Segment& segment, Offset from) const;
   Task<void> wait_for_maintenance();
   template <typename Lookup>
   auto retry_until_stable(Lookup lookup) -> decltype(lookup());
@@ -80,6 +89,7 @@ class LogReader {
   LogFlusher& flusher_;
   runtime::TaskGroup& tasks_;
   LogTail tail_;
+  RangeEnd last_range_;
 };
 
 }  // namespace weir::storage

@@ -5,12 +5,23 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/runtime/cached_file.h"
 
 namespace weir::storage {
 namespace {
 
 constexpr size_t kSlackBytes = 8 << 10;  // read in addition to the request, to skip batches before `from`
 constexpr size_t kStepBytes = 4 << 10;   // the read size while skipping: the usual index interval
+
+constexpr size_t kPrefetchBytesMax = 2 << 20;  // limits how long one read occupies an I/O thread
+
+// Loads a range together with the batch header at its end. Reading that header first would leave a single cached page in the way
+// of the kernel's readahead, which then takes more than twice the CPU time.
+Task<void> prefetch_range(runtime::File& file, int64_t begin, int64_t end) {
+  auto* const cached = dynamic_cast<runtime::CachedFile*>(&file);
+  const size_t size = static_cast<size_t>(end - begin) + record::kHeaderBytes;
+  if (cached != nullptr && size <= kPrefetchBytesMax) co_await cached->prefetch(static_cast<uint64_t>(begin), size);
+}
 
 struct SteppedOver {
   size_t bytes = 0;                       // of the batches that end before `from`; can exceed the chunk
@@ -122,12 +133,14 @@ Task<Result<std::optional<int64_t>>> SegmentReader::position_of(runtime::File& f
 
 // A range ends at the end of the written data or at an offset index entry, so the batches in between need not be read.
 Task<Result<std::optional<LogRange>>> SegmentReader::find_range(Offset from, Offset below, Offset written_end, size_t bytes_max,
-                                                                size_t bytes_min) {
+                                                                size_t bytes_min, std::optional<int64_t> begin) {
   WEIR_ASSERT(from < below && below <= written_end, from, below, written_end);
   const int64_t end = data_.written_bytes;
   if (indexes_damaged_ || end < static_cast<int64_t>(bytes_min)) co_return std::nullopt;
   WEIR_CO_TRY(auto file, co_await data_.log_file());
-  WEIR_CO_TRY(const std::optional<int64_t> begin, co_await position_of(*file, from, end));
+  if (!begin) {
+    WEIR_CO_TRY(begin, co_await position_of(*file, from, end));
+  }
   if (!begin) co_return std::nullopt;
   const int64_t limit = *begin + static_cast<int64_t>(std::min(bytes_max, size_t{INT32_MAX}));
   const auto range_to = [&](int64_t to, Offset next) -> std::optional<LogRange> {
@@ -147,6 +160,7 @@ Task<Result<std::optional<LogRange>>> SegmentReader::find_range(Offset from, Off
   const Result<std::optional<OffsetEntry>> entry =
       co_await data_.offset_index.last_where(data_.files, data_.path(kOffsetIndexSuffix), fits);
   if (!entry || !*entry || (*entry)->position <= *begin) co_return std::nullopt;
+  co_await prefetch_range(*file, *begin, (*entry)->position);
   WEIR_CO_TRY(const std::optional<record::BatchSpan> named, co_await verified_span(**entry));
   if (!named || !named->first_offset) co_return std::nullopt;  // a legacy message does not store its first offset
   co_return range_to((*entry)->position, *named->first_offset);

@@ -40,9 +40,9 @@ class SegmentReader {
   Task<Result<SegmentRead>> read(Offset from, Offset below, size_t bytes_max, bool at_least_one_batch);
   // The zero-copy variant of read(): returns the position and length of the batches in the file, from `bytes_min` to `bytes_max`
   // bytes, without reading them. `written_end` is the offset after the last batch written to this segment, and must be at least
-  // `below`. Returns nullopt if the caller must use read() instead.
+  // `below`. `begin` is the position of the first batch, if known. Returns nullopt if the caller must use read() instead.
   Task<Result<std::optional<LogRange>>> find_range(Offset from, Offset below, Offset written_end, size_t bytes_max,
-                                                   size_t bytes_min);
+                                                   size_t bytes_min, std::optional<int64_t> begin);
   // Scans to the end of the written data, starting no later than the batch with `offset`. kNoOffset starts at the first batch.
   Task<Result<SegmentScan>> scan_from(Offset offset, size_t chunk_bytes = SegmentScan::kChunkBytes);
 

@@ -104,7 +104,16 @@ class SparseIndex {
  private:
   static constexpr size_t kReadEntries = 512;   // of the file, once the search has come close
 
+  struct Match {
+    std::optional<Entry> entry;
+    size_t next = 0;   // the number of the entry after it
+  };
+  // last_where() among the entries [first, end) of the file, with one read.
+  template <typename Before>
+  static runtime::Task<Result<Match>> last_between(runtime::File& file, size_t first, size_t end, Before goes_before);
+
   FileCache::Handle handle_;
+  size_t last_found_ = 0;   // in the file; only a hint
   size_t in_file_ = 0;
   std::optional<Entry> last_in_file_;   // when known
   std::vector<Entry> tail_;
@@ -127,6 +136,15 @@ runtime::Task<Result<std::optional<Entry>>> SparseIndex<Entry>::last_where(FileC
   }
   if (in_file_ == 0) co_return std::nullopt;
   WEIR_CO_TRY(const auto file, co_await files.get(handle_, std::move(path), runtime::OpenMode::kReadWrite));
+  // A sequential reader needs an entry shortly after the previous one.
+  if (in_file_ > kReadEntries && last_found_ < in_file_) {
+    const size_t end = std::min(last_found_ + kReadEntries, in_file_);
+    WEIR_CO_TRY(const Match near, co_await last_between(*file, last_found_, end, goes_before));
+    if (near.entry && near.next < end) {
+      last_found_ = near.next - 1;
+      co_return near.entry;
+    }
+  }
   // [0, low) go before, [high, in_file) do not.
   size_t low = 0;
   size_t high = in_file_;
@@ -138,15 +156,23 @@ runtime::Task<Result<std::optional<Entry>>> SparseIndex<Entry>::last_where(FileC
     if (goes_before(Entry::decode(bytes))) low = middle + 1;
     else high = middle;
   }
-  const size_t first = low == 0 ? 0 : low - 1;
-  std::vector<std::byte> bytes((high - first) * Entry::kBytes);
-  WEIR_CO_TRY(const size_t count, co_await file->read_at(first * Entry::kBytes, bytes));
+  WEIR_CO_TRY(const Match found, co_await last_between(*file, low == 0 ? 0 : low - 1, high, goes_before));
+  if (found.entry) last_found_ = found.next - 1;
+  co_return found.entry;
+}
+
+template <typename Entry>
+template <typename Before>
+auto SparseIndex<Entry>::last_between(runtime::File& file, size_t first, size_t end, Before goes_before)
+    -> runtime::Task<Result<Match>> {
+  std::vector<std::byte> bytes((end - first) * Entry::kBytes);
+  WEIR_CO_TRY(const size_t count, co_await file.read_at(first * Entry::kBytes, bytes));
   if (count < bytes.size()) co_return fail(ErrorCode::kCorruptMessage, "unexpected end of index file");
-  std::optional<Entry> found;
+  Match found{std::nullopt, first};
   for (size_t at = 0; at < bytes.size(); at += Entry::kBytes) {
     const Entry entry = Entry::decode(bytes.data() + at);
     if (!goes_before(entry)) break;
-    found = entry;
+    found = {entry, found.next + 1};
   }
   co_return found;
 }

@@ -47,7 +47,8 @@ int write_all_parts(int fd, uint64_t position, std::span<const ByteView> parts) 
       if (parts[i].size() > from) pieces[count++] = {const_cast<std::byte*>(parts[i].data()) + from, parts[i].size() - from};
     }
     if (count == 0) return 0;
-    const ssize_t written = ::pwritev(fd, pieces, static_cast<int>(count), static_cast<off_t>(position));
+    const ssize_t written = count == 1 ? ::pwrite(fd, pieces[0].iov_base, pieces[0].iov_len, static_cast<off_t>(position))
+                                       : ::pwritev(fd, pieces, static_cast<int>(count), static_cast<off_t>(position));
     if (written < 0) {
       if (errno == EINTR) continue;
       return errno;
@@ -168,6 +169,22 @@ Result<size_t> RealFile::read_cached(uint64_t position, MutableBytes into) {
   if (done.error == 0 || (done.error == EAGAIN && done.count > 0)) return done.count;
   if (done.error == EAGAIN) return fail(ErrorCode::kUnavailable);
   return disk_failure("read", path_, done.error);
+}
+
+Task<void> RealFile::prefetch(uint64_t position, size_t size) {
+  if (cached_bytes(fd(), position + size - 1, 1) == size_t{0}) (void)co_await ensure_cached(loop_, position, size);
+}
+
+Task<bool> RealFile::ensure_cached(RealLoop& caller, uint64_t position, size_t size) {
+  if (seems_cached(fd(), position, size)) co_return true;
+  if (!is_cacheable_) co_return false;
+  const auto load = [this, position, size] {
+    if (!load_into_cache(fd(), position, size)) return false;
+    if (seems_cached(fd(), position, size)) return true;
+    is_cacheable_ = seems_cached(fd(), position + size - 1, 1);
+    return false;
+  };
+  co_return co_await offload_.run(caller, load);
 }
 
 Task<Result<void>> RealFile::write_at(uint64_t position, std::span<const ByteView> parts) {

@@ -1,6 +1,7 @@
 // An open file of RealDisk.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 
@@ -24,6 +25,11 @@ class RealFile final : public File, public CachedFile {
   Result<uint64_t> size() const override;
   const std::string& path() const override { return path_; }
   void leave_cache() override { drop_cached(descriptor_->fd); }
+  Task<void> prefetch(uint64_t position, size_t size) override;
+
+  // Returns whether the range is in the page cache, after the offload pool has loaded what was missing. Runs on any shard, whose
+  // loop is `caller`.
+  Task<bool> ensure_cached(RealLoop& caller, uint64_t position, size_t size);
 
   int fd() const { return descriptor_->fd; }
 
@@ -49,6 +55,7 @@ class RealFile final : public File, public CachedFile {
   std::shared_ptr<RealDisk::Accounts> accounts_;
   std::string path_;
   std::shared_ptr<Descriptor> descriptor_;
+  std::atomic<bool> is_cacheable_ = true;  // false if the file system does not cache pages, or does not report them
 };
 
 }  // namespace weir::runtime

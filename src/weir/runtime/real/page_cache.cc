@@ -1,6 +1,7 @@
 #include "weir/runtime/real/page_cache.h"
 
 #include <fcntl.h>
+#include <sys/sendfile.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -64,6 +65,17 @@ bool seems_cached(int fd, uint64_t position, size_t size) {
     if (!can_read_now(fd, position + at)) return false;
   }
   return can_read_now(fd, position + size - 1);
+}
+
+// Unlike readahead(2), this waits for the pages, and continues the kernel's sequential readahead.
+bool load_into_cache(int fd, uint64_t position, size_t size) {
+  const int sink = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+  if (sink < 0) return false;
+  (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_SEQUENTIAL);  // doubles the readahead
+  auto at = static_cast<off_t>(position);
+  const ssize_t count = ::sendfile(sink, fd, &at, size);
+  ::close(sink);
+  return count == static_cast<ssize_t>(size);
 }
 
 void drop_cached(int fd) { (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED); }  // advice: without it nothing is wrong

@@ -16,6 +16,9 @@ std::optional<size_t> cached_bytes(int fd, uint64_t position, size_t size);
 // `size` > 0.
 bool seems_cached(int fd, uint64_t position, size_t size);
 
+// Reads [position, position + size) into the page cache without copying it, and waits for the disk. False if that has failed.
+bool load_into_cache(int fd, uint64_t position, size_t size);
+
 // What is not dirty leaves the page cache.
 void drop_cached(int fd);
 

@@ -67,6 +67,14 @@ TEST_F(PageCache, finds_one_missing_page) {
   EXPECT_EQ(cached_bytes(fd_, kHoleFrom + kHoleBytes, kHoleBytes), 0u);
 }
 
+// Property: a loaded range can be sent without waiting. Fails if the call only starts the read, or accepts a short one.
+TEST_F(PageCache, loads_a_range) {
+  drop_cached(fd_);
+  EXPECT_TRUE(load_into_cache(fd_, kHoleFrom + 1, kFileBytes / 2));
+  EXPECT_TRUE(seems_cached(fd_, kHoleFrom + 1, kFileBytes / 2));
+  EXPECT_FALSE(load_into_cache(fd_, kFileBytes - 1, 2));
+}
+
 // Property: a file that was synced leaves memory when it is told to. Fails when the advice covers a part of it.
 TEST_F(PageCache, what_is_dropped_is_not_there) {
   ASSERT_TRUE(seems_cached(fd_, 0, kFileBytes));

@@ -11,7 +11,6 @@
 
 #include "weir/runtime/real/address.h"
 #include "weir/runtime/real/file.h"
-#include "weir/runtime/real/page_cache.h"
 #include "weir/runtime/real/network.h"
 
 namespace weir::runtime {
@@ -129,7 +128,8 @@ RealStream::Sent RealStream::send_more(std::span<const ByteView> parts, Progress
   message.msg_iovlen = count;
   ssize_t sent;
   do {
-    sent = ::sendmsg(watch_->fd(), &message, flags);
+    // send() spares the kernel the copies of the header and of the vector.
+    sent = count == 1 ? ::send(watch_->fd(), pieces[0].iov_base, pieces[0].iov_len, flags) : ::sendmsg(watch_->fd(), &message, flags);
   } while (sent < 0 && errno == EINTR);
   if (sent < 0) return errno == EAGAIN ? Sent::kWouldBlock : Sent::kFailed;
   auto rest = static_cast<size_t>(sent);
@@ -150,7 +150,8 @@ Task<Result<void>> RealStream::write_file(const FileRange& range) {
   for (size_t done = 0; done < range.size;) {
     const size_t size = std::min(kChunk, range.size - done);
     const FileRange chunk{range.source, range.position + done, size};
-    const bool is_cached = file != nullptr && seems_cached(file->fd(), chunk.position, size);
+    bool is_cached = false;
+    if (file != nullptr) is_cached = co_await file->ensure_cached(watch_->loop(), chunk.position, size);
     Result<void> sent;
     if (is_cached) sent = co_await send_cached(file->fd(), chunk);
     else sent = co_await Stream::write_file(chunk);
