@@ -1,6 +1,7 @@
 // The floor: the least a broker can do. It receives Produce v7 frames, checks each batch's CRC-32C, writes the batch to its
-// partition's file and answers; it answers Fetch v11 by sendfile from the same files. Nothing else: no other request, no
-// index, no recovery, no topics. What a broker costs above this is what its being a broker costs.
+// partition's file and answers; it answers Fetch v11 by sendfile from the same files. It answers ApiVersions, Metadata
+// and ListOffsets as far as librdkafka needs them to read the topic "floor" from its start. Nothing else: no recovery, no groups.
+// What a broker costs above this is what its being a broker costs.
 //
 //   floor PORT DIRECTORY [flush]          with `flush`, fdatasync before each answer
 //
@@ -14,8 +15,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "wire.h"
@@ -25,6 +28,7 @@ namespace {
 
 constexpr std::size_t kReadBytes = 1 << 20;
 constexpr std::int32_t kFrameBytesMax = 100 << 20;
+constexpr useconds_t kEmptyFetchWaitUs = 100'000;  // instead of a long poll
 
 struct Entry {
   std::int64_t offset;
@@ -38,6 +42,14 @@ struct Partition {
   std::vector<Entry> entries;  // one for each batch
 };
 
+// The fields of a Fetch response up to a partition's records, and those records.
+struct FetchPart {
+  std::string head;
+  int file;
+  off_t from;
+  off_t to;
+};
+
 struct Connection {
   int fd = -1;
   std::string in;  // a buffer: its size is its capacity, kept from read to read
@@ -47,7 +59,7 @@ struct Connection {
 
 class Floor {
  public:
-  Floor(int port, std::string folder, bool flush) : folder_(std::move(folder)), flush_(flush) { listen_on(port); }
+  Floor(int port, std::string folder, bool flush) : port_(port), folder_(std::move(folder)), flush_(flush) { listen_on(port); }
 
   [[noreturn]] void run() {
     std::vector<epoll_event> events(64);
@@ -119,8 +131,7 @@ class Floor {
         break;
       }
       char* frame = connection.in.data() + connection.parsed + 4;
-      const auto api = get<std::int16_t>(frame);
-      if (!(api == 0 ? produce(connection.fd, frame) : api == 1 && fetch(connection.fd, frame))) {
+      if (!dispatch(connection.fd, frame)) {
         return false;
       }
       connection.parsed += 4 + static_cast<std::size_t>(size);
@@ -129,6 +140,79 @@ class Floor {
     std::memmove(connection.in.data(), connection.in.data() + connection.parsed, connection.filled);
     connection.parsed = 0;
     return true;
+  }
+
+  bool dispatch(int fd, char* frame) {
+    switch (get<std::int16_t>(frame)) {
+      case 0: return produce(fd, frame);
+      case 1: return fetch(fd, frame);
+      case 2: return list_offsets(fd, frame);
+      case 3: return metadata(fd, frame);
+      case 18: return api_versions(fd, frame);
+      default: return false;
+    }
+  }
+
+  // Leaves room for the size.
+  static std::string response_to(const char* frame) { return std::string(4, '\0').append(frame + 4, 4); }
+
+  // Version 3.
+  static bool api_versions(int fd, const char* frame) {
+    constexpr std::int16_t kLastVersions[][2] = {{0, 7}, {1, 11}, {2, 1}, {3, 0}, {18, 3}};
+    std::string answer = response_to(frame);
+    put<std::int16_t>(answer, 0);
+    put<std::int8_t>(answer, std::size(kLastVersions) + 1);
+    for (const auto& [key, last] : kLastVersions) {
+      put<std::int16_t>(answer, key);
+      put<std::int16_t>(answer, 0);
+      put<std::int16_t>(answer, last);
+      put<std::int8_t>(answer, 0);
+    }
+    put<std::int32_t>(answer, 0);
+    put<std::int8_t>(answer, 0);
+    return reply(fd, answer);
+  }
+
+  // Version 0.
+  bool metadata(int fd, const char* frame) const {
+    constexpr std::int32_t kNode = 1;
+    std::string answer = response_to(frame);
+    put<std::int32_t>(answer, 1);
+    put<std::int32_t>(answer, kNode);
+    put_text(answer, "127.0.0.1");
+    put<std::int32_t>(answer, port_);
+    put<std::int32_t>(answer, 1);
+    put<std::int16_t>(answer, 0);
+    put_text(answer, "floor");
+    put<std::int32_t>(answer, static_cast<std::int32_t>(partitions_.size()));
+    for (const auto& entry : partitions_) {
+      put<std::int16_t>(answer, 0);
+      for (const std::int32_t field : {entry.first, kNode, 1, kNode, 1, kNode}) {  // index, leader, replicas, ISR
+        put<std::int32_t>(answer, field);
+      }
+    }
+    return reply(fd, answer);
+  }
+
+  // Copies the only topic of a request and its number of partitions to the response. Returns that number.
+  static std::int32_t repeat_topic(const char*& at, std::string& answer) {
+    const std::size_t size = 4 + 2 + static_cast<std::size_t>(get<std::int16_t>(at + 4)) + 4;
+    answer.append(at, size);
+    at += size;
+    return get<std::int32_t>(at - 4);
+  }
+
+  // Version 1. Always the log start offset.
+  static bool list_offsets(int fd, const char* frame) {
+    const char* at = after_header(frame) + 4;
+    std::string answer = response_to(frame);
+    for (std::int32_t left = repeat_topic(at, answer); left > 0; --left, at += 4 + 8) {
+      answer.append(at, 4);
+      put<std::int16_t>(answer, 0);
+      put<std::int64_t>(answer, -1);
+      put<std::int64_t>(answer, 0);
+    }
+    return reply(fd, answer);
   }
 
   Partition& partition(std::int32_t index) {
@@ -143,15 +227,11 @@ class Floor {
     return found;
   }
 
-  // Both kinds of frame come from our own generator: one topic, one partition.
-  static const char* after_header(const char* frame, std::int32_t& correlation) {
-    correlation = get<std::int32_t>(frame + 4);
-    return frame + 10 + get<std::int16_t>(frame + 8);
-  }
+  static const char* after_header(const char* frame) { return frame + 10 + get<std::int16_t>(frame + 8); }
 
+  // The frame comes from our own generator: one topic, one partition.
   bool produce(int fd, char* frame) {
-    std::int32_t correlation = 0;
-    const char* at = after_header(frame, correlation) + 2 + 2 + 4 + 4;
+    const char* at = after_header(frame) + 2 + 2 + 4 + 4;
     const std::string topic(at + 2, static_cast<std::size_t>(get<std::int16_t>(at)));
     at += 2 + topic.size() + 4;
     const auto index = get<std::int32_t>(at);
@@ -172,9 +252,7 @@ class Floor {
     if (flush_ && fdatasync(target.fd) != 0) {
       die("fdatasync failed");
     }
-    std::string answer;
-    put<std::int32_t>(answer, 0);
-    put<std::int32_t>(answer, correlation);
+    std::string answer = response_to(frame);
     put<std::int32_t>(answer, 1);
     put_text(answer, topic);
     put<std::int32_t>(answer, 1);
@@ -187,62 +265,68 @@ class Floor {
     target.entries.push_back({target.next, target.bytes});
     target.next += get<std::int32_t>(batch + 23) + 1;
     target.bytes += static_cast<std::int64_t>(size);
-    return reply(fd, answer, 0);
+    return reply(fd, answer);
   }
 
-  bool fetch(int fd, char* frame) {
-    std::int32_t correlation = 0;
-    const char* at = after_header(frame, correlation) + 4 + 4 + 4;
-    at += 4 + 1 + 4 + 4 + 4;
-    const std::string topic(at + 2, static_cast<std::size_t>(get<std::int16_t>(at)));
-    at += 2 + topic.size() + 4;
+  // `at` is a partition of a Fetch request. Its fields in the response are appended to `head`.
+  FetchPart fetch_part(const char* at, std::string head) {
     const auto index = get<std::int32_t>(at);
-    const auto offset = get<std::int64_t>(at + 8);
-    const auto limit = static_cast<std::int64_t>(get<std::int32_t>(at + 24));
-    Partition& source = partition(index);
-    const auto by_offset = [](const Entry& entry, std::int64_t wanted) { return entry.offset < wanted; };
-    const auto first = std::lower_bound(source.entries.begin(), source.entries.end(), offset, by_offset);
-    off_t from = first == source.entries.end() ? source.bytes : first->position;
-    const std::int64_t size = std::min(limit, source.bytes - from);
-    std::string answer;
-    put<std::int32_t>(answer, 0);
-    put<std::int32_t>(answer, correlation);
-    put<std::int32_t>(answer, 0);
-    put<std::int16_t>(answer, 0);
-    put<std::int32_t>(answer, 0);
-    put<std::int32_t>(answer, 1);
-    put_text(answer, topic);
-    put<std::int32_t>(answer, 1);
-    put<std::int32_t>(answer, index);
-    put<std::int16_t>(answer, 0);
-    put<std::int64_t>(answer, source.next);
-    put<std::int64_t>(answer, source.next);
-    put<std::int64_t>(answer, 0);
-    put<std::int32_t>(answer, -1);
-    put<std::int32_t>(answer, -1);
-    put<std::int32_t>(answer, static_cast<std::int32_t>(size));
-    if (!reply(fd, answer, size)) {
+    const Partition& source = partition(index);
+    const auto first = std::ranges::lower_bound(source.entries, get<std::int64_t>(at + 8), {}, &Entry::offset);
+    const off_t from = first == source.entries.end() ? source.bytes : first->position;
+    const std::int64_t size = std::min<std::int64_t>(get<std::int32_t>(at + 24), source.bytes - from);
+    put<std::int32_t>(head, index);
+    put<std::int16_t>(head, 0);
+    put<std::int64_t>(head, source.next);
+    put<std::int64_t>(head, source.next);
+    put<std::int64_t>(head, 0);
+    put<std::int32_t>(head, -1);
+    put<std::int32_t>(head, -1);
+    put<std::int32_t>(head, static_cast<std::int32_t>(size));
+    return {std::move(head), source.fd, from, from + size};
+  }
+
+  bool fetch(int fd, const char* frame) {
+    const char* at = after_header(frame) + 4 + 4 + 4 + 4 + 1 + 4 + 4;
+    std::string head = response_to(frame);
+    head.append(4 + 2 + 4, '\0');  // throttle time, error, session
+    std::vector<FetchPart> parts;
+    std::int64_t bytes = 0;
+    bool has_records = false;
+    for (std::int32_t left = repeat_topic(at, head); left > 0; --left, at += 4 + 4 + 8 + 8 + 4) {
+      const FetchPart& part = parts.emplace_back(fetch_part(at, std::exchange(head, {})));
+      bytes += std::ssize(part.head) + part.to - part.from;
+      has_records = has_records || part.to > part.from;
+    }
+    if (!has_records) {
+      usleep(kEmptyFetchWaitUs);
+    }
+    std::string size;
+    put<std::int32_t>(size, static_cast<std::int32_t>(bytes - 4));
+    parts.at(0).head.replace(0, 4, size);
+    return std::ranges::all_of(parts, [fd](FetchPart& part) { return send_part(fd, part); });
+  }
+
+  static bool send_part(int fd, FetchPart& part) {
+    if (send(fd, part.head.data(), part.head.size(), part.to > part.from ? MSG_MORE : 0) != std::ssize(part.head)) {
       return false;
     }
-    for (std::int64_t left = size; left > 0;) {
-      const ssize_t sent = sendfile(fd, source.fd, &from, static_cast<std::size_t>(left));
-      if (sent <= 0) {
+    while (part.from < part.to) {
+      if (sendfile(fd, part.file, &part.from, static_cast<std::size_t>(part.to - part.from)) <= 0) {
         return false;
       }
-      left -= sent;
     }
     return true;
   }
 
-  // Sends the head of an answer; `more` bytes of it follow from a file.
-  static bool reply(int fd, std::string& answer, std::int64_t more) {
+  static bool reply(int fd, std::string& answer) {
     std::string size;
-    put<std::int32_t>(size, static_cast<std::int32_t>(answer.size() - 4 + static_cast<std::size_t>(more)));
+    put<std::int32_t>(size, static_cast<std::int32_t>(answer.size() - 4));
     answer.replace(0, 4, size);
-    const int flags = MSG_NOSIGNAL | (more > 0 ? MSG_MORE : 0);
-    return send(fd, answer.data(), answer.size(), flags) == static_cast<ssize_t>(answer.size());
+    return send(fd, answer.data(), answer.size(), 0) == std::ssize(answer);
   }
 
+  int port_;
   std::string folder_;
   bool flush_;
   int listener_ = -1;
@@ -259,6 +343,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "usage: floor PORT DIRECTORY [flush]\n");
     return 2;
   }
+  std::signal(SIGPIPE, SIG_IGN);
   bench::Floor floor(std::atoi(argv[1]), argv[2], argc > 3 && std::string(argv[3]) == "flush");
   floor.run();
 }

@@ -3,7 +3,10 @@
 A side is harness.Weir, harness.Kafka or Floor: it has a name, a port and a pid, and can be started, stopped and wiped.
 """
 
+import contextlib
+import ctypes
 import os
+import pathlib
 import re
 import shutil
 import subprocess
@@ -20,12 +23,14 @@ from support.ports import free_ports, is_listening  # noqa: E402
 
 BUILD = os.path.join(ROOT, "build", "bench")
 PROGRAMS = os.path.join(BUILD, "build")
-TICK = os.sysconf("SC_CLK_TCK")
 
 # Files of deleted topics go at once on both sides, as the floor's do: else each run writes into page cache that the machine
 # has to find first, and pays for that.
 QUICK_DELETE = "log.segment.delete.delay.ms=100"
 
+
+# The consumer's default for receive.buffer.bytes, which ConsumerPerformance would raise to 2 MiB.
+JAVA_RECEIVE_BUFFER_BYTES = 64 << 10
 
 # A TLS listener beside the plaintext one, for the option tls=1 of the load generator.
 TLS_PORT_OFFSET = 3
@@ -53,9 +58,11 @@ def build_programs():
 
 
 def cpu_seconds(pid):
-    with open(f"/proc/{pid}/stat", encoding="utf-8") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / TICK
+    """User and system time of all threads, from the process's CPU clock: /proc/PID/stat counts in steps of 10 ms."""
+    clock = ctypes.c_int()
+    if error := ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock)):
+        raise OSError(error, os.strerror(error))
+    return time.clock_gettime(clock.value)
 
 
 def resident_kib(pid):
@@ -65,6 +72,14 @@ def resident_kib(pid):
 
 def descriptors(pid):
     return len(os.listdir(f"/proc/{pid}/fd"))
+
+
+def evict_segments(side):
+    """Removes the broker's .log files from the page cache."""
+    for path in pathlib.Path(side.folder).rglob("*.log"):
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:
+            os.fdatasync(file)
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 class Measured:
@@ -285,6 +300,18 @@ class Bench:
 
     def lone(self, side, mode, topic, **options):
         return figures_of("lone", side, [mode, topic], options)
+
+    def java_consume(self, side, topic, count):
+        """Reads `count` records from the start, in a new group. Returns the number that arrived."""
+        line = [harness.PEER, "tool", "ConsumerPerformance", "--bootstrap-server", f"127.0.0.1:{side.port}", "--topic", topic,
+                "--num-records", str(count), "--timeout", "60000", "--hide-header", "--socket-buffer-size", str(JAVA_RECEIVE_BUFFER_BYTES)]
+        done = subprocess.run(line, stdout=subprocess.PIPE, text=True, timeout=900, check=True)
+        return int(done.stdout.splitlines()[-1].split(",")[4])
+
+    def librdkafka_consume(self, side, topic, count):
+        """The same with kcat, without a group."""
+        line = ["kcat", "-C", "-q", "-b", f"127.0.0.1:{side.port}", "-t", topic, "-o", "beginning", "-c", str(count), "-e", "-f", "%p:%o\n"]
+        return len(set(subprocess.run(line, stdout=subprocess.PIPE, timeout=900, check=True).stdout.split()))
 
     def perf(self, side, topic, count, size, throughput, *properties):
         line = [harness.PEER, "tool", "ProducerPerformance", "--topic", topic, "--num-records", str(count), "--record-size", str(size),

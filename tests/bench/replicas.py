@@ -10,6 +10,9 @@ end-to-end latency lasts from the time at which a batch of 100 records is due un
 turns, and each figure is the median of the runs. Before them, each cluster repeats the workload until JIT compilation takes less
 than a tenth of its CPU time, which takes the JVMs minutes.
 
+The Java client and librdkafka have their default options, and one producer writes to a topic of twelve partitions. The Java
+client's latency lasts until the acknowledgment, and includes its linger.ms of 5.
+
 weir is build/release/weir, or $WEIR.
 """
 
@@ -24,6 +27,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -33,9 +37,15 @@ from support.waiting import eventually  # noqa: E402
 
 NODES = (1, 2, 3)
 PARTITIONS = 4
+CLIENT_PARTITIONS = 12
+RECORD_BYTES = 1024
+JAVA_WARM_UP_SECONDS = 8
 WARM_UP_RUNS_MAX = 40
 COMPILER_SHARE_MAX = 0.1
 CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
+
+# Takes a bootstrap address, a topic and a number of records, and returns the output of the client.
+Producer = Callable[[str, str, int], str]
 
 
 def start_weir(folder, nodes, flush="true"):
@@ -123,6 +133,60 @@ def steady_cpu(bench, nodes):
     return cpu / (10 * bench.scale) * 100, cpu
 
 
+def java_produce(address: str, topic: str, count: int, size: int = RECORD_BYTES, rate: int = -1) -> str:
+    line = [lab.harness.PEER, "tool", "ProducerPerformance", "--bootstrap-server", address, "--topic", topic]
+    line += ["--num-records", str(count), "--record-size", str(size), "--throughput", str(rate)]
+    if rate > 0:
+        line += ["--warmup-records", str(JAVA_WARM_UP_SECONDS * rate)]
+    return subprocess.run(line, check=True, stdout=subprocess.PIPE, text=True, timeout=900).stdout
+
+
+def librdkafka_produce(address: str, topic: str, count: int) -> str:
+    records = ("x" * RECORD_BYTES + "\n") * count
+    line = ["kcat", "-P", "-b", address, "-t", topic]
+    return subprocess.run(line, input=records, check=True, stdout=subprocess.PIPE, text=True, timeout=900).stdout
+
+
+def stored_records(bench: lab.Bench, nodes: list, topic: str) -> int | None:
+    """Returns None while a partition has no leader."""
+    partitions = [{"PartitionIndex": index, "Timestamp": -1} for index in range(CLIENT_PARTITIONS)]
+    ends = []
+    for broker in nodes:
+        with bench.wire.connect(broker) as connection:
+            response = connection.call("ListOffsets", 7, {"ReplicaId": -1, "Topics": [{"Name": topic, "Partitions": partitions}]})
+        ends += [row["Offset"] for row in response["Topics"][0]["Partitions"] if row["ErrorCode"] == 0]
+    return sum(ends) if len(ends) == CLIENT_PARTITIONS else None
+
+
+def run_client(bench: lab.Bench, nodes: list, produce: Producer, count: int) -> tuple[str, float]:
+    """Returns the output of the producer, and the CPU time of the cluster."""
+    bench.made += 1
+    topic = f"bench-{bench.made}"
+    wanted = {"Name": topic, "NumPartitions": CLIENT_PARTITIONS, "ReplicationFactor": len(NODES)}
+    with bench.wire.connect(nodes[0]) as connection:
+        connection.call("CreateTopics", 7, {"TimeoutMs": 30000, "Topics": [wanted]})
+    eventually(lambda: stored_records(bench, nodes, topic) is not None, what=f"the leaders of {topic}")
+    before = sum(lab.cpu_seconds(broker.pid) for broker in nodes)
+    output = produce(f"127.0.0.1:{nodes[0].port}", topic, count)
+    cpu = sum(lab.cpu_seconds(broker.pid) for broker in nodes) - before
+    assert stored_records(bench, nodes, topic) == count, output
+    bench.drop(nodes[0], topic)
+    return output, cpu
+
+
+def client_cpu_per_gib(bench: lab.Bench, nodes: list, produce: Producer) -> tuple[float, float]:
+    count = int(400_000 * bench.scale)
+    cpu = run_client(bench, nodes, produce, count)[1]
+    return cpu / (count * RECORD_BYTES / 2**30), cpu
+
+
+def java_latency_ms(bench: lab.Bench, nodes: list) -> tuple[float, float]:
+    rate = 20_000
+    count = int(rate * (JAVA_WARM_UP_SECONDS + 10 * bench.scale))
+    output, cpu = run_client(bench, nodes, functools.partial(java_produce, size=100, rate=rate), count)
+    return float(re.findall(r"steady state.* (\d+) ms 99th", output)[-1]), cpu
+
+
 def compiler_seconds(nodes):
     """The CPU time of the JVMs' compiler threads."""
     seconds = 0
@@ -149,6 +213,9 @@ WORKLOADS = {
     "produce, 16 KiB batches, CPU s per GiB": lambda bench, nodes: cpu_per_gib(bench, nodes, count=8000, records=15),
     "20,000 records per second, % of a core": steady_cpu,
     "end-to-end p99 at 100,000 records per second, ms": latency_ms,
+    "produce with the Java client, CPU s per GiB": functools.partial(client_cpu_per_gib, produce=java_produce),
+    "produce with librdkafka, CPU s per GiB": functools.partial(client_cpu_per_gib, produce=librdkafka_produce),
+    "p99 of the Java client at 20,000 records per second, ms": java_latency_ms,
 }
 
 
