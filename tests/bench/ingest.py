@@ -1,4 +1,4 @@
-"""Load generators for ingestion over HTTP and MQTT. Each sends prepared bytes on one connection, and returns the MiB of records."""
+"""Load generators for HTTP and MQTT. Each sends prepared bytes on one connection, and returns the MiB of records."""
 
 import functools
 import gzip
