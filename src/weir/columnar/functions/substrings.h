@@ -2,7 +2,6 @@
 #pragma once
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -22,8 +21,8 @@ inline bool is_input_within_limit(const Frame& frame) {
 
 // `part_of(row)` returns a part of that row's text, or nullopt for NULL. If the part is not empty, `narrow(part)` then does the
 // same, while the text is being prefetched. Requires is_input_within_limit().
-template <typename PartOf, typename Narrow = std::identity>
-void write_substrings(Frame& frame, PartOf part_of, Narrow narrow = {}) {
+template <typename PartOf, typename Narrow>
+void write_substrings(Frame& frame, PartOf part_of, Narrow narrow) {
   constexpr uint32_t kPrefetchRows = 16;
   constexpr size_t kPrefetchBytesMin = 31;
   const uint32_t rows = frame.result.rows;
@@ -52,6 +51,11 @@ void write_substrings(Frame& frame, PartOf part_of, Narrow narrow = {}) {
     }
     return static_cast<size_t>(out - first);
   });
+}
+
+template <typename PartOf>
+void write_substrings(Frame& frame, PartOf part_of) {
+  write_substrings(frame, part_of, [](std::string_view part) { return part; });
 }
 
 }  // namespace weir::columnar
