@@ -18,6 +18,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/endian.h"
+#include "weir/base/ids.h"
 #include "weir/storage/file_cache.h"
 
 namespace weir::storage {
