@@ -167,6 +167,7 @@ TEST_F(DataflowPlanTest, growth_is_reported) {
   };
   EXPECT_THAT(message("CREATE SINK x AS SELECT a.v FROM e a JOIN e b USING (k)"),
               testing::MatchesRegex("WARNING .*join on k = k.*ttl.*time bound.*"));
+  EXPECT_EQ(message("CREATE SINK x AS SELECT v, i FROM e, generate_series(1, 3) AS i"), "");
   EXPECT_THAT(message("CREATE MATERIALIZED VIEW x AS SELECT k FROM e"), testing::MatchesRegex("WARNING .* all result rows.*"));
   EXPECT_THAT(message("CREATE ALERT x AS SELECT k, count(*) FROM e GROUP BY k"),
               testing::MatchesRegex("NOTICE .*\"group by k\".*"));

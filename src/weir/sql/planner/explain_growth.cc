@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/planner/explain_step.h"
+#include "weir/streams/ops/join_method.h"
 
 namespace weir::sql {
 namespace {
@@ -34,7 +35,12 @@ class GrowthAnalysis {
   }
 
   // A step cannot keep more than its inputs have rows.
-  Growth of_state(const PlanNode& step) { return std::min(state_of_step(step).growth, of_inputs(step)); }
+  Growth of_state(const PlanNode& step) {
+    if (step.kind == PlanNode::Kind::kJoin && step.method != nullptr &&
+        (streams::is_probed_in_first_epoch_only(step, 0) || streams::is_probed_in_first_epoch_only(step, 1)))
+      return Growth::kBounded;
+    return std::min(state_of_step(step).growth, of_inputs(step));
+  }
 
  private:
   Growth of_inputs(const PlanNode& step) {

@@ -38,14 +38,6 @@ constexpr size_t kTestedPairsPerStep = size_t{8} * columnar::kBatchRowsMax;
 constexpr size_t kTestedBytesPerStep = kStepBytesMax / 2;  // each pair also loads a spilled row, and may change an unmatched one
 constexpr size_t kExpiredJoinBytesPerStep = kStepBytesMax / 2;
 
-// Whether all rows of `step` derive from the single row of a query without FROM, such as those of VALUES.
-bool has_constant_rows(const PlanNode& step) {
-  using enum PlanNode::Kind;
-  if (step.inputs.empty()) return step.kind == kView && step.name.empty();
-  return (step.kind == kMap || step.kind == kUnnest || step.kind == kUnion) && step.method == nullptr &&
-         std::ranges::all_of(step.inputs, [](const PlanPtr& input) { return has_constant_rows(*input); });
-}
-
 class HashJoin final : public Operator {
  public:
   HashJoin(const PlanNode& step, const HashJoinSpec& spec, const std::string& name)
@@ -120,8 +112,7 @@ class HashJoin final : public Operator {
     Side(const PlanNode& step, size_t input, const JoinSideSpec& side, const std::string& name)
         : spec(side),
           is_preserved(input == 0 ? step.keeps_left : step.keeps_right),
-          is_probed_once(!side.expiry && has_constant_rows(*step.inputs[1 - input]) &&
-                         properties_of(*step.inputs[input]).is_append_only),
+          is_probed_once(!side.expiry && is_probed_in_first_epoch_only(step, input)),
           store(name, {side.counts_duplicates, is_preserved, side.expiry.has_value()}),
           band(side.band),
           rows(step, input) {}

@@ -69,6 +69,14 @@ std::string describe_join_limit(const std::string& time, const JoinTimeLimit& li
   return describe_join_expiry("the end of the window of " + time, limit.lag_us - limit.starts->longest_us());
 }
 
+// Whether all rows of `step` derive from the single row of a query without FROM, such as those of VALUES.
+bool has_constant_rows(const PlanNode& step) {
+  using enum PlanNode::Kind;
+  if (step.inputs.empty()) return step.kind == kView && step.name.empty();
+  return (step.kind == kMap || step.kind == kUnnest || step.kind == kUnion) && step.method == nullptr &&
+         std::ranges::all_of(step.inputs, [](const PlanPtr& input) { return has_constant_rows(*input); });
+}
+
 class HashJoinMethod final : public StepMethod {
  public:
   explicit HashJoinMethod(HashJoinSpec spec) : spec_(std::move(spec)) {}
@@ -92,6 +100,9 @@ class HashJoinMethod final : public StepMethod {
   StepState state(const PlanNode& step) const override {
     StepState state;
     state.keeps = step.temporal ? "the rows of the right input" : "the rows of both inputs";
+    // The growth does not reflect this, because stored plans depend on it.
+    if (is_probed_in_first_epoch_only(step, 0) || is_probed_in_first_epoch_only(step, 1))
+      state.keeps = "the rows of the first epoch";
     std::string_view unexpiring;
     for (size_t input = step.temporal ? 1 : 0; input < spec_.sides.size(); ++input) {
       const JoinSideSpec& side = spec_.sides[input];
@@ -176,6 +187,10 @@ class AsOfJoinMethod final : public StepMethod {
 };
 
 }  // namespace
+
+bool is_probed_in_first_epoch_only(const PlanNode& step, size_t input) {
+  return !step.temporal && has_constant_rows(*step.inputs[1 - input]) && properties_of(*step.inputs[input]).is_append_only;
+}
 
 std::shared_ptr<const StepMethod> hash_join_method(HashJoinSpec spec) {
   return std::make_shared<HashJoinMethod>(std::move(spec));

@@ -57,6 +57,9 @@ struct HashJoinSpec {
 };
 std::shared_ptr<const StepMethod> hash_join_method(HashJoinSpec spec);
 
+// Whether `input` of a hash join is append-only and joined with constant rows, so that its later rows need not be stored.
+bool is_probed_in_first_epoch_only(const PlanNode& step, size_t input);
+
 // The columns that follow those of the table in the right input of a kVersion join: _timestamp, _partition and _offset. The input
 // has a row of weight -1 for each tombstone.
 inline constexpr size_t kVersionColumns = 3;
