@@ -7,6 +7,7 @@ import http.client
 import json
 import subprocess
 import threading
+from collections import Counter
 
 import load
 import pages
@@ -65,15 +66,17 @@ class Streams:
         written = self.rows.written
         eventually(lambda: any(number > written for number, _ in self.mails()), what="the alert fires for a new row")
 
+    def miscounted(self, topic, rows):
+        """Returns the surplus copies of each row, or -1 for one that is missing."""
+        surplus = Counter((row["part"], row["n"]) for row in values(self.cluster, topic))
+        surplus.subtract(rows)
+        return {row: count for row, count in sorted(surplus.items()) if count}
+
     def finish(self):
         count = self.rows.stop()
         rows = [(part, number) for part in range(PARTITIONS) for number in range(count)]
         for topic in "numbers", "plain_copy", "atomic_copy":
-            expect(
-                lambda topic=topic: sorted((row["part"], row["n"]) for row in values(self.cluster, topic)),
-                rows,
-                f"each row is in {topic} once",
-            )
+            expect(lambda topic=topic: self.miscounted(topic, rows), {}, f"each of {len(rows)} rows is in {topic} once")
         totals = [[part, count, sum(range(count))] for part in range(PARTITIONS)]
         for node in self.cluster.nodes:
             expect(lambda node=node: query(node, "SELECT * FROM totals ORDER BY part"), totals, f"the view at node {node.number}")
