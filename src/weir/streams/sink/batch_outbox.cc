@@ -62,6 +62,7 @@ void BatchOutbox::begin(uint64_t epoch) {
     erase_batch(one.number);
     if (one.next_offset >= Offset(0)) update_safe_offset(one.partition, one.next_offset);
   }
+  is_writer_behind_ = std::ranges::any_of(ready_, [](const auto& one) { return one.second.size() >= kReadyBatchesMax; });
   if (!next_writer_) return;
   writer_ = std::exchange(next_writer_, std::nullopt);
   sequences_.assign(writer_->ends.size(), 0);

@@ -35,6 +35,9 @@ namespace weir::streams {
 class BatchOutbox final : public Outbox {
  public:
   static constexpr size_t kInFlightBytesMax = 8 << 20;
+  // The writer sends one batch of a partition per round trip, which can take longer than an epoch. While a partition has this
+  // many to send, new records wait, and later form larger batches.
+  static constexpr size_t kReadyBatchesMax = 16;
 
   explicit BatchOutbox(OutboxRecords records, const std::string& table_prefix = {});
 
@@ -102,7 +105,7 @@ class BatchOutbox final : public Outbox {
     PartitionIndex partition;
     Offset next_offset;
   };
-  bool has_room() const { return bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
+  bool has_room() const { return !is_writer_behind_ && bytes_in_flight_ + bytes_in_builders_ < in_flight_bytes_max_; }
   void add_to_waiting(const PendingRecord& record, TimestampMs now);
   void append_to_batch(PendingRecord record, TimestampMs when);
   void append_to_batch(std::optional<ByteView> key, std::optional<ByteView> value, std::span<const record::Header> headers,
@@ -132,6 +135,7 @@ class BatchOutbox final : public Outbox {
   size_t bytes_in_builders_ = 0;
   size_t bytes_in_flight_ = 0;
   size_t in_flight_bytes_max_ = kInFlightBytesMax;
+  bool is_writer_behind_ = false;  // by kReadyBatchesMax, at the start of the epoch
   uint64_t acknowledgements_ = 0;
   size_t records_in_flight_ = 0;
   codec::Codecs codecs_;

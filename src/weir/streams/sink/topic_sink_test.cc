@@ -154,5 +154,33 @@ TEST(TopicSink, reports_keys_that_it_cannot_delete) {
   EXPECT_FALSE(NumberSink(0, false).inherit(old));
 }
 
+// Property: a writer whose round trip takes three epochs stays a bounded number of records behind, and sends them all in order.
+// Fails if each epoch adds a batch.
+TEST(BatchOutbox, merges_epochs_for_a_slow_writer) {
+  constexpr size_t kRecords = 3000;
+  constexpr size_t kEpochsPerRoundTrip = 3;
+  BatchOutbox outbox(OutboxRecords::kUnkeyed);
+  outbox.open({.identity = {}, .topic = {}, .ends = {Offset(0)}, .batch_bytes = 1 << 20});
+  size_t sent = 0;
+  for (size_t epoch = 0; epoch < 2 * kRecords; ++epoch) {
+    if (epoch < kRecords || outbox.needs_epoch()) {
+      outbox.begin(epoch);
+      if (epoch < kRecords) outbox.add("", std::to_string(epoch));
+      while (outbox.prepare_step(0)) {
+      }
+      outbox.on_durable(epoch);
+    }
+    ASSERT_LE(outbox.unsent(), (BatchOutbox::kReadyBatchesMax + 1) * kEpochsPerRoundTrip);
+    if (epoch % kEpochsPerRoundTrip != 0) continue;
+    for (const BatchOutbox::PendingBatch& pending : outbox.next()) {
+      record::Records records = *record::Records::in_place(*record::BatchView::parse(pending.bytes));
+      for (auto next = records.next(); next && *next; next = records.next())
+        ASSERT_EQ(as_text(*(*next)->value), std::to_string(sent++));
+      outbox.acknowledge(pending, kNoOffset);
+    }
+  }
+  EXPECT_EQ(sent, kRecords);
+}
+
 }  // namespace
 }  // namespace weir::streams
