@@ -200,7 +200,8 @@ class Spill(NodeTest):
         self.eventually(lambda: shutil.disk_usage(filler).free > MEMORY_MAX, True)  # the spill files have been freed
         fill(filler.with_name("second filler"), 0)
         node.start()
-        self.eventually(lambda: "cannot be spilled" in reason(node) or reason(node), True)
+        # Depending on how much state was stored before the disk filled, the view stops during recovery or right after it.
+        self.eventually(lambda: bool(re.search("cannot (be spilled|spill to disk)", reason(node))) or reason(node), True)
         filler.unlink()
         self.expect_exact_rows(node)
 
