@@ -7,6 +7,7 @@
 #include "weir/client/admin.h"
 #include "weir/client/admin_transactions.h"
 #include "weir/node/tests/sql_sim_fixture_test.h"
+#include "weir/streams/sink/batch_outbox.h"
 
 namespace weir {
 namespace {
@@ -179,7 +180,10 @@ Task<Result<void>> copy_state_directory(runtime::Disk* from, runtime::Disk* to, 
 // Property: two processes that send the same stored batches write each record once, even if neither knows of the other. Fails if
 // the one that falls behind takes OUT_OF_ORDER_SEQUENCE_NUMBER for a lost producer state and renumbers the remaining batches.
 TEST_F(SqlSim, two_senders_write_each_batch_once) {
-  constexpr uint64_t kBatches = 200;
+  // Further records would not be in batches yet. Both copies of the directory would send those, because nothing fences them.
+  constexpr uint64_t kBatches = streams::BatchOutbox::kReadyBatchesMax;
+  constexpr uint64_t kDeduplicatedBatches = 5;
+  uint64_t unsent = 0;
   const auto allow = [&](std::string bytes) {
     bool is_done = false;
     world_.run(machine_, allow_messages_of(life_.get(), "copies", std::move(bytes), &is_done));
@@ -188,7 +192,8 @@ TEST_F(SqlSim, two_senders_write_each_batch_once) {
     const auto has_sent = [&] {
       if (!life.is_open) return false;
       const std::vector<engine::ObjectStatus> objects = life.engine.objects();
-      return std::ranges::find(objects, "copies", &engine::ObjectStatus::name)->unsent <= unsent_max;
+      unsent = std::ranges::find(objects, "copies", &engine::ObjectStatus::name)->unsent;
+      return unsent <= unsent_max;
     };
     ASSERT_TRUE(world_.run_until_true(has_sent, 60s));
   };
@@ -210,10 +215,12 @@ TEST_F(SqlSim, two_senders_write_each_batch_once) {
   world_.pause(machine_, 5s);
   EngineLife stale(other.environment(), options_);
   other.spawn(&EngineLife::live, &stale);
-  run_until_unsent(stale, kBatches / 2);
+  ASSERT_GT(unsent, 2 * kDeduplicatedBatches);
+  run_until_unsent(stale, unsent - 2 * kDeduplicatedBatches);
+  ASSERT_GT(unsent, 0U);
   world_.pause(other, 10s);
   world_.run_for(20s);
-  EXPECT_THAT(ask("SELECT count(*), count(DISTINCT n) FROM topics.copies"), ElementsAre("200|200"));
+  EXPECT_THAT(ask("SELECT count(*), count(DISTINCT n) FROM topics.copies"), ElementsAre(fmt::format("{0}|{0}", kBatches)));
   world_.crash(other);
 }
 
