@@ -130,7 +130,8 @@ def one_of_three_disks_is_full(cluster, _is_short):
     writing.await_progress()
     cluster.weir("consume", "numbers", "--group", "readers", "--max", 1)
     load.make_topic(cluster.bootstrap(), "later", 3)
-    cluster.weir("cluster", "balance", "--yes")
+    balanced = cluster.weir("cluster", "balance", "--yes")
+    assert "out of disk space" in balanced and "are balanced" not in balanced, balanced
     load.write(cluster.bootstrap(), "later", 10, 3)
     cluster.weir("topic", "delete-records", "later", "--before", "end")
     described = broker_of(cluster, node)
@@ -144,7 +145,7 @@ def one_of_three_disks_is_full(cluster, _is_short):
 
     os.remove(ballast)
     cluster.weir("cluster", "wait")
-    cluster.weir("cluster", "balance", "--yes")
+    eventually(lambda: "are balanced" in cluster.weir("cluster", "balance", "--yes"), what="all preferred leaders are elected")
     eventually(lambda: broker_of(cluster, node)["leads"] > 0, what="the node leads again")
     writing.await_progress()
     writing.finish()

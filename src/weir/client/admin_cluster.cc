@@ -170,14 +170,20 @@ Task<Result<size_t>> ClusterAdmin::count_reassignments(Patience patience) {
   co_return running.size();
 }
 
-Task<Result<void>> ClusterAdmin::elect_preferred_leaders(Patience patience) {
+Task<Result<std::vector<std::string>>> ClusterAdmin::elect_preferred_leaders(Patience patience) {
   protocol::ElectLeadersRequest request;
   request.election_type = kPreferred;
   request.topic_partitions.reset();
   request.timeout_ms = kMoveTimeoutMs;
-  // Per-partition errors are ignored: either no election is needed, or the preferred leader is not in the ISR.
-  WEIR_CO_CHECK(co_await call_controller(cluster_, std::move(request), patience));
-  co_return Result<void>();
+  WEIR_CO_TRY(const auto response, co_await call_controller(cluster_, std::move(request), patience));
+  std::vector<std::string> failed;
+  for (const auto& topic : response.replica_election_results) {
+    for (const auto& partition : topic.partition_result) {
+      if (partition.error_code != ErrorCode::kNone && partition.error_code != ErrorCode::kElectionNotNeeded)
+        failed.push_back(fmt::format("{}-{}", topic.topic, partition.partition_id));
+    }
+  }
+  co_return failed;
 }
 
 Task<Result<void>> ClusterAdmin::elect_unclean_leaders(std::vector<Placement> partitions, Patience patience) {

@@ -68,8 +68,9 @@ class ClusterAdmin {
   Task<Result<std::vector<Reassignment>>> reassignments(Patience patience);
   // Returns the number of partitions being reassigned.
   Task<Result<size_t>> count_reassignments(Patience patience);
-  // Elects the preferred leader of every partition whose preferred leader is in the ISR.
-  Task<Result<void>> elect_preferred_leaders(Patience patience);
+  // Elects the preferred leader of every partition whose preferred leader is in the ISR. Returns the partitions, as
+  // "topic-0", whose election failed.
+  Task<Result<std::vector<std::string>>> elect_preferred_leaders(Patience patience);
   // Makes the first available replica the leader of each leaderless partition, even if it lacks committed records. Ignores
   // Placement::replicas, and partitions that have a leader or no available replica.
   Task<Result<void>> elect_unclean_leaders(std::vector<Placement> partitions, Patience patience);

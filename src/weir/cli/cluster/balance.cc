@@ -50,6 +50,9 @@ examples
 
 constexpr std::string_view kMinInSync = "min.insync.replicas";
 constexpr size_t kReplicasOfPairs = 2;
+// The controller learns up to a second late that a disk has space again.
+constexpr int kPreferredElectionAttempts = 10;
+constexpr Duration kPreferredElectionBackoff = 300ms;
 
 struct ClusterBalanceArgs {
   ClusterArgs cluster;
@@ -143,7 +146,8 @@ void show_plan(const BalancePlan& plan) {
   show_throttle_plan(plan.moves);
 }
 
-Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
+// Returns the partitions whose preferred leader could not be elected.
+Task<Result<std::vector<std::string>>> execute_balance(ClientContext& context, BalancePlan plan) {
   client::ClusterAdmin admin(context.cluster);
   WEIR_CO_CHECK(co_await run_moves(context, std::move(plan.moves)));
   for (const std::string& topic : plan.pairs) {
@@ -151,7 +155,12 @@ Task<Result<void>> execute_balance(ClientContext& context, BalancePlan plan) {
     const client::Resource resource{client::ResourceType::kTopic, topic};
     WEIR_CO_CHECK(co_await context.admin.alter_configs(resource, std::move(change), context.patience()));
   }
-  co_return co_await admin.elect_preferred_leaders(context.patience());
+  runtime::Executor& executor = context.env.executor;
+  for (int attempt = 1;; ++attempt) {
+    WEIR_CO_TRY(std::vector<std::string> failed, co_await admin.elect_preferred_leaders(context.patience()));
+    if (failed.empty() || attempt == kPreferredElectionAttempts) co_return failed;
+    WEIR_CO_CHECK(co_await sleep_until(executor, executor.now() + kPreferredElectionBackoff, context.stop));
+  }
 }
 
 Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs args) {
@@ -160,10 +169,11 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
   WEIR_CO_TRY(const BalancePlan plan, co_await make_plan(context, std::move(state), std::move(moves), args.replica_count));
   const bool is_done = plan.has_work() && !args.dry_run;
   if (!args.cluster.json) show_plan(plan);
+  std::vector<std::string> failed_elections;
   if (is_done) {
     WEIR_CO_TRY(const bool is_wanted, command::confirm("Proceed?", args.yes));
     if (!is_wanted) co_return Result<void>();
-    WEIR_CO_CHECK(co_await execute_balance(context, plan));
+    WEIR_CO_TRY(failed_elections, co_await execute_balance(context, plan));
   } else if (plan.moves.has_earlier_throttle && !args.dry_run) {
     WEIR_CO_CHECK(co_await remove_earlier_throttle(context));
   }
@@ -171,9 +181,13 @@ Task<Result<void>> balance_cluster(ClientContext& context, ClusterBalanceArgs ar
     codec::JsonWriter json;
     json.begin_object().field("done", is_done).field("topics_raised", plan.raised.size());
     json.field("replicas_copied", plan.placement.new_replicas).field("new_leaders", plan.new_leaders);
+    json.field("failed_elections", failed_elections.size());
     command::print_json_line(json.end_object());
   } else if (!plan.has_work()) {
     fmt::print("nothing to do: replicas and leaders are balanced\n");
+  } else if (!failed_elections.empty()) {
+    fmt::print("done, but the preferred leader of {} is offline, out of sync or out of disk space: {}\n",
+               counted(failed_elections.size(), "partition"), abbreviated_list(failed_elections));
   } else if (is_done) {
     fmt::print("done: replicas and leaders are balanced\n");
   }
