@@ -66,6 +66,7 @@ class GroupOptionsTest(ClusterTest):
             (["--group", "other"], 1, 'belongs to group "etl"'),
             (["--group", "a/b"], 2, 'invalid value "a/b" for --group'),
             (["--group", "__weir_sql"], 2, "reserved"),
+            (["--override", f"weir.state.dir={group.file.parent}/other"], 1, "weir.state.dir does not apply"),
             (["--member", "a"], 2, "--member requires --group"),
         ]:
             first.arguments = [*alone, *options]

@@ -120,6 +120,9 @@ int run_file(RunArgs args) {
   const std::optional<node::Configuration> configuration = load_config(args.config);
   if (!configuration) return kUsage;
   for (const std::string& warning : configuration->warnings) report_warning(warning);
+  if (configuration->options.static_config.contains("weir.state.dir"))
+    report_warning(
+        fmt::format("weir.state.dir does not apply to weir sql run, whose state is in {}; use --state-dir", state_dir));
   if (!configuration->options.http) {
     report("weir sql run requires an HTTP listener; specify --http HOST:PORT");
     return kUsage;
