@@ -5,6 +5,7 @@
 #include "weir/base/memory_charge.h"
 #include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/rank_row.h"
+#include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
 
@@ -52,7 +53,7 @@ OverRow OverRows::decode(std::string_view key, std::string_view value) {
   row.key.partition_size = static_cast<uint32_t>(take_count(value));
   row.key.order_size = static_cast<uint32_t>(take_count(value));
   row.bounds = take_sized(value);
-  row.result = value;
+  if (!value.starts_with('\0')) row.result = value;
   return row;
 }
 
@@ -81,14 +82,25 @@ std::optional<OverRow> OverRows::find(std::string_view key) const {
   return value ? std::optional(decode(key, *value)) : std::nullopt;
 }
 
-void OverRows::put(const OverRow& row) {
-  key_ = row.key.bytes;
+void OverRows::begin_value(const RankKey& key, std::string_view bounds) {
   value_.clear();
-  append_count(value_, row.key.partition_size);
-  append_count(value_, row.key.order_size);
-  append_sized(value_, row.bounds);
-  value_ += row.result;
-  table_.put(key_, value_);
+  append_count(value_, key.partition_size);
+  append_count(value_, key.order_size);
+  append_sized(value_, bounds);
+}
+
+void OverRows::insert(const RankKey& key, std::string_view bounds) {
+  begin_value(key, bounds);
+  value_.append(result_bytes_, '\0');
+  table_.put(key.bytes, value_);
+}
+
+void OverRows::set_result(const OverRow& row, std::string_view result) {
+  constexpr size_t kReservedBytesMax = 128;
+  if (result.size() <= kReservedBytesMax) result_bytes_ = std::max(result_bytes_, result.size());
+  begin_value(row.key, row.bounds);
+  value_ += result;
+  table_.rows().put_scanned(row.key.bytes, value_);
 }
 
 size_t OverRows::load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows) const {

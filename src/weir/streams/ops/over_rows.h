@@ -2,6 +2,7 @@
 //
 // Format: a sorted table. A key is a RankKey whose row ends with a copy number, so each of several equal rows has its own result.
 // A value is the sizes of the key's partition and order, the row's bounds as a sized field (rank_row.h), and its result.
+// Until the end of the epoch that inserts it, a row may have zero bytes instead of a result, which never begins with one.
 #pragma once
 
 #include <cstddef>
@@ -49,8 +50,10 @@ class OverRows {
   // `key` with a copy number. The result is valid until the next call.
   RankKey key_of_copy(RankKey key, uint64_t number);
   std::optional<OverRow> find(std::string_view key) const;
-  // `row` may point into the table.
-  void put(const OverRow& row);
+  // Inserts a row without a result. It gets room for one, so that it rarely has to move.
+  void insert(const RankKey& key, std::string_view bounds);
+  // `row` is from scan() or load_before(), and becomes invalid.
+  void set_result(const OverRow& row, std::string_view result);
 
   // Calls visit(row) for the rows of `partition` from the key `from` on, until it returns false.
   template <typename Visit>
@@ -65,12 +68,13 @@ class OverRows {
 
  private:
   static OverRow decode(std::string_view key, std::string_view value);
+  void begin_value(const RankKey& key, std::string_view bounds);
 
   OverReach reach_;
   Table table_;
   std::string copy_key_;
-  std::string key_;
   std::string value_;
+  size_t result_bytes_ = 0;  // the expected size of a result
 };
 
 }  // namespace weir::streams

@@ -135,7 +135,7 @@ class OverWindow final : public Operator {
         const RankKey key = rows_.key_of_copy(change.key, change.weight > 0 ? copies++ : --copies);
         applied_weight_ += change.weight > 0 ? 1 : -1;
         if (change.weight > 0) {
-          rows_.put({key, change.payload, {}});
+          rows_.insert(key, change.payload);
         } else {
           retract(*rows_.find(key.bytes), out);
           rows_.table().erase(key.bytes);
@@ -306,7 +306,7 @@ class OverWindow final : public Operator {
 
   // Stores and emits the result of a loaded row, which is target number `target` of the round. Returns whether it has changed.
   bool store_result(size_t row, size_t target, Output& out) {
-    OverRow stored = loaded_[row];
+    const OverRow& stored = loaded_[row];
     scratch_.clear();
     for (size_t i = input_width_; i < columns_.size(); ++i) append_cell(scratch_, *columns_[i], static_cast<uint32_t>(target));
     result_.clear();
@@ -325,8 +325,7 @@ class OverWindow final : public Operator {
       output_.end_row(1, stored.key.bytes.size() + result_.size(), out);
     }
     report_failures(result_, 1, out);
-    stored.result = result_;
-    rows_.put(stored);
+    rows_.set_result(stored, result_);
     return true;
   }
 

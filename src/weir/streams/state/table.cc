@@ -120,6 +120,17 @@ void TableRows::assume_stored(std::string_view key, std::string_view row) {
   if (spilled_ && index_.find(key, hash) == nullptr && spilled_->cache().find(key, hash) == nullptr) add_to_cache(key, hash, row);
 }
 
+void TableRows::put_scanned(std::string_view key, std::string_view row) {
+  Entry* entry = reinterpret_cast<Entry*>(const_cast<char*>(key.data())) - 1;
+  WEIR_ASSERT(entry->key_size == key.size() && !entry->is_erased, name_);
+  if (entry->change == 0 || versions_ || entry->row_size != row.size()) {
+    const uint64_t hash = hash_of_key(key);
+    entry = place(find_for_change(key, hash), key, hash, row.size());
+    mark_changed(entry);
+  }
+  fill_entry(entry, row);
+}
+
 void TableRows::fetch_spilled(std::span<const std::string_view> keys) {
   constexpr size_t kFiltersAhead = 8;
   std::vector<std::pair<uint64_t, std::string_view>> absent;

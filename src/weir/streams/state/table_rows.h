@@ -43,6 +43,8 @@ class TableRows {
   void restore(std::string_view key, std::optional<std::string_view> row);
   // Saves the next access a read from disk. The table must have exactly this row.
   void assume_stored(std::string_view key, std::string_view row);
+  // Like Table::put(), for a key that Table::scan() or scan_back() has returned. Needs no lookup if the row is changed already.
+  void put_scanned(std::string_view key, std::string_view row);
   // Fills an empty table with the rows of `other`, which are not changes. The spilled rows are shared instead of copied.
   void copy_from(const TableRows& other);
   // Builds the ordered index of a sorted table, and makes restore() maintain it from now on.
