@@ -59,6 +59,7 @@ find_package(GTest REQUIRED)
 find_package(fmt REQUIRED)
 
 include(cmake/batches.cmake)
+include(cmake/profile.cmake)
 include(cmake/optimization.cmake)
 include(cmake/testing.cmake)
 include(cmake/floors.cmake)

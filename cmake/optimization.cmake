@@ -34,6 +34,7 @@ function(weir_set_level target level)
   if(WEIR_FUZZ)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer-no-link)
   endif()
+  weir_apply_profile(${target})
   set_property(GLOBAL APPEND PROPERTY WEIR_OBJECTS${level} $<TARGET_OBJECTS:${target}>)
 endfunction()
 
@@ -61,7 +62,8 @@ endfunction()
 
 # The linker keeps the first copy of each inline function and template instance, so the fastest copies must come first.
 function(weir_link_optimized_first program)
+  get_property(profiled GLOBAL PROPERTY WEIR_OBJECTS_PROFILED)
   get_property(fast GLOBAL PROPERTY WEIR_OBJECTS-O2)
   get_property(small GLOBAL PROPERTY WEIR_OBJECTS-Oz)
-  target_sources(${program} PRIVATE ${fast} ${small})
+  target_sources(${program} PRIVATE ${profiled} ${fast} ${small})
 endfunction()
