@@ -28,6 +28,8 @@ PROGRAMS = os.path.join(BUILD, "build")
 # has to find first, and pays for that.
 QUICK_DELETE = "log.segment.delete.delay.ms=100"
 
+# A JVM is warm when JIT compilation takes less than this share of its CPU time.
+COMPILER_SHARE_MAX = 0.1
 
 # The consumer's default for receive.buffer.bytes, which ConsumerPerformance would raise to 2 MiB.
 JAVA_RECEIVE_BUFFER_BYTES = 64 << 10
@@ -63,6 +65,16 @@ def cpu_seconds(pid):
     if error := ctypes.CDLL(None).clock_getcpuclockid(int(pid), ctypes.byref(clock)):
         raise OSError(error, os.strerror(error))
     return time.clock_gettime(clock.value)
+
+
+def compiler_seconds(nodes):
+    """The CPU time of the JVMs' compiler threads."""
+    seconds = 0
+    for task in (task for broker in nodes for task in pathlib.Path(f"/proc/{broker.pid}/task").iterdir()):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
+            if "Compiler" in (task / "comm").read_text():
+                seconds += int((task / "schedstat").read_text().split()[0]) / 1e9
+    return seconds
 
 
 def resident_kib(pid):
@@ -142,7 +154,9 @@ def side_named(name, folder, flush, overrides=(), both=()):
         return Floor(folder, flush)
     if name == "kafka":
         return harness.Kafka(folder, [QUICK_DELETE, *both, *(["log.flush.interval.messages=1"] if flush else [])])
-    return harness.Weir(harness.require_weir(), folder, [f"weir.flush.on.ack={'true' if flush else 'false'}", QUICK_DELETE, *both, *overrides])
+    side = harness.Weir(harness.require_weir(), folder, [f"weir.flush.on.ack={'true' if flush else 'false'}", QUICK_DELETE, *both, *overrides])
+    side.name = name
+    return side
 
 
 def await_listening(side, process):

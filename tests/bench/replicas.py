@@ -13,12 +13,12 @@ than a tenth of its CPU time, which takes the JVMs minutes.
 The Java client and librdkafka have their default options, and one producer writes to a topic of twelve partitions. The Java
 client's latency lasts until the acknowledgment, and includes its linger.ms of 5.
 
-weir is build/release/weir, or $WEIR.
+weir is build/release/weir, or $WEIR. Results: build/bench/replicas.json.
 """
 
 import argparse
-import contextlib
 import functools
+import json
 import operator
 import re
 import signal
@@ -41,7 +41,6 @@ CLIENT_PARTITIONS = 12
 RECORD_BYTES = 1024
 JAVA_WARM_UP_SECONDS = 8
 WARM_UP_RUNS_MAX = 40
-COMPILER_SHARE_MAX = 0.1
 CLUSTER_ID = "YmVuY2gtcmVwbGljYXMtMQ"
 
 # Takes a bootstrap address, a topic and a number of records, and returns the output of the client.
@@ -187,22 +186,12 @@ def java_latency_ms(bench: lab.Bench, nodes: list) -> tuple[float, float]:
     return float(re.findall(r"steady state.* (\d+) ms 99th", output)[-1]), cpu
 
 
-def compiler_seconds(nodes):
-    """The CPU time of the JVMs' compiler threads."""
-    seconds = 0
-    for task in (task for broker in nodes for task in Path(f"/proc/{broker.pid}/task").iterdir()):
-        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the thread has ended
-            if "Compiler" in (task / "comm").read_text():
-                seconds += int((task / "schedstat").read_text().split()[0]) / 1e9
-    return seconds
-
-
 def warm_up(bench, nodes, workload):
     """Returns the number of runs. A steady CPU time proves nothing: the compilers can be saturated for minutes."""
     for runs in range(1, WARM_UP_RUNS_MAX + 1):
-        before = compiler_seconds(nodes)
+        before = lab.compiler_seconds(nodes)
         cpu = workload(bench, nodes)[1]
-        if compiler_seconds(nodes) - before < COMPILER_SHARE_MAX * cpu:
+        if lab.compiler_seconds(nodes) - before < lab.COMPILER_SHARE_MAX * cpu:
             return runs
     sys.exit(f"the JVMs are still compiling after {WARM_UP_RUNS_MAX} runs")
 
@@ -230,6 +219,7 @@ def main():
     lab.build_programs()
     bench = lab.Bench(lab.harness.definitions(), options.scale, flush=False)
     clusters = {name: [] for name in options.sides.split(",")}
+    results = {}
     with tempfile.TemporaryDirectory(prefix="weir-bench-") as folder:
         try:
             for name, nodes in clusters.items():
@@ -245,6 +235,8 @@ def main():
                     for name in list(clusters)[:: 1 if turn % 2 == 0 else -1]:
                         figures[name].append(workload(bench, clusters[name])[0])
                 medians = {name: statistics.median(runs) for name, runs in figures.items()}
+                results[title] = medians
+                Path(lab.BUILD, "replicas.json").write_text(json.dumps(results, indent=1))
                 ratio = f", ratio {operator.truediv(*medians.values()):.2f}" if len(medians) == 2 else ""
                 print(f"{title}: {', '.join(f'{name} {value:.2f}' for name, value in medians.items())}{ratio}", flush=True)
         finally:
