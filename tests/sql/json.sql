@@ -32,7 +32,33 @@ SELECT jsonb_strip_nulls('{"a": null, "b": 1}');
 --> {"b": 1}
 SELECT '{"a'::jsonb;
 --> error: invalid input syntax for type json
+SELECT i, rank() OVER (ORDER BY j DESC), j > '5', j::float8 FROM (VALUES (1, '1e40'::jsonb), (2, '5'), (3, '-1e40'), (4, '3.2E-45'), (5, '0.0'), (6, '-1e-50'), (7, '9e39'), (8, '1e-44'), (9, '-2e+40'), (10, '-5.5'), (11, '-5.55'), (12, '5.0000000000000000000000000000000000000000001'), (13, '0.05')) t (i, j) ORDER BY j;
+--> 9|13|f|-2e+40
+--> 3|12|f|-1e+40
+--> 11|11|f|-5.55
+--> 10|10|f|-5.5
+--> 6|9|f|-1e-50
+--> 5|8|f|0
+--> 4|7|f|3.2e-45
+--> 8|6|f|1e-44
+--> 13|5|f|0.05
+--> 2|4|f|5
+--> 12|3|t|5
+--> 7|2|t|9e+39
+--> 1|1|t|1e+40
+SELECT array_agg(i ORDER BY j), (percentile_disc(1) WITHIN GROUP (ORDER BY j))::float8 FROM (VALUES (1, '1e40'::jsonb), (2, '5'), (3, '9e39')) t (i, j);
+--> {2,3,1}|1e+40
+SELECT greatest('1e40'::jsonb, '5')::float8, ARRAY['10'::jsonb] > ARRAY['9'::jsonb], ARRAY['1.0'::jsonb] = ARRAY['1'::jsonb], '[1e40, 1]'::jsonb > '[5, 2]';
+--> 1e+40|t|t|t
+SELECT '1e-50'::jsonb::int, '-2.5000000000000000000000000000000000000000001'::jsonb::int, '2.4999999999999999999999999999999999999999999'::jsonb::int, '3e38'::jsonb::real;
+--> 0|-3|2|3e+38
 -- ours
+SELECT (repeat('[', 33) || repeat(']', 33))::jsonb;
+--> error: jsonb value is nested too deeply; the limit is 32 levels
+SELECT '1e400'::jsonb::float8;
+--> error: "1e400" is out of range for type double precision
+SELECT max_by(i, j) FROM (VALUES (1, '1e40'::jsonb), (2, '5')) t (i, j);
+--> 1
 SELECT json_build_object('name', name, 'city', city) FROM shoppers ORDER BY id;
 --> {"city": "Berlin", "name": "Ada"}
 --> {"city": "Paris", "name": "Ben"}

@@ -11,8 +11,9 @@
 // - NULL: 0xFE.
 //
 // These keys are stored in the state of views, so the format must not change. The key of a jsonb value preserves equality but not
-// order. ORDER BY and < use an ordered key instead, which is not stored long-term: a type byte, then the text of a string, a
-// number as a numeric, or the item count and the items of an array or object, each name before its value.
+// order. ORDER BY and < use an ordered key instead, with a type byte, then the text of a string, a number, or the item count and
+// the items of an array or object, each name before its value. A number is its sign, exponent and digits. Planner versions 1 to 5
+// encode it as a numeric, which misplaces those that a numeric cannot hold.
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -23,9 +24,11 @@
 #include "weir/base/endian.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/fixed_type.h"
+#include "weir/columnar/json/json_number.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/power_of_ten.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 
@@ -158,7 +161,28 @@ void put_json_string_key(std::string& key, std::string_view json) {
   put_key(key, std::string_view(text));
 }
 
+enum class KeyUse { kStored, kOrdered, kOrderedV1 };
+
+KeyUse ordered_use(bool has_wide_json_numbers) { return has_wide_json_numbers ? KeyUse::kOrdered : KeyUse::kOrderedV1; }
+
+// No key is a prefix of another, so inverting all bits reverses the order.
+void reverse_key_order(std::string& key, size_t begin) {
+  for (size_t i = begin; i < key.size(); ++i) key[i] = static_cast<char>(~key[i]);
+}
+
 void put_json_number_key(std::string& key, std::string_view json) {
+  const JsonNumber number = split_json_number(json);
+  key += static_cast<char>(kZeroHead + number.sign);
+  const size_t begin = key.size();
+  put_key(key, number.exponent);
+  key.append(number.digits) += kTextEnd;
+  if (number.sign < 0) reverse_key_order(key, begin);
+  // As for json_equal(), 1e40 differs from 10e39.
+  if (json.find_first_of("eE") != std::string_view::npos) key += normalized_json_text(json);
+  key += kTextEnd;
+}
+
+void put_json_number_key_v1(std::string& key, std::string_view json) {
   if (const auto number = parse_numeric(json)) return put_key(key, *number);
   // Too many digits for a numeric: sorts before or after all other numbers, or next to its truncated value.
   const bool is_negative = json.starts_with('-');
@@ -178,7 +202,7 @@ void put_json_key(std::string& key, std::string_view json) {
 }
 
 // The recursion depth is bounded by the nesting of the value.
-void put_ordered_json(std::string& key, std::string_view json) {
+void put_ordered_json(std::string& key, std::string_view json, KeyUse use) {
   const auto put = [&](JsonKey what) { key += static_cast<char>(what); };
   switch (json.front()) {
     case 'n': return put(JsonKey::kNull);
@@ -187,31 +211,31 @@ void put_ordered_json(std::string& key, std::string_view json) {
     case '"': put(JsonKey::kString); return put_json_string_key(key, json);
     case '{':
     case '[': break;
-    default: put(JsonKey::kNumber); return put_json_number_key(key, json);
+    default:
+      put(JsonKey::kNumber);
+      return use == KeyUse::kOrdered ? put_json_number_key(key, json) : put_json_number_key_v1(key, json);
   }
   put(json.front() == '{' ? JsonKey::kObject : JsonKey::kArray);
   put_key(key, count_items(json));
   for (JsonItems items(json); items.next();) {
     if (json.front() == '{') put_json_string_key(key, items.name());
-    put_ordered_json(key, items.value());
+    put_ordered_json(key, items.value(), use);
   }
 }
 
 // A top-level scalar sorts like a one-element array, before real ones. An empty array therefore sorts first.
-void put_ordered_json_root(std::string& key, std::string_view json) {
+void put_ordered_json_root(std::string& key, std::string_view json, KeyUse use) {
   if (!is_json_scalar(json)) {
     key += static_cast<char>(json.front() == '{' ? JsonKey::kObject : JsonKey::kArray);
     put_key(key, count_items(json));
     if (json.front() == '[') key += '\1';
-    return put_ordered_json(key, json);
+    return put_ordered_json(key, json, use);
   }
   key += static_cast<char>(JsonKey::kArray);
   put_key(key, int64_t{1});
   key += '\0';
-  put_ordered_json(key, json);
+  put_ordered_json(key, json, use);
 }
-
-enum class KeyUse { kStored, kOrdered };
 
 void put_cell(std::string& key, const Column& column, uint32_t row, KeyUse use);
 
@@ -230,7 +254,7 @@ void put_text(std::string& key, std::string_view text, const Type& type, KeyUse 
   if (type.kind == TypeKind::kArray) return put_array_key(key, text, type.element, use);
   if (type.kind != TypeKind::kJsonb) return put_key(key, text);
   if (use == KeyUse::kStored) return put_json_key(key, text);
-  put_ordered_json_root(key, text);
+  put_ordered_json_root(key, text, use);
 }
 
 void put_cell(std::string& key, const Column& column, uint32_t row, KeyUse use) {
@@ -257,17 +281,15 @@ void append_key(std::string& key, const Value& value) {
 }
 
 void append_ordered_text(std::string& key, std::string_view text, const Type& type) {
-  put_text(key, text, type, KeyUse::kOrdered);
+  put_text(key, text, type, ordered_use(TimeZoneScope::current().has_wide_json_numbers));
 }
 
 void append_ordered_key(std::string& key, const Column& column, uint32_t row, SortOrder order) {
   // NULL sorts last by default, and first when the order is descending.
   if (order.is_descending != order.has_nulls_first) key += column.is_null(row) == order.has_nulls_first ? '\0' : '\1';
   const size_t begin = key.size();
-  put_cell(key, column, row, KeyUse::kOrdered);
-  if (!order.is_descending) return;
-  // No key is a prefix of another, so inverting all bits reverses the order.
-  for (size_t i = begin; i < key.size(); ++i) key[i] = static_cast<char>(~key[i]);
+  put_cell(key, column, row, ordered_use(order.has_wide_json_numbers));
+  if (order.is_descending) reverse_key_order(key, begin);
 }
 
 void append_key(std::string& key, const Batch& batch, uint32_t row) {

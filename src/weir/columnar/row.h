@@ -25,10 +25,13 @@ void append_key(std::string& key, const Value& value);
 struct SortOrder {
   bool is_descending = false;
   bool has_nulls_first = false;
-  friend bool operator==(const SortOrder&, const SortOrder&) = default;
+  bool has_wide_json_numbers = false;  // selects the key format, which is not part of the direction; see key.cc
+  friend bool operator==(const SortOrder& a, const SortOrder& b) {
+    return a.is_descending == b.is_descending && a.has_nulls_first == b.has_nulls_first;
+  }
 };
 void append_ordered_key(std::string& key, const Column& column, uint32_t row, SortOrder order);
-// The ascending ordered key of one text, jsonb or array value.
+// The ascending ordered key of one text, jsonb or array value, in the format of the current TimeZoneScope.
 void append_ordered_text(std::string& key, std::string_view text, const Type& type);
 // The key of all columns, or of those with the given indexes.
 void append_key(std::string& key, const Batch& batch, uint32_t row);

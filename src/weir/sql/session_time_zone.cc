@@ -33,7 +33,12 @@ columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalo
     return false;
   };
   if (catalog.session() != nullptr && !std::visit(is_create, statement.what)) return zone_of_session(*catalog.session());
-  return {.zone = {}, .has_zone_names = catalog.rules().has_zone_names, .has_infinite_times = catalog.rules().has_infinite_times};
+  const PlannerRules rules = catalog.rules();
+  return {.zone = {},
+          .has_zone_names = rules.has_zone_names,
+          .has_infinite_times = rules.has_infinite_times,
+          .has_wide_json_numbers = rules.has_wide_json_numbers,
+          .has_dates_with_offset = rules.has_dates_with_offset};
 }
 
 std::string time_zone_warning(std::string_view name, const SessionContext& session) {

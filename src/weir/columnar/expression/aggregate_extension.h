@@ -27,7 +27,8 @@ struct AggregateExtension {
   Function function = Function::kMaxBy;
   double fraction = 0;  // of a percentile, from 0 to 1
   bool is_descending = false;
-  std::string name = {};  // of the last three
+  std::string name = {};               // of the last three
+  bool has_wide_json_numbers = false;  // as in SortOrder
 
   // The call without FILTER. It is part of stored plans, so it must never change.
   std::string text(const std::string& argument) const;

@@ -7,6 +7,7 @@
 #include "weir/columnar/expression/collection.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/special_form.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
@@ -84,6 +85,7 @@ Result<Aggregate> make_collection(ExpressionPtr value, std::vector<SortKey> orde
 }
 
 ExpressionPtr make_keyed_value(ExpressionPtr value, SortKey key) {
+  key.order.has_wide_json_numbers = TimeZoneScope::current().has_wide_json_numbers;
   return std::make_shared<CollectedValue>(std::vector{std::move(value), std::move(key.value)}, std::vector{key.order}, true);
 }
 

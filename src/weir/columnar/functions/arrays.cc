@@ -10,6 +10,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/portable_nan.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -295,7 +296,13 @@ void overlap(const ArrayRow& row) {
 }
 
 int compare_arrays(const ArrayRow& row) {
-  const int order = key_at(*row.value(0), 0).compare(key_at(*row.value(1), 0));
+  const auto ordered_key = [](const Column& array) {
+    if (!TimeZoneScope::current().has_wide_json_numbers) return key_at(array, 0);
+    std::string key;
+    append_ordered_key(key, array, 0, {.has_wide_json_numbers = true});
+    return key;
+  };
+  const int order = ordered_key(*row.value(0)).compare(ordered_key(*row.value(1)));
   return order < 0 ? -1 : order > 0 ? 1 : 0;
 }
 template <int first, int second>

@@ -9,10 +9,12 @@
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/json_path.h"
 #include "weir/columnar/functions/substrings.h"
+#include "weir/columnar/json/json_number.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/json/json_text.h"
 #include "weir/columnar/jsonb_index.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -189,6 +191,7 @@ int32_t length_of_json(std::string_view json, Row& row) {
 
 void json_from_text(std::string_view text, std::string& out, Row& row) {
   const auto json = jsonb_text(text);
+  if (!json && is_json_too_deep(text)) return row.fail(SqlState::kStatementTooComplex, json_depth_message());
   if (!json) return row.fail(SqlState::kInvalidTextRepresentation, "invalid input syntax for type json");
   out += *json;
 }
@@ -213,7 +216,10 @@ Numeric json_to_number(std::string_view json, Row& row) {
     reject_json_cast(json, kind, row);
     return {};
   }
-  const auto number = parse_numeric(json);
+  auto number = parse_numeric(json);
+  // The first decimal place decides how an integer is rounded.
+  if (!number && kind != kNumeric && TimeZoneScope::current().has_wide_json_numbers)
+    number = truncate_json_number(split_json_number(json), 1);
   if (!number) row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
   return number.value_or(Numeric{});
 }
@@ -232,8 +238,17 @@ T json_to_integer(std::string_view json, Row& row) {
   return fits ? static_cast<T>(whole->low) : T{0};
 }
 
-double json_to_float(std::string_view json, Row& row) { return to_double(json_to_number<kFloat8>(json, row)); }
-double json_to_real(std::string_view json, Row& row) { return nearest_real(json_to_number<kFloat4>(json, row)); }
+template <typename Float, TypeKind kind>
+double json_to_float(std::string_view json, Row& row) {
+  if (json_type(json) != "number" || !TimeZoneScope::current().has_wide_json_numbers) {
+    const Numeric number = json_to_number<kind>(json, row);
+    return kind == kFloat4 ? nearest_real(number) : to_double(number);
+  }
+  Float value = 0;
+  if (std::from_chars(json.data(), json.data() + json.size(), value).ec != std::errc())
+    row.fail(SqlState::kNumericValueOutOfRange, fmt::format("\"{}\" is out of range for type {}", json, name_of({kind})));
+  return value == 0 ? 0 : double{value};  // jsonb has no negative zero
+}
 
 constexpr Function kJson[] = {
     {"->", {kJsonb, kText}, kJsonb, read_json_field<kJsonb>, false},
@@ -262,8 +277,8 @@ constexpr Function kJson[] = {
     {kCast, {kJsonb}, kSmallint, each<json_to_integer<int16_t, kSmallint>>},
     {kCast, {kJsonb}, kInteger, each<json_to_integer<int32_t, kInteger>>},
     {kCast, {kJsonb}, kBigint, each<json_to_integer<int64_t, kBigint>>},
-    {kCast, {kJsonb}, kFloat4, each<json_to_real>},
-    {kCast, {kJsonb}, kFloat8, each<json_to_float>},
+    {kCast, {kJsonb}, kFloat4, each<json_to_float<float, kFloat4>>},
+    {kCast, {kJsonb}, kFloat8, each<json_to_float<double, kFloat8>>},
 };
 
 }  // namespace

@@ -51,7 +51,7 @@ std::string json_at(const ArrayRow& row, size_t argument) {
 // Appends `json` in canonical form.
 void add_json(const ArrayRow& row, std::string_view json) {
   const auto text = jsonb_text(json);
-  if (!text) return row.fail(SqlState::kStatementTooComplex, "jsonb value is nested too deeply");
+  if (!text) return row.fail(SqlState::kStatementTooComplex, json_depth_message());
   row.out.add_text(*text);
 }
 

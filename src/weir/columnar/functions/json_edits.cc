@@ -21,7 +21,7 @@ std::string_view inside_of(std::string_view json) { return json.substr(1, json.s
 // Appends `json` in canonical form. Of duplicate keys, the last one wins.
 void put_canonical(const std::string& json, std::string& out, Row& row) {
   const auto text = jsonb_text(json);
-  text ? static_cast<void>(out += *text) : row.fail(SqlState::kStatementTooComplex, "jsonb value is nested too deeply");
+  text ? static_cast<void>(out += *text) : row.fail(SqlState::kStatementTooComplex, json_depth_message());
 }
 
 // Merges two objects; concatenates any other operands into an array.

@@ -4,6 +4,7 @@
 
 #include "weir/columnar/expression/expression_fixture_test.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar::testing {
 namespace {
@@ -87,6 +88,15 @@ TEST(Json, order) {
     EXPECT_LT(before, place) << text;
     before = place;
   }
+}
+
+// Property: views of planner versions 1 to 5 find their stored sort keys.
+TEST(Json, earlier_ordered_key) {
+  const ZoneContext context{.zone = {}, .has_wide_json_numbers = false};
+  const TimeZoneScope scope(context);
+  std::string key;
+  append_ordered_text(key, "1e40", {kJsonb});
+  EXPECT_EQ(key, std::string("\6\x81\1\0\3\x80\0\1", 8) + "1e40" + '\0');
 }
 
 // Property: only a JSON number casts to a number, and only a JSON boolean to a boolean. Fails if "1" casts to 1.

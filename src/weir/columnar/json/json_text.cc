@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text_file.h"
-#include "weir/codec/json.h"
+#include "weir/codec/nested_json.h"
 #include "weir/columnar/json/plain_jsonb.h"
 #include "weir/columnar/numeric.h"
 
@@ -16,6 +16,8 @@ namespace {
 
 using codec::JsonField;
 using codec::JsonValue;
+
+constexpr int kJsonbDepthMax = 32;
 
 void append_value(std::string& out, const JsonValue& value);
 
@@ -134,10 +136,26 @@ void append_json_string(std::string& out, std::string_view text) {
   out += '"';
 }
 
+bool is_json_too_deep(std::string_view json) {
+  int64_t depth = 0;
+  bool is_in_string = false;
+  for (size_t at = 0; at < json.size() && depth <= kJsonbDepthMax; at += json[at] == '\\' ? 2 : 1) {
+    if (json[at] == '"') is_in_string = !is_in_string;
+    if (is_in_string) continue;
+    if (json[at] == '[' || json[at] == '{') ++depth;
+    if (json[at] == ']' || json[at] == '}') --depth;
+  }
+  return depth > kJsonbDepthMax;
+}
+
+std::string json_depth_message() {
+  return fmt::format("jsonb value is nested too deeply; the limit is {} levels", kJsonbDepthMax);
+}
+
 std::optional<std::string> jsonb_text(std::string_view json) {
   std::string out;
   if (detail::write_plain_jsonb(json, out)) return out;
-  auto value = codec::parse_json(json);
+  auto value = codec::parse_nested_json(json, kJsonbDepthMax);
   if (!value) return std::nullopt;
   out.clear();
   append_value(out, *value);

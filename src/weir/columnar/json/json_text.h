@@ -15,6 +15,9 @@ namespace weir::columnar {
 
 // Returns nullopt if `json` is invalid or exceeds the parser's nesting limit.
 std::optional<std::string> jsonb_text(std::string_view json);
+// Whether `json`, which can be invalid, exceeds the nesting limit, and the error message for that.
+bool is_json_too_deep(std::string_view json);
+std::string json_depth_message();
 // Appends `text` as a quoted JSON string.
 void append_json_string(std::string& out, std::string_view text);
 // Decodes the escapes in `written`, the contents of a JSON string without its quotes. Returns false on an invalid escape.

@@ -19,8 +19,10 @@ struct ZoneContext {
   TimeZone zone;
   // False for plans of earlier planner versions, in which a row with a zone name fails, and must fail again to be retracted.
   bool has_zone_names = true;
-  bool has_infinite_times = true;  // likewise for a conversion to 'infinity'
-  bool is_day_first = false;       // DateStyle has DMY
+  bool has_infinite_times = true;     // likewise for a conversion to 'infinity'
+  bool has_wide_json_numbers = true;  // and for the order and casts of jsonb numbers that a numeric cannot hold
+  bool has_dates_with_offset = true;  // and for '2000-01-01 +02'
+  bool is_day_first = false;          // DateStyle has DMY
 };
 
 inline bool has_date(TypeKind kind) {

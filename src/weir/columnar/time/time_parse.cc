@@ -252,6 +252,18 @@ std::optional<Moment> parse_moment(std::string_view text, bool* is_out_of_range 
   return moment;
 }
 
+// "2026-03-29Z", "2026-03-29+02:00", "2026-03-29 -05". As in PostgreSQL, a minus sign needs a space before it.
+std::optional<Moment> parse_date_with_offset(std::string_view text) {
+  text = trim(text);
+  TimeScanner from(text);
+  read_date(from);
+  std::optional<Moment> moment = parse_moment(text.substr(0, text.size() - from.left()));
+  if (!moment || from.next() == '-') return std::nullopt;
+  from.skip_spaces();
+  moment->offset_us = read_offset(from);
+  return from.is_done() && !from.failed() ? moment : std::nullopt;
+}
+
 // A template for eight characters: "0000-00-" requires a digit wherever it has a 0.
 struct Shape {
   uint64_t characters = 0;
@@ -378,6 +390,7 @@ std::optional<WrittenTime> parse_written_time(std::string_view text, bool has_zo
   if (const auto usual = parse_common_iso(text))
     return WrittenTime{.local = *usual, .offset_us = text.ends_with('Z') ? std::optional<int64_t>(0) : std::nullopt};
   std::optional<Moment> moment = parse_moment(text);
+  if (!moment && TimeZoneScope::current().has_dates_with_offset) moment = parse_date_with_offset(text);
   std::optional<TimeZone> zone;
   if (!moment && has_zone_names) {
     text = trim(text);

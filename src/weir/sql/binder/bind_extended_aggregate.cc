@@ -103,8 +103,11 @@ Result<std::optional<columnar::Aggregate>> bind_constant_percentile(Binder& bind
   if (!fraction || fraction->is_null() || call.is_distinct) return std::nullopt;
   const bool is_continuous = call.words[0].text == "percentile_cont";
   const columnar::AggregateExtension percentile{
-      is_continuous ? ExtendedFunction::kPercentileCont : ExtendedFunction::kPercentileDisc, std::get<double>(fraction->datum),
-      order.order.is_descending};
+      is_continuous ? ExtendedFunction::kPercentileCont : ExtendedFunction::kPercentileDisc,
+      std::get<double>(fraction->datum),
+      order.order.is_descending,
+      {},
+      order.order.has_wide_json_numbers};
   if (!columnar::make_percentile(percentile, order.value, nullptr)) return std::nullopt;
   WEIR_TRY(ExpressionPtr filter, bind_aggregate_filter(binder, call));
   Result<columnar::Aggregate> aggregate = columnar::make_percentile(percentile, order.value, std::move(filter));

@@ -6,6 +6,7 @@
 
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/expression/volatile.h"
+#include "weir/columnar/time/session_zone.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"
@@ -104,6 +105,11 @@ Result<std::vector<ExpressionPtr>> Binder::conditions(const Expr& expr) {
   return conditions;
 }
 
+columnar::SortOrder sort_order_of(const OrderItem& item) {
+  return {item.is_descending, item.has_nulls_first.value_or(item.is_descending),
+          columnar::TimeZoneScope::current().has_wide_json_numbers};
+}
+
 Result<std::vector<columnar::SortKey>> Binder::order(const std::vector<OrderItem>& items) {
   std::vector<columnar::SortKey> keys;
   for (const OrderItem& item : items) {
@@ -111,7 +117,7 @@ Result<std::vector<columnar::SortKey>> Binder::order(const std::vector<OrderItem
     if (by->type().kind == columnar::TypeKind::kUnknown) {
       WEIR_TRY(by, columnar::make_cast(std::move(by), {columnar::TypeKind::kText}));
     }
-    keys.push_back({std::move(by), {item.is_descending, item.has_nulls_first.value_or(item.is_descending)}});
+    keys.push_back({std::move(by), sort_order_of(item)});
   }
   return keys;
 }

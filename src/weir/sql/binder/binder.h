@@ -37,6 +37,8 @@ struct Grouping {
 // Whether the result of the aggregate has its values in an order.
 bool is_collecting_aggregate(std::string_view name);
 
+columnar::SortOrder sort_order_of(const OrderItem& item);
+
 class Binder;
 
 // Binds the constructs that are not expressions over the current row, such as subqueries and window functions. Each becomes a

@@ -113,6 +113,16 @@ TEST(PlanningBudget, earlier_planner_versions_keep_their_logarithm) {
   EXPECT_TRUE(explain(6).contains("ln_v2(") && explain(6).contains(kExact)) << explain(6);
 }
 
+// Property: a row that failed in a view of planner version 5 fails again when it is retracted.
+TEST(PlanningBudget, earlier_planner_versions_keep_their_failing_casts) {
+  for (const auto& [cast, result] : {std::pair("'1e40'::jsonb::float8", "1e+40"), std::pair("'20000102Z'::date", "2000-01-02")}) {
+    for (const int version : {5, 6}) {
+      const auto prepared = prepared_by(version, fmt::format("EXPLAIN SELECT {} AS a, x FROM s", cast));
+      EXPECT_EQ(prepared && std::get<TextResult>(prepared->back().what).text.contains(result), version == 6) << cast;
+    }
+  }
+}
+
 // Property: planner versions 1 and 2 keep their definition of initcap(). Fails if the plan text of a stored view changes.
 TEST(PlanningBudget, earlier_planner_versions_keep_their_initcap) {
   const auto explain = [](int version) {

@@ -14,10 +14,6 @@ namespace {
 
 constexpr size_t kColumnsMax = 1600;  // as in PostgreSQL
 
-columnar::SortOrder order_of(const OrderItem& item) {
-  return {item.is_descending, item.has_nulls_first.value_or(item.is_descending)};
-}
-
 }  // namespace
 
 bool has_aggregate(const Expr& expr) {
@@ -110,7 +106,7 @@ Result<void> QueryPlanner::add_order(const Select& query, Items& items) const {
   }
   for (const OrderItem& by : query.order) {
     WEIR_TRY(const size_t column, place_of(*by.value, "ORDER BY"));
-    items.order.push_back({column, order_of(by)});
+    items.order.push_back({column, sort_order_of(by)});
   }
   return {};
 }

@@ -128,7 +128,7 @@ class MatchPlanner {
     step_.time_column = columns_read(*binder.stored(time)).front();
     for (const OrderItem& item : std::span(clause_.order).subspan(1)) {
       WEIR_TRY(const size_t column, input_column(*item.value, "ORDER BY"));
-      step_.order.push_back({binder.stored(column), {item.is_descending, item.has_nulls_first.value_or(item.is_descending)}});
+      step_.order.push_back({binder.stored(column), sort_order_of(item)});
     }
     if (records_.plan == nullptr) return {};
     for (const size_t column : {records_.position, records_.position + 1}) {

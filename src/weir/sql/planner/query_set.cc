@@ -219,7 +219,7 @@ Result<Query> QueryPlanner::order_set_result(const Select& query, QueryRole role
       return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "invalid UNION/INTERSECT/EXCEPT ORDER BY clause",
                             "use output column names or numbers, or SELECT * FROM (... UNION ...) ORDER BY ...");
     }
-    result.order.push_back({column, {by.is_descending, by.has_nulls_first.value_or(by.is_descending)}});
+    result.order.push_back({column, sort_order_of(by)});
   }
   if (role == QueryRole::kAdHoc) return result;
   WEIR_TRY(const Limits wanted, limits(query));

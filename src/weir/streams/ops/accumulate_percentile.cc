@@ -34,7 +34,8 @@ class PercentileCursor final : public Accumulator {
     for (size_t i = 0; i < rows.rows.size(); ++i) {
       const std::string_view group = groups.keys[rows.groups[i]];
       key_ = group;
-      append_ordered_key(key_, *values, rows.rows[i], {percentile_.is_descending, percentile_.is_descending});
+      append_ordered_key(key_, *values, rows.rows[i],
+                         {percentile_.is_descending, percentile_.is_descending, percentile_.has_wide_json_numbers});
       const size_t cell_begin = key_.size();
       append_cell(key_, *values, rows.rows[i]);
       values_.add(key_, key_.size() - cell_begin, rows.weights[i]);
