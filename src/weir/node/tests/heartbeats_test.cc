@@ -1,6 +1,8 @@
 // Broker heartbeats during a large metadata change, and group member heartbeats.
 #include "weir/node/broker_fixture_test.h"
+#include "weir/protocol/broker_heartbeat.h"
 #include "weir/protocol/consumer_group_heartbeat.h"
+#include "weir/protocol/metadata.h"
 
 namespace weir::node {
 namespace {
@@ -57,6 +59,30 @@ TEST(Heartbeats, are_served_during_a_large_change) {
   first_run.node->metadata().unsubscribe(busy);
   EXPECT_TRUE(stop_node(world, second_run));
   EXPECT_TRUE(stop_node(world, first_run));
+}
+
+// Property: Metadata lists a broker even if all are fenced. Fails if the list is empty, which can disconnect librdkafka for good.
+TEST(Heartbeats, the_last_fenced_broker_stays_listed) {
+  runtime::SimWorld world(1, SimBroker::quiet());
+  runtime::SimNode& machine = world.add_node("broker");
+  runtime::SimNode& visitor = world.add_node("visitor");
+  NodeRun run;
+  ASSERT_TRUE(start_node(world, machine, simulated_node(), run)) << run.why();
+  const auto connect = [&](uint16_t port) {
+    return Wire(world, visitor,
+                world.run(visitor, visitor.environment().network.connect({"broker", port}, Deadline::never())).value());
+  };
+  const auto registration = [&] { return *run.node->metadata().image()->broker(BrokerId(1)); };
+  Wire client = connect(9092);
+  protocol::BrokerHeartbeatRequest fence;
+  fence.broker_id = registration().id;
+  fence.broker_epoch = registration().epoch;
+  fence.want_fence = true;
+  EXPECT_TRUE(connect(9093).call(fence, 1).value().is_fenced);
+  EXPECT_TRUE(registration().fenced);
+  EXPECT_EQ(client.call(protocol::MetadataRequest(), 12).value().brokers.size(), 1U);
+  EXPECT_TRUE(registration().fenced);
+  EXPECT_TRUE(stop_node(world, run));
 }
 
 // Property: a member that contacts a broker other than its coordinator gets the error code and a null message. Fails if the

@@ -164,9 +164,9 @@ Task<TopicAnswer> answer_topic(HandlerContext& context, const MetadataRequest& r
   co_return unknown(context, request, wanted.name, kZeroUuid, error);
 }
 
-void add_brokers(const HandlerContext& context, MetadataResponse& response) {
+void add_brokers(const HandlerContext& context, bool lists_fenced, MetadataResponse& response) {
   for (const auto& [id, broker] : context.image().brokers) {
-    const metadata::Endpoint* endpoint = broker->fenced ? nullptr : context.endpoint_of(broker.get());
+    const metadata::Endpoint* endpoint = broker->fenced && !lists_fenced ? nullptr : context.endpoint_of(broker.get());
     if (endpoint == nullptr) continue;
     response.brokers.push_back({.node_id = id, .host = endpoint->host, .port = endpoint->port, .rack = broker->rack});
   }
@@ -178,7 +178,9 @@ Task<MetadataResponse> metadata(HandlerContext& context, const MetadataRequest& 
   MetadataResponse response;
   response.cluster_id = context.services().options.cluster_id;
   response.controller_id = context.self();
-  add_brokers(context, response);
+  add_brokers(context, false, response);
+  // After an empty list, librdkafka can lose all addresses until it is restarted (its issue 5301).
+  if (response.brokers.empty()) add_brokers(context, true, response);
   const bool wants_all = !request.topics || (context.version() == 0 && request.topics->empty());
   if (wants_all) {
     for (const auto& [name, topic] : context.image().topics_by_name) {
