@@ -39,6 +39,7 @@ class Viewer:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         self.stream = test.enterContext(opener.open(request, timeout=WAIT_SECONDS))
         self.definition, self.status, self.results, self.rows_sent = None, None, {}, 0
+        self.event = {}
 
     def apply(self, change):
         if "definition" in change or "error" in change:
@@ -59,8 +60,10 @@ class Viewer:
                     raise Failure(f"the stream ended after {self.status} {str(self.results)[:2000]}")
                 if line == ":\n":
                     return False
-                if line.startswith("data: ") and (change := json.loads(line[6:])["panels"].get("d")):
-                    self.apply(change)
+                if line.startswith("data: "):
+                    self.event = json.loads(line[6:])
+                    if change := self.event["panels"].get("d"):
+                        self.apply(change)
             return True
 
         eventually(holds_before_heartbeat, what=lambda: f"a change after {self.status} {str(self.results)[:2000]}")
@@ -82,6 +85,24 @@ class DashboardsTest(NodeTest):
         node.sql(OLD_READINGS)
         self.eventually(lambda: len(node.rows("per_minute")), 3)
         return node
+
+    def test_watermark(self):
+        """Property: a dashboard has the earliest watermark of its own views. Fails if it has that of an unrelated view."""
+        node = self.start_node()
+        for name, year in ("a", 2019), ("b", 2021), ("c", 2020):
+            node.request(f"/topics/{name}", json.dumps({"at": f"{year}-01-01T00:00:00Z"}))
+            node.query(
+                f"CREATE SOURCE {name} (at timestamptz, WATERMARK FOR at AS at) WITH (topic = '{name}', idle_timeout = '1 day')",
+                f"CREATE MATERIALIZED VIEW {name}_count AS SELECT count(*) FROM {name}",
+            )
+            self.eventually(lambda name=name: node.query(f"SELECT * FROM {name}_count"), ["1"])
+        node.query(
+            "CREATE VIEW plain AS SELECT * FROM c_count",
+            "CREATE DASHBOARD d (number 'B' AS SELECT * FROM b_count, number 'C' AS SELECT * FROM plain)",
+        )
+        viewer = Viewer(self, node, "d")
+        viewer.until(lambda: viewer.event.get("watermark"))
+        self.assertEqual(viewer.event["watermark"], NEW_YEAR_MS)
 
     def test_life_cycle(self):
         """Property: a dashboard follows the rules of a view. Fails if it loses its unit, or outlives a view that it reads."""

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -50,7 +51,7 @@ class Live::Browser final : public http::EventFeed {
       };
       for (const auto& [id, subscription] : shown_) add(id, subscription->panel.changes_since(seen_));
       for (const auto& [id, feed] : dashboards_) add(id, feed->state.changes_since(seen_));
-      std::string head = live_.status_json(shown_);
+      std::string head = live_.status_json(shown_, dashboards_);
       if (has_changes || (head != head_ && executor.now() - sent_at_ >= kStatusInterval)) {
         seen_ = live_.revision_;
         sent_at_ = executor.now();
@@ -154,20 +155,47 @@ uint64_t Live::last_seen_revision(const http::Request& request) const {
   return seen <= revision_ ? seen : 0;
 }
 
-// The status of the first view that the browser displays, or else of the first active object.
-std::string Live::status_json(const ClientPanels& shown) const {
-  const auto is_live = [](const Health& health) { return health.frontier.epoch > 0 || !health.stopped.empty(); };
-  auto health = health_.end();
+// Covers the views that the dashboards read, or all objects if there is no dashboard.
+Live::Health Live::combined_health(const ClientDashboards& dashboards) const {
+  std::set<std::string_view> read;
+  std::vector<std::string_view> pending;
+  for (const auto& [id, feed] : dashboards) pending.emplace_back(feed->query.name);
+  while (!pending.empty()) {
+    const std::string_view name = pending.back();
+    pending.pop_back();
+    const auto inputs = inputs_.find(name);
+    if (read.insert(name).second && inputs != inputs_.end())
+      pending.insert(pending.end(), inputs->second.begin(), inputs->second.end());
+  }
+  Health all;
+  bool is_any_running = false;
+  for (const Health& one : health_) {
+    if (!dashboards.empty() && !read.contains(one.name)) continue;
+    is_any_running = is_any_running || one.stopped.empty();
+    if (all.stopped.empty()) all.stopped = one.stopped;
+    all.lag = std::max(all.lag, one.lag);
+    all.frontier.epoch = std::max(all.frontier.epoch, one.frontier.epoch);
+    all.frontier.now = std::max(all.frontier.now, one.frontier.now);
+    if (one.frontier.watermark == streams::kNoTime) continue;
+    if (all.frontier.watermark == streams::kNoTime || one.frontier.watermark < all.frontier.watermark)
+      all.frontier.watermark = one.frontier.watermark;
+  }
+  if (is_any_running) all.stopped.clear();  // panels and lists report single objects
+  return all;
+}
+
+// The status of the first view that the browser displays, or else the combined status.
+std::string Live::status_json(const ClientPanels& shown, const ClientDashboards& dashboards) const {
+  auto view = health_.end();
   streams::Frontier frontier;
   for (const auto& [id, subscription] : shown) {
     if (subscription->spec.is_list()) continue;
-    health = std::ranges::find(health_, subscription->spec.query.view, &Health::name);
+    view = std::ranges::find(health_, subscription->spec.query.view, &Health::name);
     frontier = subscription->panel.frontier();
-    if (health != health_.end()) break;
+    if (view != health_.end()) break;
   }
-  if (health == health_.end()) health = std::ranges::find_if(health_, is_live);
-  if (health != health_.end() && health->frontier.epoch > frontier.epoch) frontier = health->frontier;
-  const bool has_health = health != health_.end();
+  const Health health = view != health_.end() ? *view : combined_health(dashboards);
+  if (health.frontier.epoch > frontier.epoch) frontier = health.frontier;
   codec::JsonWriter json;
   json.begin_object().field("epoch", frontier.epoch).field("watermark", milliseconds_or_null(frontier.watermark));
   json.field("published", milliseconds_or_null(frontier.now));
@@ -177,9 +205,8 @@ std::string Live::status_json(const ClientPanels& shown) const {
     if (one.is_alert) alert_time = std::max(alert_time, one.frontier.watermark);
   }
   json.field("alert_time", milliseconds_or_null(alert_time));
-  const int64_t lag = has_health ? health->lag : 0;
-  json.field("lag", lag).field("behind", lag);  // "behind" is the former name
-  return json.field("stopped", has_health ? null_if_empty(health->stopped) : std::nullopt).end_object().take();
+  json.field("lag", health.lag).field("behind", health.lag);  // "behind" is the former name
+  return json.field("stopped", null_if_empty(health.stopped)).end_object().take();
 }
 
 }  // namespace weir::console

@@ -73,7 +73,8 @@ class Live {
   void unsubscribe(Subscription& subscription);
   // The revision in Last-Event-ID, or 0 if it is missing or from another run.
   uint64_t last_seen_revision(const http::Request& request) const;
-  std::string status_json(const ClientPanels& shown) const;
+  Health combined_health(const ClientDashboards& dashboards) const;
+  std::string status_json(const ClientPanels& shown, const ClientDashboards& dashboards) const;
 
   // These run until close().
   static Task<void> watch_engine(Live* self);
@@ -94,8 +95,9 @@ class Live {
   const uint64_t run_id_;  // distinguishes this run's revisions from those of other runs
   uint64_t revision_ = 1;
   uint64_t engine_change_ = 1;
-  std::map<std::string, SubscriptionPtr> subscriptions_;  // by PanelSpec::text
-  size_t browsers_ = 0;                                   // summed over all subscriptions
+  std::map<std::string, SubscriptionPtr> subscriptions_;                 // by PanelSpec::text
+  size_t browsers_ = 0;                                                  // summed over all subscriptions
+  std::map<std::string, std::vector<std::string>, std::less<>> inputs_;  // of the objects that are not in health_
   std::vector<Health> health_;
   MonoTime health_read_;
   uint64_t health_change_ = 0;  // the engine change that health_ reflects

@@ -53,8 +53,12 @@ Task<void> Live::read_health() {
   const auto objects = co_await engine_.objects();
   if (!objects) co_return;
   health_.clear();
+  inputs_.clear();
   for (const engine::ObjectStatus& object : *objects) {
-    if (!object.has_job()) continue;
+    if (!object.has_job()) {
+      inputs_[object.name] = object.flow.inputs;
+      continue;
+    }
     const int64_t behind = object.job.records_lag;
     health_.push_back({object.name, behind < kLagMin ? 0 : behind, reason_of(object), object.job.frontier,
                        object.kind == sql::ObjectKind::kAlert});
