@@ -64,7 +64,7 @@ describe('access', () => {
     await page.select('[aria-label="State of the firings"]', 'sent');
     await eventually(async () => {
       const states = await texts(page, '.duo .pick .out');
-      return states.length > 1 && states.every((state) => /emailed/.test(state));
+      return states.length > 1 && states.every((state) => /in the inbox/.test(state));
     }, 'only sent firings are listed');
     const opened = () => page.evaluate(() => location.pathname.split('/')[2]);
     await page.$eval('.duo .pick button', (button) => button.focus());

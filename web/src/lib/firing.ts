@@ -89,7 +89,7 @@ const nth = (n: number) => n + (n % 10 === 2 && n !== 12 ? 'nd' : n % 10 === 3 &
 export const is_mail = ({ to, subject }: Firing): boolean => !to || subject != null;
 
 // The firing's status as displayed.
-export const status_of = (firing: Firing): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
+export const status_of = (firing: Firing, has_mail_server: boolean): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
   const [icon, thing]: [IconName, string] = is_mail(firing) ? ['mail', 'email'] : ['hook', 'webhook'];
   switch (firing.state) {
     case 'waiting':
@@ -102,6 +102,7 @@ export const status_of = (firing: Firing): { icon: IconName; text: string; tone:
         : { icon: 'wait', text: 'sending', tone: '' };
     case 'sent': {
       if (!firing.to) return { icon: 'tick', text: 'recorded', tone: '' };
+      if (is_mail(firing) && !has_mail_server) return { icon, text: 'in the inbox', tone: '' };
       const again = firing.attempts > 1 ? ` on the ${nth(firing.attempts)} attempt` : '';
       return { icon, text: (is_mail(firing) ? 'emailed' : 'sent') + again, tone: '' };
     }

@@ -25,7 +25,6 @@ class Inflow {
       })
       .sort((a, b) => a.at - b.at),
   );
-  total: number = $derived(this.seconds.reduce((sum, second) => sum + second.records, 0));
   // Averages over the last complete seconds; a second without a row counts as zero. null until known.
   rate: number | null = $derived(live.rows(kFlow) && this.#mean((second) => second.records));
   bytes_rate: number | null = $derived(live.rows(kFlow) && this.#mean((second) => second.bytes));

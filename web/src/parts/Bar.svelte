@@ -22,7 +22,7 @@
     if (!login.sees_node) return '';
     if (live.lost != null) return live.is_unreachable ? 'Disconnected' : 'Reconnecting';
     if (inflow.rate == null) return '';
-    return inflow.total ? `${count(inflow.rate)} records/s` : 'No records yet';
+    return `${count(inflow.rate)} records/s`;
   });
 </script>
 

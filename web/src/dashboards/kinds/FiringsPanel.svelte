@@ -5,6 +5,7 @@
   import { seconds } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
   import { has, kObjects } from '../../live/objects.svelte.js';
+  import { has_mail_server } from '../../live/mail_server.js';
   import Countdown from '../../parts/Countdown.svelte';
   import Icon from '../../parts/Icon.svelte';
   import { firings_panel } from '../firings.js';
@@ -33,7 +34,7 @@
     <ol class="firings">
       {#each firings as firing (firing.id)}
         {@const [heading, ...details] = lines_of(firing)}
-        {@const { icon, text, tone } = status_of(firing)}
+        {@const { icon, text, tone } = status_of(firing, has_mail_server())}
         <li class:waits={firing.state === 'waiting'}>
           <p class="heading" title={heading}>{heading}</p>
           {#each details as line, i (i)}<p title={line}>{line}</p>{/each}

@@ -4,8 +4,7 @@
   import { base_path } from '../../lib/base_path.js';
   import { is_mail, type Evidence } from '../../lib/firing.js';
   import { plural, time } from '../../lib/format.js';
-  import { login } from '../../lib/login.svelte.js';
-  import { live } from '../../live/live.svelte.js';
+  import { has_mail_server } from '../../live/mail_server.js';
 
   let { firing }: { firing: Evidence } = $props();
 
@@ -15,10 +14,9 @@
     grouped: 'Listed in the message of its group.',
     suppressed: 'Not sent, because the hourly limit was reached. The summary counts it.',
   };
-  const has_server = $derived(!login.sees_node || live.rows('~about')?.[0]?.smtp_server !== null);
   const taken = $derived.by(() => {
     if (!is_mail(firing)) return 'accepted by the endpoint.';
-    return has_server ? 'accepted by the mail server.' : 'stored in the inbox; no mail server is configured.';
+    return has_mail_server() ? 'accepted by the mail server.' : 'stored in the inbox; no mail server is configured.';
   });
   const link = $derived(is_mail(firing) ? 'View the email' : 'View the request');
 </script>

@@ -6,6 +6,7 @@
   import { path_of, route } from '../../lib/route.svelte.js';
   import { reveal, step } from '../../lib/list_navigation.js';
   import { live } from '../../live/live.svelte.js';
+  import { has_mail_server } from '../../live/mail_server.js';
   import Pager from './Pager.svelte';
   import { with_zone, zone_of } from './alert_times.js';
   import type { Definition } from './definition.js';
@@ -44,7 +45,7 @@
       <thead><tr><th class="pad">Time</th><th>Subject</th><th>Status</th></tr></thead>
       <tbody>
         {#each firings as firing (firing.id)}
-          {@const end = status_of(firing)}
+          {@const end = status_of(firing, has_mail_server())}
           <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
             <td class="pad">
               <button class="l" aria-current={firing.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>

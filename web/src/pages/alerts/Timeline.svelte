@@ -2,6 +2,7 @@
 <script lang="ts">
   import { status_of, type Evidence } from '../../lib/firing.js';
   import { duration, time } from '../../lib/format.js';
+  import { has_mail_server } from '../../live/mail_server.js';
 
   let { firing }: { firing: Evidence } = $props();
 
@@ -15,7 +16,7 @@
   const margin = $derived(Math.max(1, end - first) * 0.04);
   const x = $derived((at: number) => ((at - first + margin) / (end - first + 2 * margin)) * width);
   const crowded = $derived(marks.length > 12);
-  const word = $derived(firing.state === 'cancelled' ? 'resolved' : status_of(firing).text);
+  const word = $derived(firing.state === 'cancelled' ? 'resolved' : status_of(firing, has_mail_server()).text);
   const description = $derived(
     `${marks.length} records from ${time(first)}, condition met at ${time(firing.triggered_at)}, ` +
       `delay of ${duration(end - firing.triggered_at)}, status: ${word}`,

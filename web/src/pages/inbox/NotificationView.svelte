@@ -6,6 +6,7 @@
   import { moment, utc } from '../../lib/format.js';
   import type { Row } from '../../live/panels.js';
   import { live } from '../../live/live.svelte.js';
+  import { has_mail_server } from '../../live/mail_server.js';
   import MessageBody from './MessageBody.svelte';
 
   let { id, now }: { id: string; now: Firing | undefined } = $props();
@@ -36,7 +37,7 @@
         <dd>
           {#if firing.state === 'sent' && firing.updated_at}
             <time title={utc(firing.updated_at)}>{moment(firing.updated_at, live.now)}</time>
-          {:else}{status_of(firing).text}{/if}
+          {:else}{status_of(firing, has_mail_server()).text}{/if}
           {#if firing.error}<span class="bad">{firing.error}</span>{/if}
         </dd>
         <dt>Alert</dt><dd class="m">{firing.alert}</dd>

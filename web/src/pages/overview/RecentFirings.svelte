@@ -3,6 +3,7 @@
   import { status_of, firing_of, title_of } from '../../lib/firing.js';
   import { minute } from '../../lib/format.js';
   import { live } from '../../live/live.svelte.js';
+  import { has_mail_server } from '../../live/mail_server.js';
 
   const panel = '~firings;order=-triggered_at;order=-id;limit=5';
   $effect(() => live.subscribe([panel]));
@@ -16,7 +17,7 @@
       {#each firings as firing (firing.id)}
         <li>
           <time>{minute(firing.triggered_at)}</time><span><a
-            href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing).text}</span>
+            href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing, has_mail_server()).text}</span>
         </li>
       {/each}
     </ol>
