@@ -27,8 +27,9 @@ Result<ConnectionOptions> resolve_connection(const ClusterArgs& args) {
       return connection;
     }
     if (!args.data_dir.empty()) {
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("--data-dir {}: no running node with authentication enabled uses this directory", args.data_dir));
+      return fail(ErrorCode::kInvalidArgument, fmt::format("--data-dir {}: no running node with authentication enabled uses this "
+                                                           "directory; for other nodes, use --bootstrap-server",
+                                                           args.data_dir));
     }
   }
   if (args.config.empty()) connection.login = saved_login_for_brokers(args.bootstrap);

@@ -65,8 +65,11 @@ Result<NodeConnection> resolve_node(const NodeArgs& args) {
     const std::optional<std::string> socket = owner_http_socket(args.data_dir);
     if (socket) return NodeConnection{.url = http::Url::of({*socket, 0}), .tls = {}, .identity = {}};
     if (!args.data_dir.empty()) {
-      return fail(ErrorCode::kInvalidArgument,
-                  fmt::format("--data-dir {}: no running node with authentication enabled uses this directory", args.data_dir));
+      return fail(
+          ErrorCode::kInvalidArgument,
+          fmt::format(
+              "--data-dir {}: no running node with authentication enabled uses this directory; for other nodes, use --url",
+              args.data_dir));
     }
   }
   ClientSecurity security;

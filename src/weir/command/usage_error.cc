@@ -48,6 +48,11 @@ std::string unknown_option(const CLI::App& at, const std::string& word) {
     const std::string ours(kafka->ours.substr(0, kafka->ours.find(' ')));
     if (std::ranges::find(names, ours) != names.end()) return fmt::format("{}; did you mean {}?", message, kafka->ours);
   }
+  // Each names the node by the address of another protocol.
+  constexpr std::string_view kAddressOptions[] = {"--bootstrap-server", "--url", "--server"};
+  const auto address = std::ranges::find_first_of(names, kAddressOptions);
+  if (address != names.end() && std::ranges::count(kAddressOptions, name) > 0)
+    return fmt::format("{}; did you mean {}?", message, *address);
   const std::vector<std::string> nearest = nearest_options(name, names);
   return nearest.empty() ? message : fmt::format("{}; did you mean {}?", message, fmt::join(nearest, ", "));
 }

@@ -19,6 +19,8 @@ Result<std::shared_ptr<RowReader>> rows_of_setting(const Settings& settings, con
       rows.push_back({text_value(Settings::display_name(one)), text_value(value), text_value("")});
   } else {
     const std::optional<std::string> value = settings.find(name);
+    if (!value && name == "topics")
+      return fail(SqlState::kUndefinedObject, "SHOW TOPICS is not supported; use SELECT * FROM weir.topics");
     if (!value) return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
     rows.push_back({text_value(*value)});
   }

@@ -67,8 +67,9 @@ Result<void> connect_to_local(Client& client, const std::string& data_dir) {
   }
   // With an explicit directory, do not fall back to another node.
   if (!data_dir.empty()) {
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("--data-dir {}: no running node with authentication and SQL enabled uses this directory", data_dir));
+    return fail(ErrorCode::kInvalidArgument, fmt::format("--data-dir {}: no running node with authentication and SQL enabled "
+                                                         "uses this directory; for other nodes, use --server",
+                                                         data_dir));
   }
   const std::vector<uint16_t> ports = likely_ports(runtime::local_ports_of("weir"));
   Error failure(ErrorCode::kNotFound,

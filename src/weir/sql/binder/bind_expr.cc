@@ -80,6 +80,8 @@ Result<ExpressionPtr> Binder::call(const Expr& expr, Span at, std::string_view f
     std::string_view hint = "add an explicit type cast: CAST(value AS type)";
     if (function == "&&")
       hint = "use AND";
+    else if (function == "@?" || function == "@@")
+      hint = "jsonpath and text search are not supported; use ->, #>, @> or LIKE";
     else if (function == "||" && arguments[0]->type().kind == TypeKind::kBoolean)
       hint = "use OR";
     else if (is_text_and_number(arguments))

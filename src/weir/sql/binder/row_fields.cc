@@ -72,7 +72,9 @@ std::optional<Error> missing_field(const SourceText& text, const Scope& scope, c
   const Identifier field = parent.words.back();
   parent.words.pop_back();
   const std::optional<size_t> column = scope.find(text, parent).value_or(std::nullopt);
-  if (!column || scope.schema->fields[*column].type.kind != columnar::TypeKind::kJsonb) return std::nullopt;
+  constexpr size_t kSearchedLevelsMax = 8;
+  if (!column) return parent.words.size() <= kSearchedLevelsMax ? missing_field(text, scope, parent) : std::nullopt;
+  if (scope.schema->fields[*column].type.kind != columnar::TypeKind::kJsonb) return std::nullopt;
   const ScopeColumn& row = *scope_column_at(scope, *column);
   if (!presence_column(scope, *column)) {
     return text

@@ -36,6 +36,7 @@ struct Scope {
   // The order of the only relation, or of a lateral one at the end, which begins at `first_ordered_column`.
   std::vector<columnar::SortKey> order = {};
   size_t first_ordered_column = 0;
+  bool is_direct_topic = false;  // the relation is topics.NAME; only for hints
 
   // A scope without columns.
   static Scope empty();

@@ -152,6 +152,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                                    ? name.text.substr(schema_end + 1)
                                    : name.text;
   input.scope = Scope::of(relation, schema, input.query.visible);
+  input.scope.is_direct_topic = is_topic;
   input.scope.is_topic_log = is_topic_read && object->key.empty();
   return input;
 }
