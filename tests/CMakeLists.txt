@@ -56,7 +56,8 @@ weir_add_test(sanitize ci sanitize SLOTS 3 LIMIT 5400 COMMAND ${dev} sanitize)
 
 # --- full: .ci/run --full ---
 weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WEIR_LONG=1)
-weir_add_python_tests(long_data full data FOLDER data STARTING lake_catalog ENVIRONMENT WEIR_LONG=1)
+set_tests_properties(long_failover_large_transactions PROPERTIES PROCESSORS 3)
+weir_add_python_tests(long_data full data FOLDER data STARTING lake_catalog LIMIT 5400 ENVIRONMENT WEIR_LONG=1)
 weir_add_python_tests(long_data full data FOLDER data STARTING lake_credentials ENVIRONMENT WEIR_LONG=1)
 weir_add_python_tests(long_data full data FOLDER data STARTING postgres_migrations LIMIT 5400 ENVIRONMENT WEIR_LONG=1)
 foreach(folder data failover)

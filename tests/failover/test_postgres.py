@@ -253,5 +253,7 @@ class Postgres(ConnectorTest):
             retry(lambda: self.status(self.name)["records"] > 0)
             with self.without_owner(self.name, "kill"):
                 self.pg("UPDATE t SET note = 'new' WHERE id % 100 = 0", "DELETE FROM t WHERE id % 77 = 0")
+            for rows in range(500, 3000, 500):  # each wait has its own time limit
+                self.expect(lambda rows=rows: self.cluster.live().query(f"SELECT count(*) > {rows} FROM {self.name}.t"), ["t"])
             select = "SELECT count(*), sum(id), count(*) FILTER (WHERE note = 'new') FROM {}t"
             self.expect(lambda: self.cluster.live().query(select.format(f"{self.name}.")), self.pg(select.format("")))

@@ -119,12 +119,9 @@ class ClustersTest(MirrorTest):
         suspended.server.pause()
         leader.kill()
         follower.start()
-
-        def elect():
-            first.command("cluster", "elect", "--topic", "events", "--yes")
-            return source.partition("events")["LeaderId"]
-
-        wait(elect, 3)
+        wait(lambda: {broker["NodeId"] for broker in source.call("Metadata", Topics=[])["Brokers"]}, {1, 3})
+        first.command("cluster", "elect", "--topic", "events", "--yes")
+        wait(lambda: source.partition("events")["LeaderId"], 3)
         self.assertEqual([source.append("events", ["anew"]) for _ in range(3)], [1, 2, 3])
         stopped.server.start()
         suspended.server.resume()
