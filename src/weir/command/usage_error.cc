@@ -52,7 +52,7 @@ std::string unknown_option(const CLI::App& at, const std::string& word) {
   constexpr std::string_view kAddressOptions[] = {"--bootstrap-server", "--url", "--server"};
   const auto address = std::ranges::find_first_of(names, kAddressOptions);
   if (address != names.end() && std::ranges::count(kAddressOptions, name) > 0)
-    return fmt::format("{}; did you mean {}?", message, *address);
+    return fmt::format("{}; did you mean {}? It uses another protocol and port", message, *address);
   const std::vector<std::string> nearest = nearest_options(name, names);
   return nearest.empty() ? message : fmt::format("{}; did you mean {}?", message, fmt::join(nearest, ", "));
 }

@@ -89,7 +89,10 @@ const nth = (n: number) => n + (n % 10 === 2 && n !== 12 ? 'nd' : n % 10 === 3 &
 export const is_mail = ({ to, subject }: Firing): boolean => !to || subject != null;
 
 // The firing's status as displayed.
-export const status_of = (firing: Firing, has_mail_server: boolean): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
+export const status_of = (
+  firing: Firing,
+  has_mail_server: boolean,
+): { icon: IconName; text: string; tone: '' | 'bad' | 'warn' } => {
   const [icon, thing]: [IconName, string] = is_mail(firing) ? ['mail', 'email'] : ['hook', 'webhook'];
   switch (firing.state) {
     case 'waiting':

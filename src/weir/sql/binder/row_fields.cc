@@ -78,10 +78,12 @@ std::optional<Error> missing_field(const SourceText& text, const Scope& scope, c
   const ScopeColumn& row = *scope_column_at(scope, *column);
   if (!presence_column(scope, *column)) {
     return text
-        .error_at(field.at, SqlState::kWrongObjectType,
-                  fmt::format("column notation .{} applied to type jsonb, which is not a composite type", field.text),
-                  fmt::format("use {} ->> {}; the fields of a ROW can be named only by the query that has the source in FROM",
-                              print_name(parent.words.back().text), print_string(field.text)))
+        .error_at(
+            field.at, SqlState::kWrongObjectType,
+            fmt::format("column notation .{} applied to type jsonb, which is not a composite type", field.text),
+            fmt::format(
+                "use {} -> {}, or ->> for text; the fields of a ROW can be named only by the query that has the source in FROM",
+                print_name(parent.words.back().text), print_string(field.text)))
         .error();
   }
   std::vector<std::string_view> names;
