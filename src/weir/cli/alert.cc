@@ -1,5 +1,7 @@
 // weir alert list, weir alert show.
+#include <algorithm>
 #include <charconv>
+#include <cstdio>
 
 #include <fmt/format.h>
 
@@ -102,6 +104,19 @@ std::string waiting_reasons(const codec::JsonValue& firings) {
   return lines;
 }
 
+bool is_sent_email(const codec::JsonValue& firing) {
+  return text_of_field(firing, "state") == "sent" && !text_of_field(firing, "subject").empty();
+}
+
+Task<void> note_missing_mail_server(NodeClient& node) {
+  const Result<codec::JsonValue> about = co_await node.get("/api/about");
+  // Both fields are null for a user who may not describe the cluster.
+  if (!about || text_of_field(*about, "started").empty() || !text_of_field(*about, "mail").empty()) co_return;
+  (void)std::fflush(stdout);
+  fmt::print(stderr,
+             "note: this node has no mail server (weir.smtp.url), so e-mails appear only in the inbox of the web console\n");
+}
+
 // Keeps line breaks and escapes all other control characters.
 void print_lines(std::string_view text) {
   while (!text.empty()) {
@@ -134,6 +149,7 @@ Task<Result<void>> list(NodeClient& node, const AlertArgs& args) {
   table.print();
   const std::string reasons = waiting_reasons(*firings) + (input != nullptr ? waiting_reasons(*input) : "");
   if (!reasons.empty()) fmt::print("\n{}", reasons);
+  if (std::ranges::any_of(firings->items, is_sent_email)) co_await note_missing_mail_server(node);
   co_return Result<void>();
 }
 
@@ -156,6 +172,7 @@ Task<Result<void>> show(NodeClient& node, const AlertArgs& args) {
   if (const std::string id = text_of_field(firing, "reported_in"); !id.empty()) fmt::print("reported  in {}\n", printable(id));
   if (const std::string time = time_of_field(firing, "resolved_at"); !time.empty()) fmt::print("resolved  {}\n", printable(time));
   if (const std::string error = text_of_field(firing, "error"); !error.empty()) fmt::print("error     {}\n", printable(error));
+  if (is_sent_email(firing)) co_await note_missing_mail_server(node);
   if (const codec::JsonValue* const messages = firing.field("messages")) {
     for (const codec::JsonValue& message : messages->items) {
       fmt::print("\nto        {}\nsubject   {}\n\n", printable(text_of_field(message, "to")),
