@@ -83,6 +83,27 @@ class ViewStatementsTest(NodeTest):
         node.query("ALTER MATERIALIZED VIEW latest PAUSE")
         self.assertEqual(len(self.statistics(node, "latest")), len(steps))
 
+    def test_misspelled_source_columns(self):
+        node = self.start()
+        create = "CREATE OR REPLACE SOURCE s ({}) WITH (topic = '{}')"
+        for computed in "", ", twice AS id * 2":
+            statement = create.format("id int, onwer int, place ROW(city text)" + computed, "e")
+            missing = 'source "s" reads field "{}", which is not in the latest records of topic "e"'
+            self.assertEqual(
+                node.sql(statement)["notice"].splitlines(),
+                [missing.format("onwer") + '; did you mean "owner"?', missing.format("place")],
+            )
+            self.assertEqual(node.psql(statement).stderr, "")
+        self.assertIn('did you mean "owner"?', node.psql(create.format("onwer int", "e")).stderr)
+        node.create_topic("empty")
+        for columns, topic in [
+            ('"ID" int', "e"),
+            ("id int, owner int, v int, optional text", "e"),
+            ("onwer int", "empty"),
+            ("onwer int", "absent"),
+        ]:
+            self.assertEqual(node.psql(create.format(columns, topic)).stderr, "")
+
     def test_growth_messages(self):
         """Property: each client is told of unbounded state when an object is created, but not when it is reloaded unchanged."""
         node = self.start()

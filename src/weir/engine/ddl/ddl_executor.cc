@@ -19,6 +19,7 @@
 #include "weir/engine/ddl/alert_silences.h"
 #include "weir/engine/ddl/change_report.h"
 #include "weir/engine/ddl/forced_drop.h"
+#include "weir/engine/ddl/missing_fields.h"
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/table_changes.h"
 #include "weir/engine/ddl/unit_name.h"
@@ -347,6 +348,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(check_table_changes(change, common_planner(context_)));
   WEIR_CO_CHECK(deployment_->check(change));
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
+  co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
   if (options.dry_run) co_return std::move(text.results);
   WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));

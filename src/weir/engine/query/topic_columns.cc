@@ -30,6 +30,7 @@ struct TopicSample {
   TimestampMs newest_at = kNoTimestamp;
   size_t prefixed = 0;                                        // of the others
   std::map<int32_t, std::string, std::greater<>> schema_ids;  // of those, with the start of a payload
+  std::optional<MonoTime> until;                              // without it, reading continues as long as it makes progress
 
   bool is_enough() const { return objects + others >= TopicColumns::kSampleRecords || bytes >= TopicColumns::kSampleBytes; }
 };
@@ -49,6 +50,7 @@ Task<Result<void>> read_newest(client::Consumer* consumer, std::string topic, st
   };
   MonoTime progressed_at = executor->now();
   while (!sample->is_enough() && !std::ranges::all_of(ends, is_at_end)) {
+    if (sample->until && executor->now() >= *sample->until) co_return fail(Error(ErrorCode::kDeadlineExceeded));
     WEIR_CO_TRY(const std::optional<client::ConsumedBatch> batch,
                 co_await consumer->poll({Deadline::at(executor->now() + kSamplePoll), {}}));
     if (!batch && executor->now() - progressed_at < kSampleTimeout) continue;
@@ -140,6 +142,8 @@ Task<Result<void>> TopicColumns::read_sample(std::string topic, TopicSample* sam
   }
   client::Admin admin(context_.cluster);
   WEIR_CO_TRY(const std::vector<client::PartitionOffset> ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
+  if (std::ranges::all_of(ends, [](const client::PartitionOffset& end) { return end.offset.value() == 0; }))
+    co_return Result<void>();
   client::Consumer consumer(context_.cluster, {.reset = client::Start::Kind::kBeginning});
   const auto each = static_cast<int64_t>(kSampleRecords / std::max<size_t>(1, ends.size()) + 1);
   for (const client::PartitionOffset& end : ends) {
@@ -155,6 +159,13 @@ Task<Result<std::pair<std::string, std::string>>> TopicColumns::newest_record(st
   TopicSample sample;
   WEIR_CO_CHECK(co_await read_sample(std::move(topic), &sample, context_.patience(kSampleTimeout)));
   co_return std::move(sample.newest);
+}
+
+Task<Result<std::vector<columnar::Field>>> TopicColumns::json_fields(std::string topic, MonoTime until) {
+  TopicSample sample;
+  sample.until = until;
+  WEIR_CO_CHECK(co_await read_sample(std::move(topic), &sample, context_.patience(until - context_.env.executor.now())));
+  co_return sample.shape.fields();
 }
 
 Task<Result<streams::SourceDefinition>> TopicColumns::infer(std::string topic) {

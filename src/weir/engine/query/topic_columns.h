@@ -1,6 +1,6 @@
 // Infers the columns of an undeclared topic from its newest records, for topics.NAME.
 //
-// Owner: QueryService, or one call of StatementResolver.
+// Owner: QueryService, or one DDL statement.
 //
 // Invariants: an inferred schema is cached for kCacheTime, so that a driver receives the columns that were described to it.
 //
@@ -33,6 +33,8 @@ class TopicColumns {
   Task<Result<streams::SourceDefinition>> find(std::string topic);
   // The key and the value of the newest record that has both; empty if there is none.
   Task<Result<std::pair<std::string, std::string>>> newest_record(std::string topic);
+  // The fields of the newest JSON objects. Fails if they have not been read by `until`.
+  Task<Result<std::vector<columnar::Field>>> json_fields(std::string topic, MonoTime until);
   // The error that find() returns for a topic that is not among `topics`.
   static Error unknown_topic_error(std::string_view topic, const std::vector<std::string_view>& topics);
 
