@@ -102,5 +102,5 @@ weir_add_python_tests(wheel full wheel FOLDER wheel STARTING installed ${with_pa
 weir_add_python_tests(wheel full wheel FOLDER wheel STARTING source ${alone} FIXTURES_REQUIRED packages)
 weir_add_test(lint_all full lint ${alone} COMMAND ${PYTHON3} ${CMAKE_SOURCE_DIR}/tools/lint/clang_tidy.py ${CMAKE_BINARY_DIR} --all)
 weir_add_test(asan full asan ${alone} COMMAND ${dev} test dev -LE full -L "^(unit|sim|fuzz|sql|alert|${with_nodes})$")
-weir_add_test(tsan full tsan ${alone} COMMAND ${dev} test tsan -LE full -L "^(unit|streaming|failover)$")
+weir_add_test(tsan full tsan ${alone} COMMAND ${dev} test tsan -LE full -L "^(unit|streaming|failover|cluster)$")
 weir_add_test(packaged full packaged ${alone} COMMAND ${dev} test package -LE full -L "^(compat|cluster|crash|story|web|${with_nodes})$")
