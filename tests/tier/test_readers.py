@@ -32,12 +32,12 @@ class ReadersTest(TierTest):
         self.work = Path(self.enterContext(temporary_directory()))
         node = self.start_tiered_node(*overrides)
         create_tiered_topic(node, "t", partitions=2)
+        node.sql(SOURCE)  # later, its sample would load the segments into the cache
         for first in range(0, COUNT, 10):
             append(node, range(first, first + 10))
             wait_until_tiered(node, "t")
         alter_topic(node, "t", "local.retention.bytes=1000000")
         node.command("config", "set", "group", "shared", "share.auto.offset.reset=earliest")
-        node.sql(SOURCE)
         return node
 
     def consume(self, node, *options):
