@@ -119,7 +119,11 @@ class AlertFailoverTest(ClusterTest):
         self.assertEqual(sum(body["row"]["n"] in self.burst for _, _, body in self.receiver.requests), BURST)
 
     def check_crash(self, owner, restarts):
-        released = self.fire_and_hold("stored", 2)
+        logged = len(owner.log)
+        released = self.fire_and_hold("stored", IN_DOUBT_MAX)
+        # E-mails that await their responses delay neither each other, nor the webhooks, nor the flushes that precede those.
+        self.eventually(lambda: {body["row"]["n"] for body in self.receiver.bodies()}, set(range(self.fired)))
+        self.assertNotIn("the mail server is unavailable", owner.log[logged:])
         retry(lambda: self.received("skip") and self.received("resend"))
         owner.kill()
         released.set()

@@ -10,6 +10,7 @@
 #include "weir/alert/webhook.h"
 #include "weir/http/outbound_dialer.h"
 #include "weir/runtime/semaphore.h"
+#include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/job.h"
 
 namespace weir::alert {
@@ -59,12 +60,15 @@ struct Sender::State {
   Task<SendOutcome> send_mail(Message message, Attempt* attempt);
   Task<SendOutcome> call_webhook(Message message, Attempt* attempt);
   Task<Result<std::string>> password();
+  Task<Transfer::Progress> advance(Transfer* running, TransferRequest::Kind kind);
   Task<std::optional<TransferResult>> transfer(TransferRequest request, Attempt* attempt);
 
   runtime::Environment& env;
   SenderOptions options;
   http::OutboundDialer dialer{env, options.outbound};
   runtime::Semaphore mail_permits{kMailsMax};
+  // Null in a simulation.
+  std::unique_ptr<runtime::WorkerPool> mail_threads = runtime::make_worker_pool(env, {.threads = kMailsMax});
 };
 
 // The file is read on each use, so that the password can be rotated without a restart.
@@ -77,9 +81,20 @@ Task<Result<std::string>> Sender::State::password() {
   co_return password;
 }
 
-// libcurl runs on the offload pool in short, non-blocking steps, because the broker uses the same pool for fsync. Returns nullopt
-// if the attempt was interrupted.
+// libcurl blocks until the server has responded to the end of an e-mail. On the offload pool, that would delay fsync and
+// webhooks.
+Task<Transfer::Progress> Sender::State::advance(Transfer* running, TransferRequest::Kind kind) {
+  if (kind != TransferRequest::Kind::kMail || mail_threads == nullptr)
+    co_return co_await env.offload.run(env.executor, [running] { return running->advance(); });
+  Transfer::Progress progress = Transfer::Progress::kIdle;
+  const auto step = [&] { progress = running->advance(); };
+  co_await mail_threads->run(step);
+  co_return progress;
+}
+
+// Returns nullopt if the attempt was interrupted.
 Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest request, Attempt* attempt) {
+  const TransferRequest::Kind kind = request.kind;
   auto owned = std::make_unique<Transfer>(std::move(request), options.outbound);
   Transfer* const running = owned.get();
   TransferCanceller canceller(*running, attempt->stop);
@@ -89,7 +104,7 @@ Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest requ
     const runtime::StopToken& stop = attempt->may_have_arrived ? attempt->stop : guard.drain;
     if (guard.job != nullptr && !co_await guard.job->confirm_ownership(stop)) co_return std::nullopt;
     if (stop.stop_requested() || attempt->stop.stop_requested()) co_return std::nullopt;
-    const Transfer::Progress progress = co_await env.offload.run(env.executor, [running] { return running->advance(); });
+    const Transfer::Progress progress = co_await advance(running, kind);
     attempt->may_have_arrived = attempt->was_processed || running->may_have_arrived();
     if (progress == Transfer::Progress::kDone) co_return running->result();
     pause = progress == Transfer::Progress::kProgressed ? kPollIntervalMin : std::min(2 * pause, kPollIntervalMax);

@@ -1,4 +1,4 @@
-// Sends notifications: e-mails by SMTP and webhooks by HTTP, using libcurl on the offload pool.
+// Sends notifications: e-mails by SMTP and webhooks by HTTP, using libcurl on thread pools.
 //
 // Owner: the engine. The alerts of all jobs share one Sender.
 //

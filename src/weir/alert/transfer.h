@@ -2,7 +2,7 @@
 //
 // Owner: Sender.
 //
-// Shard: none. advance() runs on the offload pool, one call at a time. Only cancel() may be called meanwhile.
+// Shard: none. advance() runs on a thread of a pool, one call at a time. Only cancel() may be called meanwhile.
 //
 // Invariants:
 // - advance() does not block on the network, so a slow server holds no thread of the pool. The exceptions are QUIT to an
