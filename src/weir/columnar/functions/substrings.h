@@ -44,7 +44,7 @@ void write_substrings(Frame& frame, PartOf part_of, Narrow narrow) {
       __builtin_prefetch(later.data());
       if (is_padded_within(later, heap)) __builtin_prefetch(later.data() + std::max(later.size(), kPrefetchBytesMin));
       if (const std::optional<std::string_view> part = parts[row].empty() ? parts[row] : narrow(parts[row]))
-        out = is_padded_within(*part, heap) ? copy_padded(*part, out) : std::ranges::copy(*part, out).out;
+        out = is_padded_within(*part, heap) ? copy_padded(*part, out) : out + part->copy(out, part->size());
       else
         frame.set_null(row);
       ends[row] = static_cast<uint32_t>(out - first);

@@ -62,7 +62,7 @@ bool JsonbWriter::make_canonical(JsonGap& gap) {
   rewritten_.reserve(JsonbIndex::kObjectBytesMax + kTextPaddingBytes);
   rewritten_.resize(std::max(rewritten_.size(), rewritten_bytes_ + text.size() + kTextPaddingBytes));
   char* const begin = rewritten_.data() + rewritten_bytes_;
-  gap = {begin, std::ranges::copy(text, begin).out};
+  gap = {begin, begin + text.copy(begin, text.size())};
   rewritten_bytes_ += text.size();
   return true;
 }

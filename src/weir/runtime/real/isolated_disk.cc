@@ -135,7 +135,7 @@ class IsolatedFile final : public File {
   Task<Result<size_t>> read_at(uint64_t position, MutableBytes into) override {
     const auto read = std::bind_front(&read_descriptor, descriptor_.fd(), path_, position, into.size());
     WEIR_CO_TRY(const SharedBytes content, co_await calls_.run<SharedBytes>(read));
-    std::ranges::copy(content.view(), into.begin());
+    std::copy_n(content.view().data(), content.size(), into.data());
     co_return content.size();
   }
 

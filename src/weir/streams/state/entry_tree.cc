@@ -172,7 +172,7 @@ void EntryTree::set(std::string_view key, Entry* entry, const Entry* previous) {
   const Leaf::Slot old = std::exchange(leaf->slots[index], {entry, generation_});
   retire(Kind::kEntry, old.entry, old.created, old.entry->bytes());
   if (entry != nullptr) return;
-  std::ranges::copy(leaf->used().subspan(index + 1), leaf->slots.data() + index);
+  std::copy(leaf->slots.data() + index + 1, leaf->slots.data() + leaf->size, leaf->slots.data() + index);
   --leaf->size;
   --root_.entries;
   shrink(path, leaf);

@@ -21,7 +21,7 @@ SharedBytes copy_frame_body(ByteView frame) { return SharedBytes::copy_of(frame.
 SharedBytes copy_record_body(const EncodedEpoch& encoded) {
   SharedBytes body = SharedBytes::allocate(encoded.record.size() - kFrameHeaderBytes);
   std::byte* end = body.mutable_view().data();
-  for (const ByteView part : encoded.record_body()) end = std::ranges::copy(part, end).out;
+  for (const ByteView part : encoded.record_body()) end = std::copy_n(part.data(), part.size(), end);
   return body;
 }
 
