@@ -45,10 +45,10 @@ class RankChanges {
     size_t size = 0;
     std::vector<Change> changes;
     size_t next = 0;
+    std::string_view next_key;
   };
-  static bool is_later(const Run* a, const Run* b) { return a->changes[a->next].key.bytes > b->changes[b->next].key.bytes; }
   void close_run();
-  Change take();
+  const Change& take();
 
   std::vector<std::unique_ptr<Run>> runs_;
   bool has_open_run_ = false;
