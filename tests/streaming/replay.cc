@@ -261,7 +261,8 @@ class Script {
     if (command == "\\changes") {
       expect_same_rows(read_expected().value_or(Lines()), lines_of(views_.take_changes(view), true), "the changes");
     } else if (command == "\\state") {
-      expect(views_.state_rows(view) <= std::stoull(rest), static_cast<int64_t>(views_.state_rows(view)));
+      const auto rows = static_cast<int64_t>(views_.state_rows(view));
+      expect(rest.ends_with(" exactly") ? rows == std::stoll(rest) : rows <= std::stoll(rest), rows);
     } else if (command == "\\late") {
       expect(views_.late_rows(view) == std::stoll(rest), views_.late_rows(view));
     } else if (command == "\\failed") {

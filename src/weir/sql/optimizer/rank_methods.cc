@@ -102,7 +102,8 @@ class TopNMethod final : public streams::StepMethod {
 
 class WindowFunctionMethod final : public streams::StepMethod {
  public:
-  WindowFunctionMethod(bool is_incremental, RankClosing closing) : is_incremental_(is_incremental), closing_(closing) {}
+  WindowFunctionMethod(bool is_incremental, RankClosing closing, bool has_chunks)
+      : is_incremental_(is_incremental), closing_(closing), has_chunks_(has_chunks) {}
 
   std::string stored_text(const PlanNode&) const override {
     return (is_incremental_ ? "incremental window" : "window") + rank_closing_text(closing_);
@@ -114,13 +115,14 @@ class WindowFunctionMethod final : public streams::StepMethod {
     return with_rank_expiry({StepState::Growth::kPerRow, "all input rows"}, step, closing_);
   }
   std::unique_ptr<streams::Operator> make_operator(const PlanNode& step, const std::string& name) const override {
-    if (is_incremental_) return make_over_window(step, name, closing_);
+    if (is_incremental_) return make_over_window(step, name, closing_, has_chunks_);
     return std::make_unique<streams::Rank>(step, name, closing_);
   }
 
  private:
   bool is_incremental_;
   RankClosing closing_;
+  bool has_chunks_;  // not in stored_text(), because the operator reads both layouts
 };
 
 // The time after which the watermark closes a value of `key`, if it does.
@@ -160,6 +162,13 @@ std::shared_ptr<PlanNode> with_top_n_method(const PlanNode& rank, TopNLimit limi
   return node;
 }
 
+// Whether rows are only added, although window functions may change their results. Scattered updates of chunks would be costly.
+bool is_rarely_updated(const PlanNode& step) {
+  const bool keeps_rows =
+      step.kind == PlanNode::Kind::kMap || dynamic_cast<const WindowFunctionMethod*>(step.method.get()) != nullptr;
+  return keeps_rows ? is_rarely_updated(*step.inputs[0]) : streams::properties_of(step).is_append_only;
+}
+
 PlanPtr with_rank_method(const PlanPtr& rank, const PhysicalContext& context) {
   if (const std::optional<TopNLimit> limit = row_limit_of(*rank); limit && streams::only_numbers_rows(*rank))
     return with_top_n_method(*rank, *limit, context);
@@ -168,7 +177,8 @@ PlanPtr with_rank_method(const PlanPtr& rank, const PhysicalContext& context) {
   const RankClosing closing = rank_closing_of(*rank, streams::properties_of(*rank->inputs[0]), is_incremental, context);
   auto node = std::make_shared<PlanNode>(*rank);
   if (is_incremental) node->first.reset();  // it was derived from a condition, which the step above still has
-  node->method = std::make_shared<WindowFunctionMethod>(is_incremental, closing);
+  const bool has_chunks = context.catalog.rules().has_window_chunks && is_rarely_updated(*rank->inputs[0]);
+  node->method = std::make_shared<WindowFunctionMethod>(is_incremental, closing, has_chunks);
   return node;
 }
 

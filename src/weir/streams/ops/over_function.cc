@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/expression/aggregate_extension.h"
 #include "weir/columnar/row.h"
+#include "weir/streams/ops/position_sort.h"
 #include "weir/streams/ops/rank_operators.h"
 #include "weir/streams/ops/rank_row.h"
 
@@ -35,7 +36,7 @@ class SegmentFrames {
       while (last_.begin < segment_.end && rows_[last_.begin].key.order() < begin) ++last_.begin;
     }
     const std::string_view end = bound(row, end_bound_);
-    while (last_.end < segment_.end && rows_[last_.end].key.order() <= end) ++last_.end;
+    while (last_.end < segment_.end && compare_positions(rows_[last_.end].key.order(), end) <= 0) ++last_.end;
     return {last_.begin, std::max(last_.begin, last_.end)};
   }
 
@@ -177,14 +178,20 @@ class OverAggregate final : public OverFunction {
     const size_t carried_end = frames_.begin(rows, segment);
     seen_ = {segment.rows.begin, is_running_ ? carried_end : segment.rows.begin};
     if (is_running_) aggregate_.restore(carry);
+    carry_.clear();
   }
   void evaluate(size_t row, ColumnBuilder& into, std::string& carry, RowErrors& errors) override {
     const RowRange frame = frames_.of(row);
-    aggregate_.add(values_, {std::max(seen_.end, frame.begin), frame.end}, 1);
-    aggregate_.add(values_, {seen_.begin, std::min(frame.begin, seen_.end)}, -1);
+    if (frame.end > seen_.end) {
+      aggregate_.add(values_, {std::max(seen_.end, frame.begin), frame.end}, 1);
+      carry_.clear();
+    }
+    if (frame.begin > seen_.begin) aggregate_.add(values_, {seen_.begin, std::min(frame.begin, seen_.end)}, -1);
     seen_ = frame;
     aggregate_.finish(into, errors);
-    if (is_running_) aggregate_.save(carry);
+    if (!is_running_) return;
+    if (carry_.empty()) aggregate_.save(carry_);
+    carry += carry_;
   }
   void end() override {
     if (!is_running_) {
@@ -202,6 +209,7 @@ class OverAggregate final : public OverFunction {
   bool is_running_;
   ColumnPtr values_;
   RowRange seen_;
+  std::string carry_;  // for `seen_`, which peers share; empty if it is not known
 };
 
 // Adding months does not preserve the order of timestamps, so the rows that such a frame reaches are not a simple range.

@@ -10,18 +10,11 @@
 #include <string>
 #include <string_view>
 
-#include "weir/streams/ops/rank_changes.h"
+#include "weir/streams/ops/over_chunk.h"
 #include "weir/streams/ops/rank_frame.h"
 #include "weir/streams/plan.h"
 
 namespace weir::streams {
-
-// A stored row. The table's key is a RankKey, followed by a number that distinguishes equal rows.
-struct OverRow {
-  RankKey key;
-  std::string_view bounds;  // the key of each distinct RANGE offset, as sized fields (rank_row.h)
-  std::string_view result;  // empty until it is computed; see over_window.cc
-};
 
 // Indexes into the loaded rows. `rows` include the row before `targets`, if the partition has one, and the bounded parts of the
 // frames of that row and of all targets.

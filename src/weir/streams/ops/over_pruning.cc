@@ -37,7 +37,7 @@ bool OverPruning::prune_by_order(TimestampUs watermark, size_t changes) {
   std::string open;  // the smallest key that a change to the partition can have
   for (; epoch_visits_ < kPrunedPartitions + kPrunedPartitionsPerChange * changes; ++epoch_visits_) {
     std::optional<OverRow> first;
-    rows_.scan({}, *next_partition_, [&](const OverRow& row) {
+    rows_.scan({}, *next_partition_, std::nullopt, [&](const OverRow& row) {
       first = row;
       return false;
     });
@@ -52,7 +52,9 @@ bool OverPruning::prune_by_order(TimestampUs watermark, size_t changes) {
       needed_.clear();
       const RankKey position{open, first->key.partition_size, static_cast<uint32_t>(open.size() - partition.size())};
       rows_.load_before(position, true, needed_);
-      if (is_memory_denied() || !pruning_.erase_range(partition, needed_.front().key.bytes)) return false;
+      if (is_memory_denied() || !pruning_.erase_range(partition, needed_.front().chunk.key)) return false;
+      rows_.trim_chunk(needed_.front());
+      rows_.flush();
     }
     next_partition_ = partition + '\xFF';  // no ascending key begins with this byte
     if (!pruning_.add_work()) return false;

@@ -2,14 +2,17 @@
 
 #include <algorithm>
 
+#include "weir/base/assert.h"
+#include "weir/base/endian.h"
 #include "weir/base/memory_charge.h"
-#include "weir/streams/ops/event_time.h"
 #include "weir/streams/ops/rank_row.h"
-#include "weir/streams/state/table_rows.h"
 
 namespace weir::streams {
+namespace {
 
-static_assert(OverRows::kCopyNumberBytes == kSortedTimeBytes);
+constexpr uint64_t kCopyNumberBit = uint64_t{1} << 63;  // is set in every stored number
+
+}  // namespace
 
 OverReach::OverReach(std::span<const RankFunction> functions) {
   const auto add_rows = [&](std::optional<int64_t> offset) {
@@ -47,68 +50,91 @@ bool OverReach::reaches_ahead(const OverRow& row, std::string_view order, uint64
   return false;
 }
 
-OverRow OverRows::decode(std::string_view key, std::string_view value) {
-  OverRow row;
-  row.key.bytes = key;
-  row.key.partition_size = static_cast<uint32_t>(take_count(value));
-  row.key.order_size = static_cast<uint32_t>(take_count(value));
-  row.bounds = take_sized(value);
-  if (!value.starts_with('\0')) row.result = value;
-  return row;
+uint64_t OverRows::copy_number_of(const OverRow& row) {
+  return load_be<uint64_t>(std::as_bytes(std::span(row.key.bytes)).last<kCopyNumberBytes>().data()) & ~kCopyNumberBit;
 }
 
-RankKey OverRows::key_of_copy(RankKey key, uint64_t number) {
-  copy_key_ = key.bytes;
-  append_sorted_time(copy_key_, static_cast<int64_t>(number));
-  key.bytes = copy_key_;
-  return key;
-}
-
-uint64_t OverRows::copies_of(std::string_view key) {
-  // Most rows have no copy or one, which lookups by hash can tell.
-  for (const uint64_t number : {0U, 1U}) {
-    if (!table_.find(key_of_copy({.bytes = key}, number).bytes)) return number;
-  }
-  uint64_t copies = 0;
-  table_.scan_back(key_of_copy({.bytes = key}, INT64_MAX).bytes, [&](std::string_view last, std::string_view) {
-    copies = static_cast<uint64_t>(read_sorted_time(last.substr(key.size()))) + 1;
-    return false;
+RankKey OverRows::key_of_copy(const RankKey& key, uint64_t number) {
+  copy_key_.resize_and_overwrite(key.bytes.size() + kCopyNumberBytes, [&](char* data, size_t) {
+    char* const end = data + key.bytes.copy(data, key.bytes.size());
+    store_be(reinterpret_cast<std::byte*>(end), number | kCopyNumberBit);
+    return key.bytes.size() + kCopyNumberBytes;
   });
-  return copies;
+  return {copy_key_, key.partition_size, key.order_size};
 }
 
-std::optional<OverRow> OverRows::find(std::string_view key) const {
-  const std::optional<std::string_view> value = table_.find(key);
-  return value ? std::optional(decode(key, *value)) : std::nullopt;
+bool OverRows::is_in_open_chunk(const RankKey& position) {
+  if (opened_at_.empty() || !opened_at_.starts_with(position.partition())) return false;
+  if (!next_chunk_) {
+    next_chunk_.emplace();
+    table_.scan(opened_at_, [&](std::string_view key, std::string_view value) {
+      read_bytes_ += key.size() + value.size();
+      next_chunk_ = key;
+      return false;
+    });
+  }
+  return next_chunk_->empty() || position.bytes < *next_chunk_;
 }
 
-void OverRows::begin_value(const RankKey& key, std::string_view bounds) {
-  value_.clear();
-  append_count(value_, key.partition_size);
-  append_count(value_, key.order_size);
-  append_sized(value_, bounds);
+void OverRows::move_before(const RankKey& position) {
+  if (!is_in_open_chunk(position)) {
+    flush();
+    table_.scan_back(position.bytes, [&](std::string_view first, std::string_view value) {
+      read_bytes_ += first.size() + value.size();
+      if (first.starts_with(position.partition())) editor_.open({first, value});
+      return false;
+    });
+    opened_at_ = position.bytes;
+  }
+  editor_.seek(position.bytes);
 }
 
-void OverRows::insert(const RankKey& key, std::string_view bounds) {
-  begin_value(key, bounds);
-  value_.append(result_bytes_, '\0');
-  table_.put(key.bytes, value_);
+uint64_t OverRows::seek(const RankKey& key) {
+  move_before(key_of_copy(key, INT64_MAX));
+  const std::optional<OverRow> last = editor_.previous();
+  return last && last->key.bytes.starts_with(key.bytes) ? copy_number_of(*last) + 1 : 0;
+}
+
+RankKey OverRows::insert_copy(const RankKey& key, uint64_t number, std::string_view bounds) {
+  const RankKey copy = key_of_copy(key, number);
+  editor_.insert({.key = copy, .bounds = bounds, .result = {}});
+  return copy;
+}
+
+RankKey OverRows::erase_copy(const RankKey& key, uint64_t number, FunctionRef<void(const OverRow&)> before_erasing) {
+  if (!editor_.previous()) {  // the copies continue in the chunk before
+    flush();
+    move_before(key_of_copy(key, number + 1));
+  }
+  const RankKey copy = key_of_copy(key, number);
+  const std::optional<OverRow> row = editor_.previous();
+  WEIR_ASSERT(row && row->key.bytes == copy.bytes, table_.name(), number);
+  before_erasing(*row);
+  editor_.erase_previous();
+  return copy;
 }
 
 void OverRows::set_result(const OverRow& row, std::string_view result) {
-  constexpr size_t kReservedBytesMax = 128;
-  if (result.size() <= kReservedBytesMax) result_bytes_ = std::max(result_bytes_, result.size());
-  begin_value(row.key, row.bounds);
-  value_ += result;
-  table_.rows().put_scanned(row.key.bytes, value_);
+  if (!editor_.has_open(row.chunk)) editor_.open(row.chunk);
+  editor_.set_result(row, result);
 }
 
-size_t OverRows::load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows) const {
+void OverRows::trim_chunk(const OverRow& row) {
+  editor_.open(row.chunk);
+  editor_.seek(row.key.bytes);
+  while (editor_.previous()) editor_.erase_previous();
+}
+
+void OverRows::flush() {
+  editor_.close();
+  opened_at_.clear();
+  next_chunk_.reset();
+}
+
+size_t OverRows::load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows) {
   const size_t begin = rows.size();
   size_t reaching = 0;
-  table_.scan_back(position.bytes, [&](std::string_view key, std::string_view value) {
-    if (!key.starts_with(position.partition())) return false;
-    const OverRow row = decode(key, value);
+  const auto load = [&](const OverRow& row) {
     const size_t loaded = rows.size() - begin;
     if (loaded == reaching) {
       if (is_change && reach_.reaches_ahead(row, position.order(), loaded + 1)) ++reaching;
@@ -116,7 +142,14 @@ size_t OverRows::load_before(const RankKey& position, bool is_change, std::vecto
       return false;  // the distance is from the first target, because only its ROWS frames are needed
     }
     rows.push_back(row);
-    return charge_memory(sizeof row + key.size());
+    return charge_memory(sizeof row + row.key.bytes.size());
+  };
+  table_.scan_back(position.bytes, [&](std::string_view key, std::string_view value) {
+    if (!key.starts_with(position.partition())) return false;
+    OverRow row = first_row_of({key, value});
+    chunk_rows_.assign(1, row);
+    while (advance_in_chunk(row) && row.key.bytes < position.bytes) chunk_rows_.push_back(row);
+    return std::all_of(chunk_rows_.rbegin(), chunk_rows_.rend(), load);
   });
   std::reverse(rows.begin() + static_cast<ptrdiff_t>(begin), rows.end());
   return reaching;

@@ -1,8 +1,7 @@
 // The stored rows of incremental window functions, and the rules for which of them a change reaches.
 //
-// Format: a sorted table. A key is a RankKey whose row ends with a copy number, so each of several equal rows has its own result.
-// A value is the sizes of the key's partition and order, the row's bounds as a sized field (rank_row.h), and its result.
-// Until the end of the epoch that inserts it, a row may have zero bytes instead of a result, which never begins with one.
+// Format: a sorted table of chunks (over_chunk.h). The key of a row is a RankKey that ends with a copy number, so each of several
+// equal rows has its own result.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +10,10 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "weir/streams/ops/over_chunk.h"
 #include "weir/streams/ops/over_function.h"
 #include "weir/streams/ops/rank_changes.h"
 #include "weir/streams/state/table.h"
@@ -36,7 +37,8 @@ class OverRows {
  public:
   static constexpr size_t kCopyNumberBytes = 8;
 
-  OverRows(const PlanNode& step, const std::string& name) : reach_(step.ranks), table_(name + ".over", Table::Order::kSorted) {}
+  OverRows(const PlanNode& step, const std::string& name, size_t chunk_rows_max)
+      : reach_(step.ranks), table_(name + ".over", Table::Order::kSorted), editor_(table_, chunk_rows_max) {}
 
   const OverReach& reach() const { return reach_; }
   Table& table() { return table_; }
@@ -45,36 +47,59 @@ class OverRows {
   static std::string_view values_of(const OverRow& row) {
     return row.key.row().substr(0, row.key.row().size() - kCopyNumberBytes);
   }
-  // The number of stored copies of the row with `key`, which has no copy number.
-  uint64_t copies_of(std::string_view key);
-  // `key` with a copy number. The result is valid until the next call.
-  RankKey key_of_copy(RankKey key, uint64_t number);
-  std::optional<OverRow> find(std::string_view key) const;
-  // Inserts a row without a result. It gets room for one, so that it rarely has to move.
-  void insert(const RankKey& key, std::string_view bounds);
-  // `row` is from scan() or load_before(), and becomes invalid.
-  void set_result(const OverRow& row, std::string_view result);
+  static bool is_first_copy(const OverRow& row) { return copy_number_of(row) == 0; }
 
-  // Calls visit(row) for the rows of `partition` from the key `from` on, until it returns false.
+  // Each series of the following changes is in key order, and must end with flush() before the table is used otherwise.
+  // Moves past the copies of the row with `key`, which has no copy number, and returns their number.
+  uint64_t seek(const RankKey& key);
+  // These add a copy without a result, or erase the last copy, of the row of the last seek(). They return the key of that copy,
+  // which is valid until the next call.
+  RankKey insert_copy(const RankKey& key, uint64_t number, std::string_view bounds);
+  RankKey erase_copy(const RankKey& key, uint64_t number, FunctionRef<void(const OverRow&)> before_erasing);
+  // `row` is from scan() or load_before(). The rows before it become invalid.
+  void set_result(const OverRow& row, std::string_view result);
+  // Erases the rows that precede `row` in its chunk.
+  void trim_chunk(const OverRow& row);
+  void flush();
+  // The size of the chunks that these changes have read since the last call. Spilled ones stay in memory until the step ends.
+  size_t take_read_bytes() { return std::exchange(read_bytes_, 0); }
+
+  // Calls visit(row) for the rows of `partition` from the key `from` on, until it returns false. `previous` is the last row of
+  // the partition before `from`, if there is one.
   template <typename Visit>
-  void scan(std::string_view partition, std::string_view from, Visit visit) const {
+  void scan(std::string_view partition, std::string_view from, std::optional<OverRow> previous, Visit visit) const {
+    const auto visit_after = [&](OverRow& row) {
+      while (advance_in_chunk(row)) {
+        if (!visit(row)) return false;
+      }
+      return true;
+    };
+    if (previous && !visit_after(*previous)) return;
     table_.scan(from, [&](std::string_view key, std::string_view value) {
-      return key.starts_with(partition) && visit(decode(key, value));
+      if (!key.starts_with(partition)) return false;
+      OverRow row = first_row_of({key, value});
+      return visit(row) && visit_after(row);
     });
   }
   // Appends rows that precede `position` to `rows`, in order: those that reach it if it `is_change`, the row before these, and
   // the rows which that one reaches. Returns the number of the first kind, which come last.
-  size_t load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows) const;
+  size_t load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows);
 
  private:
-  static OverRow decode(std::string_view key, std::string_view value);
-  void begin_value(const RankKey& key, std::string_view bounds);
+  static uint64_t copy_number_of(const OverRow& row);
+  RankKey key_of_copy(const RankKey& key, uint64_t number);
+  void move_before(const RankKey& position);
+  bool is_in_open_chunk(const RankKey& position);
 
   OverReach reach_;
   Table table_;
+  OverChunkEditor editor_;
+  std::string opened_at_;                       // the position for which move_before() has opened the editor, or empty
+  std::optional<std::string_view> next_chunk_;  // the first key of the table after that, once known; empty if there is none
+  size_t read_bytes_ = 0;
+  // Buffers.
   std::string copy_key_;
-  std::string value_;
-  size_t result_bytes_ = 0;  // the expected size of a result
+  std::vector<OverRow> chunk_rows_;
 };
 
 }  // namespace weir::streams

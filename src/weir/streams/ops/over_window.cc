@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -24,6 +25,7 @@
 #include "weir/streams/ops/over_function.h"
 #include "weir/streams/ops/over_pruning.h"
 #include "weir/streams/ops/over_rows.h"
+#include "weir/streams/ops/position_sort.h"
 #include "weir/streams/ops/rank_changes.h"
 #include "weir/streams/ops/rank_input.h"
 #include "weir/streams/ops/rank_operators.h"
@@ -35,12 +37,12 @@ namespace {
 
 class OverWindow final : public Operator {
  public:
-  OverWindow(const PlanNode& step, const std::string& name, RankClosing closing)
+  OverWindow(const PlanNode& step, const std::string& name, RankClosing closing, bool has_chunks)
       : schema_(step.schema),
         input_width_(step.inputs.at(0)->schema->fields.size()),
         input_(step, name, closing),
         codec_(step.inputs[0]->schema),
-        rows_(step, name),
+        rows_(step, name, has_chunks ? kOverChunkRowsMax : 1),
         pruning_(rows_, input_, closing),
         output_(step.schema) {
     WEIR_ASSERT(!step.first && step.skipped == 0 && !input_.has_ttl(), name);
@@ -71,7 +73,9 @@ class OverWindow final : public Operator {
   }
 
   Step finish_epoch(const Frontier& at, Output& out) override {
-    if (!apply_changes(out)) return output_.end_step(Step::kMoreOutput, out);
+    const bool is_applied = apply_changes(out);
+    rows_.flush();
+    if (!is_applied) return output_.end_step(Step::kMoreOutput, out);
     while (!recomputations_.empty() || next_change_ < changed_keys_.size()) {
       if (output_.is_step_over() || is_memory_denied()) return output_.end_step(Step::kMoreOutput, out);
       run_round(out);
@@ -93,7 +97,8 @@ class OverWindow final : public Operator {
   size_t pending_bytes() const override { return changes_.bytes() + changed_bytes_; }
 
  private:
-  // A segment computes at most this many rows, or as many as it loads besides. A round ends at the same number.
+  // A segment computes at most this many rows and kStepBytesMax, or as many rows as it loads besides. A round has the same
+  // limits.
   static constexpr size_t kSegmentRows = 1024;
   // The rows of a round are decoded into single columns, whose offsets have 32 bits.
   static constexpr size_t kRoundBytesMax = size_t{2} << 30;
@@ -113,6 +118,13 @@ class OverWindow final : public Operator {
     bool is_past_reach = false;  // the last target does not reach back to a change
     bool is_at_end = false;      // the last target is the last row of the partition
   };
+  // Consecutive copies of a loaded row that have the same result. They are emitted as one row with a weight.
+  struct Insertion {
+    size_t row = 0;
+    size_t target = 0;
+    size_t bytes = 0;
+    size_t copies = 0;
+  };
 
   RankKey changed_key(size_t index) const {
     return {changed_keys_[index], changed_sizes_[index].partition, changed_sizes_[index].order};
@@ -128,18 +140,14 @@ class OverWindow final : public Operator {
   bool apply_changes(Output& out) {
     for (; changes_.peek() != nullptr; changes_.pop(), applied_weight_ = 0) {
       const RankChanges::Change& change = *changes_.peek();
-      uint64_t copies = rows_.copies_of(change.key.bytes);
+      uint64_t copies = rows_.seek(change.key);
       while (applied_weight_ != change.weight && (change.weight > 0 || copies > 0)) {
         if (output_.is_step_over()) return false;
-        output_.add_work(change.key.bytes.size());
-        const RankKey key = rows_.key_of_copy(change.key, change.weight > 0 ? copies++ : --copies);
+        output_.add_work(change.key.bytes.size() + rows_.take_read_bytes());
+        const RankKey key = change.weight > 0
+                                ? rows_.insert_copy(change.key, copies++, change.payload)
+                                : rows_.erase_copy(change.key, --copies, [&](const OverRow& row) { retract(row, out); });
         applied_weight_ += change.weight > 0 ? 1 : -1;
-        if (change.weight > 0) {
-          rows_.insert(key, change.payload);
-        } else {
-          retract(*rows_.find(key.bytes), out);
-          rows_.table().erase(key.bytes);
-        }
         // Erased copies are adjacent, and come in descending order.
         if (change.weight > 0 || applied_weight_ == -1) add_changed_key(key);
       }
@@ -176,9 +184,10 @@ class OverWindow final : public Operator {
     while (loaded_.size() < kSegmentRows && bytes < kStepBytesMax &&
            (segments_.size() < recomputations_.size() || add_recomputation())) {
       const OverSegment& segment = segments_.emplace_back(load_segment(recomputations_[segments_.size()]));
-      for (size_t row = segment.rows.begin; row < segment.rows.end; ++row) bytes += loaded_[row].key.bytes.size();
+      bytes += loaded_bytes(segment.rows);
       output_.add_work(0);
     }
+    output_.add_work(bytes);
     if (!charge_memory(bytes, bytes < kRoundBytesMax ? 0 : UINT32_MAX)) return;
     const std::span<ColumnBuilder> inputs = std::span(builders_).first(input_width_);
     for (const OverRow& row : loaded_) codec_.read(OverRows::values_of(row), inputs);
@@ -195,7 +204,15 @@ class OverWindow final : public Operator {
       for (size_t row = segment.targets.begin; row < segment.targets.end; ++row) has_changed = store_result(row, target++, out);
       if (continue_recomputation(work, has_changed)) recomputations_.push_back(std::move(work));
     }
+    emit_insertion(out);
+    rows_.flush();
     columns_.clear();
+  }
+
+  size_t loaded_bytes(RowRange rows) const {
+    size_t bytes = 0;
+    for (size_t row = rows.begin; row < rows.end; ++row) bytes += loaded_[row].bytes();
+    return bytes;
   }
 
   bool add_recomputation() {
@@ -203,7 +220,8 @@ class OverWindow final : public Operator {
     Recomputation& work = recomputations_.emplace_back();
     work.next_change = next_change_;
     const std::string_view partition = changed_key(next_change_).partition();
-    while (next_change_ < changed_keys_.size() && changed_key(next_change_).partition() == partition) ++next_change_;
+    while (next_change_ < changed_keys_.size() && compare_positions(changed_key(next_change_).partition(), partition) == 0)
+      ++next_change_;
     work.end_change = next_change_;
     return true;
   }
@@ -228,18 +246,22 @@ class OverWindow final : public Operator {
     segment.rows.begin = loaded_.size();
     const size_t reaching = rows_.load_before(start, work.resume.empty(), loaded_);
     segment.targets = {loaded_.size() - reaching, loaded_.size()};
-    const size_t targets_max = reaching + std::max({kSegmentRows, work.context_rows, loaded_.size() - segment.rows.begin});
+    const size_t context_rows = std::max(work.context_rows, loaded_.size() - segment.rows.begin);
+    size_t target_bytes = 0;
     size_t rows_past_reach = 0;
     work.is_at_end = true;
-    rows_.scan(start.partition(), start.bytes, [&](const OverRow& row) {
+    const auto previous = loaded_.size() > segment.rows.begin ? std::optional(loaded_.back()) : std::nullopt;
+    rows_.scan(start.partition(), start.bytes, previous, [&](const OverRow& row) {
+      const size_t targets = segment.targets.end - segment.targets.begin - reaching;
       // Peers that share a frame are loaded together in any case.
-      const bool is_full = segment.targets.end - segment.targets.begin >= targets_max &&
+      const bool is_full = (targets >= kSegmentRows || target_bytes >= kStepBytesMax) && targets >= context_rows &&
                            !(reach.has_range && row.key.order() == loaded_.back().key.order());
       if (is_full || rows_past_reach >= work.extra_rows) work.is_at_end = false;
       if (work.is_at_end) {
         pass_changes(work, row);
         rows_past_reach = work.is_past_reach ? rows_past_reach + 1 : 0;
         ++segment.targets.end;
+        target_bytes += row.bytes();
       } else if (!reach.reaches_ahead(loaded_[segment.targets.end - 1], row.key.order(),
                                       loaded_.size() - segment.targets.end + 1)) {
         return false;
@@ -256,11 +278,12 @@ class OverWindow final : public Operator {
   void pass_changes(Recomputation& work, const OverRow& row) const {
     ++work.distance;
     for (; work.next_change < work.end_change; ++work.next_change) {
-      const int order = changed_keys_[work.next_change].compare(row.key.bytes);
+      const int order = compare_positions(changed_keys_[work.next_change], row.key.bytes);
       if (order > 0) break;
       work.distance = order == 0 ? 0 : 1;
     }
-    work.is_past_reach = !rows_.reach().reaches_back(row, changed_key(work.next_change - 1).order(), work.distance);
+    work.is_past_reach =
+        work.distance > 0 && !rows_.reach().reaches_back(row, changed_key(work.next_change - 1).order(), work.distance);
   }
 
   // Appends the result columns to `columns_`, with one row per target, and fills `carries_`. Returns false if memory is denied.
@@ -293,9 +316,7 @@ class OverWindow final : public Operator {
   void evaluate_row(size_t row, std::span<ColumnBuilder> results) {
     RowErrors errors;
     for (size_t i = 0; i < functions_.size(); ++i) {
-      scratch_.clear();
-      functions_[i]->evaluate(row, results[i], scratch_, errors);
-      append_sized(carries_.next(), scratch_);
+      append_sized_with(carries_.next(), [&] { functions_[i]->evaluate(row, results[i], carries_.next(), errors); });
     }
     for (const columnar::RowError& error : errors) {
       append_sized(carries_.next(), code_of(error.state));
@@ -307,10 +328,11 @@ class OverWindow final : public Operator {
   // Stores and emits the result of a loaded row, which is target number `target` of the round. Returns whether it has changed.
   bool store_result(size_t row, size_t target, Output& out) {
     const OverRow& stored = loaded_[row];
-    scratch_.clear();
-    for (size_t i = input_width_; i < columns_.size(); ++i) append_cell(scratch_, *columns_[i], static_cast<uint32_t>(target));
+    result_.swap(previous_result_);
     result_.clear();
-    append_sized(result_, scratch_);
+    append_sized_with(result_, [&] {
+      for (size_t i = input_width_; i < columns_.size(); ++i) append_cell(result_, *columns_[i], static_cast<uint32_t>(target));
+    });
     const bool has_same_cells = stored.result.starts_with(result_);
     result_ += carries_[target];
     output_.add_work(0);
@@ -319,14 +341,29 @@ class OverWindow final : public Operator {
       report_failures(stored.result, -1, out);
     } else {
       if (!stored.result.empty()) retract(stored, out);
-      columnar::BatchBuilder& into = output_.rows(1);
-      for (size_t i = 0; i < columns_.size(); ++i)
-        into.column(i).add_from(*columns_[i], static_cast<uint32_t>(i < input_width_ ? row : target));
-      output_.end_row(1, stored.key.bytes.size() + result_.size(), out);
+      add_insertion(row, target, out);
     }
     report_failures(result_, 1, out);
     rows_.set_result(stored, result_);
     return true;
+  }
+
+  void add_insertion(size_t row, size_t target, Output& out) {
+    const bool follows = insertion_.copies > 0 && row == insertion_.row + insertion_.copies;
+    if (!follows || OverRows::is_first_copy(loaded_[row]) || result_ != previous_result_) {
+      emit_insertion(out);
+      insertion_ = {row, target, loaded_[row].key.bytes.size() + result_.size()};
+    }
+    if (++insertion_.copies > 1) output_.add_work(insertion_.bytes);
+  }
+
+  void emit_insertion(Output& out) {
+    const auto weight = static_cast<int64_t>(std::exchange(insertion_.copies, 0));
+    if (weight == 0) return;
+    columnar::BatchBuilder& into = output_.rows(weight);
+    for (size_t i = 0; i < columns_.size(); ++i)
+      into.column(i).add_from(*columns_[i], static_cast<uint32_t>(i < input_width_ ? insertion_.row : insertion_.target));
+    output_.end_row(weight, insertion_.bytes, out);
   }
 
   SchemaPtr schema_;
@@ -353,17 +390,19 @@ class OverWindow final : public Operator {
   std::vector<ColumnBuilder> builders_;
   std::vector<ColumnPtr> columns_;
   KeyList carries_;  // by target: its result without the cells
+  Insertion insertion_;
   // Buffers.
   std::vector<KeyList> bound_keys_;
   std::string key_;
   std::string scratch_;
   std::string result_;
+  std::string previous_result_;
 };
 
 }  // namespace
 
-std::unique_ptr<Operator> make_over_window(const PlanNode& step, const std::string& name, RankClosing closing) {
-  return std::make_unique<OverWindow>(step, name, closing);
+std::unique_ptr<Operator> make_over_window(const PlanNode& step, const std::string& name, RankClosing closing, bool has_chunks) {
+  return std::make_unique<OverWindow>(step, name, closing, has_chunks);
 }
 
 }  // namespace weir::streams

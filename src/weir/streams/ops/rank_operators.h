@@ -47,7 +47,8 @@ std::unique_ptr<Operator> make_sorted_top_n(const PlanNode& step, const std::str
                                             bool is_append_only);
 
 // Computes window functions for the rows whose frames have changed. All functions of `step` must be incremental.
+// Without `has_chunks`, each row is a row of the table, as release 0.3.0 expects.
 bool is_incremental(const RankFunction& function);
-std::unique_ptr<Operator> make_over_window(const PlanNode& step, const std::string& name, RankClosing closing);
+std::unique_ptr<Operator> make_over_window(const PlanNode& step, const std::string& name, RankClosing closing, bool has_chunks);
 
 }  // namespace weir::streams

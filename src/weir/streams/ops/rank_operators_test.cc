@@ -5,14 +5,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <random>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "weir/streams/operator.h"
+#include "weir/streams/ops/rank_changes.h"
 #include "weir/streams/plan_fixture_test.h"
+#include "weir/streams/state/spill.h"
 
 namespace weir::streams {
 namespace {
@@ -73,6 +78,28 @@ RankEpochWork run_rank_epoch(Operator& op, const std::vector<RankedValue>& value
   return work;
 }
 
+// Property: changes are read in key order with their weights summed, from any number of runs. Fails if the merge misplaces a run.
+TEST(RankChanges, equal_a_sorted_map) {
+  std::mt19937 random(35);
+  RankChanges changes;
+  std::map<std::string, int64_t> model;
+  for (int i = 0; i < 60'000; ++i) {
+    std::string key(random() % 3 * 20, '\0');
+    key += std::to_string(random() % 9000);
+    const int64_t weight = random() % 2 == 0 ? 1 : -1;
+    changes.add({{key}, {}, weight});
+    model[key] += weight;
+    if (model[key] == 0) model.erase(key);
+  }
+  for (const auto& [key, weight] : model) {
+    ASSERT_NE(changes.peek(), nullptr);
+    ASSERT_EQ(changes.peek()->key.bytes, key);
+    ASSERT_EQ(changes.peek()->weight, weight);
+    changes.pop();
+  }
+  EXPECT_EQ(changes.peek(), nullptr);
+}
+
 // Property: Top-N without a number emits only the rows that enter and leave, and a worse row of append-only input writes
 // nothing. Fails if shifted rows are emitted again, or if rows beyond the limit are stored.
 TEST(TopN, emits_and_stores_only_real_changes) {
@@ -107,7 +134,7 @@ TEST(OverWindow, work_is_proportional_to_the_affected_rows) {
   lag.argument = 0;
   lag.offset = -1;
   const PlanPtr step = step_over_ranked_values({rank_function_of(RankFunction::Kind::kRank), lag});
-  const auto op = make_over_window(*step, "0", {});
+  const auto op = make_over_window(*step, "0", {}, true);
   EXPECT_GT(run_rank_epoch(*op, spaced_ranked_values(20'000)).steps, 4);
 
   const RankEpochWork appended = run_rank_epoch(*op, {{1'000'000}});
@@ -119,6 +146,34 @@ TEST(OverWindow, work_is_proportional_to_the_affected_rows) {
   const RankEpochWork moved = run_rank_epoch(*op, {{50, -1}, {75}});
   EXPECT_EQ(moved.emitted_rows, 8);
   EXPECT_EQ(moved.steps, 1);
+}
+
+// Property: a step reads a bounded number of spilled bytes into memory. Fails if steps or segments are limited only in rows.
+TEST(OverWindow, wide_rows_are_read_in_steps) {
+  constexpr size_t kRowBytes = kStepBytesMax / 16;
+  const columnar::Type text{columnar::TypeKind::kText};
+  const columnar::Type number{columnar::TypeKind::kBigint};
+  const auto schema = std::make_shared<const columnar::Schema>(columnar::Schema{{{"value", number}, {"text", text}}});
+  const PlanPtr input = fixture::leaf(PlanNode::Kind::kView, schema);
+  PlanNode step{.kind = PlanNode::Kind::kRank, .inputs = {input}};
+  step.order = {{fixture::column(input, size_t{0}), {}}};
+  step.ranks = {rank_function_of(RankFunction::Kind::kRowNumber)};
+  const auto op = make_over_window(*fixture::with_fields(std::move(step), {number, text, number}), "0", {}, true);
+  // Narrow rows arrive between wide ones.
+  for (const int64_t first : {0, 1}) {
+    columnar::BatchBuilder rows(schema);
+    for (int64_t value = first; value < 200; value += 2) {
+      rows.column(0).add(value);
+      rows.column(1).add_text(std::string(first == 0 ? kRowBytes : 1, 'x'));
+      rows.end_row();
+    }
+    Output out;
+    op->change(0, rows.finish(), out);
+    for (Step done = Step::kMoreOutput; done == Step::kMoreOutput; spill_to_memory(op->tables())) {
+      done = op->finish_epoch({}, out);
+      ASSERT_LT(spillable_bytes(*op->tables().front()), 3 * kStepBytesMax);
+    }
+  }
 }
 
 }  // namespace

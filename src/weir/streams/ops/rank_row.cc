@@ -142,26 +142,12 @@ void take_cell(std::string_view& cells, const columnar::Field& field, ColumnBuil
   cells = rest;
 }
 
-uint64_t take_long_count(std::string_view& bytes) {
+std::pair<uint64_t, size_t> read_long_count(std::string_view bytes) {
   const auto* const begin = reinterpret_cast<const std::byte*>(bytes.data());
   uint64_t count = 0;
   const std::byte* const end = get_unsigned_varint(begin, begin + bytes.size(), kVarlongBytesMax, count);
   WEIR_ASSERT(end != nullptr, bytes.size());
-  bytes.remove_prefix(static_cast<size_t>(end - begin));
-  return count;
-}
-
-void append_sized(std::string& bytes, std::string_view field) {
-  append_count(bytes, field.size());
-  bytes += field;
-}
-
-std::string_view take_sized(std::string_view& bytes) {
-  const uint64_t size = take_count(bytes);
-  WEIR_ASSERT(size <= bytes.size(), size, bytes.size());
-  const std::string_view field = bytes.substr(0, size);
-  bytes.remove_prefix(size);
-  return field;
+  return {count, static_cast<size_t>(end - begin)};
 }
 
 }  // namespace weir::streams

@@ -10,8 +10,10 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include "weir/base/assert.h"
 #include "weir/columnar/batch.h"
 
 namespace weir::streams {
@@ -41,14 +43,40 @@ inline void append_count(std::string& bytes, uint64_t count) {
   for (; count >= 0x80; count >>= 7) bytes += static_cast<char>(count | 0x80);
   bytes += static_cast<char>(count);
 }
-uint64_t take_long_count(std::string_view& bytes);
+// Returns the count and its size.
+std::pair<uint64_t, size_t> read_long_count(std::string_view bytes);
 inline uint64_t take_count(std::string_view& bytes) {
-  if (bytes.empty() || static_cast<uint8_t>(bytes.front()) >= 0x80) return take_long_count(bytes);
+  if (bytes.empty() || static_cast<uint8_t>(bytes.front()) >= 0x80) [[unlikely]] {
+    const auto [count, size] = read_long_count(bytes);
+    bytes.remove_prefix(size);
+    return count;
+  }
   const auto count = static_cast<uint8_t>(bytes.front());
   bytes.remove_prefix(1);
   return count;
 }
-void append_sized(std::string& bytes, std::string_view field);
-std::string_view take_sized(std::string_view& bytes);
+inline void append_sized(std::string& bytes, std::string_view field) {
+  append_count(bytes, field.size());
+  if (!field.empty()) bytes += field;
+}
+// Appends the sized field that append() adds to `bytes`.
+void append_sized_with(std::string& bytes, const auto& append) {
+  const size_t begin = bytes.size();
+  bytes += '\0';
+  append();
+  const size_t size = bytes.size() - begin - 1;
+  bytes[begin] = static_cast<char>(size);
+  if (size < 0x80) return;
+  std::string count;
+  append_count(count, size);
+  bytes.replace(begin, 1, count);
+}
+inline std::string_view take_sized(std::string_view& bytes) {
+  const uint64_t size = take_count(bytes);
+  WEIR_ASSERT(size <= bytes.size());
+  const std::string_view field(bytes.data(), size);
+  bytes.remove_prefix(size);
+  return field;
+}
 
 }  // namespace weir::streams
