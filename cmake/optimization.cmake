@@ -1,26 +1,32 @@
 # The files that are optimized less, to shorten the build (docs/decisions/0042-optimization-levels.md). A level applies only if the
 # preset has it in WEIR_REDUCED_LEVELS. All other files have the level of the preset.
 #
-# weir_optimize(<module> <level> [<other level> <regex>]): the files whose paths match the regex have the other level.
+# weir_optimize(<module> <level> [<other level> <name>...]): the named files have the other level. A name is a regular expression
+# for a path within the module, without ".cc". A name that matches no file is an error, so a moved file cannot lose its level.
 macro(weir_optimize module)
   set(WEIR_LEVELS_${module} ${ARGN})
 endmacro()
 
-weir_optimize(protocol -Oz -O2 "src/weir/protocol/|/(produce|fetch|request_header|response_header|registry)\\.cc$")
-weir_optimize(client -Oz -O2 "client/(cluster|consumer|fetch|partition|produce|reaction|replay)[a-z_]*\\.cc$")
-weir_optimize(server -Oz -O2 "server/(quota/)?[a-z_]+\\.cc$|handlers/(00_produce|01_fetch)\\.cc$")
-weir_optimize(node -O0 -Oz "node/(auth|http|sql)/|node/loopback_transport\\.cc$")
-weir_optimize(engine -Oz -O2 "engine/query/(map_steps|query_rows|served_views|view_reading)\\.cc$")
-weir_optimize(pgwire -Oz -O2 "pgwire/(connection|extended|messages|plan_cache|results|session|types|copy_splitter|copy_reader)\\.cc$")
-weir_optimize(cli -O0 -O2 "cli/(consume|format|input_|line_|produce|record_|dump/)[a-z_]*\\.cc$")
-weir_optimize(connect -Oz -O2 "connect/(source_task|source_connector|file/(file_source|record_reader|record_splitter)|cdc/(change_decoder|events|pgoutput|row_counts|snapshot|stale_keys|table_reader|values)|sink/(net_changes|source_offsets)|postgres_sink/write_statements)\\.cc$")
-weir_optimize(lake -Oz -O2 "lake/(parquet_column|parquet_chunk_reader|parquet_encodings|parquet_schema|data_files|position_deletes)\\.cc$")
-weir_optimize(postgres -Oz -O2 "postgres/(connection|replication)\\.cc$")
+weir_optimize(protocol -Oz -O2
+  decode describe encode equal frame frame_writer metadata_codec random records response_errors versioned
+  produce fetch request_header response_header registry)
+weir_optimize(client -Oz -O2 cluster[a-z_]* consumer[a-z_]* fetch[a-z_]* partition[a-z_]* produce[a-z_]* reaction[a-z_]* replay[a-z_]*)
+weir_optimize(server -Oz -O2 [a-z_]+ quota/.* handlers/00_produce handlers/01_fetch)
+weir_optimize(node -O0 -Oz auth/.* http/.* sql/.* loopback_transport)
+weir_optimize(engine -Oz -O2 query/map_steps query/query_rows query/served_views query/view_reading)
+weir_optimize(pgwire -Oz -O2 connection extended messages plan_cache results session types copy_splitter copy_reader)
+weir_optimize(cli -O0 -O2 consume[a-z_]* format[a-z_]* input_[a-z_]* line_[a-z_]* produce[a-z_]* record_[a-z_]* dump/.*)
+weir_optimize(connect -Oz -O2
+  source_task source_connector file/file_source file/record_reader file/record_splitter
+  cdc/change_decoder cdc/events cdc/pgoutput cdc/row_counts cdc/snapshot cdc/stale_keys cdc/table_reader cdc/values
+  sink/net_changes sink/source_offsets postgres_sink/write_statements)
+weir_optimize(lake -Oz -O2 parquet_column parquet_chunk_reader parquet_encodings parquet_schema data_files position_deletes)
+weir_optimize(postgres -Oz -O2 connection replication)
 weir_optimize(admin -Oz)
 weir_optimize(command -O0)
 weir_optimize(oauth -O0)
 weir_optimize(sqltest -O0)
-weir_optimize(console -Oz -O0 "console/admin/")
+weir_optimize(console -Oz -O0 admin/.*)
 foreach(module backup chain coordinator demo metadata mirror placement raft registry s3 schema shell sql tier)
   weir_optimize(${module} -Oz)
 endforeach()
@@ -40,16 +46,24 @@ endfunction()
 
 # In the list `sources_name`, replaces the files that have the module's other level by an object library.
 function(weir_split_by_level module sources_name)
-  list(LENGTH WEIR_LEVELS_${module} count)
-  if(NOT count EQUAL 3)
+  set(names ${WEIR_LEVELS_${module}})
+  list(POP_FRONT names module_level level)
+  if(NOT level)
     return()
   endif()
-  list(GET WEIR_LEVELS_${module} 1 level)
-  list(GET WEIR_LEVELS_${module} 2 regex)
-  set(matching ${${sources_name}})
+  set(matching)
   set(remaining ${${sources_name}})
-  list(FILTER matching INCLUDE REGEX "${regex}")
-  list(FILTER remaining EXCLUDE REGEX "${regex}")
+  foreach(name ${names})
+    set(regex "/weir/${module}/${name}\\.cc$")
+    set(files ${remaining})
+    list(FILTER files INCLUDE REGEX ${regex})
+    if(NOT files)
+      message(FATAL_ERROR "No file of the module ${module} matches the name ${name}: correct it in cmake/optimization.cmake")
+    endif()
+    list(APPEND matching ${files})
+    list(REMOVE_ITEM remaining ${files})
+  endforeach()
+  list(SORT matching)
   set(target weir_${module}_optimized)
   add_library(${target} OBJECT ${matching})
   target_include_directories(${target} PRIVATE $<TARGET_PROPERTY:weir_${module},INCLUDE_DIRECTORIES>)
