@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/state/spill.h"

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/streams/ops/window_grid.h"
+#include "weir/streams/ops/time/window_grid.h"
 #include "weir/streams/plan.h"
 
 namespace weir::alert {

@@ -68,7 +68,7 @@ struct PlannerRules {
   bool keeps_literals_untyped = version >= 6;   // in the select list of a grouped query, until a set operation gives them a type
   bool has_wide_json_numbers = version >= 6;    // jsonb numbers such as 1e40 are sorted and cast by value; also < for jsonb[]
   bool has_dates_with_offset = version >= 6;    // such as '2000-01-01 +02'
-  bool has_window_chunks = version >= 6;        // streams/ops/over_chunk.h
+  bool has_window_chunks = version >= 6;        // streams/ops/rank/over_chunk.h
 
   // A stored function stays valid if a later version has a built-in function of the same name.
   bool reserves_function_names = version == kPlannerVersion;

@@ -3,15 +3,15 @@
 #include <queue>
 
 #include "weir/base/assert.h"
-#include "weir/streams/ops/group.h"
-#include "weir/streams/ops/join.h"
+#include "weir/streams/ops/aggregate/group.h"
+#include "weir/streams/ops/join/join.h"
 #include "weir/streams/ops/map.h"
 #include "weir/streams/ops/random_map.h"
-#include "weir/streams/ops/rank.h"
+#include "weir/streams/ops/rank/rank.h"
 #include "weir/streams/ops/single_row.h"
+#include "weir/streams/ops/time/window.h"
 #include "weir/streams/ops/unnest.h"
 #include "weir/streams/ops/upsert.h"
-#include "weir/streams/ops/window.h"
 #include "weir/streams/step_method.h"
 
 namespace weir::streams {

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/streams/ops/window.h"
+#include "weir/streams/ops/time/window.h"
 #include "weir/streams/random_plan_test.h"
 #include "weir/streams/recompute_test.h"
 #include "weir/streams/view/read_rows_test.h"

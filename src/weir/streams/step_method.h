@@ -12,7 +12,7 @@
 namespace weir::streams {
 
 class Operator;
-struct WindowedGroup;  // ops/time_steps.h
+struct WindowedGroup;  // ops/time/time_steps.h
 
 // What a step stores, in words for EXPLAIN.
 struct StepState {

@@ -9,7 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/varint.h"
 #include "weir/columnar/row.h"
-#include "weir/streams/ops/rank_row.h"
+#include "weir/streams/ops/rank/rank_row.h"
 
 namespace weir::streams {
 

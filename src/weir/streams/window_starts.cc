@@ -9,7 +9,7 @@
 
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/time/calendar.h"
-#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/shifted_watermark.h"
 
 namespace weir::streams {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "weir/streams/ops/window_grid.h"
+#include "weir/streams/ops/time/window_grid.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::streams {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <span>
 
-#include "weir/streams/ops/time_steps.h"
+#include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/window_replay.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "weir/streams/graph.h"
-#include "weir/streams/job/lookup_order.h"
+#include "weir/streams/job/input/lookup_order.h"
 
 namespace weir::engine {
 namespace {

@@ -1,5 +1,5 @@
-// Separates new dataflows whose lookups would make an input of their job wait for itself (streams/job/lookup_order.h). Performs
-// no I/O.
+// Separates new dataflows whose lookups would make an input of their job wait for itself (streams/job/input/lookup_order.h).
+// Performs no I/O.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "weir/alert/tick_rows.h"
-#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/source/source_watermark.h"
 
 namespace weir::engine {

@@ -1,4 +1,4 @@
-// Chooses the method of each join (streams/ops/join_method.h).
+// Chooses the method of each join (streams/ops/join/join_method.h).
 //
 // A join is planned when the rule reaches it, and again with a kMap or kGroup above it: the join then computes only the columns
 // that this step reads, and takes over its condition if it is an inner join.

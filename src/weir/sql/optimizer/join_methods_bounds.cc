@@ -10,7 +10,7 @@
 #include "weir/columnar/expression/conjuncts.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/streams/ops/closing.h"
+#include "weir/streams/ops/time/closing.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::sql {

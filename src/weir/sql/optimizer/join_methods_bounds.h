@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "weir/sql/state_options.h"
-#include "weir/streams/ops/join_method.h"
+#include "weir/streams/ops/join/join_method.h"
 
 namespace weir::sql {
 

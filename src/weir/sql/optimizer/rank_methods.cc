@@ -1,4 +1,4 @@
-// Chooses the operator for Top-N and window functions (streams/ops/rank_operators.h).
+// Chooses the operator for Top-N and window functions (streams/ops/rank/rank_operators.h).
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -17,9 +17,9 @@
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/explain_step.h"
 #include "weir/streams/operator.h"
-#include "weir/streams/ops/closing.h"
-#include "weir/streams/ops/rank.h"
-#include "weir/streams/ops/rank_operators.h"
+#include "weir/streams/ops/rank/rank.h"
+#include "weir/streams/ops/rank/rank_operators.h"
+#include "weir/streams/ops/time/closing.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/shifted_watermark.h"
 #include "weir/streams/step_method.h"

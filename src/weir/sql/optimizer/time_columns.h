@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "weir/streams/ops/time_steps.h"
+#include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/plan_properties.h"
 
 namespace weir::sql {

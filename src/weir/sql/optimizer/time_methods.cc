@@ -13,8 +13,8 @@
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
-#include "weir/streams/ops/accumulator.h"
-#include "weir/streams/ops/rank.h"
+#include "weir/streams/ops/aggregate/accumulator.h"
+#include "weir/streams/ops/rank/rank.h"
 #include "weir/streams/row_pattern.h"
 #include "weir/streams/window_starts.h"
 

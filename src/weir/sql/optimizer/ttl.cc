@@ -13,7 +13,7 @@
 #include "weir/sql/optimizer/time_columns.h"
 #include "weir/sql/optimizer/ttl_time.h"
 #include "weir/sql/planner/columns.h"
-#include "weir/streams/ops/rank.h"
+#include "weir/streams/ops/rank/rank.h"
 #include "weir/streams/window_starts.h"
 
 namespace weir::sql {

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "weir/sql/planner/explain_step.h"
-#include "weir/streams/ops/join_method.h"
+#include "weir/streams/ops/join/join_method.h"
 
 namespace weir::sql {
 namespace {

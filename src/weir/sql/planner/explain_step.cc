@@ -10,7 +10,7 @@
 #include "weir/base/assert.h"
 #include "weir/sql/replayed_source.h"
 #include "weir/sql/system_views.h"
-#include "weir/streams/ops/time_steps.h"
+#include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/row_pattern.h"
 
 namespace weir::sql {

@@ -20,7 +20,7 @@
 #include "weir/runtime/environment.h"
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
-#include "weir/streams/job/view_versions.h"
+#include "weir/streams/job/input/view_versions.h"
 #include "weir/streams/view/view_layout.h"
 
 namespace weir::streams {

@@ -8,7 +8,7 @@
 
 #include "weir/runtime/task_group.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
-#include "weir/streams/job/input_control.h"
+#include "weir/streams/job/input/input_control.h"
 #include "weir/streams/job/job.h"
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/job/job_follower.h"

@@ -11,7 +11,7 @@
 #include "weir/columnar/batch.h"
 #include "weir/record/record.h"
 #include "weir/streams/dropped_rows.h"
-#include "weir/streams/ops/rank_row.h"
+#include "weir/streams/ops/rank/rank_row.h"
 
 namespace weir::streams {
 

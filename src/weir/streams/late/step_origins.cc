@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "weir/columnar/row.h"
-#include "weir/streams/ops/event_time.h"
-#include "weir/streams/ops/time_steps.h"
+#include "weir/streams/ops/time/event_time.h"
+#include "weir/streams/ops/time/time_steps.h"
 
 namespace weir::streams {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "weir/streams/late/origin_index.h"
-#include "weir/streams/ops/window_grid.h"
+#include "weir/streams/ops/time/window_grid.h"
 #include "weir/streams/plan.h"
 
 namespace weir::streams {

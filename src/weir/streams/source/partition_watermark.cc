@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/time/event_time.h"
 
 namespace weir::streams {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "weir/base/assert.h"
-#include "weir/streams/ops/event_time.h"
+#include "weir/streams/ops/time/event_time.h"
 
 namespace weir::streams {
 

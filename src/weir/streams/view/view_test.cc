@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/streams/ops/window.h"
+#include "weir/streams/ops/time/window.h"
 #include "weir/streams/plan_fixture_test.h"
 #include "weir/streams/view/read_rows_test.h"
 #include "weir/streams/view/running_view_test.h"

@@ -1,0 +1,114 @@
+// Chooses the accumulator of an extended aggregate, and implements max_by and min_by.
+#include "weir/streams/ops/aggregate/accumulate_extended.h"
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/expression/aggregate_extension.h"
+#include "weir/columnar/expression/collection.h"
+#include "weir/columnar/row.h"
+
+namespace weir::streams {
+namespace {
+
+// For append-only input. State: a table group -> the best packed argument.
+class RunningExtremeBy final : public Accumulator {
+ public:
+  explicit RunningExtremeBy(const AccumulatorLayout& layout)
+      : Accumulator(layout.offset), best_(layout.table, Table::Order::kHashed) {}
+
+  size_t size() const override { return 0; }
+  std::vector<Table*> tables() override { return {&best_}; }
+  void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
+    for (size_t i = 0; i < rows.rows.size(); ++i) offer(groups.keys[rows.groups[i]], values->text(rows.rows[i]));
+  }
+  void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
+    for (const std::string_view group : groups.keys) {
+      const std::optional<std::string_view> best = best_.find(group);
+      add_cell(best ? columnar::unpack_collected(*best).cell : std::string_view(), into);
+    }
+  }
+  bool can_merge() const override { return true; }
+  void merge(std::string_view from_key, const char*, std::string_view into_key, char*) override {
+    if (const std::optional<std::string_view> best = best_.find(from_key)) offer(into_key, std::string(*best));
+  }
+
+ private:
+  static std::pair<std::string_view, std::string_view> order_of(std::string_view argument) {
+    const columnar::CollectedItem item = columnar::unpack_collected(argument);
+    return {item.sort_key, item.cell};
+  }
+  void offer(std::string_view group, std::string_view argument) {
+    const std::optional<std::string_view> best = best_.find(group);
+    if (!best || order_of(argument) < order_of(*best)) best_.put(group, argument);
+  }
+
+  Table best_;
+};
+
+// For input with retractions. The result is the first of the group's values.
+class SortedExtremeBy final : public Accumulator {
+ public:
+  explicit SortedExtremeBy(const AccumulatorLayout& layout) : Accumulator(layout.offset), values_(layout.table) {}
+
+  size_t size() const override { return 0; }
+  std::vector<Table*> tables() override { return {&values_.table()}; }
+  void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
+    for (size_t i = 0; i < rows.rows.size(); ++i) {
+      const columnar::CollectedItem item = columnar::unpack_collected(values->text(rows.rows[i]));
+      key_.assign(groups.keys[rows.groups[i]]).append(item.sort_key).append(item.cell);
+      values_.add(key_, item.cell.size(), rows.weights[i]);
+    }
+  }
+  void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors&) const override {
+    for (const std::string_view group : groups.keys) {
+      std::string_view cell;
+      values_.table().scan(group, [&](std::string_view key, std::string_view row) {
+        if (key.starts_with(group)) cell = CountedCells::entry_of(key, row).cell;
+        return false;
+      });
+      add_cell(cell, into);
+    }
+  }
+
+ private:
+  CountedCells values_;
+  std::string key_;
+};
+
+}  // namespace
+
+void add_cell(std::string_view cell, ColumnBuilder& into) {
+  if (cell.empty()) return into.add_null();
+  const auto is_read = read_cells(cell, into);
+  WEIR_ASSERT(is_read.has_value(), cell.size());
+}
+
+AccumulatorPtr make_extended(const columnar::Aggregate& aggregate, const AccumulatorLayout& layout) {
+  using enum columnar::AggregateExtension::Function;
+  switch (aggregate.extension->function) {
+    case kMaxBy:
+    case kMinBy:
+      if (layout.is_append_only) return std::make_unique<RunningExtremeBy>(layout);
+      return std::make_unique<SortedExtremeBy>(layout);
+    case kApproxCountDistinct: {
+      if (layout.is_append_only) return make_hyperloglog(layout);
+      // A sketch cannot forget a value, so the count is exact.
+      columnar::Aggregate count = aggregate;
+      count.kind = columnar::AggregateKind::kCount;
+      count.is_distinct = true;
+      return make_accumulator(count, layout);
+    }
+    case kBitwise: return make_bit_counts(aggregate.extension->name, layout);
+    case kVariance: return make_variance_sums(aggregate.extension->name, layout);
+    case kPairStatistic: return make_pair_sums(aggregate.extension->name, layout);
+    case kApproxPercentile:
+    case kPercentileCont:
+    case kPercentileDisc: return make_percentile_cursor(aggregate, layout);
+  }
+  WEIR_UNREACHABLE(aggregate.text());
+}
+
+}  // namespace weir::streams

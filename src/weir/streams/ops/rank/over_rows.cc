@@ -1,0 +1,158 @@
+#include "weir/streams/ops/rank/over_rows.h"
+
+#include <algorithm>
+
+#include "weir/base/assert.h"
+#include "weir/base/endian.h"
+#include "weir/base/memory_charge.h"
+#include "weir/streams/ops/rank/rank_row.h"
+
+namespace weir::streams {
+namespace {
+
+constexpr uint64_t kCopyNumberBit = uint64_t{1} << 63;  // is set in every stored number
+
+}  // namespace
+
+OverReach::OverReach(std::span<const RankFunction> functions) {
+  const auto add_rows = [&](std::optional<int64_t> offset) {
+    if (offset && *offset < 0) rows_before = std::max(rows_before, static_cast<uint64_t>(-*offset));
+    if (offset && *offset > 0) rows_after = std::max(rows_after, static_cast<uint64_t>(*offset));
+  };
+  const auto add_offset = [&](const ExpressionPtr& offset) {
+    if (offset != nullptr && std::ranges::find(offsets, offset->text(), &columnar::Expression::text) == offsets.end())
+      offsets.push_back(offset);
+  };
+  for (const RankFunction& function : functions) {
+    if (function.kind == RankFunction::Kind::kLagLead) add_rows(function.offset);
+    if (function.kind != RankFunction::Kind::kNthValue && function.kind != RankFunction::Kind::kAggregate) continue;
+    add_rows(function.frame.begin);
+    add_rows(function.frame.end);
+    add_offset(function.frame.begin_offset);
+    add_offset(function.frame.end_offset);
+    has_range = has_range || !function.frame.counts_rows;
+  }
+}
+
+bool OverReach::reaches_back(const OverRow& row, std::string_view order, uint64_t distance) const {
+  if (distance <= rows_before || (has_range && row.key.order() <= order)) return true;
+  for (std::string_view bounds = row.bounds; !bounds.empty();) {
+    if (take_sized(bounds) <= order) return true;
+  }
+  return false;
+}
+
+bool OverReach::reaches_ahead(const OverRow& row, std::string_view order, uint64_t distance) const {
+  if (distance <= rows_after || (has_range && row.key.order() >= order)) return true;
+  for (std::string_view bounds = row.bounds; !bounds.empty();) {
+    if (take_sized(bounds) >= order) return true;
+  }
+  return false;
+}
+
+uint64_t OverRows::copy_number_of(const OverRow& row) {
+  return load_be<uint64_t>(std::as_bytes(std::span(row.key.bytes)).last<kCopyNumberBytes>().data()) & ~kCopyNumberBit;
+}
+
+RankKey OverRows::key_of_copy(const RankKey& key, uint64_t number) {
+  copy_key_.resize_and_overwrite(key.bytes.size() + kCopyNumberBytes, [&](char* data, size_t) {
+    char* const end = data + key.bytes.copy(data, key.bytes.size());
+    store_be(reinterpret_cast<std::byte*>(end), number | kCopyNumberBit);
+    return key.bytes.size() + kCopyNumberBytes;
+  });
+  return {copy_key_, key.partition_size, key.order_size};
+}
+
+bool OverRows::is_in_open_chunk(const RankKey& position) {
+  if (opened_at_.empty() || !opened_at_.starts_with(position.partition())) return false;
+  if (!next_chunk_) {
+    next_chunk_.emplace();
+    table_.scan(opened_at_, [&](std::string_view key, std::string_view value) {
+      read_bytes_ += key.size() + value.size();
+      next_chunk_ = key;
+      return false;
+    });
+  }
+  return next_chunk_->empty() || position.bytes < *next_chunk_;
+}
+
+void OverRows::move_before(const RankKey& position) {
+  if (!is_in_open_chunk(position)) {
+    flush();
+    table_.scan_back(position.bytes, [&](std::string_view first, std::string_view value) {
+      read_bytes_ += first.size() + value.size();
+      if (first.starts_with(position.partition())) editor_.open({first, value});
+      return false;
+    });
+    opened_at_ = position.bytes;
+  }
+  editor_.seek(position.bytes);
+}
+
+uint64_t OverRows::seek(const RankKey& key) {
+  move_before(key_of_copy(key, INT64_MAX));
+  const std::optional<OverRow> last = editor_.previous();
+  return last && last->key.bytes.starts_with(key.bytes) ? copy_number_of(*last) + 1 : 0;
+}
+
+RankKey OverRows::insert_copy(const RankKey& key, uint64_t number, std::string_view bounds) {
+  const RankKey copy = key_of_copy(key, number);
+  editor_.insert({.key = copy, .bounds = bounds, .result = {}});
+  return copy;
+}
+
+RankKey OverRows::erase_copy(const RankKey& key, uint64_t number, FunctionRef<void(const OverRow&)> before_erasing) {
+  if (!editor_.previous()) {  // the copies continue in the chunk before
+    flush();
+    move_before(key_of_copy(key, number + 1));
+  }
+  const RankKey copy = key_of_copy(key, number);
+  const std::optional<OverRow> row = editor_.previous();
+  WEIR_ASSERT(row && row->key.bytes == copy.bytes, table_.name(), number);
+  before_erasing(*row);
+  editor_.erase_previous();
+  return copy;
+}
+
+void OverRows::set_result(const OverRow& row, std::string_view result) {
+  if (!editor_.has_open(row.chunk)) editor_.open(row.chunk);
+  editor_.set_result(row, result);
+}
+
+void OverRows::trim_chunk(const OverRow& row) {
+  editor_.open(row.chunk);
+  editor_.seek(row.key.bytes);
+  while (editor_.previous()) editor_.erase_previous();
+}
+
+void OverRows::flush() {
+  editor_.close();
+  opened_at_.clear();
+  next_chunk_.reset();
+}
+
+size_t OverRows::load_before(const RankKey& position, bool is_change, std::vector<OverRow>& rows) {
+  const size_t begin = rows.size();
+  size_t reaching = 0;
+  const auto load = [&](const OverRow& row) {
+    const size_t loaded = rows.size() - begin;
+    if (loaded == reaching) {
+      if (is_change && reach_.reaches_ahead(row, position.order(), loaded + 1)) ++reaching;
+    } else if (!reach_.reaches_back(rows[begin + reaching], row.key.order(), loaded - reaching + 1)) {
+      return false;  // the distance is from the first target, because only its ROWS frames are needed
+    }
+    rows.push_back(row);
+    return charge_memory(sizeof row + row.key.bytes.size());
+  };
+  table_.scan_back(position.bytes, [&](std::string_view key, std::string_view value) {
+    if (!key.starts_with(position.partition())) return false;
+    OverRow row = first_row_of({key, value});
+    chunk_rows_.assign(1, row);
+    while (advance_in_chunk(row) && row.key.bytes < position.bytes) chunk_rows_.push_back(row);
+    return std::all_of(chunk_rows_.rbegin(), chunk_rows_.rend(), load);
+  });
+  std::reverse(rows.begin() + static_cast<ptrdiff_t>(begin), rows.end());
+  return reaching;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,89 @@
+#include "weir/streams/ops/time/row_schedule.h"
+
+#include <cstring>
+#include <utility>
+
+#include "weir/base/assert.h"
+#include "weir/columnar/row.h"
+#include "weir/streams/ops/key_list.h"
+#include "weir/streams/ops/time/event_time.h"
+
+namespace weir::streams {
+namespace {
+
+int64_t scheduled_weight(const char* from) {
+  int64_t weight = 0;
+  std::memcpy(&weight, from, sizeof weight);
+  return weight;
+}
+
+}  // namespace
+
+RowSchedule::RowSchedule(columnar::SchemaPtr schema, const std::string& name, bool consolidates) : schema_(std::move(schema)) {
+  if (consolidates) {
+    sorted_.emplace(name, Table::Order::kSorted);
+  } else {
+    queue_.emplace(name);
+  }
+}
+
+void RowSchedule::add(TimestampUs time, const Batch& batch, uint32_t row, int64_t weight) {
+  if (queue_) {
+    item_.assign(reinterpret_cast<const char*>(&weight), sizeof weight);
+    append_row(item_, batch, row);
+    return queue_->add(time, item_);
+  }
+  item_.clear();
+  append_sorted_time(item_, time);
+  append_row(item_, batch, row);
+  char* const stored = sorted_->edit(item_, sizeof weight).row.data();
+  weight += scheduled_weight(stored);
+  std::memcpy(stored, &weight, sizeof weight);
+  if (weight == 0) sorted_->erase(item_);
+}
+
+void RowSchedule::flush() {
+  if (queue_) queue_->flush();
+}
+
+bool RowSchedule::emit(TimestampUs until, Output& out) {
+  columnar::BatchBuilder rows(schema_);
+  size_t bytes = 0;
+  const auto add_row = [&](std::string_view row, const char* weight) {
+    if (rows.is_full()) out.batches.push_back(rows.finish());
+    const auto is_read = read_row(row, rows, scheduled_weight(weight));
+    WEIR_ASSERT(is_read.has_value(), table().name());
+    bytes += row.size();
+  };
+  const auto has_room = [&] { return rows.rows() < columnar::kBatchRowsMax / 2 && bytes < kStepBytesMax; };
+  bool is_done = false;
+  if (queue_) {
+    const auto visit = [&](TimestampUs, std::string_view item) { add_row(item.substr(sizeof(int64_t)), item.data()); };
+    while (!is_done && has_room()) is_done = queue_->take(until, 1, visit);
+  } else {
+    KeyList due;
+    sorted_->scan({}, [&](std::string_view key, std::string_view weight) {
+      if (read_sorted_time(key) > until) return false;
+      add_row(key.substr(kSortedTimeBytes), weight.data());
+      due.next() += key;
+      due.keep();
+      return has_room();
+    });
+    is_done = has_room();
+    for (const std::string_view key : due.views()) sorted_->erase(key);
+  }
+  if (rows.rows() > 0) out.batches.push_back(rows.finish());
+  return is_done;
+}
+
+std::optional<TimestampUs> RowSchedule::next_time() const {
+  if (queue_) return queue_->next_time();
+  std::optional<TimestampUs> time;
+  sorted_->scan({}, [&](std::string_view key, std::string_view) {
+    time = read_sorted_time(key);
+    return false;
+  });
+  return time;
+}
+
+}  // namespace weir::streams

@@ -1,0 +1,54 @@
+#include "weir/streams/ops/time/window_sweep.h"
+
+#include "weir/columnar/row.h"
+#include "weir/streams/ops/key_list.h"
+#include "weir/streams/ops/time/event_time.h"
+
+namespace weir::streams {
+namespace {
+
+// Tables with at most this many rows are scanned as soon as one of them has closed.
+constexpr size_t kPromptSweepRowsMax = 4096;
+
+std::string first_key_after(TimestampUs closed) {
+  std::string key;
+  append_key(key, columnar::Value{{columnar::TypeKind::kTimestamp}, shifted_time(closed, 1)});
+  return key;
+}
+
+}  // namespace
+
+bool WindowSweep::is_due(TimestampUs closed, std::span<Table* const> tables) const {
+  if (closed == kNoTime || next_ < tables.size() * kRanges) return false;
+  size_t rows = 0;
+  for (const Table* table : tables) rows += table->size();
+  if (rows == 0 || (rows > kPromptSweepRowsMax && closed < shifted_time(until_, every_us_))) return false;
+  return least_ < first_key_after(closed);
+}
+
+void WindowSweep::run(TimestampUs closed, std::span<Table* const> tables, size_t rows) {
+  if (is_due(closed, tables)) {
+    until_ = closed;
+    next_ = 0;
+    end_ = first_key_after(closed);
+    least_ = "\xFF";
+  }
+  KeyList gone;
+  for (size_t seen = 0; next_ < tables.size() * kRanges && seen < rows; ++next_) {
+    Table& table = *tables[next_ / kRanges];
+    gone.clear();
+    table.scan_range(next_ % kRanges, [&](std::string_view key, std::string_view) {
+      ++seen;
+      if (key < end_) {
+        gone.next() += key;
+        gone.keep();
+      } else {
+        add(key);
+      }
+      return true;
+    });
+    for (const std::string_view key : gone.views()) table.erase(key);
+  }
+}
+
+}  // namespace weir::streams
