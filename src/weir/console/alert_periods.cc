@@ -9,7 +9,7 @@
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/view_routes.h"
-#include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/http/text.h"
 
 namespace weir::console {

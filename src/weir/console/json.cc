@@ -5,7 +5,7 @@
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/lists/list_rows.h"
-#include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/engine/view_warnings.h"
 
 namespace weir::console {

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/engine/dashboard_query.h"
+#include "weir/engine/dashboard/dashboard_query.h"
 
 namespace weir::console {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "weir/engine/dashboard_query.h"
+#include "weir/engine/dashboard/dashboard_query.h"
 #include "weir/engine/engine.h"
 
 namespace weir::console {

@@ -8,7 +8,7 @@
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/sql_error.h"
-#include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/dashboard/dashboard_json.h"
 
 namespace weir::console {
 namespace {

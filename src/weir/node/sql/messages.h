@@ -11,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "weir/engine/dashboard_query.h"
+#include "weir/engine/dashboard/dashboard_query.h"
 #include "weir/engine/engine.h"
 #include "weir/engine/object_status.h"
 #include "weir/http/message.h"

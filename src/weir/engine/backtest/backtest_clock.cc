@@ -1,4 +1,4 @@
-#include "weir/engine/query/backtest_clock.h"
+#include "weir/engine/backtest/backtest_clock.h"
 
 #include <algorithm>
 

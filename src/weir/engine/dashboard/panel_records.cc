@@ -1,4 +1,4 @@
-#include "weir/engine/query/panel_records.h"
+#include "weir/engine/dashboard/panel_records.h"
 
 #include <algorithm>
 #include <chrono>
@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/codec/json_writer.h"
-#include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/sql/replayed_source.h"

@@ -1,4 +1,4 @@
-#include "weir/engine/query/backtest_report.h"
+#include "weir/engine/backtest/backtest_report.h"
 
 #include <algorithm>
 #include <initializer_list>

@@ -1,4 +1,4 @@
-#include "weir/engine/query/dashboard_json.h"
+#include "weir/engine/dashboard/dashboard_json.h"
 
 #include <optional>
 

@@ -1,4 +1,4 @@
-#include "weir/engine/query/dashboard_reader.h"
+#include "weir/engine/dashboard/dashboard_reader.h"
 
 #include <algorithm>
 #include <chrono>
@@ -8,8 +8,8 @@
 
 #include "weir/columnar/time/time_zone.h"
 #include "weir/engine/catalog/required_privileges.h"
-#include "weir/engine/query/dashboard_json.h"
-#include "weir/engine/query/panel_records.h"
+#include "weir/engine/dashboard/dashboard_json.h"
+#include "weir/engine/dashboard/panel_records.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/sql/binder/statements.h"
 #include "weir/sql/dashboard.h"

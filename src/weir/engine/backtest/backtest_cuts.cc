@@ -1,4 +1,4 @@
-#include "weir/engine/query/backtest_cuts.h"
+#include "weir/engine/backtest/backtest_cuts.h"
 
 #include <algorithm>
 #include <utility>

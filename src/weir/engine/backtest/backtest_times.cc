@@ -1,4 +1,4 @@
-#include "weir/engine/query/backtest_times.h"
+#include "weir/engine/backtest/backtest_times.h"
 
 #include <algorithm>
 #include <utility>

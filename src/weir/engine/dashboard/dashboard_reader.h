@@ -7,7 +7,7 @@
 // unit see the same epoch.
 #pragma once
 
-#include "weir/engine/dashboard_query.h"
+#include "weir/engine/dashboard/dashboard_query.h"
 #include "weir/engine/query/query_service.h"
 
 namespace weir::engine {

@@ -5,7 +5,7 @@
 // Invariants: nothing is planned or reported until the caller is known to have READ on all that the panel is computed from.
 #pragma once
 
-#include "weir/engine/dashboard_query.h"
+#include "weir/engine/dashboard/dashboard_query.h"
 #include "weir/engine/query/query_service.h"
 #include "weir/sql/provenance/record_queries.h"
 
