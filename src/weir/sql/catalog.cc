@@ -4,7 +4,7 @@
 #include <set>
 
 #include "weir/base/assert.h"
-#include "weir/sql/binder/direct_topics.h"
+#include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/pg_catalog/system_tables.h"
 #include "weir/sql/replayed_source.h"

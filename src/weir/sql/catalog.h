@@ -70,7 +70,7 @@ struct Object {
   std::shared_ptr<const DataflowTimes> times = {};
   std::map<std::string, std::string> comments = {};   // COMMENT ON, by column; "" for the object itself
   std::shared_ptr<const Resolution> resolution = {};  // what its statement needed from outside the catalog; usually null
-  // The sources of the topics that its query names as topics.NAME (binder/direct_topics.h).
+  // The sources of the topics that its query names as topics.NAME (binder/statement/direct_topics.h).
   std::vector<std::shared_ptr<const streams::SourceDefinition>> topics = {};
   // A source with a connector. If it has tables, it has no plan and no topic, and each table is a source that reads it.
   std::shared_ptr<const streams::ConnectorOptions> source_connector = {};

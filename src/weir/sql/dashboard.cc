@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "weir/columnar/value_limit.h"
-#include "weir/sql/binder/bind_select.h"
-#include "weir/sql/binder/function_scope.h"
+#include "weir/sql/binder/expression/function_scope.h"
+#include "weir/sql/binder/statement/bind_select.h"
 #include "weir/sql/panel_kinds.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/planner/columns.h"

@@ -16,7 +16,7 @@
 
 namespace weir::sql {
 
-struct StatementContext;  // binder/statements.h
+struct StatementContext;  // binder/statement/statements.h
 
 inline constexpr size_t kDashboardPanelsMax = 100;
 inline constexpr size_t kDashboardVariablesMax = 20;

@@ -7,10 +7,10 @@
 
 namespace weir::sql {
 
-void list_special_functions(columnar::Signatures& list);     // binder/bind_call.cc
+void list_special_functions(columnar::Signatures& list);     // binder/expression/bind_call.cc
 void list_window_functions(columnar::Signatures& list);      // planner/clause_window.cc
-void list_composite_aggregates(columnar::Signatures& list);  // binder/bind_aggregate.cc
-void list_extended_aggregates(columnar::Signatures& list);   // binder/bind_extended_aggregate.cc
+void list_composite_aggregates(columnar::Signatures& list);  // binder/expression/bind_aggregate.cc
+void list_extended_aggregates(columnar::Signatures& list);   // binder/expression/bind_extended_aggregate.cc
 void list_session_functions(columnar::Signatures& list);     // pg_catalog/session_functions.cc
 void list_catalog_functions(columnar::Signatures& list);     // pg_catalog/catalog_functions.cc
 

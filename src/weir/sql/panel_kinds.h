@@ -19,7 +19,7 @@ struct PanelKind {
   std::string_view name;
   PanelColumns columns;
   PanelTime time;
-  std::initializer_list<std::string_view> options;  // of binder/panel_options.cc, besides width, height and description
+  std::initializer_list<std::string_view> options;  // of binder/options/panel_options.cc, besides width, height and description
   PanelQuery query = PanelQuery::kRequired;
 };
 

@@ -5,10 +5,10 @@
 #include <fmt/format.h>
 
 #include "weir/columnar/value_limit.h"
-#include "weir/sql/binder/direct_topics.h"
-#include "weir/sql/binder/replace.h"
-#include "weir/sql/binder/source_tables.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/direct_topics.h"
+#include "weir/sql/binder/statement/replace.h"
+#include "weir/sql/binder/statement/source_tables.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/planner/explain_format.h"
 #include "weir/sql/planner/planning_budget.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {

@@ -9,7 +9,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
-#include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/streams/dead_letter.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/sql/binder/scope.h"
+#include "weir/sql/binder/expression/scope.h"
 #include "weir/sql/catalog.h"
 
 namespace weir::sql {

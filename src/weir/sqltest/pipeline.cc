@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/prepare.h"

@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/text.h"
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sqltest/firings.h"

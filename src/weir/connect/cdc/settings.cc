@@ -91,7 +91,7 @@ Result<Settings> read_settings(const SourceIdentity& identity, Options& options)
   WEIR_TRY(const bool failover, options.boolean("failover", true));
   if (options.has("failover")) settings.failover = failover;
   WEIR_TRY(settings.timeout, options.duration("timeout", 2min, 1s, 60min));
-  // The binder applies these to the tables (sql/binder/source_table_options.h).
+  // The binder applies these to the tables (sql/binder/options/source_table_options.h).
   for (const std::string_view name : {"watermark_columns", "watermark_delay", "idle_timeout", "late_topic"})
     WEIR_CHECK(options.text(name));
   return settings;

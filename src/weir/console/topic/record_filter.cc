@@ -2,7 +2,7 @@
 
 #include <fmt/ranges.h>
 
-#include "weir/sql/binder/scope.h"
+#include "weir/sql/binder/expression/scope.h"
 #include "weir/sql/parser/grammar.h"
 
 namespace weir::console {

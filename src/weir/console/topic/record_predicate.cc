@@ -8,7 +8,7 @@
 #include "weir/columnar/json/json_value.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/http/text.h"
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/planner/planning_budget.h"
 
 namespace weir::console {

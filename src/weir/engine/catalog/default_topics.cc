@@ -10,7 +10,7 @@
 #include "weir/client/admin.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/binder/format_options.h"
+#include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"

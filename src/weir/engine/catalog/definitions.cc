@@ -8,7 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/connect/sink/sink_factory.h"
 #include "weir/engine/catalog/expiring_windows.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/system_views.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/encode/row_encoder.h"

@@ -6,7 +6,7 @@
 
 #include "weir/base/text.h"
 
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/statement_rewrite.h"
 
 namespace weir::engine {

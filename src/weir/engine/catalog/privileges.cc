@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/system_views.h"
 
 namespace weir::engine {

@@ -7,7 +7,7 @@
 
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/registry/call.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/function_name.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/system_views.h"

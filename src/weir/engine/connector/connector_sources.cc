@@ -12,7 +12,7 @@
 #include "weir/engine/connector/running_source.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 
 namespace weir::engine {
 namespace {

@@ -11,7 +11,7 @@
 #include "weir/engine/dashboard/dashboard_json.h"
 #include "weir/engine/dashboard/panel_records.h"
 #include "weir/engine/query/view_pins.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/dashboard.h"
 
 namespace weir::engine {

@@ -6,8 +6,8 @@
 #include <fmt/format.h>
 
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/binder/derived_columns.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/derived_columns.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/sql/planner/explain_growth.h"
 #include "weir/sql/system_views.h"

@@ -28,7 +28,7 @@
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planning_cancel.h"
 #include "weir/sql/session_time_zone.h"
 #include "weir/streams/dead_letter.h"

@@ -6,7 +6,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/statement_rewrite.h"
 

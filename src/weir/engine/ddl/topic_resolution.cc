@@ -12,8 +12,8 @@
 #include "weir/base/sql_state.h"
 #include "weir/client/admin.h"
 #include "weir/engine/query/topic_columns.h"
-#include "weir/sql/binder/derived_columns.h"
-#include "weir/sql/binder/direct_topics.h"
+#include "weir/sql/binder/statement/derived_columns.h"
+#include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/streams/schema_registries.h"
 
 namespace weir::engine {

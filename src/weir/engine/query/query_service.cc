@@ -13,7 +13,7 @@
 #include "weir/engine/query/view_refresh.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/system/system_views.h"
-#include "weir/sql/binder/direct_topics.h"
+#include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/parser/syntax.h"
 #include "weir/sql/pg_catalog/session_functions.h"
 #include "weir/sql/pg_catalog/system_tables.h"

@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/streams/sink/key_tracking.h"
 

@@ -9,7 +9,7 @@
 #include "weir/base/crc32c.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/keywords.h"
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/function_tables.h"
 
 namespace weir::sql {

@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/replayed_source.h"

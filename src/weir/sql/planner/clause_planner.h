@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/planner/query_planner.h"
 #include "weir/sql/planner/time_condition.h"
 

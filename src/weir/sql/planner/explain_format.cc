@@ -9,7 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/time/time_text.h"
-#include "weir/sql/binder/statements.h"
+#include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/explain_access.h"
 #include "weir/sql/planner/explain_growth.h"

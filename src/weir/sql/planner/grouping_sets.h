@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "weir/base/function_ref.h"
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/optimizer/steps.h"
 
 namespace weir::sql {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/binder/function_scope.h"
+#include "weir/sql/binder/expression/function_scope.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/planner/query_planner.h"
 

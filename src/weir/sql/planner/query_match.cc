@@ -5,7 +5,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/binder/pattern_binder.h"
+#include "weir/sql/binder/expression/pattern_binder.h"
 #include "weir/sql/parser/match_syntax.h"
 #include "weir/sql/planner/clause_planner.h"
 #include "weir/sql/planner/columns.h"

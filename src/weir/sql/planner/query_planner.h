@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/catalog.h"
 #include "weir/sql/optimizer/steps.h"
 #include "weir/sql/planner/grouping_sets.h"

@@ -1,7 +1,7 @@
 // Derives from a WHERE clause the range of a topic that a query must scan. No I/O.
 #pragma once
 
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/streams/plan.h"
 
 namespace weir::sql {

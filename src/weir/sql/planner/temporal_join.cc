@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/optimizer/join_conditions.h"
 #include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/time_condition.h"

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "weir/sql/binder/scope.h"
+#include "weir/sql/binder/expression/scope.h"
 #include "weir/sql/optimizer/steps.h"
 
 namespace weir::sql {

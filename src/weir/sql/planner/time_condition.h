@@ -6,7 +6,7 @@
 
 #include <vector>
 
-#include "weir/sql/binder/binder.h"
+#include "weir/sql/binder/expression/binder.h"
 
 namespace weir::sql {
 

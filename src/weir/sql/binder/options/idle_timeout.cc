@@ -1,0 +1,28 @@
+#include "weir/sql/binder/options/idle_timeout.h"
+
+#include <fmt/core.h>
+
+#include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/statement/dataflow_plan.h"
+
+namespace weir::sql {
+
+Result<void> bind_idle_timeout(const SourceText& text, const std::vector<Option>& options, streams::SourceDefinition& source) {
+  const Option* const option = find_option(options, kIdleTimeoutOption);
+  if (option == nullptr) return {};
+  const Result<int64_t> timeout_us =
+      option->value.text == "never" ? Result<int64_t>(streams::kNeverIdleUs) : bind_duration_text(text, option->value, false);
+  if (!timeout_us) {
+    return text.error_at(option->value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid value for parameter \"{}\": \"{}\"", kIdleTimeoutOption, option->value.text),
+                         "expected a positive interval without months, such as '5 minutes', or 'never'");
+  }
+  source.idle_timeout_us = *timeout_us;
+  return {};
+}
+
+streams::IdleDefault idle_default_of(const Catalog& catalog) {
+  return catalog.rules().has_long_idle_timeout ? streams::IdleDefault::kLong : streams::IdleDefault::kShort;
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,142 @@
+#include "weir/sql/binder/options/source_format.h"
+
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "weir/sql/binder/expression/binder.h"
+#include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/statement/derived_columns.h"
+#include "weir/sql/optimizer/steps.h"
+#include "weir/streams/decode/format_decoder.h"
+#include "weir/streams/row_record.h"
+
+namespace weir::sql {
+
+using streams::FormatKind;
+
+Result<ResolutionPtr> find_declared_fields(const StatementContext& context, Span at, streams::SourceDefinition& source) {
+  if (source.format == nullptr) return nullptr;
+  streams::RecordFormat format = *source.format;
+  format.follows_versions = context.catalog.rules().follows_schemas;
+  ResolutionPtr resolution;
+  if (format.uses_registry() && context.catalog.resolutions() != nullptr) {
+    ResolveRequest request{ResolveRequest::Kind::kFields, source.name, at, {source.topic}, source.format};
+    WEIR_TRY(resolution, resolved(context, std::move(request)));
+  }
+  const bool is_known = resolution != nullptr && !resolution->relations.empty();
+  WEIR_TRY(source.format, format_for_relation(is_known ? resolution->relations.front() : ResolvedRelation(), std::move(format)));
+  return resolution;
+}
+
+Result<ResolutionPtr> infer_columns(const StatementContext& context, CreateSourceStatement& statement,
+                                    streams::SourceDefinition& source) {
+  const SourceText& text = context.text;
+  const auto is_read = [](const ColumnDeclaration& column) { return column.computed == nullptr; };
+  const streams::RecordFormat* const format = source.format.get();
+  const bool can_infer =
+      format != nullptr && (format->value.uses_registry() || format->value.schema != nullptr ||
+                            format->value.kind == FormatKind::kText || format->value.kind == FormatKind::kDebezium);
+  if (!can_infer && statement.columns.empty())
+    return text.error_at(statement.options_at, SqlState::kSyntaxError, "missing column list",
+                         "add (column type, ...) before WITH");
+  if (!can_infer || std::ranges::any_of(statement.columns, is_read))
+    return find_declared_fields(context, statement.name.at, source);
+  const Span at = find_option(statement.options, "format")->value.at;
+  ResolutionPtr resolution;
+  Result<ResolvedRelation> relation;
+  streams::RecordFormat complete = *format;
+  if (format->uses_registry() || format->value.kind == FormatKind::kDebezium) {
+    ResolveRequest request{.object = source.name, .at = at, .topics = {source.topic}, .format = source.format};
+    WEIR_TRY(resolution, resolved(context, std::move(request)));
+    if (resolution->relations.size() != 1) return fail(ErrorCode::kMalformedFile, "the stored columns of the source are missing");
+    relation = resolution->relations.front();
+  } else {
+    complete.follows_versions = context.catalog.rules().follows_schemas;
+    relation = relation_of_schemas({{format->value.schema}, {format->key_or_default().schema}}, complete, nullptr);
+    if (!relation) return text.error_at(at, SqlState::kInvalidParameterValue, relation.error().message());
+  }
+  WEIR_TRY(const std::vector<ColumnDeclaration> columns, declarations_of(*relation, at));
+  statement.columns.insert(statement.columns.begin(), columns.begin(), columns.end());
+  if (statement.key.empty()) {
+    for (const std::string& name : relation->key) statement.key.push_back({name, at});
+  }
+  if (statement.key.empty() && has_change_events(*relation))
+    return text.error_at(at, SqlState::kInvalidTableDefinition, "the topic holds change events, but its keys have no schema",
+                         "add (PRIMARY KEY (column, ...)) before WITH");
+  WEIR_TRY(source.format, format_for_relation(*relation, std::move(complete)));
+  return resolution;
+}
+
+Result<std::vector<size_t>> bind_primary_key(const SourceText& text, const std::vector<ColumnDeclaration>& columns,
+                                             const std::vector<Identifier>& key_names, const columnar::Schema& schema) {
+  std::vector<size_t> key;
+  std::vector<std::string_view> names;
+  for (const ColumnDeclaration& column : columns) names.push_back(column.name.text);
+  for (const Identifier& word : key_names) {
+    const auto found = std::ranges::find(names, word.text);
+    if (found == names.end())
+      return text.error_at(word.at, SqlState::kUndefinedColumn,
+                           fmt::format("column \"{}\" named in key does not exist", word.text), suggest_names(word.text, names));
+    const auto column = static_cast<size_t>(found - names.begin());
+    if (std::ranges::find(key, column) != key.end())
+      return text.error_at(word.at, SqlState::kDuplicateColumn,
+                           fmt::format("column \"{}\" appears twice in primary key constraint", word.text));
+    const columnar::Type& type = schema.fields[column].type;
+    if (!streams::can_be_key(type)) {
+      return text.error_at(
+          word.at, SqlState::kFeatureNotSupported,
+          fmt::format("type {} cannot be used in a primary key because equal values can have different representations",
+                      name_of(type)),
+          type.kind == columnar::TypeKind::kNumeric ? "specify a precision and scale, such as numeric(10,2)"
+                                                    : "use a text, integer, uuid, date or timestamp column");
+    }
+    key.push_back(column);
+  }
+  return key;
+}
+
+Result<void> check_source_format(const SourceText& text, const std::vector<Option>& options,
+                                 const streams::SourceDefinition& source) {
+  if (source.format == nullptr) return {};
+  const auto reject = [&](std::string_view option, std::string_view summary, std::string_view hint) {
+    return text.error_at(find_option(options, option)->value.at, SqlState::kInvalidTableDefinition, summary, hint);
+  };
+  const streams::DataFormat& value = source.format->value;
+  const streams::DataFormat key = source.format->key_or_default();
+  if (value.kind == FormatKind::kDebezium && source.key.empty())
+    return reject("format", "format debezium requires a primary key", "add PRIMARY KEY (column, ...) to the column list");
+  if (value.kind == FormatKind::kText && streams::value_columns(source).size() != 1)
+    return reject("format", "format text requires exactly one column besides the key",
+                  "compute other columns from it: name AS expression");
+  if ((key.has_one_column() && streams::key_columns(source).size() != 1) ||
+      (key.kind == FormatKind::kCsv && streams::key_columns(source).empty()))
+    return reject("key_format", fmt::format("key format {} has no column to fill", name_of(key.kind)),
+                  key.has_one_column() ? "declare a PRIMARY KEY of one column, or a column named key" : "declare a PRIMARY KEY");
+  for (const streams::DataFormat* const part : {&value, &key}) {
+    const schema::ProtoFile* const file = part->schema == nullptr ? nullptr : part->schema->proto();
+    if (file != nullptr && !streams::find_message(*file, part->message))
+      return reject(part == &key ? "key_schema" : "schema", fmt::format("the schema has no message \"{}\"", part->message), "");
+  }
+  return {};
+}
+
+void set_source_plan(const streams::SourceDefinition& source, bool has_watermark, Object& object) {
+  object.has_key = !source.key.empty();
+  object.is_append_only = source.key.empty();
+  object.plan = leaf(streams::PlanNode::Kind::kSource, source.name, source.schema);
+  if (source.key.empty() || has_watermark)
+    object.event_times = {source.time_column.value_or(source.declared + static_cast<size_t>(streams::HiddenColumn::kTimestamp))};
+  if (source.key.empty()) return;
+  auto latest = std::make_shared<streams::PlanNode>();
+  latest->kind = streams::PlanNode::Kind::kUpsert;
+  latest->schema = source.schema;
+  latest->key = object.key = source.key;
+  latest->inputs = {object.plan};
+  object.plan = std::move(latest);
+}
+
+}  // namespace weir::sql

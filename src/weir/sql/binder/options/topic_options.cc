@@ -1,0 +1,82 @@
+#include "weir/sql/binder/options/topic_options.h"
+
+#include <algorithm>
+#include <charconv>
+#include <span>
+
+#include <fmt/format.h>
+
+#include "weir/base/topic_name.h"
+#include "weir/sql/binder/expression/binder.h"
+#include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/statement/dataflow_plan.h"
+
+namespace weir::sql {
+
+namespace {
+
+constexpr std::string_view kSinkTopicOptions[] = {"topic", "format",          "key", "partitions", "transactional",
+                                                  "ttl",   "allowed_lateness"};
+constexpr std::string_view kTableTopicOptions[] = {"topic", "format", "partitions", kIdleTimeoutOption};
+constexpr int32_t kPartitionsMax = 100'000;
+
+Result<void> set_topic_option(const SourceText& text, const Option& option, bool is_sink, TopicOptions& into) {
+  const std::string& value = option.value.text;
+  const auto invalid_value = [&](std::string_view hint) {
+    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option.name.text, value), hint);
+  };
+  if (option.name.text == "topic") {
+    if (value.empty()) return invalid_value("expected a topic name; omit the parameter to use the object's name");
+    into.topic = value;
+  } else if (option.name.text == "format") {
+    into.is_text = value == "text" && is_sink;
+    into.format_at = option.value.at;
+  } else if (is_sink ? is_format_option(option) || option.name.text == "key" : option.name.text == kIdleTimeoutOption) {
+    return {};
+  } else if (option.name.text == "partitions") {
+    const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), into.partitions);
+    const bool is_number = problem == std::errc() && end == value.data() + value.size();
+    if (!is_number || into.partitions < 1 || into.partitions > kPartitionsMax)
+      return invalid_value(fmt::format("expected an integer from 1 to {}", kPartitionsMax));
+  } else if (option.name.text == "transactional" && is_sink) {
+    into.is_transactional = value == "true";
+    if (value != "true" && value != "false") return invalid_value("expected true or false");
+  } else if (option.name.text == "append_only" && !is_sink) {
+    if (value != "true" && value != "false") return invalid_value("expected true or false");
+  } else if (option.name.text == "connector" || option.name.text.starts_with("properties.")) {
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
+                         "remove it; rows are always written to the cluster that Weir is connected to");
+  } else if (!is_sink || !is_state_option(option)) {
+    const auto names = is_sink ? std::span<const std::string_view>(kSinkTopicOptions) : kTableTopicOptions;
+    return text.error_at(option.name.at, SqlState::kInvalidParameterValue,
+                         fmt::format("unrecognized parameter \"{}\"", option.name.text),
+                         suggest_names(option.name.text, {names.begin(), names.end()}));
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<TopicOptions> bind_topic_options(const SourceText& text, const Identifier& name, const std::vector<Option>& options,
+                                        bool is_sink) {
+  TopicOptions result{.topic = name.text};
+  Span topic_at = name.at;
+  for (size_t i = 0; i < options.size(); ++i) {
+    const Option& option = options[i];
+    const auto is_same = [&](const Option& other) { return other.name.text == option.name.text; };
+    if (std::any_of(options.begin(), options.begin() + static_cast<ptrdiff_t>(i), is_same))
+      return text.error_at(option.name.at, SqlState::kSyntaxError,
+                           fmt::format("parameter \"{}\" specified more than once", option.name.text));
+    WEIR_CHECK(set_topic_option(text, option, is_sink, result));
+    if (option.name.text == "topic") topic_at = option.value.at;
+  }
+  if (is_topic_name(result.topic)) return result;
+  return text.error_at(
+      topic_at, SqlState::kInvalidName, fmt::format("invalid topic name \"{}\"", result.topic),
+      "a topic name has at most 249 ASCII letters, digits, '.', '_' and '-'; set one using WITH (topic = '...')");
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,30 @@
+// Binds an ad hoc query.
+#include "weir/sql/binder/statement/bind_select.h"
+
+#include "weir/sql/optimizer/physical_plan.h"
+#include "weir/sql/planner/query_planner.h"
+
+namespace weir::sql {
+
+Result<SelectRows> select_rows_of(const StatementContext& context, const SelectStatement& statement,
+                                  QueryPlanner::AdHocQuery ordered) {
+  Query& query = ordered.query;
+  const PhysicalContext physical{.text = context.text, .at = statement.query.at, .catalog = context.catalog, .is_ad_hoc = true};
+  WEIR_TRY(PlanPtr plan, physical_plan(query.plan, physical));
+  SelectRows rows{.plan = std::move(plan), .names = std::move(query.names), .now = context.text.now()};
+  for (const ResultOrder& by : query.order) rows.order.push_back({by.column, by.order});
+  rows.is_ordered = !statement.query.order.empty() || query.has_view_order;
+  rows.limit = ordered.limit;
+  rows.offset = ordered.offset;
+  rows.scan_range = ordered.scan_range;
+  return rows;
+}
+
+Result<Prepared> bind_statement(const StatementContext& context, const SelectStatement& statement) {
+  QueryPlanner planner(context.text, context.catalog);
+  WEIR_TRY(QueryPlanner::AdHocQuery ordered, planner.plan_ad_hoc(statement));
+  WEIR_TRY(SelectRows rows, select_rows_of(context, statement, std::move(ordered)));
+  return Prepared{"SELECT", std::move(rows), false, planner.reads()};
+}
+
+}  // namespace weir::sql

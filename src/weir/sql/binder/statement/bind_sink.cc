@@ -1,0 +1,171 @@
+// Binds CREATE SINK, which keeps a topic or the target of a connector up to date with the result of a query.
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "weir/base/text.h"
+#include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/sink_format.h"
+#include "weir/sql/binder/options/topic_options.h"
+#include "weir/sql/binder/statement/connector_sink.h"
+#include "weir/sql/binder/statement/dataflow_plan.h"
+#include "weir/sql/binder/statement/sink_key.h"
+#include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/planner/query_planner.h"
+
+namespace weir::sql {
+
+namespace {
+
+// The source or table that reads `topic` and is reachable from `reads`, directly or through views. Empty if none is.
+std::string reader_of(const std::string& topic, const std::vector<std::string>& reads, const Catalog& catalog) {
+  for (const std::string& name : reads) {
+    if (name == std::string(kTopicsSchema) + topic) return name;
+    const ObjectPtr object = catalog.find(name);
+    if (object == nullptr) continue;
+    if (!topic.empty() && object->topic == topic) return name;
+    if (std::string below = reader_of(topic, object->reads, catalog); !below.empty()) return below;
+  }
+  return "";
+}
+
+// The only non-key column, which becomes the record value with format = 'text'.
+Result<size_t> text_column(const SourceText& text, const Query& query, Span at) {
+  std::vector<size_t> others;
+  for (size_t i = 0; i < query.plan->schema->fields.size(); ++i) {
+    if (!query.is_keyed || std::ranges::find(query.key, i) == query.key.end()) others.push_back(i);
+  }
+  if (others.size() == 1 && query.plan->schema->fields[others.front()].type.kind == columnar::TypeKind::kText)
+    return others.front();
+  return text.error_at(at, SqlState::kInvalidObjectDefinition, "format 'text' requires exactly one non-key column, of type text",
+                       "concatenate the columns: SELECT concat_ws(',', a, b) AS line");
+}
+
+Result<void> derive_sink_key(const StatementContext& context, Span at, const Object& object, bool is_required, Query& query) {
+  // A query that only forwards rows has no record key, even if its rows happen to be unique.
+  if (!query.is_keyed && !(object.is_append_only && is_append_only(*query.plan, context.catalog))) {
+    std::optional<std::vector<size_t>> key = derived_key_of(object, context.catalog);
+    query.is_keyed = key.has_value();
+    if (key) query.key = std::move(*key);
+  }
+  if (!query.is_keyed && !object.is_append_only) {
+    SinkKey key = find_sink_key(*object.physical_plan, context.catalog);
+    if (!key.columns && is_required) {
+      return context.text.error_at(at, SqlState::kInvalidObjectDefinition,
+                                   "a sink requires a key because its query is not append-only", key.hint);
+    }
+    query.is_keyed = key.columns.has_value();
+    if (key.columns) query.key = std::move(*key.columns);
+  }
+  return {};
+}
+
+Result<void> set_named_sink_key(const StatementContext& context, const Option& option, const Object& object, Query& query) {
+  const SourceText& text = context.text;
+  if (!context.catalog.rules().has_named_sink_keys) {
+    return text.error_at(option.name.at, SqlState::kFeatureNotSupported, "parameter \"key\" is not supported by all nodes",
+                         "finish the upgrade first");
+  }
+  if (!object.is_append_only) {
+    return text.error_at(option.name.at, SqlState::kInvalidObjectDefinition, "parameter \"key\" requires an append-only query",
+                         "remove it to use the key of the query's rows, or add EMIT ON WINDOW CLOSE");
+  }
+  std::vector<std::string_view> names;
+  names.reserve(query.plan->schema->fields.size());
+  for (const columnar::Field& field : query.plan->schema->fields) names.emplace_back(field.name);
+  query.is_keyed = true;
+  query.key.clear();
+  const std::string_view list = option.value.text;
+  for (size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
+    end = list.find(',', begin);
+    const std::string_view name = trim(trim(list.substr(begin, end - begin)), "\"");
+    const auto column = static_cast<size_t>(std::ranges::find(names, name) - names.begin());
+    if (column == names.size()) {
+      return text.error_at(option.value.at, SqlState::kUndefinedColumn,
+                           fmt::format("column \"{}\" named in key does not exist", name), suggest_names(name, names));
+    }
+    if (std::ranges::count(query.key, column) > 0)
+      return text.error_at(option.value.at, SqlState::kDuplicateColumn, fmt::format("column \"{}\" appears twice in key", name));
+    query.key.push_back(column);
+  }
+  return {};
+}
+
+}  // namespace
+
+bool is_append_only(const PlanNode& plan, const Catalog& catalog) {
+  switch (plan.kind) {
+    case PlanNode::Kind::kMatch:
+    case PlanNode::Kind::kSource: return true;
+    case PlanNode::Kind::kView: {
+      const ObjectPtr view = catalog.find(plan.name);
+      return view != nullptr && view->is_append_only;
+    }
+    case PlanNode::Kind::kJoin:
+      if (plan.keeps_left || plan.keeps_right || plan.temporal) return false;
+      [[fallthrough]];
+    case PlanNode::Kind::kMap:
+    case PlanNode::Kind::kWindow:
+    case PlanNode::Kind::kUnnest:
+    case PlanNode::Kind::kUnion:
+      return std::ranges::all_of(plan.inputs, [&](const PlanPtr& input) { return is_append_only(*input, catalog); });
+    default: return false;
+  }
+}
+
+Result<Prepared> bind_statement(const StatementContext& context, const CreateSinkStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const auto connector, bind_connector_sink(text, statement));
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kSink, statement.creation));
+  if (exists) return Prepared{"CREATE SINK", CreateSink{context.catalog.find(statement.name.text), {}}, true};
+  QueryPlanner planner(text, context.catalog);
+  WEIR_TRY(Query query, planner.plan(statement.query));
+  TopicOptions where;
+  if (connector != nullptr) {
+    where.topic = connector->dead_letter_topic;
+  } else {
+    WEIR_TRY(where, bind_topic_options(text, statement.name, statement.options, true));
+  }
+  if (const std::string source = reader_of(where.topic, planner.reads(), context.catalog); !source.empty()) {
+    return text.error_at(
+        context.at, SqlState::kInvalidObjectDefinition,
+        fmt::format("a sink cannot write to its own input: \"{}\" reads topic \"{}\"", source, where.topic),
+        fmt::format("choose another topic: WITH ({} = '...')", connector != nullptr ? "dead_letter_topic" : "topic"));
+  }
+  std::vector<Option> state_options;
+  std::ranges::copy_if(statement.options, std::back_inserter(state_options), is_state_option);
+  WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
+  auto object = std::make_shared<Object>();
+  object->kind = ObjectKind::kSink;
+  WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
+  const Option* const named_key = connector == nullptr ? find_option(statement.options, "key") : nullptr;
+  WEIR_CHECK(named_key != nullptr ? set_named_sink_key(context, *named_key, *object, query)
+                                  : derive_sink_key(context, statement.query.at, *object, connector == nullptr, query));
+  std::optional<size_t> value;
+  if (where.is_text) {
+    WEIR_TRY(value, text_column(text, query, where.format_at));
+  }
+  object->name = statement.name.text;
+  object->text = text.at(context.at);
+  object->reads = planner.reads();
+  if (connector != nullptr) {
+    object->dead_letter_topic = std::exchange(where.topic, {});
+    connector->is_append_only = !query.is_keyed && object->is_append_only;
+    connector->can_resume = connector->is_append_only && can_resume_from_offsets(*object, context.catalog);
+  }
+  object->topic = where.topic;
+  CreateSink result{.object = std::move(object), .sink = {}, .partitions = where.partitions};
+  result.sink = {.name = statement.name.text, .plan = result.object->physical_plan, .key = std::nullopt, .topic = where.topic};
+  if (query.is_keyed) (named_key != nullptr ? result.sink.named_key : result.sink.key) = std::move(query.key);
+  result.sink.connector = connector;
+  result.sink.idle_default = idle_default_of(context.catalog);
+  result.sink.text = value;
+  result.sink.is_transactional = where.is_transactional;
+  if (connector == nullptr) WEIR_CHECK(bind_sink_format(text, statement.options, result.sink));
+  return Prepared{"CREATE SINK", std::move(result)};
+}
+
+}  // namespace weir::sql

@@ -1,0 +1,118 @@
+// Binds CREATE TABLE. A table is a source that Weir writes to; its primary key, if any, is the record key.
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/binder/expression/assignment.h"
+#include "weir/sql/binder/options/error_options.h"
+#include "weir/sql/binder/options/format_options.h"
+#include "weir/sql/binder/options/idle_timeout.h"
+#include "weir/sql/binder/options/source_format.h"
+#include "weir/sql/binder/options/topic_options.h"
+#include "weir/sql/binder/statement/statements.h"
+#include "weir/sql/parser/print.h"
+#include "weir/sql/planner/query_planner.h"
+#include "weir/streams/record_format.h"
+#include "weir/streams/source/source_fields.h"
+
+namespace weir::sql {
+
+namespace {
+
+// With append_only = false, a table without a primary key gets a hidden one. Returns whether it was added.
+Result<bool> add_row_id(const SourceText& text, const CreateTableStatement& statement, streams::SourceDefinition& source) {
+  const Option* const option = find_option(statement.options, "append_only");
+  if (option == nullptr || (option->value.text == "true") == source.key.empty()) return false;
+  if (!source.key.empty())
+    return text.error_at(option->name.at, SqlState::kInvalidTableDefinition, "a table with a primary key cannot be append-only",
+                         "remove the primary key or the parameter");
+  if (source.format != nullptr)
+    return text.error_at(option->name.at, SqlState::kFeatureNotSupported, "append_only = false requires the json format",
+                         "declare a PRIMARY KEY instead");
+  if (source.schema->find(kRowIdColumn))
+    return text.error_at(option->name.at, SqlState::kDuplicateColumn,
+                         fmt::format("column name \"{}\" conflicts with a system column name", kRowIdColumn),
+                         "rename the column");
+  std::vector<columnar::Field> fields = source.schema->fields;
+  fields.resize(source.declared);
+  fields.push_back({std::string(kRowIdColumn), {columnar::TypeKind::kText}});
+  source.schema = streams::source_schema(std::move(fields));
+  source.key = {source.declared++};
+  return true;
+}
+
+// WHEN MISSING: the value of a column in the records that lack its field.
+Result<void> bind_missing_values(const SourceText& text, const CreateTableStatement& statement,
+                                 streams::SourceDefinition& source) {
+  if (std::ranges::none_of(statement.columns, &ColumnDeclaration::is_added)) return {};
+  auto fields = std::make_shared<streams::SourceFields>();
+  fields->computed.resize(source.declared);
+  for (size_t i = 0; i < source.declared; ++i) {
+    columnar::JsonColumn& place = fields->layout.emplace_back(columnar::JsonColumn{.name = source.schema->fields[i].name});
+    if (i >= statement.columns.size() || !statement.columns[i].is_added) continue;
+    const ColumnDeclaration& column = statement.columns[i];
+    if (column.missing && source.format != nullptr && source.format->value.kind != streams::FormatKind::kJson) {
+      return text.error_at(column.name.at, SqlState::kFeatureNotSupported, "a default for existing rows requires the json format",
+                           "add WHEN MISSING NULL to the column, and fill it with UPDATE");
+    }
+    const Result<columnar::Value> value =
+        default_value(column.missing ? print_string(column.missing->text) : "", source.schema->fields[i], text);
+    if (!value) return text.error_at(column.name.at, value.error().sql_state(), std::string(summary_of(value.error())));
+    place.missing = *value;
+  }
+  source.fields = std::move(fields);
+  return {};
+}
+
+}  // namespace
+
+Result<Prepared> bind_statement(const StatementContext& context, const CreateTableStatement& statement) {
+  const SourceText& text = context.text;
+  WEIR_TRY(const bool exists, check_name_conflict(context, statement.name, ObjectKind::kTable, statement.creation));
+  if (exists) return Prepared{"CREATE TABLE", CreateSource{context.catalog.find(statement.name.text), {}}, true};
+  CreateSource table;
+  streams::SourceDefinition& source = table.source;
+  source.name = statement.name.text;
+  source.declared = statement.columns.size();
+  WEIR_TRY(source.schema, bind_columns(text, statement.name, statement.columns));
+  WEIR_TRY(source.key, bind_primary_key(text, statement.columns, statement.key, *source.schema));
+  WEIR_TRY(source.format, bind_format_options(text, statement.options));
+  WEIR_CHECK(check_source_format(text, statement.options, source));
+  std::vector<Option> options = statement.options;
+  std::erase_if(options, [](const Option& option) { return is_format_option(option) || is_error_option(option); });
+  WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, options, false));
+  source.topic = where.topic;
+  table.partitions = where.partitions;
+
+  auto constraints = std::make_shared<TableConstraints>();
+  for (size_t i = 0; i < source.declared; ++i) {
+    const ColumnDeclaration& column = statement.columns[i];
+    constraints->required.push_back(column.is_not_null || std::ranges::find(source.key, i) != source.key.end());
+    constraints->defaults.push_back(column.default_text);
+    if (column.default_text.empty()) continue;
+    const Result<columnar::Value> value = default_value(column.default_text, source.schema->fields[i], text);
+    if (!value)
+      return text.error_at(column.name.at, value.error().sql_state(),
+                           fmt::format("invalid default for column \"{}\": {}", column.name.text, summary_of(value.error())));
+  }
+  WEIR_TRY(constraints->has_row_id, add_row_id(text, statement, source));
+  WEIR_CHECK(bind_missing_values(text, statement, source));
+  if (statement.watermark) WEIR_CHECK(bind_watermark(text, *statement.watermark, source));
+  source.is_table = true;
+  auto object = std::make_shared<Object>();
+  object->hidden = constraints->has_row_id ? 1 : 0;
+  object->kind = ObjectKind::kTable;
+  object->name = source.name;
+  object->text = text.at(context.at);
+  object->table = std::move(constraints);
+  object->topic = source.topic;
+  WEIR_CHECK(bind_idle_timeout(text, statement.options, source));
+  set_source_plan(source, statement.watermark.has_value(), *object);
+  WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
+  WEIR_CHECK(check_late_cycle(text, statement.name.at, *object, context.catalog));
+  WEIR_TRY(object->resolution, find_declared_fields(context, statement.name.at, source));
+  table.object = std::move(object);
+  return Prepared{"CREATE TABLE", std::move(table)};
+}
+
+}  // namespace weir::sql
