@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/alert/dispatcher.h"
+#include "weir/alert/delivery/dispatcher.h"
 #include "weir/runtime/real/process.h"
 #include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/job/job.h"

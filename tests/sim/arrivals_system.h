@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "scenario.h"
-#include "weir/alert/firing.h"
+#include "weir/alert/firing/firing.h"
 #include "weir/connect/source_connector.h"
 
 namespace weir::sim::arrivals {

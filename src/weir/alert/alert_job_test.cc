@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/alert/alert_fixture_test.h"
-#include "weir/alert/dispatcher.h"
+#include "weir/alert/delivery/dispatcher.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/job/job_fixture_test.h"
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <string_view>
 
-#include "weir/alert/firing.h"
-#include "weir/alert/firing_filter.h"
+#include "weir/alert/firing/firing.h"
+#include "weir/alert/firing/firing_filter.h"
 #include "weir/base/error.h"
 
 namespace weir::console {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/alert/redaction.h"
+#include "weir/alert/firing/redaction.h"
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/dashboard/dashboard_reader.h"

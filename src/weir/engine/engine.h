@@ -23,8 +23,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/firing.h"
-#include "weir/alert/firing_filter.h"
+#include "weir/alert/firing/firing.h"
+#include "weir/alert/firing/firing_filter.h"
 #include "weir/client/cluster.h"
 #include "weir/engine/engine_options.h"
 #include "weir/engine/period_query.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "weir/alert/sender.h"
+#include "weir/alert/delivery/sender.h"
 #include "weir/connect/access.h"
 #include "weir/engine/authorizer.h"
 #include "weir/engine/cluster_membership.h"

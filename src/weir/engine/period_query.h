@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/firing_period.h"
+#include "weir/alert/firing/firing_period.h"
 
 namespace weir::engine {
 

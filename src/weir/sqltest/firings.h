@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/firing.h"
+#include "weir/alert/firing/firing.h"
 #include "weir/sqltest/rows.h"
 
 namespace weir::sqltest {

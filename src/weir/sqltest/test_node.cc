@@ -1,6 +1,6 @@
 #include "weir/sqltest/test_node.h"
 
-#include "weir/alert/mail.h"
+#include "weir/alert/delivery/mail.h"
 #include "weir/client/admin.h"
 #include "weir/client/producer.h"
 #include "weir/engine/engine.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/firing.h"
+#include "weir/alert/firing/firing.h"
 #include "weir/engine/object_status.h"
 #include "weir/engine/statement_result.h"
 #include "weir/sqltest/records.h"

@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/alert/redaction.h"
+#include "weir/alert/firing/redaction.h"
 #include "weir/alert/tick.h"
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/json/json_text.h"

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/alert/firing_observer.h"
+#include "weir/alert/firing/firing_observer.h"
 #include "weir/columnar/batch.h"
 #include "weir/sql/backtest.h"
 #include "weir/streams/dropped_rows.h"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "weir/alert/messages.h"
+#include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/weir_topics.h"
 #include "weir/client/admin.h"

@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/alert/transfer.h"
+#include "weir/alert/delivery/transfer.h"
 #include "weir/base/loopback.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/text.h"

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "weir/alert/dispatcher.h"
+#include "weir/alert/delivery/dispatcher.h"
 #include "weir/engine/catalog/object_store.h"
 #include "weir/engine/job/running_job.h"
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "weir/alert/alert_dataflow.h"
-#include "weir/alert/dispatcher.h"
+#include "weir/alert/delivery/dispatcher.h"
 #include "weir/base/callback.h"
 #include "weir/connect/status.h"
 #include "weir/engine/context.h"

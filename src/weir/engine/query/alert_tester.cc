@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/alert/messages.h"
+#include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/columnar/expression/expression.h"
 #include "weir/runtime/task_group.h"

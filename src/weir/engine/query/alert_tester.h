@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/sender.h"
+#include "weir/alert/delivery/sender.h"
 #include "weir/engine/catalog/privileges.h"
 #include "weir/engine/job/deployment.h"
 #include "weir/engine/request.h"

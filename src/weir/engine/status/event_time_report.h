@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/alert/firing.h"
-#include "weir/alert/firing_filter.h"
+#include "weir/alert/firing/firing.h"
+#include "weir/alert/firing/firing_filter.h"
 #include "weir/engine/job/deployment.h"
 
 namespace weir::engine {

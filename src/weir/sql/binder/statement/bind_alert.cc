@@ -22,7 +22,7 @@ using Notification = CreateAlert::Notification;
 constexpr std::string_view kEmailArguments[] = {
     "to", "subject", "body", "html", "resolved_subject", "resolved_body", "resolved_html", "on_doubt"};
 constexpr std::string_view kWebhookArguments[] = {"url", "body", "resolved_body", "escape", "on_doubt"};
-// alert/report.cc provides their values.
+// alert/delivery/report.cc provides their values.
 constexpr std::string_view kBuiltinPlaceholders[] = {
     "alert.name", "alert.status", "alert.id",      "alert.dedup_key",    "alert.title",    "alert.text",
     "alert.rows", "alert.count",  "alert.is_test", "alert.triggered_at", "alert.fired_at", "alert.resolved_at"};

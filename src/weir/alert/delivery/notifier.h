@@ -1,0 +1,119 @@
+// Decides which messages the firings of an alert cause: applies silences, then grouping, then the hourly limit, and notifies
+// resolutions.
+//
+//   firing --silence matches--> silenced --silence ends, row exists--> (again from the start)
+//          --GROUP--> queued --wait ends--> (as below, together with its group)
+//          --limit reached--> suppressed, and counted in the next summary
+//          --otherwise--> pending or grouped --all rows of the key or group removed--> a resolution
+//
+// Owner: AlertDataflow. Performs no I/O.
+//
+// Invariants:
+// - Only silences use the wall clock. Without them, the same firings give the same messages with the same IDs.
+// - All state is in the metadata table and the FiringStore. The timers are derived from it after a restart.
+// - A queued firing, and a silenced one whose row exists, is never evicted from the FiringStore.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "weir/alert/delivery/notifier_state.h"
+#include "weir/alert/delivery/outbox.h"
+#include "weir/alert/delivery/report.h"
+#include "weir/alert/firing/firing_observer.h"
+#include "weir/alert/firing/key_tracker.h"
+
+namespace weir::alert {
+
+class Notifier {
+ public:
+  static constexpr int64_t kGroupSizeMax = 10'000;
+  static constexpr int64_t kSummaryRowsMax = 10;
+  static constexpr int64_t kSummaryQuietUs = 60'000'000;  // a storm is over when nothing was suppressed for this long
+
+  struct Moment {
+    TimestampUs tick;  // event time
+    TimestampUs now;   // wall clock time
+    uint64_t epoch;
+  };
+
+  // All arguments must outlive this object.
+  Notifier(const Definition& definition, const KeyTracker& tracker, FiringStore& firings, Outbox& outbox,
+           streams::Table& metadata);
+
+  // Call it after the predecessor's firings have been copied.
+  void inherit(const Notifier& predecessor);
+  void on_restored();
+
+  // From now on, an entry that reaches its outcome goes to `observer` instead of the history or the outbox.
+  void observe(FiringObserver& observer) { observer_ = &observer; }
+  bool is_observed() const { return observer_ != nullptr; }
+  // Stores an entry that has reached its outcome, and passes its messages to the outbox.
+  void finish(const FiringRecord& record, const Moment& at);
+
+  // Stores a firing of `key` that is due and was not missed.
+  void on_firing(FiringRecord record, const std::string& key, const Moment& at);
+  // Resolves the firings of `key` if it has no rows, and otherwise notifies its firing if that is no longer silenced.
+  void check(const std::string& key, const Moment& at);
+
+  // The time of the earliest timer. It may be in the past.
+  std::optional<TimestampUs> next_timer() const;
+  // Expires some of the timers up to `at.tick`.
+  void expire_timers(const Moment& at);
+
+  void set_silences(const std::vector<Silence>& silences);
+  // Whether a silence has changed or ended since review_silences().
+  bool needs_review(TimestampUs now) const { return now >= next_review_at_; }
+  // Schedules a check of the silenced firings at `tick`.
+  void review_silences(TimestampUs tick, TimestampUs now);
+
+ private:
+  using Kind = NotifierState::Kind;
+  using Entry = NotifierState::Entry;
+  struct Member {
+    std::string key;
+    FiringRecord record;
+  };
+  struct Timer {
+    TimestampUs time;
+    Kind kind;  // kHeld for check(), kGroup or kSummary
+    std::string name;
+    friend auto operator<=>(const Timer&, const Timer&) = default;
+  };
+
+  // The row of `record` with the columns of the current definition. Those that it lacks are NULL.
+  Row current_columns(const FiringRecord& record) const;
+  bool hold_if_silenced(Member& member, const Moment& at);
+  void end_hold(const std::string& key, TimestampUs resolved_at);
+  void enqueue(Member member, const Moment& at);
+  void flush_group(const std::string& group, const Moment& at);
+  void notify(std::vector<Member>& members, const std::string& dedup_key, const Moment& at);
+  void open_incident(const std::vector<Member>& members, const std::string& dedup_key);
+  void resolve(const std::string& key, const Moment& at);
+  void send_resolution(const Entry& incident, const std::string& dedup_key, const Moment& at);
+  // Counts a message, unless the hourly limit has been reached.
+  bool try_count_message(TimestampUs tick);
+  void suppress(FiringRecord& record, const Moment& at);
+  void send_summary(const Moment& at);
+  // Creates the messages of `record`, stores it and passes it to the outbox. `unreached` is a firing whose failed receivers are
+  // skipped, or null.
+  void send(FiringRecord& record, const Report& report, const Moment& at, const FiringRecord* unreached = nullptr);
+
+  const Definition& definition_;
+  const KeyTracker& tracker_;
+  FiringStore& firings_;
+  Outbox& outbox_;
+  streams::Table& metadata_;
+  FiringObserver* observer_ = nullptr;
+  NotifierState state_;
+  std::set<Timer> timers_;
+  std::vector<Silence> silences_;
+  TimestampUs next_review_at_ = INT64_MAX;  // wall clock time
+  bool tracks_keys_ = false;                // false while no key has been held or open, which saves the lookups
+};
+
+}  // namespace weir::alert

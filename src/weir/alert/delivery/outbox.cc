@@ -1,0 +1,178 @@
+#include "weir/alert/delivery/outbox.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "weir/alert/delivery/messages.h"
+#include "weir/alert/delivery/transfer.h"
+#include "weir/base/assert.h"
+
+namespace weir::alert {
+namespace {
+
+constexpr std::string_view kGivenUp = "delivery failed for 24 hours: ";
+constexpr std::string_view kNotRepeated = "not sent again, because it may already have reached ";
+
+std::string sequence_name(const FiringRecord& record, size_t number) {
+  return record.dedup_key + std::string(receiver_of(record.firing.messages[number]));
+}
+
+// Completes a message that the receiver may or may not have. The firing's error lists all such receivers.
+void skip_message(FiringRecord& record, size_t number, TimestampUs now) {
+  Firing& firing = record.firing;
+  const Message& message = firing.messages[number];
+  if (firing.state != Firing::State::kFailed) {
+    firing.last_error = firing.state == Firing::State::kUnknown ? firing.last_error + ", " : std::string(kNotRepeated);
+    firing.last_error += message.is_email ? message.to : "the webhook of message " + message.id;  // a URL may be secret
+    firing.state = Firing::State::kUnknown;
+  }
+  complete_message(record, number, std::nullopt, now);
+}
+
+}  // namespace
+
+void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now) {
+  Firing& firing = record.firing;
+  record.deliveries[number].is_complete = true;
+  record.deliveries[number].has_headers = false;
+  // One failed message fails the firing, whatever the outcome of the others.
+  if (failure) {
+    record.deliveries[number].has_failed = true;
+    firing.state = Firing::State::kFailed;
+    firing.last_error = *failure;
+  }
+  if (record.is_open()) return;
+  if (firing.state == Firing::State::kPending) firing.state = Firing::State::kSent;
+  firing.updated_at = now;
+}
+
+void Outbox::on_durable(uint64_t epoch) {
+  for (; !uncommitted_.empty() && uncommitted_.front().epoch <= epoch; uncommitted_.pop_front())
+    release(uncommitted_.front().key);
+}
+
+void Outbox::on_restored() {
+  ready_.clear();
+  sequences_.clear();
+  const std::vector<FiringKey> keys = firings_.pending_keys();
+  std::vector<std::pair<int64_t, size_t>> order;
+  for (size_t i = 0; i < keys.size(); ++i) order.emplace_back(firings_.find_open(keys[i])->sequence, i);
+  std::ranges::sort(order);
+  for (const auto& [sequence, i] : order) release(keys[i]);
+}
+
+void Outbox::release(const FiringKey& key) {
+  const auto record = firings_.find_open(key);
+  WEIR_ASSERT(record, key.id);
+  for (size_t i = 0; i < record->deliveries.size(); ++i) {
+    if (record->deliveries[i].is_complete) continue;
+    if (!record->dedup_key.empty()) {
+      std::vector<MessageRef>& sequence = sequences_[sequence_name(*record, i)];
+      sequence.push_back({key, i});
+      if (sequence.size() > 1) continue;
+    }
+    ready_.push_back({key, i});
+  }
+  ready_signal_.notify_all();
+}
+
+void Outbox::store(const FiringRecord& record, size_t number) {
+  firings_.put(record);
+  has_changed_ = true;
+  if (record.dedup_key.empty() || !record.deliveries[number].is_complete) return;
+  const auto found = sequences_.find(sequence_name(record, number));
+  WEIR_ASSERT(found != sequences_.end() && found->second.front().firing == record.key(), record.firing.id);
+  found->second.erase(found->second.begin());
+  if (found->second.empty()) {
+    sequences_.erase(found);
+  } else {
+    ready_.push_back(found->second.front());
+  }
+}
+
+std::optional<Outbox::MessageRef> Outbox::next() {
+  if (ready_.empty()) return std::nullopt;
+  const MessageRef ref = ready_.front();
+  ready_.pop_front();
+  return ref;
+}
+
+FiringRecord Outbox::open_record(const MessageRef& ref) const {
+  std::optional<FiringRecord> record = firings_.find_open(ref.firing);
+  WEIR_ASSERT(record && !record->deliveries[ref.message].is_complete, ref.firing.id);
+  return *std::move(record);
+}
+
+Message Outbox::message(const MessageRef& ref) const { return message(open_record(ref), ref.message); }
+
+Message Outbox::message(const FiringRecord& record, size_t number) const {
+  Message message = record.firing.messages[number];
+  if (message.is_email) return message;
+  const bool has_headers = record.deliveries[number].has_headers;
+  std::vector<Message> current = webhooks_of(definition_, firings_.to_firing(record));
+  // Among several webhooks with the same URL, prefer the one in the same position.
+  std::ranges::rotate(current, std::ranges::find(current, message.id, &Message::id));
+  const auto same = std::ranges::find_if(current, [&](const Message& one) {
+    return one.to == message.to ||
+           (!has_headers && one.id == message.id && parts_of(one.to).origin() == parts_of(message.to).origin());
+  });
+  if (same == current.end()) return message;
+  // The body has already been built, so it keeps its content type.
+  if (has_headers) {
+    std::erase_if(same->headers, [](const auto& header) { return is_content_type(header.first); });
+    std::ranges::copy_if(message.headers, std::back_inserter(same->headers),
+                         [](const auto& header) { return is_content_type(header.first); });
+  }
+  message.headers = std::move(same->headers);
+  return message;
+}
+
+void Outbox::set_sending(const MessageRef& ref, bool is_sending) {
+  FiringRecord record = open_record(ref);
+  record.deliveries[ref.message].is_sending = is_sending;
+  store(record, ref.message);
+}
+
+bool Outbox::resolve_doubt(const MessageRef& ref, TimestampUs now) {
+  FiringRecord record = open_record(ref);
+  Delivery& delivery = record.deliveries[ref.message];
+  if (!std::exchange(delivery.is_sending, false)) return true;
+  record.firing.attempts = std::max(record.firing.attempts, ++delivery.attempts);
+  if (record.firing.messages[ref.message].skips_on_doubt) skip_message(record, ref.message, now);
+  store(record, ref.message);
+  return !delivery.is_complete;
+}
+
+bool Outbox::is_expired(const MessageRef& ref, TimestampUs now) const {
+  const auto record = firings_.find_open(ref.firing);
+  return record && now - record->firing.updated_at > kRetryTimeMaxUs;
+}
+
+bool Outbox::record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now) {
+  FiringRecord record = open_record(ref);
+  Firing& firing = record.firing;
+  Delivery& delivery = record.deliveries[ref.message];
+  firing.attempts = std::max(firing.attempts, ++delivery.attempts);
+  delivery.is_sending = false;
+  if (outcome.kind == SendOutcome::Kind::kSent) {
+    complete_message(record, ref.message, std::nullopt, now);
+  } else if (outcome.kind == SendOutcome::Kind::kRejected) {
+    complete_message(record, ref.message, outcome.reason, now);
+  } else if (outcome.is_in_doubt && firing.messages[ref.message].skips_on_doubt) {
+    skip_message(record, ref.message, now);
+  } else if (now - firing.updated_at > kRetryTimeMaxUs) {
+    complete_message(record, ref.message, std::string(kGivenUp) + outcome.reason, now);
+  } else if (firing.state == Firing::State::kPending) {
+    firing.last_error = outcome.reason;
+  }
+  store(record, ref.message);
+  return delivery.is_complete;
+}
+
+void Outbox::fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now) {
+  FiringRecord record = open_record(ref);
+  complete_message(record, ref.message, std::string(kGivenUp) + reason, now);
+  store(record, ref.message);
+}
+
+}  // namespace weir::alert

@@ -1,0 +1,92 @@
+// The unsent messages of one alert, and the outcomes of their delivery attempts.
+//
+// Owner: AlertDataflow.
+//
+// Shard: runs on the job's shard.
+//
+// Invariants:
+// - A message is released only after the epoch that created it is durable, and only once until the next restart.
+// - Until a message is sent or fails permanently, its firing stays in the store's table, which the epoch log persists.
+// - Messages with the same deduplication key and receiver are released one at a time, so a resolution never overtakes its firing.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/alert/definition.h"
+#include "weir/alert/delivery/sender.h"
+#include "weir/alert/firing/firing_store.h"
+#include "weir/runtime/wait_queue.h"
+
+namespace weir::alert {
+
+// Marks message `number` as sent, or as failed with the reason `failure`. `now` is the wall clock time.
+void complete_message(FiringRecord& record, size_t number, const std::optional<std::string>& failure, TimestampUs now);
+
+class Outbox {
+ public:
+  // A message that cannot be sent for this long fails permanently.
+  static constexpr int64_t kRetryTimeMaxUs = int64_t{24} * 3600 * 1'000'000;
+
+  // Both arguments must outlive this object.
+  Outbox(const Definition& definition, FiringStore& firings) : definition_(definition), firings_(firings) {}
+
+  // Records that `epoch` created messages for the firing `key`.
+  void add(const FiringKey& key, uint64_t epoch) { uncommitted_.push_back({epoch, key}); }
+  bool has_uncommitted() const { return !uncommitted_.empty(); }
+  void on_durable(uint64_t epoch);
+  void on_restored();
+
+  struct MessageRef {
+    FiringKey firing;
+    size_t message = 0;
+  };
+  // The next message to send, oldest first.
+  std::optional<MessageRef> next();
+  // Notified when next() may return a message.
+  runtime::WaitQueue& ready_signal() { return ready_signal_; }
+  // Returns the message to send. Uses the headers that the current definition has for the URL, so that a corrected API key
+  // applies immediately. Otherwise it uses the stored headers.
+  Message message(const MessageRef& ref) const;
+  // Like the overload above, for message `number` of `record`.
+  Message message(const FiringRecord& record, size_t number) const;
+
+  // Sets or clears the mark that must be durable before an attempt begins. record_attempt() clears it too.
+  void set_sending(const MessageRef& ref, bool is_sending);
+  // Call it for each message that next() returns. If a previous run of the job has left it marked, counts that attempt as one
+  // with an unknown outcome. Returns true if the message must be sent.
+  bool resolve_doubt(const MessageRef& ref, TimestampUs now);
+
+  // Whether the message has been pending for longer than kRetryTimeMaxUs.
+  bool is_expired(const MessageRef& ref, TimestampUs now) const;
+  // Returns true if the message was sent or failed permanently, and false if it must be retried. `now` is the wall clock time.
+  bool record_attempt(const MessageRef& ref, const SendOutcome& outcome, TimestampUs now);
+  // Fails an expired message without another attempt. `reason` is why its server is unavailable.
+  void fail_expired(const MessageRef& ref, const std::string& reason, TimestampUs now);
+  // Whether the outbox has changed since it was last stored.
+  bool has_changed() const { return has_changed_; }
+  void mark_stored() { has_changed_ = false; }
+
+ private:
+  struct Uncommitted {
+    uint64_t epoch;
+    FiringKey key;
+  };
+  void release(const FiringKey& key);
+  // Stores `record` after an attempt of its message `number`.
+  void store(const FiringRecord& record, size_t number);
+  FiringRecord open_record(const MessageRef& ref) const;
+
+  const Definition& definition_;
+  FiringStore& firings_;
+  std::deque<Uncommitted> uncommitted_;  // firings from epochs that are not durable yet
+  std::deque<MessageRef> ready_;
+  std::map<std::string, std::vector<MessageRef>> sequences_;  // only the first message of each has been released
+  runtime::WaitQueue ready_signal_;
+  bool has_changed_ = false;
+};
+
+}  // namespace weir::alert

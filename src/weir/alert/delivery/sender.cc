@@ -1,0 +1,171 @@
+#include "weir/alert/delivery/sender.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "weir/alert/delivery/libcurl.h"
+#include "weir/alert/delivery/mail.h"
+#include "weir/alert/delivery/transfer.h"
+#include "weir/alert/delivery/webhook.h"
+#include "weir/http/outbound_dialer.h"
+#include "weir/runtime/semaphore.h"
+#include "weir/runtime/worker_pool.h"
+#include "weir/streams/job/job.h"
+
+namespace weir::alert {
+namespace {
+
+using runtime::Task;
+
+constexpr uint64_t kPasswordBytesMax = 4096;
+// The interval between polls of an idle transfer.
+constexpr Duration kPollIntervalMin = 1ms;
+constexpr Duration kPollIntervalMax = 32ms;
+
+SendOutcome stopped() {
+  return {.kind = SendOutcome::Kind::kRetry, .reason = "the process is shutting down", .is_server_unavailable = true};
+}
+
+SendOutcome outcome_of(const Error& error) {
+  const bool is_message = error.code() == ErrorCode::kInvalidArgument;
+  return {.kind = is_message ? SendOutcome::Kind::kRejected : SendOutcome::Kind::kRetry,
+          .reason = error.message(),
+          .is_server_unavailable = !is_message};
+}
+
+class TransferCanceller final : public runtime::StopCallback {
+ public:
+  TransferCanceller(Transfer& transfer, const runtime::StopToken& stop) : transfer_(transfer) { attach(stop); }
+
+ private:
+  void on_stop() override { transfer_.cancel(); }
+
+  Transfer& transfer_;
+};
+
+}  // namespace
+
+struct Sender::State {
+  State(runtime::Environment& env, SenderOptions given) : env(env), options(std::move(given)) {
+    libcurl();  // now, because a later load could find no free file descriptor
+  }
+
+  struct Attempt {
+    runtime::StopToken stop;
+    SendGuard guard;
+    bool may_have_arrived = false;
+    bool was_processed = false;  // a webhook has responded with 303
+  };
+  Task<SendOutcome> send_mail(Message message, Attempt* attempt);
+  Task<SendOutcome> call_webhook(Message message, Attempt* attempt);
+  Task<Result<std::string>> password();
+  Task<Transfer::Progress> advance(Transfer* running, TransferRequest::Kind kind);
+  Task<std::optional<TransferResult>> transfer(TransferRequest request, Attempt* attempt);
+
+  runtime::Environment& env;
+  SenderOptions options;
+  http::OutboundDialer dialer{env, options.outbound};
+  runtime::Semaphore mail_permits{kMailsMax};
+  // Null in a simulation.
+  std::unique_ptr<runtime::WorkerPool> mail_threads = runtime::make_worker_pool(env, {.threads = kMailsMax});
+};
+
+// The file is read on each use, so that the password can be rotated without a restart.
+Task<Result<std::string>> Sender::State::password() {
+  if (options.smtp_password_file.empty()) co_return std::string();
+  const Result<Bytes> bytes = co_await read_file(env.disk, options.smtp_password_file, kPasswordBytesMax);
+  if (!bytes) co_return fail(ErrorCode::kInvalidConfig, "cannot read weir.smtp.password.file: " + bytes.error().message());
+  std::string password(as_text(*bytes));
+  while (password.ends_with('\n') || password.ends_with('\r')) password.pop_back();
+  co_return password;
+}
+
+// libcurl blocks until the server has responded to the end of an e-mail. On the offload pool, that would delay fsync and
+// webhooks.
+Task<Transfer::Progress> Sender::State::advance(Transfer* running, TransferRequest::Kind kind) {
+  if (kind != TransferRequest::Kind::kMail || mail_threads == nullptr)
+    co_return co_await env.offload.run(env.executor, [running] { return running->advance(); });
+  Transfer::Progress progress = Transfer::Progress::kIdle;
+  const auto step = [&] { progress = running->advance(); };
+  co_await mail_threads->run(step);
+  co_return progress;
+}
+
+// Returns nullopt if the attempt was interrupted.
+Task<std::optional<TransferResult>> Sender::State::transfer(TransferRequest request, Attempt* attempt) {
+  const TransferRequest::Kind kind = request.kind;
+  auto owned = std::make_unique<Transfer>(std::move(request), options.outbound);
+  Transfer* const running = owned.get();
+  TransferCanceller canceller(*running, attempt->stop);
+  const SendGuard& guard = attempt->guard;
+  for (Duration pause = kPollIntervalMin;;) {
+    // The process may have been suspended since the previous step.
+    const runtime::StopToken& stop = attempt->may_have_arrived ? attempt->stop : guard.drain;
+    if (guard.job != nullptr && !co_await guard.job->confirm_ownership(stop)) co_return std::nullopt;
+    if (stop.stop_requested() || attempt->stop.stop_requested()) co_return std::nullopt;
+    const Transfer::Progress progress = co_await advance(running, kind);
+    attempt->may_have_arrived = attempt->was_processed || running->may_have_arrived();
+    if (progress == Transfer::Progress::kDone) co_return running->result();
+    pause = progress == Transfer::Progress::kProgressed ? kPollIntervalMin : std::min(2 * pause, kPollIntervalMax);
+    (void)co_await runtime::sleep_until(env.executor, env.executor.now() + pause, attempt->stop);
+  }
+}
+
+Task<SendOutcome> Sender::State::send_mail(Message message, Attempt* attempt) {
+  if (options.smtp_url.empty()) co_return SendOutcome{};
+  const runtime::StopToken stop = attempt->guard.job != nullptr ? attempt->guard.drain : attempt->stop;
+  const Result<void> permitted = co_await mail_permits.acquire(env.executor, 1, Deadline::never(), stop);
+  if (!permitted) co_return stopped();
+  const runtime::HeldPermit held(mail_permits);
+  Result<std::string> secret = co_await password();
+  if (!secret) co_return outcome_of(secret.error());
+  const Result<TransferRequest> request = mail_request(message, options, std::move(*secret), env.clock.wall_ms() * 1000);
+  if (!request) co_return outcome_of(request.error());
+  const std::optional<TransferResult> result = co_await transfer(*request, attempt);
+  co_return result ? mail_outcome(*result) : stopped();
+}
+
+Task<SendOutcome> Sender::State::call_webhook(Message message, Attempt* attempt) {
+  Result<TransferRequest> request = webhook_request(message, options);
+  if (request && !options.calls_webhooks) co_return SendOutcome{};
+  for (int redirects = 0; request && redirects <= kRedirectsMax; ++redirects) {
+    const UrlParts url = parts_of(request->url);
+    const std::optional<runtime::Endpoint> receiver = runtime::Endpoint::parse(url.host + ":" + url.port);
+    request->proxy = nullptr;
+    if (receiver && options.proxy.applies_to(receiver->host)) {
+      const Result<void> allowed = co_await dialer.check_for_proxy(*receiver, Deadline::at(env.executor.now() + kConnectTimeMax));
+      if (!allowed) co_return outcome_of(allowed.error());
+      request->proxy = &options.proxy;
+    }
+    const std::optional<TransferResult> result = co_await transfer(*request, attempt);
+    if (!result) co_return stopped();
+    if (request->proxy != nullptr && result->status == http::kProxyAuthenticationRequired)
+      co_return outcome_of(Error(ErrorCode::kUnavailable, http::proxy_rejection(result->status)));
+    // Tinyproxy rejects a password with 401, which cannot be told from the receiver's response without TLS.
+    const bool may_be_from_proxy = request->proxy != nullptr && url.scheme == "http" && !options.proxy.authorization().empty();
+    if (may_be_from_proxy && result->status == 401)
+      co_return outcome_of(Error(ErrorCode::kUnavailable, "the receiver or " + http::proxy_rejection(result->status)));
+    if (!is_redirect(*result)) co_return webhook_outcome(*result);
+    request = make_redirect_request(message, *request, *result);
+    attempt->may_have_arrived = attempt->was_processed = request && request->is_get;
+  }
+  if (!request) co_return outcome_of(request.error());
+  co_return SendOutcome{.kind = SendOutcome::Kind::kRejected, .reason = fmt::format("more than {} redirects", kRedirectsMax)};
+}
+
+Sender::Sender(runtime::Environment& env, SenderOptions options) : state_(std::make_unique<State>(env, std::move(options))) {}
+Sender::~Sender() = default;
+
+Task<SendOutcome> Sender::send(Message message, runtime::StopToken stop, SendGuard guard) {
+  const MonoTime began = state_->env.executor.now();
+  State::Attempt attempt{std::move(stop), std::move(guard)};
+  Task<SendOutcome> sending =
+      message.is_email ? state_->send_mail(std::move(message), &attempt) : state_->call_webhook(std::move(message), &attempt);
+  SendOutcome outcome = co_await std::move(sending);
+  outcome.is_in_doubt = outcome.kind == SendOutcome::Kind::kRetry && attempt.may_have_arrived;
+  outcome.elapsed = state_->env.executor.now() - began;
+  co_return outcome;
+}
+
+}  // namespace weir::alert

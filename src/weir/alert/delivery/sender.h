@@ -1,0 +1,73 @@
+// Sends notifications: e-mails by SMTP and webhooks by HTTP, using libcurl on thread pools.
+//
+// Owner: the engine. The alerts of all jobs share one Sender.
+//
+// Shard: runs on the engine's shard.
+//
+// Invariants:
+// - At most kMailsMax e-mails are in flight, all to one server. Webhooks never wait for them or for each other.
+// - Without an SMTP server nothing is mailed: the message counts as sent and appears only in the inbox.
+// - No connection is made to an address that OutboundRules denies. This is checked when libcurl opens a socket, including after
+//   redirects. With a proxy, the receiver's addresses are checked before each transfer instead.
+// - A failure that the operator can fix, such as a password, a certificate or a rule, is retried and not treated as a rejection.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "weir/alert/firing/firing.h"
+#include "weir/http/outbound.h"
+#include "weir/http/outbound_proxy.h"
+#include "weir/runtime/environment.h"
+#include "weir/runtime/stop.h"
+
+namespace weir::streams {
+class Job;
+}
+
+namespace weir::alert {
+
+struct SenderOptions {
+  std::string smtp_url;            // weir.smtp.url: smtp://user@host:587, smtps://host; empty for the inbox only
+  std::string smtp_from;           // weir.smtp.from
+  std::string smtp_password_file;  // weir.smtp.password.file
+  std::string ca_file;             // a PEM file of CA certificates, used instead of the system's
+  http::OutboundRules outbound;    // weir.outbound.allow
+  http::OutboundProxy proxy = {};  // weir.outbound.proxy.*; not used for e-mail
+  Duration timeout = 30s;          // the timeout of one attempt
+  bool calls_webhooks = true;      // if false, a valid request counts as delivered
+};
+
+struct SendOutcome {
+  enum class Kind : uint8_t { kSent, kRetry, kRejected };
+  Kind kind = Kind::kSent;
+  std::string reason;  // the server's reply or the network error
+  Duration elapsed{0};
+  std::optional<Duration> retry_after;  // a webhook's Retry-After
+  bool is_server_unavailable = false;   // set with kRetry if other messages to this server would fail too
+  bool is_in_doubt = false;             // set with kRetry if the message was transmitted, but no response arrived
+};
+
+// Ties an attempt to the job whose message it sends.
+struct SendGuard {
+  streams::Job* job = nullptr;    // the attempt proceeds only while this process owns the job
+  runtime::StopToken drain = {};  // ends the attempt unless the receiver may already have the message
+};
+
+class Sender {
+ public:
+  static constexpr size_t kMailsMax = 8;
+
+  Sender(runtime::Environment& env, SenderOptions options);
+  ~Sender();
+
+  // Makes one attempt. After `stop` it returns promptly with kRetry.
+  runtime::Task<SendOutcome> send(Message message, runtime::StopToken stop = {}, SendGuard guard = {});
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace weir::alert

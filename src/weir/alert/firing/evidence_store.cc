@@ -1,0 +1,154 @@
+#include "weir/alert/firing/evidence_store.h"
+
+#include <algorithm>
+#include <numeric>
+#include <tuple>
+
+#include "weir/base/assert.h"
+#include "weir/base/reader.h"
+#include "weir/base/varint.h"
+#include "weir/columnar/row.h"
+#include "weir/streams/ops/map.h"
+
+namespace weir::alert {
+namespace {
+
+auto order_of(const Evidence& record) { return std::tuple(record.time, record.topic, record.partition, record.offset); }
+
+std::vector<uint32_t> rows_meeting(const std::vector<columnar::ExpressionPtr>& conditions, const columnar::Batch& batch) {
+  std::vector<uint32_t> rows(batch.rows);
+  std::iota(rows.begin(), rows.end(), 0);
+  columnar::RowErrors errors;
+  // The condition closest to the source is the last, and may guard the others.
+  for (size_t i = conditions.size(); i-- > 0 && !rows.empty();) {
+    const std::vector<uint32_t> before = rows;
+    streams::select_true(*conditions[i]->evaluate(batch, &before, errors), &before, rows);
+  }
+  return rows;
+}
+
+void keep_window(std::vector<Evidence>& records, const Lineage::Window& window, const columnar::Batch& row) {
+  const columnar::Column& bound = *row.columns[window.column];
+  if (bound.is_null(0) || !window.grid.accepts(bound.get<TimestampUs>(0))) return;
+  const auto time = bound.get<TimestampUs>(0);
+  streams::WindowGrid grid = window.grid;
+  const int64_t number = window.is_end ? grid.slice_of(time - 1) : grid.last_window(grid.slice_of(time));
+  const TimestampUs start = grid.start_of(number);
+  const TimestampUs end = grid.end_of(number);
+  std::erase_if(records, [&](const Evidence& record) { return record.time < start || record.time >= end; });
+}
+
+}  // namespace
+
+// Offsets and times are delta-encoded.
+std::string bytes_of(const std::vector<Evidence>& records) {
+  std::string bytes(records.size() * (kVarintBytesMax + 2 * kVarlongBytesMax), '\0');
+  auto* const begin = reinterpret_cast<std::byte*>(bytes.data());
+  std::byte* end = begin;
+  Evidence last{};
+  for (const Evidence& record : records) {
+    end = put_unsigned_varint(end, zigzag(record.partition.value()));
+    end = put_unsigned_varint(end, zigzag(record.offset.value() - last.offset.value()));
+    end = put_unsigned_varint(end, zigzag(record.time - last.time));
+    last = record;
+  }
+  bytes.resize(static_cast<size_t>(end - begin));
+  return bytes;
+}
+
+std::vector<Evidence> parse_evidence(std::string_view bytes) {
+  std::vector<Evidence> records;
+  records.reserve(std::min(bytes.size() / 3, kEvidenceMax) + 1);  // a record takes at least three bytes, and add() inserts one
+  Reader reader(as_bytes(bytes));
+  Evidence last{};
+  while (reader.remaining() > 0) {
+    last.partition = PartitionIndex(reader.varint());
+    last.offset = Offset(last.offset.value() + reader.varlong());
+    last.time += reader.varlong();
+    records.push_back(last);
+  }
+  WEIR_ASSERT(!reader.failed());  // the epoch log verifies what it stores
+  return records;
+}
+
+EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs,
+                             streams::Table& metadata)
+    : definition_(definition), inputs_(inputs), records_("evidence", streams::Table::Order::kHashed, kBounds, metadata) {
+  std::vector<Lineage> lineages = lineage_of(*definition.plan, definition.key);
+  for (Lineage& lineage : lineages) {
+    const auto input = std::ranges::find(inputs, lineage.source, &streams::SourceDefinition::name);
+    WEIR_ASSERT(input != inputs.end(), lineage.source);
+    const auto topic = static_cast<uint32_t>(std::ranges::find(topics_, input->topic) - topics_.begin());
+    if (topic == topics_.size()) topics_.push_back(input->topic);
+    std::string prefix;
+    if (lineages.size() > 1) append_time(prefix, static_cast<int64_t>(origins_.size()));
+    origins_.push_back({std::move(lineage), static_cast<size_t>(input - inputs.begin()), topic, std::move(prefix)});
+  }
+}
+
+void EvidenceStore::add(const TickRows::Chunk& chunk, TimestampUs tick) {
+  for (const Origin& origin : origins_) {
+    if (origin.input == chunk.input) add(origin, chunk.rows, tick);
+  }
+}
+
+void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
+  std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
+  if (wanted.empty()) return;
+  // Without key values, all rows have the same key.
+  if (origin.lineage.values.empty() && wanted.size() > kEvidenceMax) wanted.erase(wanted.begin(), wanted.end() - kEvidenceMax);
+  columnar::RowErrors errors;
+  std::vector<columnar::ColumnPtr> values;
+  values.reserve(origin.lineage.values.size());
+  for (const columnar::ExpressionPtr& value : origin.lineage.values) values.push_back(value->evaluate(rows, &wanted, errors));
+  const streams::SourceDefinition& source = inputs_[origin.input];
+  const columnar::Column& partitions = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kPartition)];
+  const columnar::Column& offsets = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kOffset)];
+  const columnar::Column& times = *rows.columns[TickRows::time_column(source)];
+  std::string key;
+  for (const uint32_t row : wanted) {
+    key = origin.prefix;
+    for (const columnar::ColumnPtr& value : values) append_key(key, *value, row);
+    add(key, {PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
+              times.is_null(row) ? tick : times.get<TimestampUs>(row)});
+  }
+}
+
+void EvidenceStore::add(std::string_view key, const Evidence& record) {
+  std::vector<Evidence> records = stored(key);
+  const auto after = std::ranges::upper_bound(records, order_of(record), {}, order_of);
+  if (after == records.begin() && records.size() == kEvidenceMax) return;
+  records.insert(after, record);
+  if (records.size() > kEvidenceMax) records.erase(records.begin());
+  records_.put(key, bytes_of(records));
+}
+
+std::vector<Evidence> EvidenceStore::find(std::string_view key, std::string_view row) const {
+  if (origins_.empty()) return {};
+  if (const Lineage& first = origins_.front().lineage; origins_.size() == 1 && first.columns == definition_.key)
+    return stored(key);
+  columnar::BatchBuilder builder(definition_.plan->schema);
+  const Result<void> read = read_row(row, builder);
+  WEIR_ASSERT(read, read.error().message());
+  const columnar::Batch values = builder.finish();
+  std::vector<Evidence> found;
+  for (const Origin& origin : origins_) {
+    std::string place = origin.prefix;
+    append_key(place, values, 0, origin.lineage.columns);
+    std::vector<Evidence> records = stored(place);
+    if (origin.lineage.window) keep_window(records, *origin.lineage.window, values);
+    for (Evidence& record : records) record.topic = origin.topic;
+    found.insert(found.end(), records.begin(), records.end());
+  }
+  std::ranges::sort(found, {}, order_of);
+  found.erase(std::ranges::unique(found, {}, order_of).begin(), found.end());
+  if (found.size() > kEvidenceMax) found.erase(found.begin(), found.end() - kEvidenceMax);
+  return found;
+}
+
+std::vector<Evidence> EvidenceStore::stored(std::string_view key) const {
+  const auto bytes = records_.find(key);
+  return bytes ? parse_evidence(*bytes) : std::vector<Evidence>();
+}
+
+}  // namespace weir::alert

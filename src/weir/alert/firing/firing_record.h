@@ -1,0 +1,56 @@
+// The stored form of a firing.
+//
+// Format: docs/formats/alert-state.md.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "weir/alert/firing/firing.h"
+#include "weir/columnar/batch.h"
+
+namespace weir::alert {
+
+// Both fields are needed to look up a firing.
+struct FiringKey {
+  TimestampUs appeared = 0;
+  uint64_t id = 0;
+  friend bool operator==(const FiringKey&, const FiringKey&) = default;
+};
+
+struct Delivery {
+  bool is_complete = false;  // sent or failed permanently
+  bool has_headers = false;  // the message's headers are stored until its delivery is complete
+  uint32_t attempts = 0;
+  bool has_failed = false;  // stored only if the record has a deduplication key
+  bool is_sending = false;  // an attempt may have begun, and its outcome is not recorded
+};
+
+struct FiringRecord {
+  Firing firing;                     // its `alert` and `row` fields are not set
+  std::string row;                   // encoded as in columnar/row.h
+  columnar::SchemaPtr schema;        // the schema of `row` if an earlier definition with other columns created it; otherwise null
+  std::vector<Delivery> deliveries;  // one per message
+  bool is_live = false;              // caused by a change of a view after its initial snapshot; such a firing is never missed
+  bool is_held = false;              // queued, or silenced while its row exists: it may still be notified
+  // With SEND RESOLVED, a receiver gets the messages with the same deduplication key in the order of `sequence`.
+  std::string dedup_key = {};
+  int64_t sequence = 0;
+
+  FiringKey key() const { return {firing.appeared, firing.id}; }
+  bool is_open() const { return !std::ranges::all_of(deliveries, &Delivery::is_complete); }
+};
+
+// `generation` is the number of edits of the alert.
+uint64_t firing_id(std::string_view alert, int64_t generation, std::string_view key, TimestampUs appeared);
+
+// Decodes a stored row.
+Row decode_named_row(std::string_view bytes, const columnar::Schema& schema);
+
+std::string bytes_of(const FiringRecord& record);
+// `with_details` selects whether the evidence and the message bodies are decoded.
+FiringRecord parse_record(const FiringKey& key, std::string_view bytes, bool with_details = true);
+
+}  // namespace weir::alert

@@ -1,0 +1,69 @@
+// Stores the firings of one alert in tables: waiting firings, firings with pending messages, and the history.
+//
+// Owner: AlertDataflow. Performs no I/O.
+//
+// Invariants:
+// - Each firing is in the one table for its state. A firing with a pending message is never evicted.
+// - The history is bounded by kHistory. Canceled firings can be numerous and are bounded separately, by kCancelled.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "weir/alert/firing/bounded_table.h"
+#include "weir/alert/firing/firing_filter.h"
+#include "weir/alert/firing/firing_record.h"
+
+namespace weir::alert {
+
+class FiringStore {
+ public:
+  static constexpr BoundedTable::Bounds kHistory{.rows_max = 100'000, .bytes_max = size_t{64} << 20};
+  static constexpr BoundedTable::Bounds kCancelled{.rows_max = 2'000, .bytes_max = size_t{8} << 20};
+
+  // `schema` describes the alert's rows.
+  FiringStore(std::string alert, columnar::SchemaPtr schema, streams::Table& metadata);
+
+  // Stores the record in the table for its state.
+  void put(const FiringRecord& record);
+  // Like put(), for a record that may already be in the history.
+  void replace(const FiringRecord& record);
+  // Deletes a waiting firing.
+  void erase_waiting(const FiringKey& key);
+  // Finds a firing that is waiting, is held or has a pending message.
+  std::optional<FiringRecord> find_open(const FiringKey& key) const;
+  // Like find_open(), and also searches the history.
+  std::optional<FiringRecord> find(const FiringKey& key) const;
+  // Returns the firings with a pending message, oldest first.
+  std::vector<FiringKey> pending_keys() const;
+  size_t pending_count() const { return pending_.size(); }
+  bool is_empty() const;
+  // Visits the newest `limit` firings in the state kWaiting, and returns the number of all.
+  size_t visit_waiting(size_t limit, FunctionRef<void(const Firing&)> visit) const;
+
+  // Returns the newest firings. Evidence and message bodies are omitted, because lists are read often.
+  std::vector<Firing> newest(size_t limit, const FiringFilter& filter = {}) const;
+  std::optional<Firing> find(uint64_t id) const;
+  // Converts a stored record to the form that is returned to readers, omitting webhook headers.
+  Firing to_firing(FiringRecord record) const;
+  // Visits all firings with their details, oldest first.
+  void for_each(FunctionRef<void(const FiringRecord&)> visit) const;
+  // Firings that appeared before this time may have been evicted. Returns nullopt if the history is complete.
+  std::optional<TimestampUs> evicted_before() const;
+
+  std::vector<streams::Table*> tables();
+
+ private:
+  std::vector<const streams::Table*> all_tables() const;
+
+  std::string alert_;
+  columnar::SchemaPtr schema_;
+  // Each table is sorted newest first.
+  streams::Table waiting_;
+  streams::Table pending_;
+  BoundedTable history_;
+  BoundedTable cancelled_;
+};
+
+}  // namespace weir::alert
