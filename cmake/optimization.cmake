@@ -20,7 +20,9 @@ weir_optimize(connect -Oz -O2
   source_task source_connector file/file_source file/record_reader file/record_splitter
   cdc/change_decoder cdc/events cdc/pgoutput cdc/row_counts cdc/snapshot cdc/stale_keys cdc/table_reader cdc/values
   sink/net_changes sink/source_offsets postgres_sink/write_statements)
-weir_optimize(lake -Oz -O2 parquet_column parquet_chunk_reader parquet_encodings parquet_schema data_files position_deletes)
+weir_optimize(lake -Oz -O2
+  parquet/parquet_column parquet/parquet_chunk_reader parquet/parquet_encodings parquet/parquet_schema
+  iceberg/data_files iceberg/position_deletes)
 weir_optimize(postgres -Oz -O2 connection replication)
 weir_optimize(admin -Oz)
 weir_optimize(command -O0)

@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "weir/base/assert.h"
-#include "weir/lake/cleanup.h"
-#include "weir/lake/schema_evolution.h"
+#include "weir/lake/iceberg/cleanup.h"
+#include "weir/lake/iceberg/schema_evolution.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace weir::lake;

@@ -10,7 +10,7 @@
 #include "weir/connect/context.h"
 #include "weir/connect/lake_sink/lake_options.h"
 #include "weir/connect/options.h"
-#include "weir/lake/rest_client.h"
+#include "weir/lake/catalog/rest_client.h"
 
 namespace weir::connect {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/lake/rest_catalog.h"
+#include "weir/lake/catalog/rest_catalog.h"
 #include "weir/runtime/stop.h"
 
 namespace weir::connect {

@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/lake/table.h"
+#include "weir/lake/iceberg/table.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::connect {

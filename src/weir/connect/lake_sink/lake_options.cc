@@ -11,7 +11,7 @@
 #include "weir/codec/percent.h"
 #include "weir/connect/context.h"
 #include "weir/connect/options.h"
-#include "weir/lake/table_metadata.h"
+#include "weir/lake/iceberg/table_metadata.h"
 #include "weir/s3/client.h"
 
 namespace weir::connect {

@@ -16,7 +16,7 @@
 #include "weir/connect/lake_sink/written_columns.h"
 #include "weir/connect/options.h"
 #include "weir/connect/sink/target_history.h"
-#include "weir/lake/compaction.h"
+#include "weir/lake/iceberg/compaction.h"
 
 namespace weir::connect {
 namespace {

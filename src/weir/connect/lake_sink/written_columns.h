@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "weir/lake/table.h"
+#include "weir/lake/iceberg/table.h"
 
 namespace weir::connect {
 
