@@ -14,7 +14,7 @@ weir_optimize(client -Oz -O2 cluster[a-z_]* consumer[a-z_]* fetch[a-z_]* partiti
 weir_optimize(server -Oz -O2 [a-z_]+ quota/.* handlers/00_produce handlers/01_fetch)
 weir_optimize(node -O0 -Oz auth/.* http/.* sql/.* loopback_transport)
 weir_optimize(engine -Oz -O2 query/map_steps query/query_rows query/served_views query/view_reading)
-weir_optimize(pgwire -Oz -O2 connection extended messages plan_cache results session types copy_splitter copy_reader)
+weir_optimize(pgwire -Oz -O2 connection extended messages plan_cache results session types copy/copy_splitter copy/copy_reader)
 weir_optimize(cli -O0 -O2 consume[a-z_]* format[a-z_]* input_[a-z_]* line_[a-z_]* produce[a-z_]* record_[a-z_]* dump/.*)
 weir_optimize(connect -Oz -O2
   source_task source_connector file/file_source file/record_reader file/record_splitter

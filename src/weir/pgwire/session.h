@@ -15,7 +15,7 @@
 
 #include "weir/engine/session_registry.h"
 #include "weir/pgwire/connection.h"
-#include "weir/pgwire/copy_statement.h"
+#include "weir/pgwire/copy/copy_statement.h"
 #include "weir/pgwire/cursor_statements.h"
 #include "weir/pgwire/plan_cache.h"
 #include "weir/pgwire/row_reader.h"

@@ -1,4 +1,4 @@
-#include "weir/pgwire/copy_splitter.h"
+#include "weir/pgwire/copy/copy_splitter.h"
 
 #include <algorithm>
 #include <charconv>

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/pgwire/copy_statement.h"
+#include "weir/pgwire/copy/copy_statement.h"
 
 namespace weir::pgwire {
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/pgwire/copy_splitter.h"
+#include "weir/pgwire/copy/copy_splitter.h"
 
 namespace weir::pgwire {
 

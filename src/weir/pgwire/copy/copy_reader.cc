@@ -1,4 +1,4 @@
-#include "weir/pgwire/copy_reader.h"
+#include "weir/pgwire/copy/copy_reader.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "weir/pgwire/copy_dates.h"
+#include "weir/pgwire/copy/copy_dates.h"
 
 #include <algorithm>
 #include <charconv>

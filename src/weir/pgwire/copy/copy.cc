@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/sql_state.h"
-#include "weir/pgwire/copy_reader.h"
+#include "weir/pgwire/copy/copy_reader.h"
 #include "weir/pgwire/session.h"
 #include "weir/sql/session_time_zone.h"
 

@@ -1,4 +1,4 @@
-#include "weir/pgwire/copy_csv.h"
+#include "weir/pgwire/copy/copy_csv.h"
 
 #include <algorithm>
 #include <span>

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "weir/codec/csv_date.h"
-#include "weir/pgwire/copy_splitter.h"
+#include "weir/pgwire/copy/copy_splitter.h"
 
 namespace weir::pgwire {
 

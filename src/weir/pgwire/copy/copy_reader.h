@@ -16,8 +16,8 @@
 
 #include "weir/codec/text_decoder.h"
 #include "weir/engine/copy_input.h"
-#include "weir/pgwire/copy_csv.h"
-#include "weir/pgwire/copy_dates.h"
+#include "weir/pgwire/copy/copy_csv.h"
+#include "weir/pgwire/copy/copy_dates.h"
 
 namespace weir::pgwire {
 

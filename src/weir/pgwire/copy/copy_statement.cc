@@ -1,4 +1,4 @@
-#include "weir/pgwire/copy_statement.h"
+#include "weir/pgwire/copy/copy_statement.h"
 
 #include <algorithm>
 #include <map>

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "weir/base/assert.h"
-#include "weir/pgwire/copy_reader.h"
+#include "weir/pgwire/copy/copy_reader.h"
 
 namespace {
 
