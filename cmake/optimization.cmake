@@ -8,7 +8,7 @@ macro(weir_optimize module)
 endmacro()
 
 weir_optimize(protocol -Oz -O2
-  decode describe encode equal frame frame_writer metadata_codec random records response_errors versioned
+  decode describe encode equal frame frame_writer metadata_codec random records response_errors versioned weir/mirror_state
   produce fetch request_header response_header registry)
 weir_optimize(client -Oz -O2 cluster[a-z_]* consumer[a-z_]* fetch[a-z_]* partition[a-z_]* produce[a-z_]* reaction[a-z_]* replay[a-z_]*)
 weir_optimize(server -Oz -O2 [a-z_]+ quota/.* handlers/00_produce handlers/01_fetch)

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "weir/admin/mirrors.h"
-#include "weir/base/mirror_wire.h"
 #include "weir/protocol/describe_configs.h"
 #include "weir/protocol/incremental_alter_configs.h"
+#include "weir/protocol/weir/mirror_wire.h"
 
 namespace weir::admin {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "weir/base/mirror_state.h"
 #include "weir/client/cluster.h"
+#include "weir/protocol/weir/mirror_state.h"
 
 namespace weir::admin {
 

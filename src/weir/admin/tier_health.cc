@@ -9,8 +9,8 @@
 
 #include "weir/admin/replica_storage.h"
 #include "weir/base/amounts.h"
-#include "weir/base/tier_state.h"
 #include "weir/client/admin.h"
+#include "weir/protocol/weir/tier_state.h"
 
 namespace weir::admin {
 namespace {

@@ -14,7 +14,7 @@
 #include "weir/backup/sql_backup.h"
 #include "weir/backup/stall.h"
 #include "weir/backup/verify.h"
-#include "weir/base/balance_state.h"
+#include "weir/protocol/weir/balance_state.h"
 #include "weir/base/crc32c.h"
 #include "weir/client/consumer.h"
 #include "weir/codec/json_writer.h"

@@ -7,7 +7,7 @@
 
 #include "weir/balance/survey.h"
 #include "weir/balance/throttle.h"
-#include "weir/base/balance_state.h"
+#include "weir/protocol/weir/balance_state.h"
 
 namespace weir::balance {
 namespace {

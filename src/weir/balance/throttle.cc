@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/base/balance_state.h"
+#include "weir/protocol/weir/balance_state.h"
 
 namespace weir::balance {
 

@@ -1,8 +1,8 @@
 #include "weir/client/topic_mirror.h"
 
-#include "weir/base/mirror_state.h"
 #include "weir/client/admin.h"
 #include "weir/protocol/describe_configs.h"
+#include "weir/protocol/weir/mirror_state.h"
 
 namespace weir::client {
 

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/base/balance_state.h"
-#include "weir/base/mirror_state.h"
-#include "weir/base/tier_state.h"
+#include "weir/protocol/weir/balance_state.h"
+#include "weir/protocol/weir/mirror_state.h"
+#include "weir/protocol/weir/tier_state.h"
 #include "weir/metadata/dynamic_options.h"
 #include "weir/metadata/console_state.h"
 

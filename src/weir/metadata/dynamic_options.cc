@@ -6,11 +6,11 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/balance_state.h"
-#include "weir/base/mirror_state.h"
 #include "weir/base/text.h"
-#include "weir/base/tier_state.h"
 #include "weir/metadata/console_state.h"
+#include "weir/protocol/weir/balance_state.h"
+#include "weir/protocol/weir/mirror_state.h"
+#include "weir/protocol/weir/tier_state.h"
 
 namespace weir::metadata {
 namespace {

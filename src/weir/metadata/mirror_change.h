@@ -1,8 +1,8 @@
 // A change of the mirror state, as brokers request it from the controller (controller/mirror_changes.h).
 #pragma once
 
-#include "weir/base/mirror_wire.h"
 #include "weir/metadata/mirror_partition.h"
+#include "weir/protocol/weir/mirror_wire.h"
 
 namespace weir::metadata {
 

@@ -1,4 +1,4 @@
-// Reads the state of mirrors (base/mirror_state.h) from an image. Each call decodes, so data paths keep the result.
+// Reads the state of mirrors (protocol/weir/mirror_state.h) from an image. Each call decodes, so data paths keep the result.
 #pragma once
 
 #include <map>
@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/base/mirror_state.h"
 #include "weir/metadata/image.h"
+#include "weir/protocol/weir/mirror_state.h"
 
 namespace weir::metadata {
 

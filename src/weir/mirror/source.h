@@ -9,8 +9,8 @@
 #include <memory>
 #include <optional>
 
-#include "weir/base/mirror_state.h"
 #include "weir/client/cluster.h"
+#include "weir/protocol/weir/mirror_state.h"
 
 namespace weir::runtime {
 class ShardPool;

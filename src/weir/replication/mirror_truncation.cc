@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "weir/base/mirror_state.h"
+#include "weir/protocol/weir/mirror_state.h"
 
 namespace weir::replication {
 namespace {

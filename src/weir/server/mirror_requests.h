@@ -1,4 +1,5 @@
-// Executes the mirror resources (base/mirror_wire.h) of DescribeConfigs and IncrementalAlterConfigs, after their authorization.
+// Executes the mirror resources (protocol/weir/mirror_wire.h) of DescribeConfigs and IncrementalAlterConfigs, after their
+// authorization.
 //
 // Owner: the node, which implements this interface.
 //

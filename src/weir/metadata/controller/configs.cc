@@ -5,8 +5,8 @@
 
 #include <fmt/format.h>
 
-#include "weir/base/balance_state.h"
-#include "weir/base/tier_state.h"
+#include "weir/protocol/weir/balance_state.h"
+#include "weir/protocol/weir/tier_state.h"
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/controller/mirror_changes.h"

@@ -2,7 +2,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "weir/base/tier_state.h"
+#include "weir/protocol/weir/tier_state.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/mirrors.h"
 

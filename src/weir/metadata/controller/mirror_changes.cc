@@ -4,7 +4,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/tier_state.h"
 #include "weir/base/topic_name.h"
 #include "weir/metadata/controller/acls.h"
 #include "weir/metadata/controller/configs.h"
@@ -12,6 +11,7 @@
 #include "weir/metadata/controller/tier_configs.h"
 #include "weir/metadata/controller/topics.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/protocol/weir/tier_state.h"
 
 namespace weir::metadata {
 namespace {

@@ -6,7 +6,6 @@
 
 #include "weir/balance/round.h"
 #include "weir/balance/survey.h"
-#include "weir/base/tier_state.h"
 #include "weir/metadata/controller/features.h"
 #include "weir/metadata/mirrors.h"
 #include "weir/node/broker.h"
@@ -14,6 +13,7 @@
 #include "weir/node/loopback_transport.h"
 #include "weir/node/tier/saved_parts.h"
 #include "weir/node/tier_store.h"
+#include "weir/protocol/weir/tier_state.h"
 #include "weir/server/context.h"
 #include "weir/tier/cluster/cluster_store.h"
 #include "weir/tier/cluster/generation.h"

@@ -4,7 +4,6 @@
 #include <set>
 #include <string>
 
-#include "weir/base/mirror_wire.h"
 #include "weir/protocol/add_raft_voter.h"
 #include "weir/protocol/allocate_producer_ids.h"
 #include "weir/protocol/alter_client_quotas.h"
@@ -43,6 +42,7 @@
 #include "weir/protocol/update_features.h"
 #include "weir/protocol/update_raft_voter.h"
 #include "weir/protocol/vote.h"
+#include "weir/protocol/weir/mirror_wire.h"
 #include "weir/protocol/write_share_group_state.h"
 #include "weir/server/access/denial.h"
 #include "weir/server/access/guards.h"

@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/internal_topics.h"
-#include "weir/base/mirror_wire.h"
 #include "weir/metadata/config_table.h"
 #include "weir/protocol/add_raft_voter.h"
 #include "weir/protocol/alter_client_quotas.h"
@@ -34,6 +33,7 @@
 #include "weir/protocol/unregister_broker.h"
 #include "weir/protocol/unregister_controller.h"
 #include "weir/protocol/update_features.h"
+#include "weir/protocol/weir/mirror_wire.h"
 
 namespace weir::server::audit {
 namespace {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "weir/base/mirror_wire.h"
+#include "weir/protocol/weir/mirror_wire.h"
 #include "weir/base/topic_name.h"
 #include "weir/metadata/describe_configs.h"
 #include "weir/metadata/mirrors.h"

@@ -1,6 +1,6 @@
 // IncrementalAlterConfigs 0-1: sets, deletes, appends to and subtracts from single options. Decided by the controller.
 //   A request with one mirror resource is a command of weir mirror.
-#include "weir/base/mirror_wire.h"
+#include "weir/protocol/weir/mirror_wire.h"
 #include "weir/protocol/incremental_alter_configs.h"
 #include "weir/server/handlers/config_changes.h"
 #include "weir/server/handlers/handlers.h"

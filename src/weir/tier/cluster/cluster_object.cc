@@ -5,15 +5,15 @@
 #include <fmt/core.h>
 
 #include "weir/base/amounts.h"
-#include "weir/base/balance_state.h"
-#include "weir/base/mirror_state.h"
 #include "weir/base/reader.h"
 #include "weir/base/text.h"
-#include "weir/base/tier_state.h"
 #include "weir/base/weir_topics.h"
 #include "weir/base/writer.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
+#include "weir/protocol/weir/balance_state.h"
+#include "weir/protocol/weir/mirror_state.h"
+#include "weir/protocol/weir/tier_state.h"
 #include "weir/storage/text_fields.h"
 #include "weir/tier/cluster/generation.h"
 #include "weir/tier/envelope.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "weir/base/balance_state.h"
+#include "weir/protocol/weir/balance_state.h"
 
 namespace weir::tier {
 namespace {

@@ -1,6 +1,6 @@
-#include "weir/base/mirror_state.h"
+#include "weir/protocol/weir/mirror_state.h"
 
-#include "weir/base/mirror_wire.h"
+#include "weir/protocol/weir/mirror_wire.h"
 
 namespace weir {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "weir/base/field_text.h"
-#include "weir/base/mirror_state.h"
+#include "weir/protocol/weir/mirror_state.h"
 
 namespace weir {
 
