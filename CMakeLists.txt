@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(weir VERSION 0.4.0 LANGUAGES C CXX DESCRIPTION "Kafka-compatible streaming platform")
+project(weir VERSION 0.5.0 LANGUAGES C CXX DESCRIPTION "Kafka-compatible streaming platform")
 
 # g++ 12 destroys temporaries twice in ordinary coroutine code (docs/decisions/0001-clang-19.md): refuse it.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19)
