@@ -20,6 +20,7 @@ WEBHOOK = "https://crm.example/hesitant"
 def manual_statements():
     """The streaming queries run before the second half of sql.md, whose checks produce more records and close all windows."""
     definitions, uses = (DOCS / "sql.md").read_text().split("\n### Queries\n")
+    uses += (DOCS / "managing-objects.md").read_text()
     manual = definitions + (DOCS / "sql-streaming.md").read_text() + uses + (DOCS / "sql-functions.md").read_text()
     blocks = re.findall(r"^```sql\n(.*?)^```$", manual, re.MULTILINE | re.DOTALL)
     return [text.strip() for block in blocks for text in re.split(r"; *(?:--.*)?\n", block) if text.strip()]

@@ -18,7 +18,7 @@ namespace {
 
 std::vector<std::string> manual() {
   std::vector<std::string> lines;
-  for (const char* const page : {"docs/sql.md", "docs/sql-streaming.md", "docs/sql-functions.md"}) {
+  for (const char* const page : {"docs/sql.md", "docs/managing-objects.md", "docs/sql-streaming.md", "docs/sql-functions.md"}) {
     std::ifstream file(source_path(page));
     for (std::string line; std::getline(file, line);) lines.push_back(line);
   }
