@@ -1,7 +1,7 @@
 """MkDocs hooks for pages that are written for a Git host. Every warning fails `mkdocs build --strict`.
 
 Pages are rendered as CommonMark with tables, because MkDocs' own dialect breaks their nested lists. A linked file outside docs/,
-or a linked folder, becomes a page too.
+or a linked folder without a README, becomes a page too.
 """
 # The libraries are Debian's, and are not in mypy's environment.
 # mypy: disable-error-code="import-not-found, import-untyped"
@@ -30,6 +30,7 @@ from pygments.util import ClassNotFound
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 HOME = ROOT / "README.md"
+INDEX = DOCS / "README.md"  # only for a Git host: the site has the same table on its home page
 URL_ATTRIBUTES = {"link_open": "href", "image": "src"}
 
 log = logging.getLogger("mkdocs.plugins.weir")
@@ -68,7 +69,7 @@ def markdown_of(path: Path) -> str:
 
 def uri_of(path: Path) -> str:
     """The name by which MkDocs knows the page for a path of the repository."""
-    if path == HOME:
+    if path in (HOME, INDEX):
         return "index.md"
     uri = path.relative_to(DOCS) if path.is_relative_to(DOCS) and path != DOCS else "repository" / path.relative_to(ROOT)
     return str(uri) if path.suffix == ".md" else f"{uri}.md"
@@ -119,13 +120,13 @@ documents: dict[str, Document] = {}
 def navigation() -> list[Any]:
     """The rows of the README's table under "Documentation". A folder stands for its pages."""
     table = HOME.read_text(encoding="utf-8").partition("\n## Documentation\n")[2]
-    unlisted = set(DOCS.rglob("*.md"))
+    unlisted = set(DOCS.rglob("*.md")) - {INDEX}
     groups: list[Any] = [{"Overview": uri_of(HOME)}]
     for group, links in re.findall(r"^\| (\w[^|]*) \| (\[.*) \|$", table, re.MULTILINE):
         entries: list[Any] = []
         for label, target in re.findall(r"\[(.+?)\]\((.+?)\)", links):
             path = ROOT / target
-            pages = sorted(path.glob("*.md")) if path.is_dir() else [path]
+            pages = sorted(path.glob("*.md"), key=lambda page: (page.name != INDEX.name, page)) if path.is_dir() else [path]
             entries.append({label.capitalize(): [uri_of(page) for page in pages]} if path.is_dir() else uri_of(path))
             unlisted -= set(pages)
         groups.append({group: entries})
@@ -152,10 +153,11 @@ def resolve_links(document: Document, files: Files, config: MkDocsConfig) -> Non
         if not target.is_relative_to(ROOT) or not target.exists():
             warn(document.path, f"broken link: {token.attrs[attribute]}")
             continue
-        file = files.get_file_from_path(os.path.relpath(target, DOCS))
-        if not file or target.suffix in (".md", ".sql"):
-            page = add_page(target, files, config)
-            file = files.get_file_from_path(uri_of(target))
+        shown = target / INDEX.name if (target / INDEX.name).exists() else target
+        file = files.get_file_from_path(os.path.relpath(shown, DOCS))
+        if not file or shown.suffix in (".md", ".sql"):
+            page = add_page(shown, files, config)
+            file = files.get_file_from_path(uri_of(shown))
             if anchor and anchor not in page.anchors:
                 warn(document.path, f"broken anchor: {token.attrs[attribute]}")
         token.attrSet(attribute, file.url_relative_to(source) + (f"#{anchor}" if anchor else ""))
@@ -172,7 +174,9 @@ def check_images(document: Document) -> None:
 def on_files(files: Files, config: MkDocsConfig) -> Files:
     config.nav = navigation()
     documents.clear()
-    for path in [HOME, *DOCS.rglob("*.md")]:
+    if index := files.get_file_from_path(INDEX.name):
+        files.remove(index)
+    for path in [HOME, *sorted(set(DOCS.rglob("*.md")) - {INDEX})]:
         add_page(path, files, config)
     resolved: set[str] = set()
     while pending := sorted(documents.keys() - resolved):  # resolving a link can add a page

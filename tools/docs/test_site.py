@@ -7,6 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from indexes import decision_index, indexes
+
 ROOT = Path(__file__).resolve().parents[2]
 
 
@@ -35,9 +37,24 @@ class Site(unittest.TestCase):
         result = self.build(ROOT)
         self.assertEqual(result.returncode, 0, result.stdout)
         self.assertTrue("weir.flush.on.ack" in (self.site / "search/search_index.json").read_text(encoding="utf-8"))
+        home = (self.site / "index.html").read_text(encoding="utf-8")
+        self.assertTrue("Quick start" in home and '<a href="decisions/index.html">decision records' in home)
         for page in self.site.rglob("*.html"):
             remote = re.findall(r'<(?:script|link|img)\b[^>]*"(?:https?:)?//[^>]*>', page.read_text(encoding="utf-8"))
             self.assertEqual(remote, [], page.name)
+
+    def test_indexes_are_current(self) -> None:
+        """Fails if the README's table or a decision record has changed since the indexes were written."""
+        for path, text in indexes(ROOT).items():
+            self.assertEqual(path.read_text(encoding="utf-8"), text, f"{path} is stale; run tools/docs/indexes.py")
+
+    def test_amended_decisions(self) -> None:
+        """Fails if the index omits an amendment, or takes another link for one."""
+        (self.work / "0001-a.md").write_text("# 1. A\n", encoding="utf-8")
+        (self.work / "0002-b.md").write_text("# 2. B\n\nThis amends\n[decision 1](0001-a.md).\n", encoding="utf-8")
+        (self.work / "0003-c.md").write_text("# 3. C\n\nSee [decision 2](0002-b.md).\n", encoding="utf-8")
+        rows = "| 1 | [A](0001-a.md) | amended by [2](0002-b.md) |\n| 2 | [B](0002-b.md) |  |\n| 3 | [C](0003-c.md) |  |\n"
+        self.assertIn(rows, decision_index(self.work))
 
     def test_mistakes(self) -> None:
         """Fails if the build accepts a mistake, or does not name its page."""
