@@ -50,25 +50,29 @@ struct PlannerRules {
   bool natural_join_skips_merged = version >= 5;    // the columns that an earlier join has merged
   bool projects_window_input = version >= 5;        // so that its unused columns can be pruned
 
-  bool has_column_watermarks = version >= 6;    // a column loses its watermark where old values can appear or be retracted
-  bool delays_temporal_joins = version >= 6;    // with EMIT ON WINDOW CLOSE, until the watermark has passed the left row
-  bool has_long_idle_timeout = version >= 6;    // the default of idle_timeout is a minute instead of a second
-  bool lists_view_watermarks = version >= 6;    // weir.views has the watermark columns
-  bool has_calendar_windows = version >= 6;     // months and offsets; short windows follow every change of a zone's clock
-  bool has_infinite_times = version >= 6;       // text and numbers convert to 'infinity'; date - date and age() can fail
-  bool has_user_functions = version >= 6;       // also TRY_CAST and the SHA-2 functions
-  bool has_view_order = version >= 6;           // and column lists
-  bool has_row_patterns = version >= 6;         // MATCH_RECOGNIZE
-  bool follows_schemas = version >= 6;          // fields are followed through versions; an Avro union of records has columns
-  bool has_window_aggregates = version >= 6;    // all aggregates accept OVER, and collect their values in the window's order
-  bool closes_window_functions = version >= 6;  // EMIT ON WINDOW CLOSE accepts functions that are ordered by event time
-  bool has_exact_variance = version >= 6;       // the squares of floating-point values are not rounded
-  bool has_named_sink_keys = version >= 6;      // the option `key`
-  bool has_portable_math = version >= 6;        // instead of columnar/functions/math_v1.h
-  bool keeps_literals_untyped = version >= 6;   // in the select list of a grouped query, until a set operation gives them a type
-  bool has_wide_json_numbers = version >= 6;    // jsonb numbers such as 1e40 are sorted and cast by value; also < for jsonb[]
-  bool has_dates_with_offset = version >= 6;    // such as '2000-01-01 +02'
-  bool has_window_chunks = version >= 6;        // streams/ops/rank/over_chunk.h
+  bool has_column_watermarks = version >= 6;     // a column loses its watermark where old values can appear or be retracted
+  bool delays_temporal_joins = version >= 6;     // with EMIT ON WINDOW CLOSE, until the watermark has passed the left row
+  bool has_long_idle_timeout = version >= 6;     // the default of idle_timeout is a minute instead of a second
+  bool lists_view_watermarks = version >= 6;     // weir.views has the watermark columns
+  bool has_calendar_windows = version >= 6;      // months and offsets; short windows follow every change of a zone's clock
+  bool has_infinite_times = version >= 6;        // text and numbers convert to 'infinity'; date - date and age() can fail
+  bool has_user_functions = version >= 6;        // also TRY_CAST and the SHA-2 functions
+  bool has_view_order = version >= 6;            // and column lists
+  bool has_row_patterns = version >= 6;          // MATCH_RECOGNIZE
+  bool follows_schemas = version >= 6;           // fields are followed through versions; an Avro union of records has columns
+  bool has_window_aggregates = version >= 6;     // all aggregates accept OVER, and collect their values in the window's order
+  bool closes_window_functions = version >= 6;   // EMIT ON WINDOW CLOSE accepts functions that are ordered by event time
+  bool has_exact_variance = version >= 6;        // the squares of floating-point values are not rounded
+  bool has_named_sink_keys = version >= 6;       // the option `key`
+  bool has_portable_math = version >= 6;         // instead of columnar/functions/math_v1.h
+  bool keeps_literals_untyped = version >= 6;    // in the select list of a grouped query, until a set operation gives them a type
+  bool has_wide_json_numbers = version >= 6;     // jsonb numbers such as 1e40 are sorted and cast by value; also < for jsonb[]
+  bool has_dates_with_offset = version >= 6;     // such as '2000-01-01 +02'
+  bool has_window_chunks = version >= 6;         // streams/ops/rank/over_chunk.h
+  bool casts_array_elements = version >= 6;      // in ARRAY[...]::type[], each by itself
+  bool replays_expiring_windows = version >= 6;  // a sink inlines the views that have them
+  bool has_forced_drop = version >= 6;           // DROP ... FORCE
+  bool has_table_changes = version >= 6;         // added columns, indexes on tables, and ASC or DESC in an index
 
   // A stored function stays valid if a later version has a built-in function of the same name.
   bool reserves_function_names = version == kPlannerVersion;

@@ -18,8 +18,6 @@ namespace {
 
 // The maximum size of an alert's plan with the views of its job inlined. A larger alert subscribes to those views instead.
 constexpr size_t kInlinedStepsMax = 100'000;
-// The first planner version whose sinks inline views with expiring windows. A node of an earlier release could not run them.
-constexpr int kWindowReplayPlanner = 6;
 
 void use_logical_plan(sql::Prepared& prepared) {
   if (auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) view->view.plan = view->object->logical_plan;
@@ -311,7 +309,7 @@ class ChangePlanner {
       entry.previous = old->previous.value_or(PreviousVersion{old->job, {before_.statements_of(*old), old->recipe.not_inlined}});
     const bool is_alert = entry.kind == sql::ObjectKind::kAlert;
     const std::set<std::string> expiring = views_with_expiring_windows(*plan_.next.catalog.find(entry.name), plan_.next.catalog);
-    if (!is_alert && (expiring.empty() || entry.planner < kWindowReplayPlanner)) return;
+    if (!is_alert && (expiring.empty() || !sql::PlannerRules{.version = entry.planner}.replays_expiring_windows)) return;
     entry.recipe.not_inlined.emplace();
     for (const ObjectEntry& earlier : plan_.next.file.objects) {
       if (&earlier == &entry) break;

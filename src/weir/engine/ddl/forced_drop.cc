@@ -6,18 +6,13 @@
 #include "weir/engine/view_warnings.h"
 
 namespace weir::engine {
-namespace {
-
-constexpr int kForcedDropPlanner = 6;
-
-}  // namespace
 
 Result<void> report_forced_drops(const std::vector<sql::Prepared>& statements, const std::vector<sql::Prepared>& visible,
                                  int planner, std::vector<StatementResult>& results) {
   for (size_t i = 0; i < statements.size(); ++i) {
     const auto* const drop = std::get_if<sql::DropObjects>(&statements[i].what);
     if (drop == nullptr || drop->stopped.empty()) continue;
-    if (planner < kForcedDropPlanner)
+    if (!sql::PlannerRules{.version = planner}.has_forced_drop)
       return fail(SqlState::kFeatureNotSupported, "DROP ... FORCE is not available until all nodes of the cluster are upgraded");
     const std::vector<std::string>& known = std::get<sql::DropObjects>(visible[i].what).stopped;
     std::string names;

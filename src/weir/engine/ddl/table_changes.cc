@@ -13,8 +13,6 @@
 namespace weir::engine {
 namespace {
 
-constexpr int kTableChangesPlanner = 6;
-
 bool is_index_on_table(const sql::Object& object, const sql::Catalog& catalog) {
   const sql::ObjectPtr indexed = object.kind == sql::ObjectKind::kIndex ? catalog.find(object.reads.front()) : nullptr;
   return indexed != nullptr && indexed->kind != sql::ObjectKind::kMaterializedView;
@@ -37,7 +35,7 @@ Result<void> check_table_changes(const DdlChange& change, int planner) {
   for (size_t i = 0; i < change.statements.size(); ++i) {
     const sql::ObjectPtr object = sql::object_of(change.statements[i]);
     if (object == nullptr || change.statements[i].is_skipped) continue;
-    if (planner < kTableChangesPlanner &&
+    if (!sql::PlannerRules{.version = planner}.has_table_changes &&
         (sql::has_added_column_syntax(object->text) || is_index_on_table(*object, next.catalog) || has_index_order(*object))) {
       return fail(SqlState::kObjectNotInPrerequisiteState,
                   "ASC or DESC in an index, added columns and indexes on tables need version 0.4, and a node of the cluster has "

@@ -133,9 +133,8 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
 
 // In ARRAY[...]::type[], the elements need no common type: each is cast by itself.
 Result<ExpressionPtr> Binder::cast_operand(const Expr& expr, const Type& type) {
-  constexpr int kCastsElementsSince = 6;
   if (type.kind != TypeKind::kArray || expr.kind != Expr::Kind::kCall || expr.words[0].text != "array" ||
-      expr.words[0].is_quoted || std::min(rules().version, FunctionScope::current_rules().version) < kCastsElementsSince)
+      expr.words[0].is_quoted || !rules().casts_array_elements || !FunctionScope::current_rules().casts_array_elements)
     return bind(expr);
   const size_t ungrouped_before = ungrouped_.size();
   WEIR_TRY(std::vector<ExpressionPtr> elements, bind_all(expr.operands));
