@@ -13,28 +13,25 @@ inline constexpr int kPlannerVersion = 6;
 struct PlannerRules {
   int version = kPlannerVersion;
 
-  bool limits_planning = version >= 2;                // planning_budget.h, and the size of constants
-  bool folds_sign_into_number = version >= 2;         // -2147483648 is an integer
-  bool formats_boolean_as_letter = version >= 2;      // format() prints t or f
-  bool rejects_outer_aggregates = version >= 2;       // an aggregate of only the outer query's columns
-  bool filters_any_value = version >= 2;              // any_value() applies FILTER
-  bool keeps_bit_aggregate_type = version >= 2;       // bit_and() and the like return the type of their argument
-  bool accepts_null_delimiter = version >= 2;         // string_agg() takes it as an empty string
-  bool squares_distinct_values = version >= 2;        // variance(DISTINCT x) removes duplicates of x, not of its square
-  bool shares_subquery_input = version >= 2;          // the subqueries of a clause take their outer values from its input
-  bool qualified_name_skips_with = version >= 2;      // public.name is never a WITH query
-  bool target_types_skip_with = version >= 2;         // INSERT's column types do not apply to WITH queries
-  bool keeps_unmatched_regexp_rows = version >= 2;    // in a LEFT JOIN with regexp_matches()
-  bool checks_function_join_constant = version >= 2;  // a LEFT JOIN with a function rejects ON false and ON NULL
-  bool set_functions_remove_key = version >= 2;       // in the select list of a grouped query
-  bool detects_ambiguous_null_key = version >= 2;     // of a FULL JOIN
-  bool adds_window_to_key = version >= 2;             // if windows overlap
-  bool sets_table_retention = version >= 2;           // the topic of a table without a key does not use the broker's default
+  // Rules that change results or state: both versions accept a statement, but plan or evaluate it differently.
+  bool folds_sign_into_number = version >= 2;       // -2147483648 is an integer
+  bool formats_boolean_as_letter = version >= 2;    // format() prints t or f
+  bool filters_any_value = version >= 2;            // any_value() applies FILTER
+  bool keeps_bit_aggregate_type = version >= 2;     // bit_and() and the like return the type of their argument
+  bool accepts_null_delimiter = version >= 2;       // string_agg() takes it as an empty string
+  bool squares_distinct_values = version >= 2;      // variance(DISTINCT x) removes duplicates of x, not of its square
+  bool shares_subquery_input = version >= 2;        // the subqueries of a clause take their outer values from its input
+  bool qualified_name_skips_with = version >= 2;    // public.name is never a WITH query
+  bool target_types_skip_with = version >= 2;       // INSERT's column types do not apply to WITH queries
+  bool keeps_unmatched_regexp_rows = version >= 2;  // in a LEFT JOIN with regexp_matches()
+  bool set_functions_remove_key = version >= 2;     // in the select list of a grouped query
+  bool detects_ambiguous_null_key = version >= 2;   // of a FULL JOIN
+  bool adds_window_to_key = version >= 2;           // if windows overlap
+  bool sets_table_retention = version >= 2;         // the topic of a table without a key does not use the broker's default
 
   bool has_unicode_initcap = version >= 3;  // words end at Unicode's punctuation marks and symbols
 
-  bool guards_variance_underflow = version >= 4;   // the result is 0 instead of an error
-  bool rejects_mixed_array_values = version >= 4;  // an array and jsonb in one column of VALUES
+  bool guards_variance_underflow = version >= 4;  // the result is 0 instead of an error
 
   bool has_step_methods = version >= 5;             // optimizer/physical_plan.h; also derives keys and limits windows
   bool has_zone_names = version >= 5;               // such as 'Europe/Berlin'
@@ -56,14 +53,11 @@ struct PlannerRules {
   bool lists_view_watermarks = version >= 6;     // weir.views has the watermark columns
   bool has_calendar_windows = version >= 6;      // months and offsets; short windows follow every change of a zone's clock
   bool has_infinite_times = version >= 6;        // text and numbers convert to 'infinity'; date - date and age() can fail
-  bool has_user_functions = version >= 6;        // also TRY_CAST and the SHA-2 functions
   bool has_view_order = version >= 6;            // and column lists
-  bool has_row_patterns = version >= 6;          // MATCH_RECOGNIZE
   bool follows_schemas = version >= 6;           // fields are followed through versions; an Avro union of records has columns
   bool has_window_aggregates = version >= 6;     // all aggregates accept OVER, and collect their values in the window's order
   bool closes_window_functions = version >= 6;   // EMIT ON WINDOW CLOSE accepts functions that are ordered by event time
   bool has_exact_variance = version >= 6;        // the squares of floating-point values are not rounded
-  bool has_named_sink_keys = version >= 6;       // the option `key`
   bool has_portable_math = version >= 6;         // instead of columnar/functions/math_v1.h
   bool keeps_literals_untyped = version >= 6;    // in the select list of a grouped query, until a set operation gives them a type
   bool has_wide_json_numbers = version >= 6;     // jsonb numbers such as 1e40 are sorted and cast by value; also < for jsonb[]
@@ -71,9 +65,20 @@ struct PlannerRules {
   bool has_window_chunks = version >= 6;         // streams/ops/rank/over_chunk.h
   bool casts_array_elements = version >= 6;      // in ARRAY[...]::type[], each by itself
   bool replays_expiring_windows = version >= 6;  // a sink inlines the views that have them
-  bool has_forced_drop = version >= 6;           // DROP ... FORCE
-  bool has_table_changes = version >= 6;         // added columns, indexes on tables, and ASC or DESC in an index
 
+  // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
+  // release cannot load. No stored object depends on that rejection.
+  bool has_user_functions = version >= 6;   // also TRY_CAST and the SHA-2 functions
+  bool has_row_patterns = version >= 6;     // MATCH_RECOGNIZE
+  bool has_named_sink_keys = version >= 6;  // the option `key`
+  bool has_forced_drop = version >= 6;      // DROP ... FORCE
+  bool has_table_changes = version >= 6;    // added columns, indexes on tables, and ASC or DESC in an index
+
+  // Rules that only add a check: an earlier version accepts the statement, so that its stored objects still load.
+  bool limits_planning = version >= 2;                // planning_budget.h, and the size of constants
+  bool rejects_outer_aggregates = version >= 2;       // an aggregate of only the outer query's columns
+  bool checks_function_join_constant = version >= 2;  // a LEFT JOIN with a function rejects ON false and ON NULL
+  bool rejects_mixed_array_values = version >= 4;     // an array and jsonb in one column of VALUES
   // A stored function stays valid if a later version has a built-in function of the same name.
   bool reserves_function_names = version == kPlannerVersion;
 };
