@@ -6,6 +6,7 @@
 #include "weir/connect/context.h"
 #include "weir/engine/change_notifier.h"
 #include "weir/engine/engine.h"
+#include "weir/engine/member_support.h"
 #include "weir/engine/query_pool.h"
 #include "weir/engine/registry_client.h"
 #include "weir/runtime/worker_pool.h"
@@ -18,6 +19,7 @@ namespace weir::engine {
 struct EngineContext {
   // Returns a deadline `time_max` from now, with a stop token that is triggered when the engine stops.
   client::Patience patience(Duration time_max) const { return {Deadline::at(env.executor.now() + time_max), stop.token()}; }
+  MemberSupport member_support() const { return MemberSupport::of(options.membership, placed_state_level); }
 
   runtime::Environment& env;
   client::Cluster& cluster;
@@ -30,8 +32,7 @@ struct EngineContext {
   ChangeNotifier notifier = {};
   RegistryClient schemas{*this};
   runtime::StopSource stop = {};
-  uint64_t state_level = 0;         // of the last placement; see streams::JobOptions::reader_level
-  bool has_earlier_member = false;  // the last placement includes a process of release 0.3.0
+  std::optional<uint64_t> placed_state_level = {};  // of the last placement that had members
 };
 
 }  // namespace weir::engine

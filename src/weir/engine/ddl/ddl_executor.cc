@@ -118,13 +118,6 @@ std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& pl
       name, create->sink.topic);
 }
 
-// A node of an earlier release could neither start the job of a later planner version nor change the catalog.
-int common_planner(const EngineContext& context) {
-  const std::optional<ClusterMembership>& cluster = context.options.membership;
-  if (!cluster) return context.has_earlier_member ? kUnannouncedPlannerVersion : sql::kPlannerVersion;
-  return cluster->shares_objects ? cluster->planner_version : sql::kPlannerVersion;
-}
-
 // Whether retention or DeleteRecords has removed records. True if that cannot be determined.
 Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
   const Result<std::vector<client::TopicPtr>> found = co_await cluster->refresh({topic}, patience);
@@ -263,8 +256,8 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
     if (change != nullptr && !change->from.empty() && deployment_->has_separate_nodes())
       added.warning = "only objects on this node were reassigned; run the statement on the other nodes too";
   }
-  WEIR_CO_CHECK(
-      report_forced_drops(checked.prepared, is_restricted ? seen : checked.prepared, common_planner(context_), checked.results));
+  WEIR_CO_CHECK(report_forced_drops(checked.prepared, is_restricted ? seen : checked.prepared,
+                                    context_.member_support().planner_version, checked.results));
   co_return checked;
 }
 
@@ -323,7 +316,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
     const sql::PlanningCancelScope cancel(options.request->is_cancelled);
     Result<ChangePlan> planned = plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000,
-                                             common_planner(context_), rest.stopped);
+                                             context_.member_support().planner_version, rest.stopped);
     // Objects whose planning was canceled appear invalid, so the plan must be discarded.
     WEIR_CHECK(sql::PlanningCancelScope::check());
     return planned;
@@ -345,7 +338,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
-  WEIR_CO_CHECK(check_table_changes(change, common_planner(context_)));
+  WEIR_CO_CHECK(check_table_changes(change, context_.member_support().planner_version));
   WEIR_CO_CHECK(deployment_->check(change));
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);

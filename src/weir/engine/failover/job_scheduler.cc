@@ -68,10 +68,7 @@ Task<void> JobScheduler::run(JobScheduler* self) {
   while (!self->stop_.stop_requested()) {
     self->woken_.reset();
     std::erase_if(self->replicas_, [](const auto& one) { return one.second->is_finished(); });
-    if (!self->placement().members.empty()) {
-      self->context_.state_level = self->placement().state_level;
-      self->context_.has_earlier_member = self->placement().state_level == 0;
-    }
+    if (!self->placement().members.empty()) self->context_.placed_state_level = self->placement().state_level;
     self->release_memory();
     if (self->services_.catalog.latest().objects_revision == self->services_.objects_revision) self->update_targets();
     self->report();

@@ -83,7 +83,7 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
                               .spill_max = context.options.spill_max,
                               .state_topic = std::move(storage.topic),
                               .keeps_only_results = storage.keeps_only_results,
-                              .reader_level = [&context] { return context.state_level; }};
+                              .reader_level = [&context] { return context.member_support().state_level; }};
   options.snapshots = &context.snapshots;
   options.planted = context.options.planted;
   if (!inputs_.is_empty()) options.inputs = &inputs_;

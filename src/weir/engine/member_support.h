@@ -1,0 +1,27 @@
+// The versions that all processes with a shared catalog support. During a rolling upgrade, no process stores a later one.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "weir/engine/cluster_membership.h"
+
+namespace weir::engine {
+
+struct MemberSupport {
+  // `cluster` is empty in a SQL process without a broker. `placed_level` is the placement's state level; empty before the first.
+  static MemberSupport of(const std::optional<ClusterMembership>& cluster, std::optional<uint64_t> placed_level) {
+    MemberSupport support{.state_level = placed_level.value_or(kUnannouncedStateLevel)};
+    if (cluster && cluster->shares_objects) support.planner_version = cluster->planner_version;
+    // Only brokers announce a planner version. Other processes recognize release 0.3.0 by its lack of a state level.
+    if (!cluster && placed_level == kUnannouncedStateLevel) support.planner_version = kUnannouncedPlannerVersion;
+    return support;
+  }
+
+  static constexpr uint64_t kUnannouncedStateLevel = 0;
+
+  int planner_version = sql::kPlannerVersion;  // an earlier release can neither run a later version's job nor change its catalog
+  uint64_t state_level = kUnannouncedStateLevel;  // see streams::JobOptions::reader_level
+};
+
+}  // namespace weir::engine
