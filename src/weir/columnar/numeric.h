@@ -30,6 +30,7 @@ struct Numeric {
     return {static_cast<uint64_t>(units), static_cast<int64_t>(units >> 64), scale};
   }
 };
+static_assert(sizeof(Numeric) == 24, "stored format");
 
 enum class NumericFault : uint8_t { kOverflow, kDivisionByZero };
 using NumericResult = std::expected<Numeric, NumericFault>;

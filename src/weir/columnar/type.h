@@ -68,6 +68,7 @@ struct Interval {
   int32_t days = 0;
   int64_t microseconds = 0;
 };
+static_assert(sizeof(Interval) == 16, "stored format");
 
 // The bytes per value in Column::fixed; 0 for types stored in the heap.
 size_t fixed_width(TypeKind kind);

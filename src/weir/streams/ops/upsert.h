@@ -45,6 +45,7 @@ class Upsert final : public Operator {
 
     bool is_superseded_by(const Version& other) const;
   };
+  static_assert(sizeof(Version) == 16, "stored format");
   static constexpr size_t kTombstonesBeforeSweep = 1024;
 
   Version version_of(const Batch& delta, uint32_t row) const;

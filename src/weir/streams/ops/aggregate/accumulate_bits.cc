@@ -37,6 +37,7 @@ class BitCounts final : public Accumulator {
     int64_t values;
     std::array<int64_t, 64> with_bit;
   };
+  static_assert(sizeof(State) == 520, "stored format");
   bool is_and_;
   bool is_or_;
 };

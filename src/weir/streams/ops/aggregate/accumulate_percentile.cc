@@ -84,6 +84,7 @@ class PercentileCursor final : public Accumulator {
     int32_t changes;  // since the cursor was moved
     int32_t has_cursor;
   };
+  static_assert(sizeof(State) == 24, "stored format");
   struct Found {
     std::string_view key;
     CountedCells::Entry entry;  // its cell is empty if there is no such value

@@ -61,6 +61,7 @@ class RunningExtreme final : public Accumulator {
     char bytes[sizeof(T)];  // bytes avoid padding for alignment
     bool has_value;
   };
+  static_assert(sizeof(State) == sizeof(T) + 1, "stored format");
 
   void offer(State& state, const T& value) const {
     if (state.has_value && !(is_max_ ? is_below(state.value(), value) : is_below(value, state.value()))) return;

@@ -86,6 +86,7 @@ class ExactVariance final : public Accumulator {
     int64_t count = 0;
     FloatSum x, xx;
   };
+  static_assert(sizeof(State) == 600, "stored format");
   bool is_population_;
 };
 
@@ -136,6 +137,7 @@ class ExactPairSums final : public Accumulator {
     int64_t nonfinite_pairs = 0;
     FloatSum x, y, xx, yy, xy;
   };
+  static_assert(sizeof(State) == 1496, "stored format");
 
   static double element(std::string_view pair, size_t index) {
     constexpr size_t kCellBytes = 1 + sizeof(double);  // columnar/row.h

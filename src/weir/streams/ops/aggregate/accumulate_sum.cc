@@ -35,6 +35,7 @@ class IntegerSum {
   uint64_t low_ = 0;  // two halves avoid 16-byte alignment
   int64_t high_ = 0;
 };
+static_assert(sizeof(IntegerSum) == 16, "stored format");
 
 // Sums months, days and time separately, because a month has no fixed length.
 class IntervalSum {
@@ -59,6 +60,7 @@ class IntervalSum {
  private:
   IntegerSum months_, days_, time_;
 };
+static_assert(sizeof(IntervalSum) == 48, "stored format");
 
 class NoResult {
  public:
@@ -146,6 +148,7 @@ class SumOf final : public Accumulator {
     int64_t count;
     Sum sum;
   };
+  static_assert(sizeof(State) == 8 + sizeof(Sum), "stored format");
   Type type_;
   bool is_average_;
 };

@@ -63,6 +63,7 @@ class TruthCount final : public Accumulator {
     int64_t are_true;
     int64_t are_false;
   };
+  static_assert(sizeof(State) == 16, "stored format");
   bool is_and_;
 };
 

@@ -29,6 +29,7 @@ class DecimalSum {
   uint64_t words_[4] = {};  // two's complement, low word first
   int64_t scale_ = 0;
 };
+static_assert(sizeof(DecimalSum) == 40, "stored format");
 
 // A sum of decimals with retractions. Its scale is the largest scale of the remaining values.
 class RetractableDecimalSum {
@@ -44,6 +45,7 @@ class RetractableDecimalSum {
   DecimalSum sum_;
   int64_t count_by_scale_[columnar::kNumericScaleMax + 1] = {};  // the number of values of each scale
 };
+static_assert(sizeof(RetractableDecimalSum) == 352, "stored format");
 
 // A sum of doubles in fixed point: one bit for every bit position of a double, and 64 more for carries.
 class FloatSum {
@@ -60,5 +62,6 @@ class FloatSum {
   int64_t infinities_[2] = {};   // the counts of positive and negative infinities
   int64_t nans_ = 0;
 };
+static_assert(sizeof(FloatSum) == 296, "stored format");
 
 }  // namespace weir::streams

@@ -31,12 +31,14 @@ struct [[gnu::packed]] SortedTopNCount {
   int64_t copies = 0;
   uint32_t order_size = 0;
 };
+static_assert(sizeof(SortedTopNCount) == 12, "stored format");
 
 struct [[gnu::packed]] SortedTopNHead {
   TimestampUs latest = kNoTime;
   int64_t added = 0;        // append-only input: the rows that were stored since the cutoff was set
   bool has_cutoff = false;  // rows with a greater key of ORDER BY are beyond the limit
 };
+static_assert(sizeof(SortedTopNHead) == 17, "stored format");
 
 template <typename Prefix>
 Prefix top_n_prefix_of(std::string_view row) {

@@ -111,6 +111,7 @@ class SessionGroup final : public Operator {
     uint16_t is_hidden = 0;   // TTL: the key has a later session, or this one has expired
     uint16_t is_removed = 0;  // it is about to be erased
   };
+  static_assert(sizeof(Header) == 24, "stored format");
   struct Touched {
     Header before;
     std::string_view others;  // the encoded values; valid until the end of the batch

@@ -148,6 +148,7 @@ class SlicedGroup final : public Operator {
     uint32_t prefix_size = 0;  // of the other keys in the table key
     uint32_t touched = 0;      // its index in keys_ plus 1; 0 between epochs, and with EMIT ON WINDOW CLOSE
   };
+  static_assert(sizeof(Header) == 24, "stored format");
   // Consecutive windows of one key that remain to be emitted.
   struct Run {
     std::string prefix;
