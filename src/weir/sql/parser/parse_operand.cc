@@ -278,7 +278,7 @@ Result<ExprPtr> parse_cast(TokenStream& in, ParseState& state) {
   WEIR_CHECK(in.expect_words("as"));
   WEIR_TRY(expr->type, parse_type_name(in));
   // The printed form of INTERVAL '1' HOUR.
-  const bool is_literal = !expr->has_first && expr->operands[0]->kind == Expr::Kind::kString && !expr->type.is_array;
+  const bool is_literal = !expr->is_try_cast() && expr->operands[0]->kind == Expr::Kind::kString && !expr->type.is_array;
   if (is_literal && expr->type.name == "interval" && is_unit(in.peek())) expr->type.parameters.push_back(in.take().text);
   WEIR_CHECK(in.expect_symbol(")"));
   return finish_expr(in, std::move(expr));

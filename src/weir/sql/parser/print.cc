@@ -89,7 +89,7 @@ std::string print_infix(const Expr& expr) {
 std::string print_case(const Expr& expr) {
   std::string out = "CASE";
   size_t at = 0;
-  if (expr.has_first) out += " " + print(*expr.operands[at++]);
+  if (expr.has_test_value()) out += " " + print(*expr.operands[at++]);
   for (; at + 1 < expr.operands.size(); at += 2) {
     out += fmt::format(" WHEN {} THEN {}", print(*expr.operands[at]), print(*expr.operands[at + 1]));
   }
@@ -119,10 +119,10 @@ std::string print_call(const Expr& expr) {
     const std::string last = expr.operands.size() > 2 ? ":" + print(*expr.operands[2]) : "";
     return fmt::format("({})[{}{}]", print(*expr.operands[0]), print(*expr.operands[1]), last);
   }
-  if (columnar::keyword_category(name) == columnar::KeywordCategory::kReserved && expr.operands.empty() && !expr.has_first)
+  if (columnar::keyword_category(name) == columnar::KeywordCategory::kReserved && expr.operands.empty() && !expr.is_star_call())
     return name;  // current_user
   std::string out = (columnar::keyword_category(name) == columnar::KeywordCategory::kUnreserved ? print_name(name) : name) + "(";
-  if (expr.has_first) out += "*";
+  if (expr.is_star_call()) out += "*";
   if (expr.is_distinct) out += "DISTINCT ";
   out += print_list(expr.operands);
   if (!expr.order.empty())
@@ -182,7 +182,8 @@ std::string print(const Expr& expr) {
     case Kind::kNumber: return expr.words[0].text;
     case Kind::kString: return print_string(expr.words[0].text);
     case Kind::kCast:
-      return fmt::format("{}CAST({} AS {})", expr.has_first ? "TRY_" : "", print(*expr.operands[0]), print_type_name(expr.type));
+      return fmt::format("{}CAST({} AS {})", expr.is_try_cast() ? "TRY_" : "", print(*expr.operands[0]),
+                         print_type_name(expr.type));
     case Kind::kInfix:
     case Kind::kAnd:
     case Kind::kOr: return print_infix(expr);
@@ -199,8 +200,8 @@ std::string print(const Expr& expr) {
     case Kind::kCase: return print_case(expr);
     case Kind::kCall: return print_call(expr);
     case Kind::kQuantified:
-      return fmt::format("({} {} {} ({}))", print(*expr.operands[0]), expr.words[0].text, expr.has_first ? "ALL" : "ANY",
-                         print(*expr.operands[1]));
+      return fmt::format("({} {} {} ({}))", print(*expr.operands[0]), expr.words[0].text,
+                         expr.compares_with_all() ? "ALL" : "ANY", print(*expr.operands[1]));
     case Kind::kField: return fmt::format("({}).{}", print(*expr.operands[0]), print_name(expr.words[0].text));
     case Kind::kRow: return fmt::format("({})", print_list(expr.operands));
     case Kind::kGroupingSets:

@@ -50,7 +50,7 @@ struct Expr {
     kNumber,     // words[0]
     kString,     // words[0]
     kParameter,  // words[0]: its number
-    kCast,       // operands[0] as `type`; has_first is set for TRY_CAST
+    kCast,       // operands[0] as `type`
     kInfix,      // operands joined by the operators in `words`, left-associative
     kPrefix,     // words[0] before operands[0]
     kAnd,
@@ -61,9 +61,9 @@ struct Expr {
     kLike,          // words[0]: like, ilike, similar; operands: value, pattern, optional escape character
     kBetween,       // value, low, high
     kIn,            // value, then the list
-    kCase,          // operands: the test value if has_first, then WHEN/THEN pairs, then the ELSE result if has_last
-    kCall,          // words: the function name; has_first is set for f(*)
-    kQuantified,    // words[0]: the operator; operands: value, array; has_first is set for ALL
+    kCase,          // operands: the test value if has_test_value(), then WHEN/THEN pairs, then the ELSE result if has_last
+    kCall,          // words: the function name
+    kQuantified,    // words[0]: the operator; operands: value, array
     kField,         // words[0]: a field of operands[0]
     kRow,           // (a, b): in comparisons and grouping sets only
     kGroupingSets,  // in GROUP BY only; words[0]: sets, rollup, cube
@@ -73,10 +73,17 @@ struct Expr {
     kInQuery,     // value IN (query), = ANY (query), <> ALL (query)
     kArrayQuery,  // ARRAY(SELECT ...)
   };
+
+  bool is_try_cast() const { return kind == Kind::kCast && has_first; }
+  bool has_test_value() const { return kind == Kind::kCase && has_first; }           // CASE x WHEN ...
+  bool is_star_call() const { return kind == Kind::kCall && has_first; }             // f(*)
+  bool compares_with_all() const { return kind == Kind::kQuantified && has_first; }  // ALL (array), not ANY (array)
+  bool is_default() const { return kind == Kind::kNull && has_first; }               // SET column = DEFAULT
+
   Kind kind = Kind::kNull;
   bool is_negated = false;  // NOT IN, IS NOT NULL
   bool is_distinct = false;
-  bool has_first = false;  // the meaning depends on `kind`; see above
+  bool has_first = false;  // set by the parser, and read only through the functions above
   bool has_last = false;   // the meaning depends on `kind`; see above
   uint32_t depth = 1;
   Span at;  // the whole expression

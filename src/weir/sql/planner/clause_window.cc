@@ -237,7 +237,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   const Identifier& name = expr.words[0];
   Function& function = window.function;
   const auto known = std::ranges::find(kFunctions, name.text, &WindowFunctionEntry::name);
-  if (expr.operands.size() < known->arguments_min || expr.operands.size() > known->arguments_max || expr.has_first) {
+  if (expr.operands.size() < known->arguments_min || expr.operands.size() > known->arguments_max || expr.is_star_call()) {
     return text.error_at(
         name.at, SqlState::kUndefinedFunction,
         fmt::format("function {} requires {} to {} arguments", name.text, known->arguments_min, known->arguments_max));

@@ -158,14 +158,14 @@ Result<ExpressionPtr> Binder::filter_of(const Expr& expr) {
 Result<Aggregate> Binder::aggregate_of(const Expr& expr) {
   const Identifier& name = expr.words[0];
   if (is_extended_aggregate_name(name.text)) return bind_extended_aggregate(*this, expr);
-  if (expr.operands.size() > 1 || (expr.operands.empty() && !expr.has_first)) {
+  if (expr.operands.size() > 1 || (expr.operands.empty() && !expr.is_star_call())) {
     const bool lacks_star = name.text == "count" && expr.operands.empty();
     return text_.error_at(name.at, lacks_star ? SqlState::kWrongObjectType : SqlState::kUndefinedFunction,
                           fmt::format("function {} requires exactly one argument", name.text),
                           name.text == "count" ? "use count(*) to count rows" : "");
   }
   ExpressionPtr argument;
-  if (!expr.has_first) {
+  if (!expr.is_star_call()) {
     WEIR_TRY(argument, name.text == "count" ? json_operand(*expr.operands[0]) : bind(*expr.operands[0]));
   }
   WEIR_TRY(ExpressionPtr filter, filter_of(expr));

@@ -154,7 +154,7 @@ Result<ExpressionPtr> Binder::cast_operand(const Expr& expr, const Type& type) {
 
 Result<ExpressionPtr> Binder::cast(const Expr& expr) {
   const Expr& operand = *expr.operands[0];
-  const bool is_try = expr.has_first;
+  const bool is_try = expr.is_try_cast();
   if (is_try && !FunctionScope::current_rules().has_user_functions)
     return text_.error_at(expr.at, SqlState::kFeatureNotSupported, "TRY_CAST is not supported");
   if (!is_try && context_ != nullptr && !columnar::find_type_kind(expr.type.name) && expr.type.parameters.empty()) {
@@ -233,7 +233,7 @@ Result<ExpressionPtr> Binder::function(const Expr& expr) {
                                         : fmt::format("set-returning functions are not allowed in {}", clause_),
                           "move it to the FROM clause");
   }
-  if (expr.has_first)
+  if (expr.is_star_call())
     return text_.error_at(name.at, SqlState::kUndefinedFunction, fmt::format("function {}(*) does not exist", name.text),
                           "did you mean \"count(*)\"?");
   if (expr.is_distinct)

@@ -131,7 +131,7 @@ Result<ExpressionPtr> Binder::bind_node(const Expr& expr) {
       WEIR_TRY(std::vector<ExpressionPtr> sides, bind_all(expr.operands));
       return locate_error(
           expr, expr.words[0].at,
-          columnar::make_quantified(expr.words[0].text, std::move(sides[0]), std::move(sides[1]), expr.has_first));
+          columnar::make_quantified(expr.words[0].text, std::move(sides[0]), std::move(sides[1]), expr.compares_with_all()));
     }
     case Kind::kField: return field(expr);
     case Kind::kRow:
@@ -303,10 +303,10 @@ Result<ExpressionPtr> Binder::in(const Expr& expr) {
 Result<ExpressionPtr> Binder::case_of(const Expr& expr) {
   WEIR_TRY(const std::vector<ExpressionPtr> operands, bind_all(expr.operands));
   std::vector<columnar::CaseBranch> branches;
-  size_t at = expr.has_first ? 1 : 0;
+  size_t at = expr.has_test_value() ? 1 : 0;
   for (; at + 1 < operands.size(); at += 2) {
     ExpressionPtr condition = operands[at];
-    if (expr.has_first) {
+    if (expr.has_test_value()) {
       WEIR_TRY(condition, call(expr, expr.operands[at]->at, "=", {operands[0], condition}));
     }
     branches.push_back({std::move(condition), operands[at + 1]});

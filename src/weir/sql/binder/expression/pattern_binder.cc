@@ -69,7 +69,8 @@ Result<ExpressionPtr> PatternBinder::bind_pattern_call(const Expr& expr, Binder&
   constexpr std::string_view kNavigations[] = {"first",      "last",         "prev",           "next",
                                                "classifier", "match_number", "match_proctime", "match_rowtime"};
   const Identifier& name = expr.words[0];
-  const bool is_navigation = is_among(kNavigations, name.text) && !expr.has_first && !expr.is_distinct && expr.filter == nullptr;
+  const bool is_navigation =
+      is_among(kNavigations, name.text) && !expr.is_star_call() && !expr.is_distinct && expr.filter == nullptr;
   if (&expr == aggregate_call_ || (!is_navigation && !is_aggregate_name(name.text))) return nullptr;
   std::set<size_t> copies;
   collect_copies(expr, copies);

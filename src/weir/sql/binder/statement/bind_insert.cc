@@ -286,7 +286,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const UpdateSta
   for (size_t i = 0; i < stored; ++i) rows.columns.push_back(column_of(found, set.size() + i));
   for (size_t i = 0; i < set.size(); ++i) {
     const Expr& expr = *statement.query.query.items[i].value;
-    if (expr.kind == Expr::Kind::kNull && expr.has_first) {  // DEFAULT
+    if (expr.is_default()) {
       Result<columnar::Value> value = default_value(table->table->defaults[set[i]], schema.fields[set[i]], text);
       if (!value) return fail(without_position(value.error()));
       rows.columns[set[i]] = columnar::make_literal(std::move(*value));
