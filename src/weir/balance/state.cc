@@ -1,11 +1,12 @@
 #include "weir/balance/state.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
+#include "weir/base/text.h"
 
 namespace weir::balance {
 namespace {
@@ -26,11 +27,9 @@ class Fields {
   }
   template <typename Number>
   Number number() {
-    const std::string_view text = word();
-    Number value = -1;
-    const char* const end = text.data() + text.size();
-    is_valid_ = is_valid_ && std::from_chars(text.data(), end, value).ptr == end && value >= 0;
-    return value;
+    const auto value = parse_integer<Number>(word(), {.min = 0});
+    is_valid_ = is_valid_ && value;
+    return value.value_or(-1);
   }
   int64_t bytes() { return std::min(number<int64_t>(), DiskReport::kBytesMax); }
   std::vector<BrokerId> brokers() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <utility>
 #include <vector>
@@ -78,6 +79,19 @@ std::string_view trim(std::string_view text, std::string_view characters) {
   if (begin == std::string_view::npos) return text.substr(text.size());
   return text.substr(begin, text.find_last_not_of(characters) + 1 - begin);
 }
+
+template <typename Integer>
+std::optional<Integer> parse_integer(std::string_view text, IntegerRules<Integer> rules) {
+  Integer number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, rules.base);
+  if (error != std::errc() || end != text.data() + text.size() || number < rules.min || number > rules.max) return std::nullopt;
+  return number;
+}
+template std::optional<int16_t> parse_integer(std::string_view, IntegerRules<int16_t>);
+template std::optional<int32_t> parse_integer(std::string_view, IntegerRules<int32_t>);
+template std::optional<int64_t> parse_integer(std::string_view, IntegerRules<int64_t>);
+template std::optional<uint32_t> parse_integer(std::string_view, IntegerRules<uint32_t>);
+template std::optional<uint64_t> parse_integer(std::string_view, IntegerRules<uint64_t>);
 
 size_t edit_distance(std::string_view a, std::string_view b) {
   // Rows i - 2, i - 1 and i of the table of distances between prefixes.

@@ -1,8 +1,9 @@
-// String helpers that do not depend on the locale: ASCII case, trimming, spelling suggestions and base64. All are pure.
+// String helpers that do not depend on the locale: ASCII case, trimming, integers, spelling suggestions and base64. All are pure.
 // codec/unicode.h covers characters outside ASCII.
 #pragma once
 
 #include <cstddef>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,18 @@ bool equals_ignore_case(std::string_view a, std::string_view b);
 inline constexpr std::string_view kAsciiWhitespace = " \t\n\v\f\r";
 // `text` without the leading and trailing bytes that occur in `characters`.
 std::string_view trim(std::string_view text, std::string_view characters = kAsciiWhitespace);
+
+template <typename Integer>
+struct IntegerRules {
+  Integer min = std::numeric_limits<Integer>::min();
+  Integer max = std::numeric_limits<Integer>::max();
+  int base = 10;
+};
+
+// Parses all of `text`, as in parse_integer<int32_t>(text, {.min = 1}). Returns nullopt unless it is a number within the bounds,
+// written as digits with an optional "-" for a signed type: no "+", "0x" or whitespace. text.cc lists the types.
+template <typename Integer>
+std::optional<Integer> parse_integer(std::string_view text, IntegerRules<Integer> rules = {});
 
 // The number of insertions, deletions, substitutions and transpositions of adjacent bytes that turn `a` into `b` (the optimal
 // string alignment distance). Takes O(a.size() * b.size()) time.

@@ -17,6 +17,28 @@ TEST(Text, case_conversion_is_ascii_only) {
   EXPECT_FALSE(equals_ignore_case("[", "{"));
 }
 
+// Property: the whole text must be one number. Fails if a prefix, a plus sign or whitespace is accepted.
+TEST(Text, parse_integer_takes_the_whole_text) {
+  EXPECT_EQ(parse_integer<int32_t>("007"), 7);
+  EXPECT_EQ(parse_integer<int32_t>("-12"), -12);
+  EXPECT_EQ(parse_integer<uint32_t>("fF", {.base = 16}), 255U);
+  EXPECT_FALSE(parse_integer<uint32_t>("0xff", {.base = 16}));
+  for (const std::string_view text : {"", "-", "+1", " 1", "1 ", "1x", "1.0", "1e3", "ff"})
+    EXPECT_FALSE(parse_integer<int64_t>(text)) << text;
+}
+
+// Property: both bounds are inclusive, and default to the range of the type. Fails if a number wraps around.
+TEST(Text, parse_integer_checks_the_range) {
+  EXPECT_EQ(parse_integer<int32_t>("1", {.min = 1, .max = 3}), 1);
+  EXPECT_EQ(parse_integer<int32_t>("3", {.min = 1, .max = 3}), 3);
+  EXPECT_FALSE(parse_integer<int32_t>("0", {.min = 1, .max = 3}));
+  EXPECT_FALSE(parse_integer<int32_t>("4", {.min = 1, .max = 3}));
+  EXPECT_EQ(parse_integer<int64_t>("-9223372036854775808"), INT64_MIN);
+  EXPECT_EQ(parse_integer<uint64_t>("18446744073709551615"), UINT64_MAX);
+  EXPECT_FALSE(parse_integer<int16_t>("32768"));
+  EXPECT_FALSE(parse_integer<uint64_t>("-0"));
+}
+
 // Property: trim removes the given characters from both ends only. Fails on a blank string or if inner spaces are lost.
 TEST(Text, trim_removes_both_ends) {
   EXPECT_EQ(trim(" \t a b\r\n"), "a b");

@@ -1,10 +1,10 @@
 // weir alert list, weir alert show.
 #include <algorithm>
-#include <charconv>
 #include <cstdio>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/command/command.h"
 #include "weir/command/node_client.h"
 #include "weir/command/table.h"
@@ -72,9 +72,8 @@ std::string text_of_field(const codec::JsonValue& object, std::string_view name)
 // Formats a field that holds milliseconds since 1970. Callers use the former field names, which older nodes also send.
 std::string time_of_field(const codec::JsonValue& object, std::string_view name) {
   const std::string text = text_of_field(object, name);
-  int64_t ms = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  return error == std::errc() && end == text.data() + text.size() ? iso_text(TimestampMs(ms)) : text;
+  const auto ms = parse_integer<TimestampMs>(text);
+  return ms ? iso_text(*ms) : text;
 }
 
 std::string row_text(const codec::JsonValue& firing) {

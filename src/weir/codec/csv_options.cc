@@ -1,7 +1,6 @@
 #include "weir/codec/csv_options.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
@@ -40,8 +39,8 @@ Result<void> CsvOptions::set(std::string_view name, std::string_view value) {
     else
       return invalid("utf-8, utf-16 or windows-1252; convert other encodings with iconv");
   } else if (name == "skip-lines") {
-    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), skip_lines.emplace());
-    if (error != std::errc() || end != value.data() + value.size()) return invalid("a number of lines");
+    skip_lines = parse_integer<uint64_t>(value);
+    if (!skip_lines) return invalid("a number of lines");
   } else {
     WEIR_ASSERT(name == "columns" || name == "text-columns", name);
     std::vector<std::string>& names = name == "columns" ? columns : text_columns;

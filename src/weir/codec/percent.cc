@@ -1,8 +1,8 @@
 #include "weir/codec/percent.h"
 
-#include <charconv>
-
 #include <fmt/core.h>
+
+#include "weir/base/text.h"
 
 namespace weir::codec {
 
@@ -27,10 +27,9 @@ std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_s
       continue;
     }
     const std::string_view digits = text.substr(i + 1, 2);
-    unsigned value = 0;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-    if (digits.size() < 2 || error != std::errc() || end != digits.data() + 2) return std::nullopt;
-    out += static_cast<char>(value);
+    const auto value = parse_integer<uint32_t>(digits, {.base = 16});
+    if (digits.size() < 2 || !value) return std::nullopt;
+    out += static_cast<char>(*value);
     i += 2;
   }
   return out;

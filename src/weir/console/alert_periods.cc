@@ -1,11 +1,11 @@
 #include "weir/console/alert_periods.h"
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/view_routes.h"
@@ -20,10 +20,8 @@ constexpr size_t kPeriodsMax = 10'000;
 constexpr int64_t kAlertHeldBackMaxUs = 60'000'000;
 
 Result<int64_t> period_bound_us(std::string_view name, std::string_view text) {
-  int64_t ms = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  if (error == std::errc() && end == text.data() + text.size() && ms > INT64_MIN / 1000 && ms < INT64_MAX / 1000)
-    return ms * 1000;
+  const auto ms = parse_integer<int64_t>(text);
+  if (ms && *ms > INT64_MIN / 1000 && *ms < INT64_MAX / 1000) return *ms * 1000;
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be a number of milliseconds since 1970", name));
 }
 

@@ -1,10 +1,10 @@
 #include "weir/console/dashboard_routes.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/columnar/time/time_zone.h"
 #include "weir/console/live/dashboard_feeds.h"
@@ -27,10 +27,8 @@ Result<int64_t> range_milliseconds(const http::Field& parameter) {
   const std::string& text = parameter.value;
   const bool is_length = parameter.name == "last";
   if (is_length && text == "all") return 0;
-  int64_t ms = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-  const bool is_integer = error == std::errc() && end == text.data() + text.size();
-  if (is_integer && ms >= (is_length ? 1 : -kRangeBoundMaxMs) && ms <= kRangeBoundMaxMs) return ms;
+  if (const auto ms = parse_integer<int64_t>(text, {.min = is_length ? 1 : -kRangeBoundMaxMs, .max = kRangeBoundMaxMs}))
+    return *ms;
   return fail(ErrorCode::kInvalidArgument,
               fmt::format("{} must be {}, within 1,900 years, not \"{}\"", parameter.name,
                           is_length ? "all or a number of milliseconds" : "a number of milliseconds", text));

@@ -1,12 +1,12 @@
 #include "weir/console/firing_routes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <tuple>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/firing_query.h"
@@ -160,12 +160,11 @@ Task<http::Response> FiringRoutes::list(http::Request request) {
 
 Task<http::Response> FiringRoutes::get(http::Request request) {
   const std::string& text = request.path_value("id");
-  uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  if (error != std::errc() || end != text.data() + text.size()) {
+  const auto id = parse_integer<uint64_t>(text, {.base = 16});
+  if (!id) {
     co_return http::json_error(404, fmt::format("firing \"{}\" does not exist; GET /api/firings lists the ids", text));
   }
-  const auto firing = co_await engine_.firing(id);
+  const auto firing = co_await engine_.firing(*id);
   if (!firing) co_return http::json_error(firing.error());
   registry::SchemaReader schemas(cluster_);
   const RecordSource source{cluster_, schemas, budget_};

@@ -1,9 +1,8 @@
 #include "weir/console/view_routes.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/console/json.h"
 #include "weir/console/json_list.h"
@@ -78,9 +77,7 @@ std::string json_of_watermark(streams::TimestampUs watermark) {
 }  // namespace
 
 Result<size_t> parse_limit(std::string_view text, size_t maximum) {
-  size_t limit = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), limit);
-  if (error == std::errc() && end == text.data() + text.size() && limit <= maximum) return limit;
+  if (const auto limit = parse_integer<size_t>(text, {.max = maximum})) return *limit;
   return fail(ErrorCode::kInvalidArgument, fmt::format("limit must be an integer from 0 to {}, not \"{}\"", maximum, text));
 }
 

@@ -1,11 +1,12 @@
 #include "weir/http/ip_address.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+
+#include "weir/base/text.h"
 
 namespace weir::http {
 namespace {
@@ -43,13 +44,9 @@ std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {
   std::optional<IpBytes> address = parse_ip(text.substr(0, slash));
   if (!address) return std::nullopt;
   const int bits_max = is_ipv4(*address) ? kIpv4Bits : kAddressBits;
-  int bits = bits_max;
-  if (slash < text.size()) {
-    const char* const last = text.data() + text.size();
-    const auto [end, error] = std::from_chars(text.data() + slash + 1, last, bits);
-    if (error != std::errc() || end != last || bits < 0 || bits > bits_max) return std::nullopt;
-  }
-  return IpNetwork{.address = std::move(*address), .bits = kAddressBits - bits_max + bits};
+  const auto bits = slash < text.size() ? parse_integer<int>(text.substr(slash + 1), {.min = 0, .max = bits_max}) : bits_max;
+  if (!bits) return std::nullopt;
+  return IpNetwork{.address = std::move(*address), .bits = kAddressBits - bits_max + *bits};
 }
 
 bool IpNetwork::contains(std::string_view other) const {

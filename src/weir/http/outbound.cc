@@ -4,7 +4,6 @@
 #include "weir/http/ip_address.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <optional>
 
@@ -60,19 +59,12 @@ std::string plain_host(std::string_view host) {
   return ascii_lower(host);
 }
 
-std::optional<int> parse_number(std::string_view text, int max) {
-  int number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number < 0 || number > max) return std::nullopt;
-  return number;
-}
-
 // The normalized "host:port", or nullopt.
 std::optional<std::string> parse_endpoint(std::string_view word) {
   const size_t colon = word.rfind(':');
   if (colon == std::string_view::npos) return std::nullopt;
   const std::string_view host = word.substr(0, colon);
-  const auto port = parse_number(word.substr(colon + 1), 65535);
+  const auto port = parse_integer<int>(word.substr(colon + 1), {.min = 0, .max = 65535});
   const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
   if (!port || *port == 0) return std::nullopt;
   const std::string plain = plain_host(host);
@@ -107,7 +99,8 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
       rules.link_local_ = true;
     } else if (const auto address = parse_ip(word.substr(0, slash))) {
       const int before = is_ipv4(*address) ? 96 : 0;
-      const auto bits = slash == word.size() ? 128 - before : parse_number(word.substr(slash + 1), 128 - before);
+      const auto bits =
+          slash == word.size() ? 128 - before : parse_integer<int>(word.substr(slash + 1), {.min = 0, .max = 128 - before});
       if (!bits)
         return fail(ErrorCode::kInvalidArgument,
                     fmt::format("invalid rule \"{}\": expected a prefix length from 0 to {}", word, 128 - before));

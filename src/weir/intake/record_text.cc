@@ -1,7 +1,6 @@
 #include "weir/intake/record_text.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -18,13 +17,9 @@ std::optional<std::string> plain_text(std::string_view raw) {
   return raw.starts_with('"') ? text_of_string(raw) : std::string(raw);
 }
 
-Result<int64_t> parse_integer(std::string_view name, std::string_view raw, int64_t most) {
-  int64_t value = -1;
-  const auto [end, error] = std::from_chars(raw.data(), raw.data() + raw.size(), value);
-  if (error != std::errc() || end != raw.data() + raw.size() || value < 0 || value > most) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" must be an integer from 0 to {}, not {}", name, most, raw));
-  }
-  return value;
+Result<int64_t> parse_integer_member(std::string_view name, std::string_view raw, int64_t most) {
+  if (const auto value = parse_integer<int64_t>(raw, {.min = 0, .max = most})) return *value;
+  return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" must be an integer from 0 to {}, not {}", name, most, raw));
 }
 
 Result<void> read_headers(std::string_view raw, ParsedRecord& record) {
@@ -70,11 +65,11 @@ Result<ParsedRecord> read_envelope(std::string_view text, const std::vector<RawM
       WEIR_CHECK(read_headers(member.value, record));
     } else if (name == "partition") {
       if (member.value == "null") continue;
-      WEIR_TRY(const int64_t partition, parse_integer(name, member.value, INT32_MAX));
+      WEIR_TRY(const int64_t partition, parse_integer_member(name, member.value, INT32_MAX));
       record.partition = PartitionIndex(static_cast<int32_t>(partition));
     } else if (name == "timestamp") {
       if (member.value == "null") continue;
-      WEIR_TRY(const int64_t timestamp, parse_integer(name, member.value, INT64_MAX));
+      WEIR_TRY(const int64_t timestamp, parse_integer_member(name, member.value, INT64_MAX));
       record.timestamp = TimestampMs(timestamp);
     } else {
       return fail(

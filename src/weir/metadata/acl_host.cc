@@ -1,9 +1,9 @@
 #include "weir/metadata/acl_host.h"
 
 #include <algorithm>
-#include <charconv>
 #include <climits>
 
+#include "weir/base/text.h"
 #include "weir/metadata/client_limits.h"
 
 namespace weir::metadata {
@@ -64,11 +64,9 @@ std::optional<AclRange> parse_acl_range(std::string_view host) {
   const bool is_ipv6 = host.contains(':');
   if (is_ipv6 ? address->size() != kIpv6AddressBytes : !has_ipv4_digits(host.substr(0, slash), length)) return std::nullopt;
   if (is_ipv6 && length.starts_with('+')) length.remove_prefix(1);
-  int bits = 0;
-  const char* const last = length.data() + length.size();
-  const auto [end, error] = std::from_chars(length.data(), last, bits);
-  if (error != std::errc() || end != last || bits < 0 || bits > std::ssize(*address) * CHAR_BIT) return std::nullopt;
-  return AclRange{network_of(*address, static_cast<size_t>(bits)), static_cast<size_t>(bits)};
+  const auto bits = parse_integer<int64_t>(length, {.min = 0, .max = std::ssize(*address) * CHAR_BIT});
+  if (!bits) return std::nullopt;
+  return AclRange{network_of(*address, static_cast<size_t>(*bits)), static_cast<size_t>(*bits)};
 }
 
 bool acl_host_matches(std::string_view host, std::string_view client_address) {

@@ -1,12 +1,12 @@
 #include "weir/oauth/options.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "weir/auth/bearer.h"
 #include "weir/auth/jaas.h"
+#include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
 #include "weir/oauth/login_tokens.h"
 #include "weir/tls/options.h"
@@ -106,12 +106,11 @@ class IdentityReader {
     constexpr int64_t kMost = 24 * 3'600'000;
     const std::string text = option(name);
     if (text.empty()) return {};
-    int64_t ms = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), ms);
-    if (error != std::errc() || end != text.data() + text.size() || ms < 1 || ms > kMost) {
+    const auto ms = parse_integer<int64_t>(text, {.min = 1, .max = kMost});
+    if (!ms) {
       return bad_login(fmt::format("invalid value \"{}\" for {}: expected 1 to {} milliseconds", text, name, kMost));
     }
-    into = std::chrono::milliseconds(ms);
+    into = std::chrono::milliseconds(*ms);
     return {};
   }
 

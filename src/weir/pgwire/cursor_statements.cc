@@ -1,9 +1,8 @@
 #include "weir/pgwire/cursor_statements.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/pgwire/positions.h"
 #include "weir/pgwire/token_reader.h"
 
@@ -45,11 +44,8 @@ Result<FetchStatement> parse_fetch(std::string_view text) {
     fetch.count.reset();
   } else if (tokens.peek().kind == sql::TokenKind::kNumber) {
     const std::string& number = tokens.take().text;
-    uint64_t count = 0;
-    const auto [end, problem] = std::from_chars(number.data(), number.data() + number.size(), count);
-    if (problem != std::errc() || end != number.data() + number.size())
-      return fail(SqlState::kSyntaxError, fmt::format("\"{}\" is not a valid number of rows", number));
-    fetch.count = count;
+    fetch.count = parse_integer<uint64_t>(number);
+    if (!fetch.count) return fail(SqlState::kSyntaxError, fmt::format("\"{}\" is not a valid number of rows", number));
   } else if (!is_forward && !tokens.take_keywords("next")) {
     tokens.take_keywords("first");
   }

@@ -1,8 +1,8 @@
 #include "weir/pgwire/plan_cache.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "weir/base/text.h"
 #include "weir/base/utf8.h"
 #include "weir/columnar/expression/parameter.h"
 
@@ -27,10 +27,8 @@ std::optional<columnar::Value> typed_value(const ParameterText& text, const colu
   using columnar::TypeKind;
   if (!text) return columnar::Value{type, {}};
   if (type.kind == TypeKind::kBigint || type.kind == TypeKind::kInteger) {
-    int64_t whole = 0;
-    const char* const end = text->data() + text->size();
-    const bool is_plain = std::from_chars(text->data(), end, whole) == std::from_chars_result{end, std::errc()};
-    if (is_plain && (type.kind == TypeKind::kBigint || std::in_range<int32_t>(whole))) return columnar::Value{type, whole};
+    const auto whole = parse_integer<int64_t>(*text);
+    if (whole && (type.kind == TypeKind::kBigint || std::in_range<int32_t>(*whole))) return columnar::Value{type, *whole};
   }
   if (!is_utf8(*text)) return std::nullopt;
   if (type.kind == TypeKind::kText) return columnar::Value{type, *text};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/base/is_among.h"
+#include "weir/base/text.h"
 #include "weir/sql/parser/lexer.h"
 
 namespace weir::pgwire {
@@ -41,10 +42,7 @@ class ValuePositions {
 std::optional<std::string_view> cast_of_constant(const sql::Token& token) {
   if (token.kind == sql::TokenKind::kString) return "";
   if (token.kind != sql::TokenKind::kNumber) return std::nullopt;
-  int64_t whole = 0;
-  const char* const end = token.text.data() + token.text.size();
-  if (std::from_chars(token.text.data(), end, whole) == std::from_chars_result{end, std::errc()})
-    return std::in_range<int32_t>(whole) ? "::integer" : "::bigint";
+  if (const auto whole = parse_integer<int64_t>(token.text)) return std::in_range<int32_t>(*whole) ? "::integer" : "::bigint";
   return columnar::parse_numeric(token.text) ? "::numeric" : "::float8";
 }
 

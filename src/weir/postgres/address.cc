@@ -1,8 +1,8 @@
 #include "weir/postgres/address.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "weir/base/text.h"
 #include "weir/codec/percent.h"
 
 namespace weir::postgres {
@@ -84,11 +84,9 @@ Result<void> apply_url_parameter(ServerAddress& address, std::string_view name, 
     WEIR_TRY(address.session_target,
              url_choice<SessionTarget>(name, value, {"any", "read-write", "read-only", "primary", "standby", "prefer-standby"}));
   } else if (name == "connect_timeout") {
-    int seconds = 0;
-    const char* end = value.data() + value.size();
-    if (std::from_chars(value.data(), end, seconds).ptr != end || seconds < 1 || seconds > kConnectTimeoutSecondsMax)
-      return invalid_url("connect_timeout must be a number of seconds from 1 to 3600");
-    address.connect_timeout = std::chrono::seconds(seconds);
+    const auto seconds = parse_integer<int>(value, {.min = 1, .max = kConnectTimeoutSecondsMax});
+    if (!seconds) return invalid_url("connect_timeout must be a number of seconds from 1 to 3600");
+    address.connect_timeout = std::chrono::seconds(*seconds);
   } else if (name == "options") {
     address.settings.emplace_back(name, value);
   } else if (name == "password" || name == "sslpassword") {

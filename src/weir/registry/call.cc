@@ -1,7 +1,6 @@
 #include "weir/registry/call.h"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 #include <fmt/format.h>
@@ -69,12 +68,6 @@ PathSegments segments_of(std::string_view path) {
   return segments;
 }
 
-std::optional<int32_t> parse_int32(std::string_view text) {
-  int32_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
 // Removes the name of the default context, and rejects the others.
 ApiResult<void> remove_context(std::string& subject) {
   if (subject.starts_with(":.:")) subject.erase(0, 3);
@@ -96,10 +89,10 @@ ApiResult<void> bind_segment(std::string_view placeholder, std::string_view segm
   if (!text) return reject(ApiCode::kBadRequest, "invalid path: % must be followed by two hexadecimal digits");
   if (placeholder == "{subject}") return check_subject(call.subject = *text);
   if (placeholder == "{id}") {
-    call.id = parse_int32(*text).value_or(0);
+    call.id = parse_integer<int32_t>(*text).value_or(0);
     if (call.id < 1) return reject(ApiCode::kSchemaNotFound, fmt::format("Schema {} not found", *text));
   } else if (placeholder == "{version}") {
-    call.version = *text == "latest" ? kLatestVersion : parse_int32(*text).value_or(0);
+    call.version = *text == "latest" ? kLatestVersion : parse_integer<int32_t>(*text).value_or(0);
     if (call.version < 1 && call.version != kLatestVersion)
       return reject(ApiCode::kInvalidVersion,
                     fmt::format("invalid version \"{}\": expected a positive integer or \"latest\"", *text));
@@ -138,7 +131,7 @@ ApiResult<void> parse_parameters(std::string_view query, Call& call) {
       if (value.starts_with(":*:")) value.erase(0, 3);  // all contexts
       WEIR_CHECK(remove_context(value));
     } else if (name == "offset" || name == "limit") {
-      const std::optional<int32_t> number = parse_int32(value);
+      const std::optional<int32_t> number = parse_integer<int32_t>(value);
       if (!number) expected = "an integer";
       if (number && *number >= 0) (name == "offset" ? call.offset : call.limit) = static_cast<size_t>(*number);
     } else if (name == "format") {

@@ -4,11 +4,12 @@
 // input, so one query can read a source at several moments. Such names are never stored.
 #pragma once
 
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+
+#include "weir/base/text.h"
 
 namespace weir::sql {
 
@@ -24,10 +25,8 @@ inline std::string replayed_source_name(std::string_view source, int64_t as_of_u
 inline LeafName parse_leaf_name(std::string_view name) {
   const size_t end = name.find('\0');
   if (end == std::string_view::npos) return {name, std::nullopt};
-  int64_t as_of_us = 0;
-  const auto [rest, problem] = std::from_chars(name.data() + end + 1, name.data() + name.size(), as_of_us);
-  if (problem != std::errc() || rest != name.data() + name.size()) return {name, std::nullopt};
-  return {name.substr(0, end), as_of_us};
+  const auto as_of_us = parse_integer<int64_t>(name.substr(end + 1));
+  return {as_of_us ? name.substr(0, end) : name, as_of_us};
 }
 
 }  // namespace weir::sql

@@ -1,7 +1,6 @@
 #include "weir/streams/cut.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 #include <fmt/core.h>
@@ -33,10 +32,7 @@ std::string_view take_cut_part(std::string_view& rest, char separator) {
 }
 
 std::optional<int64_t> parse_cut_integer(std::string_view text, int64_t min = 0) {
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number < min || number > kCutIntegerMax) return std::nullopt;
-  return number;
+  return parse_integer<int64_t>(text, {.min = min, .max = kCutIntegerMax});
 }
 
 std::optional<TableCut> parse_table_cut(std::string_view text) {

@@ -9,6 +9,7 @@
 #include <fmt/ranges.h>
 
 #include "weir/base/internal_topics.h"
+#include "weir/base/text.h"
 #include "weir/cli/load_config.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/amounts.h"
@@ -64,12 +65,11 @@ struct ClusterRecoverArgs {
 Result<void> parse_lost_nodes(std::string_view text, std::set<BrokerId>& into) {
   for (size_t at = 0; at <= text.size();) {
     const size_t end = std::min(text.find(',', at), text.size());
-    int32_t id = -1;
-    const auto parsed = std::from_chars(text.data() + at, text.data() + end, id);
-    if (parsed.ec != std::errc() || parsed.ptr != text.data() + end || id < 0) {
+    const auto id = parse_integer<int32_t>(text.substr(at, end - at), {.min = 0});
+    if (!id) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" is not a list of node IDs; write it like 2,3", text));
     }
-    into.insert(BrokerId(id));
+    into.insert(BrokerId(*id));
     at = end + 1;
   }
   return {};

@@ -1,9 +1,8 @@
 #include "weir/cli/txn/target.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/command/amounts.h"
 #include "weir/command/when.h"
 #include "weir/command/words.h"
@@ -21,10 +20,9 @@ namespace {
 std::optional<PartitionKey> partition_named(const std::string& text) {
   const size_t at = text.find_last_of("-:");
   if (at == std::string::npos || at == 0) return std::nullopt;
-  int32_t index = -1;
-  const auto [end, problem] = std::from_chars(text.data() + at + 1, text.data() + text.size(), index);
-  if (problem != std::errc() || end != text.data() + text.size() || index < 0) return std::nullopt;
-  return PartitionKey{text.substr(0, at), PartitionIndex(index)};
+  const auto index = parse_integer<int32_t>(text.substr(at + 1), {.min = 0});
+  if (!index) return std::nullopt;
+  return PartitionKey{text.substr(0, at), PartitionIndex(*index)};
 }
 
 Task<Error> no_such_id(ClientContext& context, std::string id, std::string what) {

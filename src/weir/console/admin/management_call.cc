@@ -1,8 +1,8 @@
 #include "weir/console/admin/management_call.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
+
+#include "weir/base/text.h"
 
 namespace weir::console {
 namespace {
@@ -24,10 +24,7 @@ Result<std::string> ManagementCall::text(std::string_view name, const char* othe
 Result<int64_t> ManagementCall::integer(std::string_view name, int64_t minimum, int64_t maximum) const {
   const codec::JsonValue* const value = arguments.field(name);
   if (value == nullptr || value->is_null()) return -1;
-  int64_t number = 0;
-  const char* const last = value->text.data() + value->text.size();
-  const auto [end, error] = std::from_chars(value->text.data(), last, number);
-  if (error == std::errc() && end == last && number >= minimum && number <= maximum) return number;
+  if (const auto number = parse_integer<int64_t>(value->text, {.min = minimum, .max = maximum})) return *number;
   return wrong_management_argument(name, fmt::format("an integer from {} to {}", minimum, maximum));
 }
 

@@ -1,13 +1,13 @@
 #include "weir/console/cluster/group_actions.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/admin/group_changes.h"
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 
@@ -24,9 +24,7 @@ constexpr Duration kGroupDeletionTimeout = 10s;
 // Accepts a number, or a string of digits.
 Result<int64_t> reset_integer(const JsonValue* value, std::string_view name, int64_t min, int64_t max = INT64_MAX) {
   const std::string_view text = value == nullptr ? std::string_view() : value->text;
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && end == text.data() + text.size() && number >= min && number <= max) return number;
+  if (const auto number = parse_integer<int64_t>(text, {.min = min, .max = max})) return *number;
   return fail(ErrorCode::kInvalidArgument, fmt::format("\"{}\" must be {} integer", name, min < 0 ? "an" : "a nonnegative"));
 }
 

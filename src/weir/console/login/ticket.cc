@@ -1,7 +1,5 @@
 #include "weir/console/login/ticket.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -62,13 +60,10 @@ std::optional<Tickets::Claims> Tickets::verify(std::string_view ticket, std::str
   const size_t second = first == std::string_view::npos ? first : ticket.find('.', first + 1);
   if (second == std::string_view::npos) return std::nullopt;
   const std::optional<Bytes> name = base64_decode(ticket.substr(0, first));
-  const std::string_view digits = ticket.substr(first + 1, second - first - 1);
-  TimestampMs until = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), until);
-  if (!name || error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  if (until <= now || until > now + kLifetimeMs + kClockSkewMs) return std::nullopt;
-  Claims claims{std::string(as_text(*name)), until};
-  const std::string proven = proof(claims.user, until, key);
+  const auto until = parse_integer<TimestampMs>(ticket.substr(first + 1, second - first - 1));
+  if (!name || !until || *until <= now || *until > now + kLifetimeMs + kClockSkewMs) return std::nullopt;
+  Claims claims{std::string(as_text(*name)), *until};
+  const std::string proven = proof(claims.user, *until, key);
   if (!auth::constant_time_equal(as_bytes(proven), as_bytes(ticket.substr(second + 1)))) return std::nullopt;
   return claims;
 }

@@ -1,7 +1,6 @@
 #include "weir/console/topic/encoding_routes.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "weir/base/text.h"
 #include "weir/codec/json_writer.h"
@@ -16,9 +15,7 @@ constexpr std::string_view kEncodingBodyTypes[] = {"application/json"};
 constexpr size_t kEncodingBodyBytesMax = 2 << 20;
 
 Result<int32_t> parse_encoding_schema_id(std::string_view text) {
-  int32_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (error == std::errc() && end == text.data() + text.size() && id > 0) return id;
+  if (const auto id = parse_integer<int32_t>(text, {.min = 1})) return *id;
   return fail(ErrorCode::kInvalidArgument, "the schema ID must be a positive integer");
 }
 

@@ -1,7 +1,6 @@
 #include "weir/console/topic/topic_routes.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -22,9 +21,7 @@ constexpr Duration kTopicTimeout = 10s;
 constexpr int64_t kEarliestLocalOffset = -4;  // for ListOffsets
 
 Result<int64_t> parse_number(std::string_view name, std::string_view text) {
-  int64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error == std::errc() && end == text.data() + text.size() && number >= 0) return number;
+  if (const auto number = parse_integer<int64_t>(text, {.min = 0})) return *number;
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be a nonnegative integer, not \"{}\"", name, text));
 }
 

@@ -1,9 +1,8 @@
 #include "weir/engine/local/claims.h"
 
-#include <charconv>
-
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 
@@ -18,10 +17,9 @@ struct ClaimKey {
 std::optional<ClaimKey> parse_claim_key(std::string_view key) {
   const size_t slash = key.find('/');
   if (slash == std::string_view::npos || slash + 1 == key.size()) return std::nullopt;
-  int32_t node = 0;
-  const auto [end, problem] = std::from_chars(key.data(), key.data() + slash, node);
-  if (problem != std::errc() || end != key.data() + slash || node < 0) return std::nullopt;
-  return ClaimKey{BrokerId(node), key.substr(slash + 1)};
+  const auto node = parse_integer<int32_t>(key.substr(0, slash), {.min = 0});
+  if (!node) return std::nullopt;
+  return ClaimKey{BrokerId(*node), key.substr(slash + 1)};
 }
 
 std::string text_in(const codec::JsonValue& value, std::string_view field) {

@@ -1,9 +1,10 @@
 #include "weir/lake/iceberg/file_names.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
+
+#include "weir/base/text.h"
 
 namespace weir::lake {
 namespace {
@@ -14,10 +15,7 @@ constexpr size_t kVersionDigits = 10;
 constexpr size_t kSnapshotIdDigits = 16;
 
 std::optional<int64_t> parse_digits(std::string_view text, int base = 10) {
-  int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
-  if (error != std::errc() || end != text.data() + text.size() || text.starts_with('-')) return std::nullopt;
-  return value;
+  return text.starts_with('-') ? std::nullopt : parse_integer<int64_t>(text, {.base = base});
 }
 
 // "/PATH" for each spelling of a local file, and "://BUCKET/KEY" for s3, s3a and s3n.

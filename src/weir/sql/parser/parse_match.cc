@@ -1,10 +1,10 @@
 // Parses MATCH_RECOGNIZE, and checks its pattern.
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/base/text.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/match_syntax.h"
 
@@ -176,10 +176,9 @@ class MatchParser {
     bool is_valid = !text.empty();
     const auto bound = [&](std::string_view digits) -> std::optional<uint64_t> {
       if (digits.empty()) return std::nullopt;
-      int32_t number = 0;
-      const auto [end, problem] = std::from_chars(digits.begin(), digits.end(), number);
-      is_valid = is_valid && problem == std::errc() && end == digits.end() && token.text.contains(digits);
-      return number;
+      const auto number = parse_integer<int32_t>(digits);
+      is_valid = is_valid && number && token.text.contains(digits);
+      return number.value_or(0);
     };
     const size_t comma = text.find(',');
     variable.least = bound(text.substr(0, comma)).value_or(0);

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <charconv>
 #include <span>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/nearest.h"
 #include "weir/sql/parser/state_clauses.h"
@@ -60,13 +60,10 @@ bool is_at_pause(const TokenStream& in) {
 
 template <typename Integer>
 Result<Integer> parse_resume_number(TokenStream& in, std::string_view expected) {
-  const std::string& text = in.peek().text;
-  Integer number = 0;
-  const std::from_chars_result parsed = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (in.peek().kind != TokenKind::kNumber || parsed.ec != std::errc() || parsed.ptr != text.data() + text.size())
-    return in.unexpected(expected);
+  const auto number = parse_integer<Integer>(in.peek().text);
+  if (in.peek().kind != TokenKind::kNumber || !number) return in.unexpected(expected);
   in.take();
-  return number;
+  return *number;
 }
 
 Result<void> parse_resume_position(TokenStream& in, PauseStatement& change) {

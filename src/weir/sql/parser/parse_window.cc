@@ -1,8 +1,8 @@
 // OVER (PARTITION BY ... ORDER BY ... ROWS or RANGE BETWEEN ... AND ...)
 #include <algorithm>
-#include <charconv>
 #include <string>
 
+#include "weir/base/text.h"
 #include "weir/sql/parser/grammar.h"
 
 namespace weir::sql {
@@ -19,16 +19,12 @@ Result<std::optional<int64_t>> parse_frame_bound(TokenStream& in, bool is_begin)
     return in.error_at(in.peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
   }
   if (in.is_at("null")) return in.error_at(in.peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
-  const Token& number = in.peek();
-  int64_t rows = 0;
-  const auto [end, problem] = std::from_chars(number.text.data(), number.text.data() + number.text.size(), rows);
-  if (number.kind != TokenKind::kNumber || problem != std::errc() || end != number.text.data() + number.text.size()) {
-    return in.unexpected("UNBOUNDED, CURRENT ROW or a number of rows");
-  }
+  const auto rows = parse_integer<int64_t>(in.peek().text);
+  if (in.peek().kind != TokenKind::kNumber || !rows) return in.unexpected("UNBOUNDED, CURRENT ROW or a number of rows");
   in.take();
-  if (in.take_words("following")) return std::optional(rows);
+  if (in.take_words("following")) return std::optional(*rows);
   if (!in.take_words("preceding")) return in.unexpected("PRECEDING or FOLLOWING");
-  return std::optional(-rows);
+  return std::optional(-*rows);
 }
 
 // A bound of RANGE. With an offset, it returns -1 or 1. An offset of 0 is CURRENT ROW, which any ORDER BY accepts.

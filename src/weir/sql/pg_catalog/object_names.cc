@@ -1,7 +1,6 @@
 #include "weir/sql/pg_catalog/object_names.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
@@ -14,13 +13,6 @@ namespace weir::sql {
 namespace {
 
 using columnar::OidAlias;
-
-std::optional<int64_t> digits(std::string_view text) {
-  int64_t number = 0;
-  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (problem != std::errc() || end != text.data() + text.size() || number < 0 || number > UINT32_MAX) return std::nullopt;
-  return number;
-}
 
 std::unexpected<Error> undefined_object(SqlState state, std::string_view kind, std::string_view name) {
   return fail(Error(ErrorCode::kNotFound, fmt::format("{} \"{}\" does not exist", kind, name)).with(state));
@@ -169,7 +161,7 @@ Result<QualifiedName> parse_qualified_name(std::string_view text) {
 
 Result<int64_t> resolve_oid(OidAlias alias, std::string_view text, const OidMap& oids) {
   if (text == "-") return 0;
-  if (const std::optional<int64_t> number = digits(text)) return *number;
+  if (const auto number = parse_integer<int64_t>(text, {.min = 0, .max = UINT32_MAX})) return *number;
   switch (alias) {
     case OidAlias::kRelation: return relation_oid(text, oids);
     case OidAlias::kType: return type_oid(text);

@@ -154,10 +154,7 @@ Result<CheckedSetting> check_interval_style(const Assignment& set) {
 
 Result<CheckedSetting> check_float_digits(const Assignment& set) {
   if (set.is_one_of({"1", "2", "3"})) return CheckedSetting{set.lowercase};
-  int digits = 0;
-  const char* const end = set.value.data() + set.value.size();
-  const auto read = std::from_chars(set.value.data(), end, digits);
-  if (read.ec != std::errc() || read.ptr != end || digits < -15 || digits > 3) return set.invalid("Use 1, 2 or 3.");
+  if (!parse_integer<int>(set.value, {.min = -15, .max = 3})) return set.invalid("Use 1, 2 or 3.");
   return set.unsupported("Floating-point values always have their shortest exact form: use 1, 2 or 3, and round() in the query.");
 }
 

@@ -1,10 +1,10 @@
 #include "weir/streams/state/recover.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/core.h>
 
+#include "weir/base/text.h"
 #include "weir/streams/job/time_slice.h"
 #include "weir/streams/state/frame_reader.h"
 #include "weir/streams/state/replay.h"
@@ -23,10 +23,7 @@ constexpr std::string_view kSuffix = ".epochs";
 std::optional<uint64_t> number_of(std::string_view name) {
   if (!name.ends_with(kSuffix)) return std::nullopt;
   name.remove_suffix(kSuffix.size());
-  uint64_t number = 0;
-  const auto parsed = std::from_chars(name.data(), name.data() + name.size(), number);
-  if (parsed.ec != std::errc() || parsed.ptr != name.data() + name.size()) return std::nullopt;
-  return number;
+  return parse_integer<uint64_t>(name);
 }
 
 Task<Result<std::vector<uint64_t>>> epoch_files(runtime::Disk* disk, std::string dir) {

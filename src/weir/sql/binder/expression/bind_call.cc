@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/parameter.h"
 #include "weir/columnar/expression/try_cast.h"
@@ -115,12 +116,9 @@ Result<Type> bind_type(const SourceText& text, const TypeName& name) {
   Type type{*kind};
   if (*kind != TypeKind::kNumeric || name.parameters.empty()) return type;
   int16_t numbers[2] = {0, 0};
-  bool is_valid = name.parameters.size() <= 2;
-  for (size_t i = 0; is_valid && i < name.parameters.size(); ++i) {
-    const std::string& written = name.parameters[i];
-    const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), numbers[i]);
-    is_valid = problem == std::errc() && end == written.data() + written.size();
-  }
+  const bool is_valid = name.parameters.size() <= 2;
+  for (size_t i = 0; is_valid && i < name.parameters.size(); ++i)
+    numbers[i] = parse_integer<int16_t>(name.parameters[i]).value_or(-1);
   constexpr int16_t kPrecisionMax = 1000;
   if (!is_valid || numbers[0] < 1 || numbers[0] > kPrecisionMax || numbers[1] < 0 || numbers[1] > numbers[0]) {
     return text.error_at(name.at, SqlState::kInvalidParameterValue, "invalid NUMERIC type modifier",

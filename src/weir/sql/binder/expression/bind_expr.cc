@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/parameter.h"
 #include "weir/columnar/expression/unchecked_call.h"
@@ -25,10 +26,8 @@ using columnar::Value;
 
 // Types a numeric literal as PostgreSQL does: integer if it fits, then bigint, then numeric. Longer numbers become float8.
 Result<ExpressionPtr> number(const std::string& written) {
-  int64_t whole = 0;
-  const auto [end, problem] = std::from_chars(written.data(), written.data() + written.size(), whole);
-  if (problem == std::errc() && end == written.data() + written.size()) {
-    return columnar::make_literal({{std::in_range<int32_t>(whole) ? TypeKind::kInteger : TypeKind::kBigint}, whole});
+  if (const auto whole = parse_integer<int64_t>(written)) {
+    return columnar::make_literal({{std::in_range<int32_t>(*whole) ? TypeKind::kInteger : TypeKind::kBigint}, *whole});
   }
   const bool is_numeric = columnar::parse_numeric(written).has_value();
   return columnar::make_cast(columnar::make_literal({{}, written}), {is_numeric ? TypeKind::kNumeric : TypeKind::kFloat8});

@@ -1,11 +1,11 @@
 #include "weir/sql/binder/options/topic_options.h"
 
 #include <algorithm>
-#include <charconv>
 #include <span>
 
 #include <fmt/format.h>
 
+#include "weir/base/text.h"
 #include "weir/base/topic_name.h"
 #include "weir/sql/binder/expression/binder.h"
 #include "weir/sql/binder/options/format_options.h"
@@ -36,10 +36,9 @@ Result<void> set_topic_option(const SourceText& text, const Option& option, bool
   } else if (is_sink ? is_format_option(option) || option.name.text == "key" : option.name.text == kIdleTimeoutOption) {
     return {};
   } else if (option.name.text == "partitions") {
-    const auto [end, problem] = std::from_chars(value.data(), value.data() + value.size(), into.partitions);
-    const bool is_number = problem == std::errc() && end == value.data() + value.size();
-    if (!is_number || into.partitions < 1 || into.partitions > kPartitionsMax)
-      return invalid_value(fmt::format("expected an integer from 1 to {}", kPartitionsMax));
+    const auto partitions = parse_integer<int32_t>(value, {.min = 1, .max = kPartitionsMax});
+    if (!partitions) return invalid_value(fmt::format("expected an integer from 1 to {}", kPartitionsMax));
+    into.partitions = *partitions;
   } else if (option.name.text == "transactional" && is_sink) {
     into.is_transactional = value == "true";
     if (value != "true" && value != "false") return invalid_value("expected true or false");

@@ -1,6 +1,5 @@
 // Binds CREATE ALERT: its query, key, delay, cooldown and notifications.
 #include <algorithm>
-#include <charconv>
 #include <set>
 
 #include <fmt/format.h>
@@ -157,11 +156,10 @@ Result<void> bind_notification_policy(const SourceText& text, const CreateAlertS
     WEIR_TRY(alert.group_wait_us, bind_duration_text(text, *statement.group_wait, false));
   }
   if (!statement.hourly_limit) return {};
-  const std::string& limit = statement.hourly_limit->text;
-  const char* const end = limit.data() + limit.size();
-  if (std::from_chars(limit.data(), end, alert.hourly_limit).ptr == end && alert.hourly_limit >= 1 &&
-      alert.hourly_limit <= kHourlyLimitMax)
+  if (const auto limit = parse_integer<int64_t>(statement.hourly_limit->text, {.min = 1, .max = kHourlyLimitMax})) {
+    alert.hourly_limit = *limit;
     return {};
+  }
   return text.error_at(statement.hourly_limit->at, SqlState::kInvalidParameterValue,
                        fmt::format("the hourly limit must be an integer between 1 and {}", kHourlyLimitMax));
 }

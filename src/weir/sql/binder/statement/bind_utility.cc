@@ -1,5 +1,4 @@
 // Binds ALTER ... RENAME TO, COMMENT ON, CREATE SCHEMA, REFRESH MATERIALIZED VIEW, ALTER JOB and RESTORE CATALOG.
-#include <charconv>
 #include <optional>
 #include <string>
 #include <vector>
@@ -107,10 +106,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const MoveJobSt
     if (move.member.empty()) return context.text.error_at(statement.member->at, SqlState::kSyntaxError, "the node name is empty");
   }
   if (statement.is_number) {
-    const std::string& digits = statement.job.text;
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), move.job);
-    if (error != std::errc() || end != digits.data() + digits.size())
+    const auto job = parse_integer<uint64_t>(statement.job.text);
+    if (!job)
       return context.text.error_at(statement.job.at, SqlState::kSyntaxError, "invalid job number", "SHOW JOBS lists the jobs");
+    move.job = *job;
   } else {
     WEIR_TRY(const ObjectPtr object, object_named(context, statement.job, "", false, "ALTER"));
     move.object = object->name;
