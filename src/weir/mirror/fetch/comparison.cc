@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "weir/base/assert.h"
 #include "weir/record/record.h"
 
 namespace weir::mirror {
@@ -70,6 +71,7 @@ CommonEndSearch::CommonEndSearch(OffsetRange local, OffsetRange source, bool is_
 }
 
 void CommonEndSearch::on_compared(const BatchComparison& comparison) {
+  WEIR_ASSERT(!is_done(), low_, high_);
   const Offset probed = probe();
   if (comparison.equal_end > probed) {
     low_ = common_end_ = comparison.equal_end;

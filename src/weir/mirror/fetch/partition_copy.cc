@@ -53,6 +53,7 @@ PartitionCopy::PartitionCopy(FetchContext& context, MirrorTopic topic, replicati
   if (previous == nullptr) return;
   source_.end = previous->source_.end;
   may_lack_deletions_ = previous->may_lack_deletions_;
+  // Only the truncation that was stored for these batches has made room for them.
   if (previous->is_replaying() && previous->replacement_->epoch == stored_.truncation.epoch)
     replacement_ = previous->replacement_;
   if (topic_.phase == MirrorPhase::kStopping) source_.start = previous->source_.start;  // for the final warning
@@ -100,6 +101,10 @@ void PartitionCopy::reload() {
 }
 
 void PartitionCopy::save(metadata::MirrorPartition state) {
+  // The comparison of an attached topic discards the earlier state.
+  WEIR_ASSERT(
+      state.truncation == stored_.truncation || state.truncation.epoch == epoch_.next() || topic_.phase == MirrorPhase::kAttached,
+      state.truncation.epoch, epoch_);
   state.saved_in = epoch_;
   state.source_end = source_.end;
   if (state != stored_) unsaved_ = state;
@@ -127,6 +132,7 @@ void PartitionCopy::restart_at(Offset offset, std::optional<OffsetRange> lost) {
 }
 
 void PartitionCopy::truncate_to_common_end(const replication::Partition& partition) {
+  WEIR_ASSERT(topic_.phase == MirrorPhase::kTruncating && has_diverged(), stored_.common_end);
   warn(fmt::format("truncating the log from offset {} to {}", partition.log_end_offset(), stored_.common_end));
   metadata::MirrorPartition state = stored_;
   const bool is_full = state.common_end < partition.log_start_offset();
@@ -139,6 +145,7 @@ void PartitionCopy::truncate_to_common_end(const replication::Partition& partiti
 }
 
 Result<void> PartitionCopy::abort_transactions(replication::Partition& partition) {
+  WEIR_ASSERT(topic_.phase == MirrorPhase::kStopping);
   for (const storage::ProducerInfo& producer : partition.log().producers()) {
     if (producer.transaction_start == kNoOffset) continue;
     const record::MarkerBatch marker{.type = record::ControlType::kAbort,
@@ -179,6 +186,7 @@ Result<void> PartitionCopy::reserve_schema_ids(replication::Partition& partition
 // Copying continues meanwhile, because an older time is safe.
 void PartitionCopy::save_completeness() {
   const int64_t unsaved_ms = completeness_.complete_at() - stored_.complete_at;  // negative after a step of the clock
+  // Each save is a metadata record, so it waits until the stored time is old enough to matter.
   if (std::abs(unsaved_ms) < kCompletenessIntervalMsMin || (unsaved_ms > 0 && unsaved_ms < delete_retention_ms() / 4)) return;
   unsaved_ = stored_;
   unsaved_->complete_at = completeness_.complete_at();
@@ -186,6 +194,7 @@ void PartitionCopy::save_completeness() {
 
 void PartitionCopy::save_source_end(bool is_due) {
   if (unsaved_ || topic_.phase != MirrorPhase::kMirroring || source_.end == stored_.source_end) return;
+  // The first error saves it at once, because the source may be gone and the next leader must still report the lag.
   if (!(error_ && !has_saved_after_error_) && !(is_due && context_.now() >= next_end_save_)) return;
   const replication::PartitionRef partition = pin();
   if (!partition || std::max(source_.end, stored_.source_end) <= partition->log_end_offset()) return;
@@ -209,6 +218,7 @@ Task<bool> PartitionCopy::maintain() {
     done = co_await replay(*partition);
   } else if (topic_.phase == MirrorPhase::kTruncating && has_diverged()) {
     const metadata::Partition* const assigned = context_.image->partition(id_.topic_id, id_.index);
+    // Only compaction can have made the replicas differ below the common end.
     if (partition->rules().keys_required && assigned != nullptr && assigned->replicas.size() > 1 &&
         stored_.common_end > partition->log_start_offset())
       done = co_await rewrite_common_records(*partition);
@@ -251,6 +261,7 @@ PartitionCopy::Need PartitionCopy::need() const {
   if (context_.now() < ready_at_) return Need::kTime;
   if (source_leader_ == kNoBroker) return Need::kLeader;
   const replication::PartitionRef partition = pin();
+  // A comparison depends on the stored state. Copying does not, because it saves only times and the end of the source.
   if (!partition || is_replaying() || (unsaved_ && step_ != Step::kCopy)) return Need::kTime;
   if (step_ == Step::kLocate) return Need::kOffsets;
   const bool is_ahead = bytes_after_target_ > kUncommittedBytesMax && partition->high_watermark() < commit_target_;
@@ -301,6 +312,7 @@ Task<void> PartitionCopy::start_flush(replication::Partition& partition) {
 
 bool PartitionCopy::is_ready(const replication::Partition& partition) const {
   const Offset end = partition.log_end_offset();
+  // The phase must not change while a change of the log is pending or not replicated.
   if (unsaved_ || replacement_ != nullptr || partition.high_watermark() < end ||
       replication::has_truncated_records(partition.log(), stored_.truncation))
     return false;
@@ -346,6 +358,7 @@ admin::MirrorPartitionStatus PartitionCopy::status() const {
   status.local_end = partition->high_watermark();
   status.warning = warning(*partition);
   if (topic_.phase == MirrorPhase::kMirroring && !has_diverged()) {
+    // Until the source has responded, its end is the stored one, which the copy may have passed.
     if (source_.start == kNoOffset && source_.end != kNoOffset) status.source_end = std::max(source_.end, status.local_end);
     const Confirmations::End confirmed = confirmations_.reached(status.local_end);
     status.confirmed_end = confirmed.offset;

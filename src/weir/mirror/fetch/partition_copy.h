@@ -3,12 +3,26 @@
 // - partition_copy_responses.cc: the responses of the source.
 // - partition_copy_replacement.cc: writing the log again.
 //
+//   kLocate --offsets--> kCompare --the log is a prefix--> [kReadMissing] --> kCopy
+//      |                                                                        | the log cannot be continued
+//      +------------------- a download begins or resumes ---------------> kDownload
+//
+// An error, a pause, another source leader and save() return from any step to kLocate, with the next attempt(). kReadMissing
+// occurs only in a failback. It reads the batch before the local log start offset, to decide whether that is still needed.
+//
+// A log is replaced in three steps:
+// 1. kDownload stages the source's batches, while the log keeps its records.
+// 2. A truncation is stored with the next leader epoch, in which every replica empties its log.
+// 3. The PartitionCopy of that epoch appends the staged batches in maintain(), and only then uses the source.
+//
 // Owner: MirrorFetcher. A SourceSession shares it during a request.
 //
 // Invariants:
 // - Nothing is appended until the comparison has succeeded, and it is repeated after every error.
 // - A response is used only if attempt() is the same as when it was requested.
 // - Records are removed only through a metadata::MirrorTruncation, or below the source's log start offset.
+// - A truncation takes effect in the next leader epoch, never in this one.
+// - The local records are truncated to the common end only in phase kTruncating, and markers are written only in kStopping.
 #pragma once
 
 #include "weir/client/fetch_session.h"

@@ -19,6 +19,7 @@ void PartitionCopy::begin_replacement(const replication::Partition& partition, O
 
 // Empties the log on all replicas. replay() fills it in the next epoch.
 void PartitionCopy::commit_replacement(Offset former_end, bool is_from_source) {
+  WEIR_ASSERT(replacement_ != nullptr);
   metadata::MirrorPartition state = stored_;
   state.is_attached = is_from_source;
   state.complete_at = is_from_source ? replacement_->began_at : 0;
@@ -35,6 +36,7 @@ void PartitionCopy::copy_again(const replication::Partition& partition, std::str
   begin_replacement(partition, source_.start);
   start_over();
   step_ = Step::kDownload;
+  // There is nothing to keep, or nothing to stage.
   if (partition.log_start_offset() == partition.log_end_offset() || source_.start == source_.end)
     commit_replacement(source_.end, true);
 }
@@ -52,10 +54,12 @@ Task<Result<void>> PartitionCopy::download(replication::Partition& partition, st
   if (own->log.is_empty()) {
     own->began_at = context_.wall_ms();
   } else if (has_removed_records(batches, own->log.end()) && context_.wall_ms() - own->began_at >= delete_retention_ms()) {
+    // The source may have removed a tombstone for a record that is already staged.
     may_lack_deletions_ = true;
   }
   const Result<void> staged = co_await own->log.append(batches);
   if (attempt != attempt_) co_return Result<void>();
+  WEIR_ASSERT(step_ == Step::kDownload && replacement_ == own);
   if (staged) {
     for (const record::BatchView& batch : batches) context_.copied_bytes += batch.size_bytes();
     append_order_ = context_.copied_bytes;
@@ -102,6 +106,7 @@ Task<Result<void>> PartitionCopy::rewrite_common_records(replication::Partition&
 }
 
 Task<Result<void>> PartitionCopy::replay(replication::Partition& partition) {
+  WEIR_ASSERT(is_replaying());
   if (partition.high_watermark() < partition.log_end_offset()) co_return Result<void>();
   const std::shared_ptr<Replacement> own = replacement_;
   for (size_t bytes = 0; !own->log.is_empty() && own->log.start() == partition.log_end_offset(); own->log.pop_front()) {

@@ -20,6 +20,7 @@ LeaderEpoch epoch_at_end_of(const record::BatchView& batch) {
 }  // namespace
 
 void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
+  WEIR_ASSERT(step_ == Step::kLocate);
   const replication::PartitionRef partition = pin();
   source_ = source;
   end_seen_at_ = context_.now();
@@ -30,6 +31,7 @@ void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
     return clear_error();
   }
   OffsetRange local{partition->log_start_offset(), partition->log_end_offset()};
+  // Only a log that is committed, and has no truncation pending, is the same on the next leader.
   if (partition->high_watermark() < local.end || replication::has_truncated_records(partition->log(), stored_.truncation)) {
     ready_at_ = context_.now() + kLocalRetryInterval;
     return;
@@ -54,6 +56,7 @@ void PartitionCopy::on_offsets(OffsetRange source, Offset promotion_offset) {
 }
 
 void PartitionCopy::finish_comparison(const replication::Partition& partition) {
+  WEIR_ASSERT(step_ == Step::kCompare && search_->is_done());
   const Offset end = partition.log_end_offset();
   Offset common_end = search_->common_end();
   // The logs may have diverged in records that are deleted here.
@@ -65,11 +68,13 @@ void PartitionCopy::finish_comparison(const replication::Partition& partition) {
     return save(
         {.mirror_id = topic_.mirror_id, .is_attached = !is_empty, .common_end = common_end < end ? common_end : kNoOffset});
   metadata::MirrorPartition state = stored_;
+  // A source that ends before the copy has lost records, even if no compared record differs.
   if (common_end < end || (state.is_attached && source_.end < end)) {
     warn(fmt::format("stopping, because the source has diverged from the copy at offset {}", common_end));
     state.common_end = common_end;
     return save(state);
   }
+  // The log is a prefix of the source. An empty one that begins elsewhere is moved first.
   if (!state.is_attached && (!is_empty || source_.start == end)) {
     state.is_attached = true;
     if (is_empty) state.complete_at = context_.wall_ms();
@@ -86,10 +91,12 @@ void PartitionCopy::finish_comparison(const replication::Partition& partition) {
 }
 
 client::FetchSession::Wanted PartitionCopy::next_fetch(int16_t version) const {
+  WEIR_ASSERT(step_ != Step::kLocate && (step_ != Step::kDownload || replacement_ != nullptr));
   const Offset end = pin()->log_end_offset();
   Offset offset = step_ == Step::kCompare ? search_->probe() : std::max(end, source_.start);
   if (step_ == Step::kReadMissing) offset = pin()->log_start_offset().prev();
   if (step_ == Step::kDownload) offset = replacement_->log.end();
+  // The source then reports a divergence. The epoch is that of the last local batch, so it applies only at the end of the log.
   const bool sends_epoch = step_ != Step::kDownload && offset == end && version >= kFirstFetchWithLastEpoch;
   return {key_,
           topic_.source_id,
@@ -101,6 +108,7 @@ client::FetchSession::Wanted PartitionCopy::next_fetch(int16_t version) const {
 }
 
 Task<void> PartitionCopy::on_response(Response response) {
+  WEIR_ASSERT(step_ != Step::kLocate, attempt_);  // the attempt of the request has not ended
   const replication::PartitionRef partition = pin();
   if (!partition || is_held(*partition)) co_return start_over();
   if (response.diverging_epoch.end_offset != kNoOffset) {
@@ -145,6 +153,7 @@ void PartitionCopy::on_fetched(TimestampMs requested_at, MonoTime responded_at) 
   if (partition->log_end_offset() >= source_.end) clear_error();
   confirmations_.add({source_.end, responded_at}, partition->high_watermark());
   completeness_.on_progress(partition->high_watermark(), source_.end, requested_at);
+  // The source has deleted all remaining records, so no batch will show the gap. The comparison does.
   if (source_.start > partition->log_end_offset() && source_.start >= source_.end) start_over();
 }
 
@@ -160,6 +169,7 @@ Task<Result<void>> PartitionCopy::compare(replication::Partition& partition, std
     co_return Result<void>();
   }
   WEIR_CO_TRY(const BatchComparison comparison, compare_batches(local, source, context_.services.codecs));
+  // Later fetches carry the epoch of the last batch, once that is known to be equal.
   if (source.front().next_offset() == partition.log_end_offset() && comparison.equal_end == partition.log_end_offset())
     last_source_epoch_ = epoch_at_end_of(source.front());
   search_->on_compared(comparison);
@@ -177,6 +187,8 @@ bool PartitionCopy::must_copy_again(std::span<const record::BatchView> batches, 
 
 Result<void> PartitionCopy::append(replication::Partition& partition, const SharedBytes& records,
                                    std::span<const record::BatchView> batches) {
+  WEIR_ASSERT(step_ == Step::kCopy && search_ && search_->is_done());
+  WEIR_ASSERT(topic_.phase == MirrorPhase::kMirroring);
   const Offset end = partition.log_end_offset();
   const Offset first = batches.front().base_offset();
   const bool is_empty = partition.log_start_offset() == end;
@@ -184,6 +196,8 @@ Result<void> PartitionCopy::append(replication::Partition& partition, const Shar
     is_suspect_ = true;
     return fail(ErrorCode::kOffsetOutOfRange, fmt::format("the copy ends at offset {}, inside a batch of the source", end));
   }
+  // An empty log must begin where the first batch does. A gap is a loss only below the log start offset of the source; above it,
+  // compaction has left it.
   if (first < end || (first == end && !stored_.is_attached)) {
     restart_at(first);
   } else if (first > end && source_.start > end) {

@@ -79,6 +79,7 @@ Task<Result<void>> SourceSession::step() {
 }
 
 Task<Result<void>> SourceSession::locate(Round round) {
+  WEIR_ASSERT(std::ranges::is_sorted(round, {}, [](const Requested& one) -> const auto& { return one.copy->key(); }));
   // In this order, a log start offset that advances meanwhile cannot be mistaken for the promotion offset.
   WEIR_CO_CHECK(co_await find_promotion_offsets(round));
   WEIR_CO_CHECK(co_await list_offsets(round, client::kEarliest));
@@ -174,6 +175,7 @@ protocol::FetchRequest SourceSession::make_request(const Round& round, int16_t v
   std::vector<client::FetchSession::Wanted> wanted;
   wanted.reserve(round.size());
   for (const Requested& one : round) wanted.push_back(one.copy->next_fetch(version));
+  WEIR_ASSERT(!wanted.empty());
   protocol::FetchRequest request;
   request.max_wait_ms = static_cast<int32_t>((round.size() < copies_.size() ? kSessionIdleInterval : kSessionPollWait) / 1ms);
   request.min_bytes = 1;

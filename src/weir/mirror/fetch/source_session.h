@@ -2,7 +2,9 @@
 //
 // Owner: MirrorFetcher, for as long as its Source is open.
 //
-// Invariants: it holds at most two responses: one that is being written, and the next.
+// Invariants:
+// - It holds at most two responses: one that is being written, and the next.
+// - A round is sorted by key, and a Fetch names at least one partition.
 #pragma once
 
 #include "weir/mirror/fetch/partition_copy.h"

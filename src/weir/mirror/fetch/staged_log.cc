@@ -34,6 +34,7 @@ runtime::Task<Result<SharedBytes>> StagedLog::read_front() {
 }
 
 void StagedLog::pop_front() {
+  WEIR_ASSERT(!is_empty());
   start_ = chunks_.front().end;
   chunks_.pop_front();
 }

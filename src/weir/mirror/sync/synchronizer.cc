@@ -182,11 +182,13 @@ Task<void> Synchronizer::synchronize_now(runtime::StopToken stop) {
 }
 
 Task<void> Synchronizer::close_source() {
+  WEIR_ASSERT(turn_.available() == 0);  // only the holder uses the source
   if (source_ != nullptr) co_await source_->cluster().shut_down();
   source_.reset();
 }
 
 Task<Result<void>> Synchronizer::round(const MirrorDefinition& mirror, runtime::StopToken stop) {
+  WEIR_ASSERT(turn_.available() == 0);
   const bool applies = !mirror.is_paused && !has_attached_topics(*image(), id_);
   WEIR_CO_CHECK(co_await sync_topics(mirror, applies, stop));
   if (!applies) co_return Result<void>();
@@ -256,6 +258,7 @@ Task<Result<void>> Synchronizer::sync_acls(const MirrorDefinition& mirror, runti
 
 Task<Result<void>> Synchronizer::sync_offsets(const MirrorDefinition& mirror, const std::vector<admin::MirrorTopicStatus>& topics,
                                               bool is_final, runtime::StopToken stop) {
+  WEIR_ASSERT(turn_.available() == 0 && source_ != nullptr);
   return groups_.copy(
       {source_->cluster(), destination_.cluster, mirror, commit_limits(topics, ends_), is_final, std::move(stop)});
 }
@@ -363,6 +366,7 @@ Task<Result<void>> Synchronizer::prepare_promotion(const MirrorDefinition& mirro
 
 Task<Result<void>> Synchronizer::promote(MirrorDefinition mirror, admin::MirrorArguments arguments, bool validate_only,
                                          runtime::StopToken stop) {
+  WEIR_ASSERT(turn_.available() == 0);
   const NameFilter filter(arguments.topics);
   WEIR_CO_CHECK(filter.check());
   if (has_attached_topics(*image(), id_)) {
