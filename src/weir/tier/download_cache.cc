@@ -41,6 +41,7 @@ int64_t DownloadCache::charge_of(const PartAddress& address) const {
 }
 
 DownloadCache::Entries::iterator DownloadCache::erase(Entries::iterator entry) {
+  WEIR_ASSERT(entry->second.part && entry->second.charge <= used_, entry->second.charge, used_);
   used_ -= entry->second.charge;
   return entries_.erase(entry);
 }
@@ -50,8 +51,11 @@ bool DownloadCache::reserve(int64_t bytes, int64_t kept_bytes_max) {
   int64_t kept = bytes;
   for (const auto& [key, entry] : entries_) kept += entry.keep_until > now ? entry.charge : 0;
   if (kept > kept_bytes_max) return false;
-  while (used_ + bytes > budget_)
-    erase(std::ranges::min_element(entries_, {}, [](const auto& row) { return row.second.keep_until; }));
+  while (used_ + bytes > budget_) {
+    const auto oldest = std::ranges::min_element(entries_, {}, [](const auto& row) { return row.second.keep_until; });
+    WEIR_ASSERT(oldest != entries_.end() && oldest->second.keep_until <= now, used_, bytes, budget_);
+    erase(oldest);
+  }
   used_ += bytes;
   return true;
 }
@@ -117,6 +121,7 @@ Task<Result<Part>> DownloadCache::download(const std::string& object, const Part
     WEIR_CO_CHECK(co_await wait_for_memory(charge_of(address)));
     entry.charge = charge_of(address);
   }
+  WEIR_ASSERT(entry.charge == charge_of(address) && used_ <= budget_, entry.charge, used_, budget_);
   const ByteRange range = range_of(address);
   WEIR_CO_CHECK(co_await download_permits_.acquire(executor, 1, Deadline::never(), stop_));
   const runtime::HeldPermit permit(download_permits_);
@@ -136,6 +141,7 @@ Task<void> DownloadCache::run_download(DownloadCache* self, std::string object, 
   Result<Part> part = co_await self->download(object, address, entry);
   self->bucket_.downloads.count(part.has_value(), range_of(address).bytes);
   entry.keep_until = self->bucket_.env.executor.now() + (part ? kKeepTime : kRetryTime);
+  WEIR_ASSERT(!entry.part);
   entry.part = std::move(part);
   if (const std::shared_ptr<DownloadObserver> observer = entry.observer.lock()) observer->on_downloaded();
 }

@@ -8,6 +8,7 @@
 // - A part stays until it is released, or until nobody has asked for it for kKeepTime. More readers than the budget can serve
 //   therefore take turns, instead of evicting each other's unread parts.
 // - Read-ahead never waits for memory, and leaves a quarter of the budget to the parts that readers are waiting for.
+// - A download has reserved its memory before it begins, and its entry stays until it ends.
 #pragma once
 
 #include <map>

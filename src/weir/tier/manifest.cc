@@ -55,6 +55,7 @@ void Manifest::append(const RemoteSegment& segment, const storage::LeaderEpochCa
 void Manifest::advance_start(Offset offset) {
   start = std::max(start, offset);
   segments.erase(segments.begin(), segments.begin() + static_cast<ptrdiff_t>(index_of(start)));
+  WEIR_ASSERT(begins_at_start(), start);
   epochs.truncate_from_start(start);
   epochs.truncate_from_end(end());
 }

@@ -42,6 +42,7 @@ struct Manifest {
   std::vector<RemoteSegment> segments;
 
   Offset end() const { return segments.empty() ? start : segments.back().end; }
+  bool begins_at_start() const { return segments.empty() || (segments.front().base <= start && start < segments.front().end); }
   int64_t bytes() const;
   // The index of the first segment that ends after `offset`, or the number of segments.
   size_t index_of(Offset offset) const;

@@ -51,6 +51,7 @@ Task<Result<Offset>> PartitionObjects::last_stored_base() {
 }
 
 Task<Result<void>> PartitionObjects::claim(Manifest manifest, LeaderEpoch epoch) {
+  WEIR_ASSERT(manifest_ == nullptr);
   if (manifest.leader_epoch > epoch && !bucket_.is_read_only) {
     co_return fail(ErrorCode::kFencedLeaderEpoch, fmt::format("the manifest has leader epoch {}, but this broker leads in epoch "
                                                               "{}; a new leader or a restored cluster has taken over",
@@ -62,6 +63,7 @@ Task<Result<void>> PartitionObjects::claim(Manifest manifest, LeaderEpoch epoch)
 }
 
 Task<Result<void>> PartitionObjects::confirm() {
+  WEIR_ASSERT(manifest_ != nullptr);
   if (bucket_.is_read_only) co_return Result<void>();
   const Result<s3::VersionedObject> stored = co_await limited(bucket_.store->get_versioned(manifest_key()));
   if (stored && stored->version == version_) co_return Result<void>();
@@ -78,6 +80,10 @@ Task<Result<void>> PartitionObjects::upload(const RemoteSegment& segment, s3::Ob
 
 Task<Result<void>> PartitionObjects::commit(Manifest manifest) {
   const std::shared_ptr<const Manifest> before = std::exchange(manifest_, nullptr);
+  // A change derives from the last manifest of this claim, so the objects that it drops are of this term or an earlier one.
+  WEIR_ASSERT(before == nullptr || (manifest.term == before->term && manifest.serial == before->serial), manifest.term,
+              manifest.serial);
+  WEIR_ASSERT(manifest.begins_at_start(), manifest.start);
   ++manifest.serial;
   if (!bucket_.is_read_only) {
     WEIR_CO_TRY(version_, co_await limited(bucket_.store->replace(manifest_key(), manifest.encode(), version_)));
@@ -89,6 +95,7 @@ Task<Result<void>> PartitionObjects::commit(Manifest manifest) {
 }
 
 Task<Result<void>> PartitionObjects::find_orphans() {
+  WEIR_ASSERT(manifest_ != nullptr);
   if (bucket_.is_read_only) co_return Result<void>();
   WEIR_CO_TRY(garbage_, co_await limited(bucket_.store->list(directory_, "")));
   std::erase_if(garbage_, [&](const std::string& name) {
@@ -101,6 +108,7 @@ Task<Result<void>> PartitionObjects::find_orphans() {
 }
 
 Task<Result<void>> PartitionObjects::delete_some_garbage() {
+  WEIR_ASSERT(manifest_ != nullptr && !(bucket_.is_read_only && has_garbage()));
   for (int i = 0; i < kDeletionsPerCall && has_garbage(); ++i) {
     const Result<void> removed = co_await limited(bucket_.store->remove(directory_ + garbage_.back()));
     bucket_.deletions.count(removed.has_value());

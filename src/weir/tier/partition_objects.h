@@ -5,7 +5,7 @@
 // Invariants:
 // - Every write of the manifest is conditional. After any failed write, the caller must load() and claim() again.
 // - An object is deleted only if a manifest of its term, or of a later one, was written without it. No writer can add it after
-// that.
+//   that.
 // - Nothing is written to a read-only bucket. Changes then apply only to manifest().
 #pragma once
 

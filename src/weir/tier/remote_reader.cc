@@ -93,6 +93,7 @@ Result<std::optional<storage::ReadResult>> RemoteReader::read_batches(const Remo
 
 Result<std::optional<replication::RemoteRead>> RemoteReader::read(const Manifest& manifest, Offset from, Offset below,
                                                                   size_t bytes_max, bool at_least_one_batch, MonoTime now) {
+  WEIR_ASSERT(manifest.start <= from && from < manifest.end(), from, manifest.start, manifest.end());
   Cursor& cursor = cursor_at(from);
   const Duration pause = now - std::exchange(cursor.used_at, now);
   WEIR_TRY(std::optional<storage::ReadResult> batches,

@@ -80,6 +80,7 @@ Task<Result<void>> Synchronizer::claim(ReplicaRole role) {
 }
 
 Task<Result<void>> Synchronizer::commit(ReplicaRole role, Manifest manifest) {
+  WEIR_ASSERT(objects_.manifest() != nullptr);  // no write has failed since the claim
   WEIR_CO_CHECK(role.pin());
   WEIR_CO_CHECK(co_await objects_.commit(std::move(manifest)));
   WEIR_CO_CHECK(role.pin());
@@ -139,9 +140,10 @@ Task<Result<void>> Synchronizer::collect_garbage() {
   co_return co_await objects_.delete_some_garbage();
 }
 
-Result<void> Synchronizer::delete_local(const ReplicaRole& role, Offset end) {
+Result<void> Synchronizer::delete_local(const ReplicaRole& role, Offset end, const Manifest& manifest) {
   WEIR_TRY(const PartitionRef partition, role.pin());
   if (end == kNoOffset) return {};
+  WEIR_ASSERT(end <= manifest.end(), end, manifest.end());
   WEIR_CHECK(check_.shared());
   partition->log().advance_local_start(end);
   return {};
@@ -160,7 +162,7 @@ Task<Result<Synchronizer::Next>> Synchronizer::lead(ReplicaRole role) {
   if (next) WEIR_CO_CHECK(co_await upload(role, *next));
   WEIR_CO_TRY(const Offset expired, co_await local_.expired_end(role, objects_.manifest().get()));
   if (expired != kNoOffset && !next) WEIR_CO_CHECK(co_await objects_.confirm());
-  const Result<void> deleted = delete_local(role, expired);
+  const Result<void> deleted = delete_local(role, expired, *objects_.manifest());
   if (next) co_return Next::kRepeat;
   WEIR_CO_CHECK(collected);
   if (objects_.has_garbage()) co_return Next::kRepeat;
@@ -195,7 +197,7 @@ Task<Result<Synchronizer::Next>> Synchronizer::follow(ReplicaRole role, Follower
   partition = {};
   WEIR_CO_CHECK(co_await check_.usable(role.stop()));
   WEIR_CO_TRY(expired, co_await local_.expired_end(role, manifest.get()));
-  WEIR_CO_CHECK(delete_local(role, expired));
+  WEIR_CO_CHECK(delete_local(role, expired, *manifest));
   co_return Next::kWait;
 }
 

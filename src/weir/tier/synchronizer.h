@@ -54,7 +54,7 @@ class Synchronizer {
   Task<Result<void>> expire_objects(ReplicaRole role);
   Task<Result<void>> upload(ReplicaRole role, storage::SegmentSummary local);
   Task<Result<void>> collect_garbage();
-  Result<void> delete_local(const ReplicaRole& role, Offset end);
+  Result<void> delete_local(const ReplicaRole& role, Offset end, const Manifest& manifest);
 
   Bucket& bucket_;
   BucketCheck& check_;

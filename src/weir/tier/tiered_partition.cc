@@ -52,6 +52,7 @@ void TieredPartition::close() {
 }
 
 void TieredPartition::set_recovery(Recovery recovery) {
+  WEIR_ASSERT(partition_ != nullptr);
   recovery_ = recovery;
   if (recovery == Recovery::kAttempt) bucket_.env.executor.arm(*this, bucket_.env.executor.now() + kRecoveryAttemptTimeout);
   partition_->set_awaits_remote(recovery != Recovery::kNone);
@@ -62,6 +63,7 @@ void TieredPartition::on_fire() {
 }
 
 void TieredPartition::on_recovery(bool is_recovering) {
+  WEIR_ASSERT(is_recovering || manifest_ != nullptr);
   if (recovery_ != Recovery::kNone) has_work_.set();
   set_recovery(is_recovering ? Recovery::kRequired : Recovery::kNone);
 }
