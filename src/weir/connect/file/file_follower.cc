@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/connect/file/file_matcher.h"
 
 namespace weir::connect {
@@ -168,6 +169,7 @@ Result<void> FileFollower::read_log(Poll& poll, const std::vector<TrackedFile*>&
   for (auto place = files.begin(); place != files.end(); ++place) {
     TrackedFile& file = **place;
     TrackedFile::Observed& seen = file.seen;
+    WEIR_ASSERT(seen.file != nullptr, file.path);
     if (!seen.changed_ns) seen.changed_ns = std::min(file.modified_ns, poll.now_ns);
     const Result<uint64_t> unread = unread_bytes_of(file);
     if (file.stage == FileStage::kFinished && unread.value_or(1) == 0) continue;

@@ -5,6 +5,8 @@
 //
 // Shard: any thread, one call at a time. All calls block.
 //
+// Invariants: a file of the position that is not gone has a LogFile after matching, and only such files are read.
+//
 // Errors: kPermissionDenied if the path is not allowed, kMalformedFile for UTF-16 and UTF-32, and otherwise kUnavailable.
 #pragma once
 

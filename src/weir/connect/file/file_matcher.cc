@@ -7,6 +7,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/crc32c.h"
 
@@ -87,7 +88,10 @@ Result<MatchReport> FileMatcher::match(bool was_stopped) {
   if (!report_.new_schemes.empty())
     return MatchReport{.losses = {}, .warnings = {}, .new_schemes = std::move(report_.new_schemes), .has_changes = true};
   for (TrackedFile* tracked : unmatched()) WEIR_CHECK(give_up(*tracked));
-  for (Candidate& one : candidates_) WEIR_CHECK(admit(one));
+  for (Candidate& one : candidates_) {
+    WEIR_CHECK(admit(one));
+    WEIR_ASSERT(one.owner != nullptr || (!one.is_new && !one.listed->is_live), one.listed->path);
+  }
   store_files();
   return std::move(report_);
 }
@@ -97,6 +101,7 @@ Result<void> FileMatcher::match_inodes() {
   for (Candidate& one : candidates_) by_inode.emplace(one.listed->info.inode, &one);
   // The newest first, because an inode that has been reused belongs to the later file.
   for (TrackedFile& tracked : std::views::reverse(tracked_)) {
+    // After a restart, every stored file that was not gone counts as listed.
     const bool was_listed =
         std::exchange(tracked.seen.is_listed, false) || (tracked.seen.file == nullptr && tracked.gone_ns == 0);
     tracked.seen.is_live = tracked.seen.is_matched = false;
@@ -123,12 +128,14 @@ Result<bool> FileMatcher::is_same_file(TrackedFile& tracked, Candidate& one) con
     one.file = known;
   }
   if (tracked.is_incomplete && (one.is_changed || file.info.size != tracked.cursor.offset)) return false;
+  // A copy that has become live or has changed its size is matched again.
   if (tracked.stage == Stage::kCopy &&
       (file.is_live || (!file.is_compressed() && one.file->size().value_or(file.info.size) != tracked.cursor.offset)))
     return false;
   // Times are coarse, so a recent one does not exclude a change.
   const bool is_idle = known != nullptr && !known->is_open() && file.info.modified_ns < now_ns_ - 2 * kFileQuietNs;
   if (!one.is_changed && (is_idle || (file.is_compressed() && tracked.created_ns != 0))) return true;
+  // Without a creation time, a reused inode with the same header would pass for the old file.
   if (file.is_live && !is_being_read(tracked) && tracked.created_ns == 0 && !tracked.cursor.is_distinctive()) return false;
   Result<bool> is_same = false;
   // Version 0.3.0 stored no times, and did not tell skipped files from finished ones.
@@ -183,7 +190,9 @@ Result<void> FileMatcher::find_new_files() {
   for (Candidate& one : candidates_) {
     const ListedFile& file = *one.listed;
     if (one.owner != nullptr && one.owner->stage == Stage::kCopy) available_.push_back(&one);
+    // A tracked file of which nothing was read is new again if it has changed, because it may have become a copy.
     if (file.info.size == 0 || (one.owner != nullptr && (one.owner->cursor.offset > 0 || !one.is_changed))) continue;
+    // Older rotated files have been read and forgotten, or precede the source.
     if (!file.is_matched && file.info.modified_ns < std::max(position_.modified_ns, file.since_ns)) continue;
     // A compressor deletes the original last.
     const bool is_recent = file.info.modified_ns > now_ns_ - kFileQuietNs && file.info.modified_ns < now_ns_ + kFileQuietNs;
@@ -238,9 +247,11 @@ Result<FileCursor> FileMatcher::known_content(TrackedFile& tracked) {
 }
 
 Result<void> FileMatcher::match_recompressed(TrackedFile& tracked) {
+  WEIR_ASSERT(!tracked.seen.is_listed, tracked.path);
   if (is_being_read(tracked)) return {};
   for (Candidate* one : available_) {
     const ListedFile& file = *one->listed;
+    // A compressor writes its output before it deletes the original, so an earlier poll may have taken that for a copy.
     if (file.is_live || (!one->is_new && (one->owner->stage != Stage::kCopy || !vanished_.contains(&tracked)))) continue;
     if (!file.may_belong_to(tracked.log) || (tracked.modified_ns != 0 && !has_time_or_name_of(file, tracked))) continue;
     WEIR_TRY(const FileCursor end,
@@ -254,17 +265,22 @@ Result<void> FileMatcher::match_recompressed(TrackedFile& tracked) {
 
 bool FileMatcher::may_continue(const TrackedFile& tracked, const FileCursor& content, const Candidate& one) {
   const ListedFile& file = *one.listed;
+  WEIR_ASSERT(one.is_new || one.owner != nullptr, file.path);
+  // A known copy takes over only from a file that still had lines to read.
   if (!one.is_new && (one.owner->stage != Stage::kCopy || !is_being_read(tracked))) return false;
   // A file that was only moved away has not been replaced.
   if (file.is_live && is_held_open(tracked) && !tracked.seen.file->info().is_deleted) return false;
   if (!file.may_belong_to(tracked.log)) return false;
+  // Logs can have equal content, so only a file that has just disappeared can have moved to another one.
   if (file.log != tracked.log && (tracked.gone_ns != 0 || (file.is_live && !is_being_read(tracked)))) return false;
   if (content.is_distinctive()) return true;
+  // A few equal bytes may be a header, so the name and the time must fit too.
   return is_being_read(tracked) && (file.log == tracked.log || has_time_or_name_of(file, tracked)) &&
          (file.is_live || file.info.modified_ns >= tracked.modified_ns - kFileQuietNs);
 }
 
 Result<void> FileMatcher::match_content(TrackedFile& tracked, bool admits_live) {
+  WEIR_ASSERT(!tracked.seen.is_listed, tracked.path);
   if (tracked.stage == Stage::kCopy || tracked.stage == Stage::kSkipped) return {};
   WEIR_TRY(const FileCursor content, known_content(tracked));
   Candidate* found = nullptr;
@@ -282,6 +298,7 @@ Result<void> FileMatcher::match_content(TrackedFile& tracked, bool admits_live) 
     if (is_better) found = one;
   }
   if (found == nullptr) return {};
+  WEIR_ASSERT(content.offset > 0, tracked.path);
   if (!is_certain(tracked, content, *found, alternatives)) {
     report_.losses.push_back(
         fmt::format("a file of \"{}\" was replaced by \"{}\", which starts with the {} bytes that had been read; the source "
@@ -300,6 +317,7 @@ Result<void> FileMatcher::match_truncated(Candidate& live) {
   Candidate* oldest = nullptr;
   for (Candidate* one : available_) {
     if (one->listed->is_live || one->listed->log != live.listed->log) continue;
+    // A known copy counts only if it has unread bytes and is recent, as between the two steps of copytruncate.
     if (!one->is_new && (one->owner->stage != Stage::kCopy || one->owner->cursor.offset <= live.owner->cursor.offset ||
                          one->listed->info.modified_ns < now_ns_ - kFileQuietNs))
       continue;
@@ -325,12 +343,14 @@ Result<void> FileMatcher::search(TrackedFile& tracked) {
   if (!scheme || std::ranges::any_of(position_.schemes, is_known)) return {};
   if (report_.new_schemes.empty()) report_.losses.clear();  // the next match finds them again
   const bool is_named_by_words = !scheme->shape.contains('#') && !scheme->shape.starts_with(file_name_of(tracked.log));
+  // The scheme cannot be trusted to match the other rotated files in that directory.
   if (!is_held_open(tracked) || is_named_by_words) report_unread(search_.find_beside(*scheme), tracked.log);
   report_.new_schemes.push_back(std::move(*scheme));
   return {};
 }
 
 Result<void> FileMatcher::skip_opaque(Candidate& one) {
+  WEIR_ASSERT(one.is_opaque && !one.is_new, one.listed->path);
   const ListedFile& file = *one.listed;
   const auto original = std::ranges::find_if(tracked_, [&](const TrackedFile& tracked) {
     if (tracked.seen.is_listed || tracked.log != file.log || !vanished_.contains(&tracked) || compressed_.contains(&tracked))
@@ -353,6 +373,7 @@ Result<void> FileMatcher::skip_opaque(Candidate& one) {
 }
 
 Result<void> FileMatcher::give_up(TrackedFile& tracked) {
+  WEIR_ASSERT(!tracked.seen.is_listed, tracked.path);
   if (tracked.gone_ns != 0) return {};
   if (tracked.is_incomplete) {
     if (!truncated_.contains(&tracked))
@@ -373,6 +394,7 @@ Result<void> FileMatcher::give_up(TrackedFile& tracked) {
   }
   const LogFile* const file = tracked.seen.file.get();
   const bool was_idle = file != nullptr && !truncated_.contains(&tracked) && file->info().size == tracked.cursor.offset;
+  // Nothing is lost if the file was read to its end, or if nothing was read and its content must be in a listed file.
   if (is_being_read(tracked) && !was_idle && (tracked.cursor.offset > 0 || !has_listed_predecessor(tracked))) {
     report_.losses.push_back(fmt::format(
         "\"{}\" was truncated, moved or deleted after {} bytes had been read, and no copy was found that has them all; "
@@ -387,6 +409,7 @@ Result<void> FileMatcher::give_up(TrackedFile& tracked) {
       if (end.head == tracked.cursor.head && end.offset < tracked.cursor.offset) track(*one, Stage::kCopy, end);
     }
   }
+  // Neither could be recognized if it returned.
   if (tracked.cursor.offset == 0 || (tracked.stage == Stage::kCopy && truncated_.contains(&tracked))) dropped_.insert(&tracked);
   if (truncated_.contains(&tracked)) tracked.cursor.inode = 0;
   tracked.gone_ns = now_ns_;
@@ -404,6 +427,7 @@ Result<void> FileMatcher::admit(Candidate& one) {
       if (&other == &one || !is_read || other.listed->log != file.log) continue;
       WEIR_TRY(const bool is_prefix, starts_with(other, end));
       if (!is_prefix) continue;
+      // A short prefix may be a header. It is a copy only as the compressed form, or if the live file existed before it.
       if (end.is_distinctive() || &other == original ||
           (other.listed->is_live && other.listed->info.created_ns <= file.info.created_ns)) {
         // Only a cursor above 0 would find this copy if the other file were truncated.
@@ -432,8 +456,11 @@ void FileMatcher::store_files() {
   };
   for (const TrackedFile& tracked : tracked_)
     if (keeps_place(tracked) && !dropped_.contains(&tracked)) files.push_back(tracked);
-  for (const Candidate& one : candidates_)
-    if (one.owner != nullptr && !keeps_place(*one.owner)) files.push_back(*one.owner);
+  for (const Candidate& one : candidates_) {
+    if (one.owner == nullptr) continue;
+    WEIR_ASSERT(one.owner->seen.is_listed && one.owner->gone_ns == 0 && !dropped_.contains(one.owner), one.listed->path);
+    if (!keeps_place(*one.owner)) files.push_back(*one.owner);
+  }
 }
 
 }  // namespace weir::connect

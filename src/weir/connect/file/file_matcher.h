@@ -1,8 +1,21 @@
 // Decides which listed file continues which tracked file, which is a copy, and which is new (docs/internals/connect.md).
 //
+// Each step of match() handles the tracked files that the earlier ones have left, with weaker evidence:
+// 1. match_inodes: a listed file has the inode and the content of the cursor.
+// 2. match_recompressed: a rotated file has exactly the content of a file that is no longer being read.
+// 3. match_content: a rotated file starts with the bytes that were read.
+// 4. search: such a file is in a nearby directory. That gives a new scheme, so the caller lists and matches again.
+// 5. match_content: a live file starts with those bytes.
+// 6. give_up: the file is finished through its descriptor, or is gone.
+// Before step 6, match_truncated moves a cursor of step 1 to the copy of a live file that was truncated. After it, admit()
+// decides which remaining listed files are copies, and gives the others a cursor at offset 0.
+//
 // Owner: FileFollower, for one call of start() or match(). The calls block.
 //
-// Invariants: a decision that the inode and the content leave open is reported in MatchReport.
+// Invariants:
+// - A decision that the inode and the content leave open is reported in MatchReport.
+// - A tracked file is continued by at most one listed file, and after match() every live file is tracked.
+// - A cursor at offset 0 is never moved by content, because every file starts with its bytes.
 //
 // Errors: those of LogFile. The position must be discarded afterwards.
 #pragma once

@@ -54,6 +54,7 @@ bool FileMatcher::is_certain(const TrackedFile& tracked, const FileCursor& conte
   if (is_held_open(tracked)) return true;
   // If every file starts alike, the right one may have been deleted.
   if (alternatives > 0 && !has_listed_predecessor(tracked)) return false;
+  // Truncation and compression explain a copy. Any other needs more equal bytes than a header has.
   return truncated_.contains(&tracked) || file.is_gzip() || (content.is_distinctive() && one.is_new);
 }
 
@@ -71,6 +72,7 @@ void FileMatcher::check_downtime(const Candidate& live) {
   const TrackedFile* before = nullptr;
   for (const TrackedFile& tracked : position_.files)
     if (tracked.log == file.log && is_being_read(tracked)) before = &tracked;
+  // In these cases, the cursor fits the live file whether or not that was rotated meanwhile.
   if (before == nullptr || before->cursor.offset == 0 || (live.owner != nullptr && !before->cursor.is_distinctive())) {
     const int64_t since_ns = before == nullptr ? position_.started_ns : std::max(position_.started_ns, before->modified_ns);
     if (live.is_changed) report_unread(search_.find_numbered(file, since_ns), file.log);
@@ -91,6 +93,7 @@ Result<void> FileMatcher::check_repetition(Candidate& one) {
   for (const TrackedFile& other : std::views::reverse(tracked_)) {
     if (may_repeat || other.cursor.offset == 0 || other.stage == Stage::kSkipped || !file.may_belong_to(other.log)) continue;
     const bool is_predecessor = other.log == file.log && std::exchange(is_latest, false);
+    // Whether equal first bytes are unlikely to be only a header.
     const bool is_strong = other.cursor.is_distinctive() || (other.log == file.log && !file.is_live) ||
                            (other.cursor.inode == file.info.inode && other.created_ns == 0);
     if (!is_strong && !is_predecessor) continue;

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/crc32c.h"
 #include "weir/connect/file/file_names.h"
@@ -23,6 +24,7 @@ void LogFile::update(const std::string& path, const runtime::LocalFileInfo& info
 }
 
 Result<void> LogFile::refresh() {
+  WEIR_ASSERT(is_open(), path_);
   WEIR_TRY(const runtime::LocalFileInfo info, file_->info());
   update(path_, info);
   return {};
@@ -81,6 +83,7 @@ Result<std::string> LogFile::read(uint64_t offset, size_t bytes) {
   if (!is_gzip_) return read_stored(offset, bytes);
   if (offset + bytes <= inflated_head_.size()) return inflated_head_.substr(offset, bytes);
   WEIR_CHECK(inflate_range(offset, offset + bytes));
+  WEIR_ASSERT(inflater_->window_offset <= offset, inflater_->window_offset, offset);
   return inflater_->window.substr(std::min<uint64_t>(offset - inflater_->window_offset, inflater_->window.size()), bytes);
 }
 

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/bytes.h"
 #include "weir/base/crc32c.h"
 #include "weir/base/text_file.h"
@@ -41,6 +42,7 @@ Result<FileCursor> cursor_after_text(const TrackedFile& tracked, std::string_vie
 }  // namespace
 
 Result<bool> RecordReader::read(TrackedFile& file, size_t bytes_max, bool is_final) {
+  WEIR_ASSERT(file.stage <= TrackedFile::Stage::kFinished && file.gone_ns == 0 && file.seen.changed_ns, file.path);
   WEIR_TRY(const uint64_t size, file.seen.file->size());
   const uint64_t begin = file.cursor.offset;
   if (size <= begin) return true;
@@ -64,6 +66,7 @@ Result<bool> RecordReader::read(TrackedFile& file, size_t bytes_max, bool is_fin
   }
   if (offset_ > begin) {
     WEIR_TRY(file.cursor, cursor_after_text(file, std::string_view(text).substr(0, offset_ - begin)));
+    WEIR_ASSERT(file.cursor.offset == offset_, file.cursor.offset, offset_);
     file.seen.incomplete_since_ns.reset();
     out_.read_bytes += offset_ - begin;
   }

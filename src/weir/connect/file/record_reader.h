@@ -2,6 +2,8 @@
 //
 // Owner: FileFollower, for one poll. The calls block.
 //
+// Invariants: a cursor advances by exactly the bytes that were consumed. Copies and skipped files are never read.
+//
 // Errors: those of LogFile; kMalformedFile for UTF-16 and UTF-32, before anything is changed.
 #pragma once
 

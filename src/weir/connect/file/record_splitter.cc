@@ -4,6 +4,8 @@
 
 #include <re2/re2.h>
 
+#include "weir/base/assert.h"
+
 namespace weir::connect {
 namespace {
 
@@ -59,6 +61,7 @@ Result<RecordSplitter> RecordSplitter::starting_at(const std::string& pattern) {
 }
 
 bool RecordSplitter::starts_record(std::string_view text) const {
+  WEIR_ASSERT(start_ != nullptr);
   std::string_view line = text.substr(0, text.find('\n'));
   if (line.ends_with('\r')) line.remove_suffix(1);
   return re2::RE2::PartialMatch({line.data(), line.size()}, *start_);
