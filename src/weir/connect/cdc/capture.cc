@@ -54,7 +54,9 @@ Capture::Capture(runtime::Environment& env, const Settings& settings, const std:
       connection_(connection),
       start_(std::move(start)),
       decoder_(with_first_snapshots(std::move(position), start_.empty_tables)),
-      histories_(std::move(histories)) {}
+      histories_(std::move(histories)) {
+  WEIR_ASSERT(listed_.size() == start_.tables.size() && listed_.size() == histories_.size(), listed_.size());
+}
 
 void Capture::add_notice(std::string text) {
   env_.log.warning("source \"{}\": {}", settings_.source, text);
@@ -260,11 +262,14 @@ Task<Result<SourceBatch>> Capture::next(size_t bytes_max, rpc::Patience patience
   }
   stream_blocked_since_.reset();
   WEIR_CO_TRY(const bool is_cut, co_await may_cut());
+  WEIR_ASSERT(!is_cut || decoder_.is_at_boundary());
   is_cut_overdue_ = !is_cut;
   update_histories();
   SourceBatch batch = decoder_.take_batch();
   if (is_cut) batch.cut = completeness();
   batch.position = returned_position_ = position_text(decoder_.position(), histories_);
+  // acknowledge() confirms this LSN, so no record before it may remain here.
+  WEIR_ASSERT(decoder_.is_empty() && decoder_.position().lsn >= returned_lsn_, decoder_.position().lsn, returned_lsn_);
   returned_lsn_ = decoder_.position().lsn;
   is_position_urgent_ = false;
   co_return batch;
@@ -352,6 +357,7 @@ Task<Result<void>> Capture::snapshot_step(size_t bytes_max) {
     ChunkRequest request{.table = table, .marker = env_.random.uuid().text(), .rows_max = chunk_rows_, .bytes_max = bytes_max};
     WEIR_CO_TRY(chunk, co_await read_chunk(&connection_, &decoder_, std::move(request)));
     may_have_cursor_ = may_have_cursor_ || is_keyless;
+    if (chunk && !merge.may_read_chunk()) co_return postgres::protocol_violation();  // the xmin of the server went back
     if (chunk && is_keyless && integer_of(chunk->last_key.front()) > kKeylessRowsMax) {
       oversized_tables_.insert(table);
       chunk.reset();

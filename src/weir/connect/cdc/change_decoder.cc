@@ -52,8 +52,10 @@ void ChangeDecoder::set_tables(std::vector<CapturedTable> tables, const std::vec
   WEIR_ASSERT(tables.size() == position_.tables.size());
   const std::vector<CapturedTable> before = std::exchange(tables_, std::move(tables));
   for (size_t i = 0; i < tables_.size(); ++i) {
+    WEIR_ASSERT(!tables_[i].is_skipped || tables_[i].stop, i);
     const bool was_read = position_.tables[i].is_being_read() && !before.empty() && !before[i].stop;
     observe_table(i, is_among(extended, i));
+    // The merge knows only the changes of the tables that were being read.
     if (was_read != (position_.tables[i].is_being_read() && !tables_[i].stop)) merge_.restart();
   }
   // A partition that is still unknown has been removed since, with its rows.
@@ -76,6 +78,7 @@ void ChangeDecoder::observe_table(size_t table, bool added_empty_partitions) {
   if (captured.is_skipped) {
     const size_t dropped = std::erase_if(incomplete_, [&](const IncompleteRow& row) { return row.table == table; });
     if (incomplete_.empty()) incomplete_bytes_ = 0;
+    // The server sends nothing for a table that is not published, so a loss would go unnoticed.
     if (dropped > 0 || !captured.publishing.is_possible || !captured.publishing.is_included) lose_change(table);
     row_counts_.erase(table);
     if (server_cursor_ && server_cursor_->table == table) server_cursor_.reset();
@@ -112,6 +115,7 @@ bool ChangeDecoder::bind(uint32_t oid, Relation& relation) const {
   for (const size_t index : current.key) {
     if (const auto found = format.find(current.fields[index].column.name)) format.key.push_back(*found);
   }
+  // Without the current key, a change cannot be written; see write_row_change().
   if (format.key.size() != current.key.size() ||
       !(relation.has_full_identity || is_identified_by_key(relation.columns, format))) {
     format.key.clear();
@@ -187,6 +191,7 @@ void ChangeDecoder::on_keepalive(uint64_t lsn) {
 }
 
 bool ChangeDecoder::is_at_boundary() const {
+  // After a restart, the server has yet to repeat the transaction that was written in part.
   const bool is_partial = position_.partial_changes > 0 && position_.partial_commit_lsn >= position_.lsn;
   return !is_in_transaction_ && !is_partial && !cleanup_table();
 }
@@ -231,6 +236,7 @@ Result<ChangeDecoder::Outcome> ChangeDecoder::on_row_change() {
 void ChangeDecoder::lose_change(size_t table) {
   TableProgress& progress = position_.tables[table];
   progress.lacks_rows = true;
+  // A snapshot by key that has written no chunk only needs a later horizon.
   if (tables_[table].stop || tables_[table].is_keyless || !progress.is_snapshotting || !progress.cursor.empty())
     begin_snapshot(table);
   else
@@ -240,6 +246,7 @@ void ChangeDecoder::lose_change(size_t table) {
 ChangeDecoder::Outcome ChangeDecoder::mark_missing_fields(size_t table, const std::vector<size_t>& fields) {
   TableProgress& progress = position_.tables[table];
   for (const size_t field : fields) mark_outdated(tables_[table], field, progress);
+  // Every chunk of such a snapshot sees this change, and so replaces its record.
   const bool will_be_read = progress.is_snapshotting && progress.cursor.empty() && merge_.precedes_horizon(origin_.xid);
   return will_be_read || std::exchange(progress.fingerprint, 0) == 0 ? Outcome::kContinue : Outcome::kReadCatalog;
 }
@@ -255,6 +262,7 @@ void ChangeDecoder::write_row_change(size_t table, const Relation& relation) {
   }
 
   Operation operation = message_.kind == MessageKind::kInsert ? Operation::kCreate : Operation::kUpdate;
+  // Compaction would keep the row under its old key, so a changed key is a delete and an insert.
   if (is_delete || (message_.has_old_row && old_key_ != key_)) {
     format.write_row(before_, old_row);
     write(table, Operation::kDelete, old_key_, before_, "null");
@@ -265,6 +273,7 @@ void ChangeDecoder::write_row_change(size_t table, const Relation& relation) {
     format.write_row(before_, old_row);
   else
     before_ = "null";
+  WEIR_ASSERT(row.size() == format.fields.size(), row.size(), format.fields.size());
   if (std::any_of(row.begin(), row.end(), is_unchanged_toast)) {
     defer(relation, operation);
     return;
@@ -275,6 +284,7 @@ void ChangeDecoder::write_row_change(size_t table, const Relation& relation) {
 
 void ChangeDecoder::write(size_t table, Operation operation, std::string_view key, std::string_view before,
                           std::string_view after) {
+  WEIR_ASSERT(is_change_counted() && !tables_[table].is_skipped, table);
   if (position_.tables[table].is_being_read()) merge_.on_change(origin_.xid, table, key);
   append_event(batch_, {table, operation, key, before, after, generation_of_change(table)}, tables_[table].source_fields,
                origin_);
@@ -290,6 +300,7 @@ void ChangeDecoder::defer(const Relation& relation, Operation operation) {
     if (datum.kind == Datum::Kind::kText) row.values.back() = datum.text;
     incomplete_bytes_ += datum.text.size();
   }
+  WEIR_ASSERT(is_change_counted() && !row.missing.empty(), row.table);
   row.record_index = batch_.records.size();
   row.operation = operation;
   row.key = key_;
@@ -314,6 +325,7 @@ SourceBatch ChangeDecoder::take_batch() {
     }
   };
   for (const IncompleteRow& row : incomplete_) {
+    WEIR_ASSERT(record <= row.record_index && row.record_index <= complete.records.size(), record, row.record_index);
     copy_records_before(row.record_index);
     Tuple tuple;
     for (const auto& value : row.values) tuple.push_back(value ? Datum{Datum::Kind::kText, *value} : Datum{});
@@ -361,6 +373,7 @@ void ChangeDecoder::begin_snapshot(size_t table) {
   progress.fingerprint = tables_[table].fingerprint;
   progress.new_partitions.clear();
   progress.key_format = tables_[table].key_format;
+  // Otherwise the topic keeps a row for each key during the snapshot, and readers can continue.
   progress.lacks_rows = progress.lacks_rows || progress.generation == 0 || progress.is_cleanup_due || tables_[table].is_keyless;
   progress.is_snapshotting = true;
   progress.is_cleanup_due = false;
@@ -429,6 +442,7 @@ void ChangeDecoder::delete_stale_row(size_t table, std::string_view key) {
 }
 
 void ChangeDecoder::end_cleanup(size_t table) {
+  WEIR_ASSERT(position_.tables[table].is_cleanup_due, table);
   position_.tables[table].is_cleanup_due = false;
   position_.tables[table].has_older_rows = position_.tables[table].is_snapshotting;
 }

@@ -1,10 +1,23 @@
 // Turns pgoutput messages and snapshot chunks into records, and keeps the position that follows them. Pure.
 //
+// A transaction is Begin, its changes and Commit. Each change passes these steps:
+// 1. count_change() numbers it, and skips it if it was written before a restart.
+// 2. on_row_change() finds its table through the last Relation message, and removes the excluded columns.
+// 3. write() appends its record. If it lacks TOAST values, defer() keeps its place until the owner has read them.
+// A change that cannot be written goes to lose_change(), and its table is read again. Each table has one of these states:
+//
+//   new --begin_snapshot()--> snapshotting --last chunk--> cleanup due --end_cleanup()--> streaming
+//                                  ^                            ^------------ TRUNCATE ------+
+//                                  +------ a lost change, a new definition or a request -----+
+//
+// Each snapshot and TRUNCATE begins a generation. The cleanup deletes the rows of older ones, and is omitted if there are none.
+//
 // Owner: the PostgreSQL source, which performs the I/O that the results ask for.
 //
 // Invariants:
 // - position() describes exactly the records that have been written, including those of incomplete_rows().
 // - Every record has the whole row, unless a later one deletes it, because compaction removes the earlier records of its key.
+// - A skipped table has stopped, and none of its changes is written.
 #pragma once
 
 #include <cstdint>
@@ -122,6 +135,10 @@ class ChangeDecoder {
   bool bind(uint32_t oid, Relation& relation) const;
   // Counts a change, and returns false if it was written before a restart.
   bool count_change();
+  // Whether position() includes the current change.
+  bool is_change_counted() const {
+    return is_in_transaction_ && position_.partial_commit_lsn == commit_lsn_ && position_.partial_changes == origin_.sequence;
+  }
   Result<Outcome> on_row_change();
   void write_row_change(size_t table, const Relation& relation);
   Outcome on_keyless_change(size_t table, const Relation& relation);

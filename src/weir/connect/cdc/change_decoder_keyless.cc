@@ -2,6 +2,7 @@
 // it does not see can be counted in any order.
 #include <algorithm>
 
+#include "weir/base/assert.h"
 #include "weir/connect/cdc/change_decoder.h"
 
 namespace weir::connect::cdc {
@@ -27,6 +28,7 @@ bool ChangeDecoder::use_server_cursor(size_t table, const Visibility& visibility
 
 ChangeDecoder::Outcome ChangeDecoder::on_keyless_change(size_t table, const Relation& relation) {
   const bool is_snapshotting = position_.tables[table].is_snapshotting;
+  // The cursor that is opened later must see this change, and then includes it.
   if (is_snapshotting && (!server_cursor_ || server_cursor_->table != table)) {
     merge_.on_change(origin_.xid, table, "");
     return Outcome::kContinue;
@@ -35,6 +37,7 @@ ChangeDecoder::Outcome ChangeDecoder::on_keyless_change(size_t table, const Rela
   const bool removes = message_.kind != PgoutputMessage::Kind::kInsert;
   const bool adds = message_.kind != PgoutputMessage::Kind::kDelete;
   const bool has_same_columns = relation.missing_fields.empty() && relation.written.size() == tables_[table].format.fields.size();
+  // A row is identified by its whole text.
   if (!has_same_columns || (removes && !message_.is_old_row_whole)) {
     lose_change(table);
     return Outcome::kContinue;
@@ -49,6 +52,7 @@ ChangeDecoder::Outcome ChangeDecoder::on_keyless_change(size_t table, const Rela
 }
 
 void ChangeDecoder::write_keyless_row(size_t table, Operation operation, std::string& row, const EventOrigin& origin) {
+  WEIR_ASSERT(tables_[table].is_keyless, table);
   const bool is_added = operation != Operation::kDelete;
   if (!row_counts_.at(table).count(is_added, row, key_)) return;
   Event event{.table = table, .operation = operation, .key = key_, .generation = position_.tables[table].generation};

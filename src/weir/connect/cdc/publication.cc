@@ -87,6 +87,7 @@ Result<void> check_publication(const Settings& settings, const ServerState& serv
 
 Task<Result<void>> create_publication(postgres::Connection* connection, const Settings* settings, const ServerState* server,
                                       const std::vector<CapturedTable>* tables) {
+  WEIR_ASSERT(!server->has_publication);  // the comment would make that of an administrator ours
   WEIR_CO_CHECK(check_may_create_publication(*settings, *server, *tables));
   const Result<postgres::QueryResult> created = co_await connection->query(
       fmt::format("{} COMMENT ON PUBLICATION {} IS {}", create_publication_statement(*settings, *server, ""),

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/auth/digest.h"
+#include "weir/base/assert.h"
 #include "weir/base/text.h"
 #include "weir/connect/cdc/events.h"
 
@@ -38,9 +39,11 @@ bool RowCounts::count(bool is_added, std::string& row, std::string& key) {
   if (count == 0) counts_.erase(digest);
   if (copy <= 0) {
     unmatched_deletes_ += is_added ? -1 : 1;
+    WEIR_ASSERT(unmatched_deletes_ >= 0, unmatched_deletes_);
     return false;
   }
   key = fmt::format("{}{}.{}\"}}", kRowKeyStart, std::string_view(digest.data(), digest.size()), copy);
+  WEIR_ASSERT(row.ends_with('}'));
   row.pop_back();
   row.append(row.size() > 1 ? "," : "").append(key, 1);
   return true;

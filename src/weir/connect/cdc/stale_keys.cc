@@ -25,7 +25,9 @@ void StaleKeys::on_record(std::string_view key, std::optional<std::string_view> 
   if (!range_.contains(key)) return;
   const size_t bytes = key.size() + kStaleKeyOverheadBytes;
   if (!value || generation_of(*value) == generation_) {
-    bytes_ -= keys_.erase(std::string(key)) * bytes;
+    const size_t freed = keys_.erase(std::string(key)) * bytes;
+    WEIR_ASSERT(freed <= bytes_, freed, bytes_);
+    bytes_ -= freed;
     return;
   }
   if (keys_.emplace(key).second) bytes_ += bytes;

@@ -211,6 +211,7 @@ bool fill_in(std::vector<IncompleteRow>& incomplete, size_t index, const Capture
 }  // namespace
 
 Task<Result<std::optional<Chunk>>> read_chunk(postgres::Connection* connection, ChangeDecoder* decoder, ChunkRequest request) {
+  WEIR_ASSERT(decoder->merge().may_read_chunk() && !decoder->merge().has_chunk());
   const CapturedTable& table = decoder->tables()[request.table];
   const TableProgress& progress = decoder->position().tables[request.table];
   const int64_t offset = table.is_keyless && !progress.cursor.empty() ? integer_of(progress.cursor.front()) : 0;
