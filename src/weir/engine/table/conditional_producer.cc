@@ -21,6 +21,7 @@ std::vector<RowRecord*> take_conditional_batch(std::vector<RowRecord*>& rows, si
   std::vector<RowRecord*> batch;
   for (size_t bytes = 0; !rows.empty(); rows.pop_back()) {
     bytes += rows.back()->batch_bytes();
+    WEIR_ASSERT(!rows.back()->stored);
     if (bytes > bytes_max && !batch.empty()) break;
     batch.insert(batch.end(), rows.back()->is_followed_by_tombstone ? 2 : 1, rows.back());
   }
@@ -31,6 +32,7 @@ std::vector<RowRecord*> take_conditional_batch(std::vector<RowRecord*>& rows, si
 
 Task<Result<bool>> ConditionalProducer::write(std::span<RowRecord> records, streams::EndOffsets read_ends,
                                               runtime::StopToken stop) {
+  WEIR_ASSERT(!read_ends.empty());
   WEIR_CO_TRY(const client::TopicPtr topic, co_await cluster_.topic(name_, cluster_.one_attempt({Deadline::never(), stop})));
   if (std::exchange(topic_id_, topic->id) != topic->id) identity_ = {};
   std::map<PartitionIndex, Rows> partitions;

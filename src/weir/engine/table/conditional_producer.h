@@ -2,6 +2,8 @@
 // partition decides that (server/recent_keys.h). Apache Kafka and version 0.3.0 append them regardless.
 //
 // Owner: TableWriter, for one topic. Calls must not overlap.
+//
+// Invariants: a record that is stored is never sent again.
 #pragma once
 
 #include <map>

@@ -38,6 +38,7 @@ std::map<BrokerId, protocol::FetchRequest> stable_range_requests(const StableRan
 
 // Returns false if anything but the offsets may have changed.
 Task<bool> update_stable_range(client::Cluster* cluster, rpc::Lane lane, StableRange* range, client::Patience patience) {
+  WEIR_ASSERT(range->starts.size() == range->ends.size() && !range->ends.empty(), range->starts.size(), range->ends.size());
   size_t updated = 0;
   for (auto& [id, request] : stable_range_requests(*range)) {
     const Result<client::ConnectionPtr> leader = co_await cluster->broker(id, lane, patience);

@@ -29,6 +29,7 @@ Task<void> TableCache::request_ranges(std::shared_ptr<TableCache> self) {
     if (range && !range->continues(self->range_)) self->drop_job();
     self->last_request_ = range ? Result<void>() : fail(range.error());
     if (range) self->range_ = std::move(*range);
+    WEIR_ASSERT(self->confirmed_ticket_ < ticket && ticket <= self->wanted_ticket_, ticket, self->confirmed_ticket_);
     self->confirmed_ticket_ = ticket;
     self->confirmations_.notify_all();
   }
@@ -40,11 +41,13 @@ Task<Result<StableRange>> TableCache::stable_range(uint64_t ticket, runtime::Sto
     tasks_.spawn(&TableCache::request_ranges, shared_from_this());
   while (confirmed_ticket_ < ticket) WEIR_CO_CHECK(co_await confirmations_.wait(context_.env.executor, Deadline::never(), stop));
   WEIR_CO_CHECK(last_request_);
+  WEIR_ASSERT(range_.topic != nullptr, ticket);
   co_return range_;
 }
 
 Task<std::shared_ptr<CacheJob>> TableCache::current_job(uint64_t ticket, runtime::StopToken stop) {
   Result<StableRange> range = co_await stable_range(ticket, stop);
+  WEIR_ASSERT(!is_closed_ || job_ == nullptr);
   if (job_ != nullptr && job_->is_stopped()) drop_job();
   if (!range || is_closed_ || context_.env.executor.now() < replays_until_) co_return nullptr;
   if (job_ == nullptr) {

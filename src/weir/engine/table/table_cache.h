@@ -3,7 +3,10 @@
 //
 // Owner: shared by TableCaches, its task and the reads that wait. On the engine's shard.
 //
-// Invariants: a ticket is confirmed only by a request that was sent after the ticket was issued.
+// Invariants:
+// - A ticket is confirmed only by a request that was sent after the ticket was issued.
+// - One request is in progress at a time, so tickets are confirmed in order.
+// - A closed cache has no job.
 #pragma once
 
 #include <memory>

@@ -111,6 +111,7 @@ TableCaches::CachePtr TableCaches::cache_of(const std::string& name) {
   }
   if (!std::exchange(is_maintained_, true)) tasks_.spawn(&TableCaches::maintain, this);
   const CachePtr& cache = caches_[name] = std::make_shared<TableCache>(context_, tasks_, lane_, *source);
+  WEIR_ASSERT(caches_.size() <= kTableCachesMax, caches_.size());
   cache->set_indexes(table_indexes(store_.objects().catalog, name));
   return cache;
 }
@@ -131,6 +132,7 @@ Task<void> TableCaches::maintain(TableCaches* self) {
 
 Task<std::vector<CachedTable>> TableCaches::read(const std::vector<TableRead>* reads, uint64_t ticket, runtime::StopToken stop) {
   if (ticket == 0) ticket = this->ticket();
+  WEIR_ASSERT(ticket <= tickets_, ticket, tickets_);
   std::vector<CacheRead> all;
   for (const TableRead& read : *reads) {
     const streams::SourceDefinition* const source = store_.objects().definitions.source(read.name);

@@ -27,6 +27,7 @@ constexpr Duration kCopyMarkerWaitMax = 5s;
 Task<Result<void>> send_copied(client::Transaction* transaction, const CopyInput* copy, client::Patience patience) {
   WEIR_CO_CHECK(co_await transaction->begin(patience));
   for (const CopyInput::Records& records : copy->records) {
+    WEIR_ASSERT(records.sizes.size() % 2 == 0, records.sizes.size());
     ByteView rest = as_bytes(records.bytes);
     const auto take = [&](int32_t size) -> std::optional<ByteView> {
       if (size < 0) return std::nullopt;

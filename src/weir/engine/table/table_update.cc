@@ -30,6 +30,7 @@ client::Patience TableUpdate::patience() const {
 }
 
 Result<size_t> TableUpdate::add(const columnar::Batch& found) {
+  WEIR_ASSERT(applies_to(statement_, table_));
   const size_t count = statement_.query->names.size();
   FailedCell failed;
   const auto keep = [&](uint32_t index, std::span<const columnar::Value> row) -> Result<size_t> {
@@ -54,6 +55,7 @@ Task<Result<std::vector<RowRecord>>> TableUpdate::finish() {
   co_await consumer.close();
   WEIR_CO_CHECK(control_.check());
   if (!read) co_return fail(read.error().within(fmt::format("cannot update table \"{}\"", table_.name)));
+  WEIR_ASSERT(rows_.empty(), rows_.size());  // each row has got its record
   co_return std::move(records_);
 }
 

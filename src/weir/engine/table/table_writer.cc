@@ -43,6 +43,7 @@ struct TableWriter::Topic {
 // One statement.
 struct TableWriter::Write {
   Task<Result<void>> lock(runtime::Executor* executor, Topic* topic, int64_t share) {
+    WEIR_ASSERT(permits == 0, permits);
     const Result<void> acquired = co_await topic->lock.acquire(*executor, share, Deadline::never(), control->token());
     if (!acquired) WEIR_CO_CHECK(control->check());
     if (acquired) permits = share;
@@ -96,6 +97,7 @@ Task<Result<void>> TableWriter::insert_records(std::string topic, std::span<RowR
   std::vector<client::Delivery> deliveries;
   Result<void> outcome;
   for (const RowRecord& record : records) {
+    WEIR_ASSERT(!record.is_followed_by_tombstone);  // only ConditionalProducer writes it
     const client::OutRecord out{.topic = topic, .key = bytes_of(record.key), .value = bytes_of(record.value)};
     Result<client::Delivery> sent = co_await producer_->send(out, patience);
     if (!sent) {
@@ -169,8 +171,10 @@ Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRo
 Task<Result<void>> TableWriter::write_locked(Write* write, Topic* topic) {
   using Kind = sql::InsertRows::Kind;
   const sql::InsertRows& insert = *write->insert;
+  WEIR_ASSERT(write->permits > 0);
   if (insert.kind == Kind::kUpdate || insert.kind == Kind::kDelete) co_return co_await change_rows(write, topic);
   if (insert.kind == Kind::kCopy) {
+    WEIR_ASSERT(write->permits == kInsertsMax, write->permits);
     WEIR_CO_CHECK(definition_of(insert));
     WEIR_CO_TRY(write->stored,
                 co_await write_copied(&context_, write->queries->request->copy.get(), write->control, &write->warning));
@@ -203,6 +207,7 @@ Task<Result<void>> TableWriter::change_rows(Write* write, Topic* topic) {
     WEIR_CO_CHECK(records);
     const uint64_t stored = write->stored;
     if (stored > 0) std::erase_if(*records, [&](const RowRecord& record) { return !conflicts.contains(record.key); });
+    WEIR_ASSERT(write->permits == kInsertsMax, write->permits);
     const Result<bool> written = co_await topic->producer.write(*records, *read_ends, context_.stop.token());
     write->take_stored(*records);
     if (!written) co_return fail(table_write_error(written.error()));

@@ -1,6 +1,8 @@
 // Executes INSERT, UPDATE, DELETE and COPY FROM: validates all rows, then writes them as records to the table's topic.
 //
 // Owner: QueryService, on the engine's shard.
+//
+// Invariants: records are written under the lock of their topic. INSERT shares it; UPDATE, DELETE and COPY hold all of it.
 #pragma once
 
 #include <map>
