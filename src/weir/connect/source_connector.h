@@ -45,6 +45,7 @@ struct TableCompleteness {
   bool has_all_rows = false;
   streams::ColumnDigests columns = {};
   std::string warning = {};
+  std::vector<streams::VersionWarning> version_warnings = {};
 };
 
 struct SourceBatch {

@@ -45,6 +45,7 @@ std::vector<streams::TableCut> SourceCuts::tables_with(const std::vector<TableCo
     tables[i].has_all_rows = completeness[i].has_all_rows;
     tables[i].complete_columns = completeness[i].columns;
     tables[i].warning = completeness[i].warning;
+    tables[i].version_warnings = completeness[i].version_warnings;
   }
   return tables;
 }

@@ -16,6 +16,7 @@ namespace weir::streams {
 namespace {
 
 constexpr size_t kColumnDigestChars = 5;
+constexpr char kVersionWarningMark = '\x1e';
 constexpr int64_t kCutIntegerMax = INT64_MAX / 2;  // leaves room for arithmetic
 
 std::string column_digest(const columnar::Field& column) {
@@ -53,6 +54,14 @@ std::optional<TableCut> parse_table_cut(std::string_view text) {
   table.has_all_rows = has_all_rows == "1";
   table.complete_columns.text = columns;
   table.warning = std::move(*warning);
+  // A name or a quoted error may contain the mark too. Without a space after it, it stays in the text, so that no byte changes.
+  for (size_t mark = table.warning.rfind(kVersionWarningMark); table.warning.find(' ', mark) != std::string::npos;
+       mark = table.warning.rfind(kVersionWarningMark)) {
+    std::string_view part = std::string_view(table.warning).substr(mark + 1);
+    const ColumnDigests affected{std::string(take_cut_part(part, ' '))};
+    table.version_warnings.insert(table.version_warnings.begin(), {affected, std::string(part)});
+    table.warning.resize(mark);
+  }
   return table;
 }
 
@@ -87,12 +96,19 @@ bool TableCut::is_complete(const columnar::Field& column) const {
   return has_all_rows && (complete_columns.contains(column) || is_among(source_schema({})->fields, column));
 }
 
+std::string TableCut::warnings_text() const {
+  std::string text = warning;
+  for (const VersionWarning& one : version_warnings) text += kVersionWarningMark + one.columns.text + ' ' + one.text;
+  return text;
+}
+
 std::string cut_text(const Cut& cut) {
   std::string text = fmt::format("{} {} {}", cut.number, cut.marked, cut.time);
   for (const TableCut& table : cut.tables) {
     text += fmt::format(";{} {} ", table.topic, table.topic_id);
     for (size_t i = 0; i < table.ends.size(); ++i) text += fmt::format("{}{}", i == 0 ? "" : ",", table.ends[i].value());
-    text += fmt::format(" {:d} {} {}", table.has_all_rows, table.complete_columns.text, codec::percent_encoded(table.warning));
+    text += fmt::format(" {:d} {} {}", table.has_all_rows, table.complete_columns.text,
+                        codec::percent_encoded(table.warnings_text()));
   }
   return text;
 }

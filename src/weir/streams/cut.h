@@ -3,7 +3,8 @@
 // at cuts.
 //
 // Format: the string "cut" in the first line of a checkpoint. It needs no JSON escapes, so readers find it without parsing the
-// rest: "NUMBER MARKED TIME", and for each table ";TOPIC ID END[,END...] 0|1 COLUMNS WARNING". The warning is percent-encoded.
+// rest: "NUMBER MARKED TIME", and for each table ";TOPIC ID END[,END...] 0|1 COLUMNS WARNING". WARNING is percent-encoded:
+// the warning for every reader, then for each version warning the byte 0x1e, the digests of its columns, a space, and its text.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +29,13 @@ struct ColumnDigests {
   friend bool operator==(const ColumnDigests&, const ColumnDigests&) = default;
 };
 
+// Concerns only joins FOR SYSTEM_TIME AS OF a column that read one of `columns`.
+struct VersionWarning {
+  ColumnDigests columns;
+  std::string text;
+  friend bool operator==(const VersionWarning&, const VersionWarning&) = default;
+};
+
 struct TableCut {
   std::string topic;
   Uuid topic_id;
@@ -35,9 +43,12 @@ struct TableCut {
   bool has_all_rows = false;  // false during a first snapshot, and after a lost slot until the stale rows are deleted
   std::string warning = {};   // for every reader, if a schema change was accepted with a warning
   ColumnDigests complete_columns = {};
+  std::vector<VersionWarning> version_warnings = {};
 
   // Whether every row has its value of this column, in this type. The hidden columns of a source are complete with the rows.
   bool is_complete(const columnar::Field& column) const;
+  // All of its warnings, as a checkpoint has them.
+  std::string warnings_text() const;
   friend bool operator==(const TableCut&, const TableCut&) = default;
 };
 

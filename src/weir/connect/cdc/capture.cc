@@ -219,12 +219,12 @@ std::vector<TableCompleteness> Capture::completeness() const {
     if (decoder_.tables()[i].stop || progress.lacks_rows || (has_outdated_rows && settings_.snapshots_on_schema_change)) continue;
     table = {.has_all_rows = true,
              .columns = all_columns_[i],
-             .warning = histories_[i].version_warnings(decoder_.tables()[i], start_.tables[i])};
+             .version_warnings = histories_[i].version_warnings(decoder_.tables()[i], start_.tables[i])};
     if (!has_outdated_rows && progress.outdated_columns.empty()) continue;
     if (settings_.snapshots_on_schema_change)
       table.columns = complete_columns(decoder_.tables()[i], start_.tables[i], progress.outdated_columns);
     else
-      table.warning.insert(0, outdated_warning(i));
+      table.warning = outdated_warning(i);
   }
   return tables;
 }

@@ -9,7 +9,6 @@
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/connect/stored_json.h"
-#include "weir/streams/source/version_warnings.h"
 
 namespace weir::connect::cdc {
 namespace {
@@ -24,13 +23,12 @@ TableHistory::ColumnType type_up_to_label(const ColumnVersion& column, int64_t l
   return type;
 }
 
-std::string inexact_versions_warning(const TableHistory::InexactVersions& versions, const SourceTable& relation,
-                                     std::string_view text) {
+streams::ColumnDigests inexact_columns(const TableHistory::InexactVersions& versions, const SourceTable& relation) {
   streams::ColumnDigests columns;
   for (const SourceTable::Column& column : relation.columns) {
     if (versions.columns.contains(column.name)) columns.add({column.name, column.type});
   }
-  return columns.text.empty() ? "" : streams::encode_version_warning(columns, text);
+  return columns;
 }
 
 }  // namespace
@@ -67,18 +65,20 @@ void TableHistory::observe_reread(const IncompleteRow& row) {
   for (const size_t field : row.missing) reread.columns.insert(row.format->fields[field].column.name);
 }
 
-std::string TableHistory::version_warnings(const CapturedTable& table, const SourceTable& relation) const {
-  if (undated.columns.empty() && reread.columns.empty()) return "";
-  return inexact_versions_warning(
-             undated, relation,
-             fmt::format("table {} changed without events, so rows up to {} may match an outdated version; check their results, "
-                         "and migrate with INSERT, UPDATE and DELETE to keep versions exact",
-                         table.name.text(), columnar::iso_text(undated.until_us))) +
-         inexact_versions_warning(
-             reread, relation,
-             fmt::format("versions that begin up to {} may have later large (TOAST) values; check their results, and to prevent "
-                         "more, run in PostgreSQL: ALTER TABLE {} REPLICA IDENTITY FULL",
-                         columnar::iso_text(reread.until_us), table.name.quoted()));
+std::vector<streams::VersionWarning> TableHistory::version_warnings(const CapturedTable& table,
+                                                                    const SourceTable& relation) const {
+  if (undated.columns.empty() && reread.columns.empty()) return {};
+  std::vector<streams::VersionWarning> warnings{
+      {inexact_columns(undated, relation),
+       fmt::format("table {} changed without events, so rows up to {} may match an outdated version; check their results, "
+                   "and migrate with INSERT, UPDATE and DELETE to keep versions exact",
+                   table.name.text(), columnar::iso_text(undated.until_us))},
+      {inexact_columns(reread, relation),
+       fmt::format("versions that begin up to {} may have later large (TOAST) values; check their results, and to prevent "
+                   "more, run in PostgreSQL: ALTER TABLE {} REPLICA IDENTITY FULL",
+                   columnar::iso_text(reread.until_us), table.name.quoted())}};
+  std::erase_if(warnings, [](const streams::VersionWarning& warning) { return warning.columns.text.empty(); });
+  return warnings;
 }
 
 Result<std::vector<TableHistory>> parse_table_histories(std::string_view text, const Position& position) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "weir/connect/cdc/change_decoder.h"
+#include "weir/streams/cut.h"
 
 namespace weir::connect::cdc {
 
@@ -28,8 +29,7 @@ struct TableHistory {
   // Call it after reading the catalog and for each batch. `time_us` is that of the last transaction.
   void observe_progress(const CapturedTable& table, const TableProgress& progress, int64_t time_us);
   void observe_reread(const IncompleteRow& row);
-  // To append to the table's warning in a cut.
-  std::string version_warnings(const CapturedTable& table, const SourceTable& relation) const;
+  std::vector<streams::VersionWarning> version_warnings(const CapturedTable& table, const SourceTable& relation) const;
 
   std::map<int64_t, ColumnType> types;  // by column number
   InexactVersions undated;              // they changed without events

@@ -5,8 +5,6 @@
 
 #include <fmt/core.h>
 
-#include "weir/streams/source/version_warnings.h"
-
 namespace weir::streams {
 namespace {
 
@@ -65,8 +63,8 @@ std::optional<InputWarning> CutTracker::obstacle_in(const Cut& cut) const {
     for (const TopicSubscription::Source& source : context_.feed.decodings(table.topic)) {
       const SourceDefinition& definition = *source.definition;
       if (definition.checkpoint_topic.empty()) continue;
-      if (found != nullptr && !found->has_all_rows && !found->warning.empty())
-        return InputWarning{"depends on a table that has stopped", found->warning};
+      if (found != nullptr && !found->has_all_rows && !found->warnings_text().empty())
+        return InputWarning{"depends on a table that has stopped", found->warnings_text()};
       if (found == nullptr || !found->has_all_rows)
         return InputWarning{"depends on a table whose snapshot is not complete", definition.name};
       for (const size_t column : source.columns) {
@@ -172,8 +170,8 @@ const EndOffsets* CutTracker::limit(size_t topic) const {
 void CutTracker::add_warnings(size_t topic, std::vector<InputWarning>& warnings) const {
   if (obstacle_) add_input_warning(warnings, *obstacle_);
   const TableCut* const table = target_ != nullptr ? find(*target_, topic) : nullptr;
-  if (table != nullptr && table->has_all_rows && !general_warning(*table).empty())
-    add_input_warning(warnings, {"depends on a table whose schema has changed", general_warning(*table)});
+  if (table != nullptr && table->has_all_rows && !table->warning.empty())
+    add_input_warning(warnings, {"depends on a table whose schema has changed", table->warning});
 }
 
 }  // namespace weir::streams

@@ -1,7 +1,6 @@
 #include "weir/streams/source/version_warnings.h"
 
 #include <algorithm>
-#include <ranges>
 #include <set>
 
 #include "weir/streams/graph.h"
@@ -11,8 +10,6 @@
 
 namespace weir::streams {
 namespace {
-
-constexpr char kVersionWarningMark = '\x1e';
 
 std::vector<size_t> versioned_columns(Dataflow& dataflow, size_t input, const SourceDefinition& source) {
   const Graph* const graph = dataflow.graph();
@@ -49,23 +46,15 @@ std::set<size_t> versioned_columns_below(JobDataflows& dataflows, size_t top, co
 
 }  // namespace
 
-std::string encode_version_warning(const ColumnDigests& columns, std::string_view text) {
-  return kVersionWarningMark + columns.text + ' ' + std::string(text);
-}
-
-std::string general_warning(const TableCut& table) { return table.warning.substr(0, table.warning.find(kVersionWarningMark)); }
-
 std::vector<std::string> version_warnings(const Cut& cut, const SourceDefinition& source, JobDataflows& dataflows,
                                           size_t dataflow) {
   const auto table = std::ranges::find(cut.tables, source.topic, &TableCut::topic);
-  if (table == cut.tables.end() || !table->warning.contains(kVersionWarningMark)) return {};
+  if (table == cut.tables.end() || table->version_warnings.empty()) return {};
   const std::set<size_t> columns = versioned_columns_below(dataflows, dataflow, source);
   std::vector<std::string> warnings;
-  for (const auto part : std::views::split(table->warning, kVersionWarningMark) | std::views::drop(1)) {
-    const std::string text(part.begin(), part.end());
-    const ColumnDigests affected{text.substr(0, text.find(' '))};
-    if (std::ranges::any_of(columns, [&](size_t column) { return affected.contains(source.schema->fields[column]); }))
-      warnings.push_back(text.substr(text.find(' ') + 1));
+  for (const VersionWarning& warning : table->version_warnings) {
+    if (std::ranges::any_of(columns, [&](size_t column) { return warning.columns.contains(source.schema->fields[column]); }))
+      warnings.push_back(warning.text);
   }
   return warnings;
 }
