@@ -1,6 +1,5 @@
 #include "weir/streams/job/dataflow_issues.h"
 
-#include <charconv>
 #include <utility>
 
 #include "weir/base/endian.h"
@@ -89,20 +88,6 @@ void DataflowIssues::publish(const DroppedRowCounts& dropped, std::string late_l
   add({RowIssue::Kind::kSkipped, untimed, dropped.untimed.reason, std::move(untimed_location)});
   if (late != 0) add({RowIssue::Kind::kLate, late, dropped.late.reason, std::move(late_location)});
   if (failed != 0) add({RowIssue::Kind::kFailed, failed, dropped.failed.reason, std::move(failed_location)});
-}
-
-int64_t DataflowIssues::note(std::string_view key) const {
-  const std::string_view row = table_.find(key).value_or("");
-  int64_t value = 0;
-  std::from_chars(row.data(), row.data() + row.size(), value);
-  return value;
-}
-
-void DataflowIssues::set_note(std::string_view key, int64_t value) {
-  if (value == 0)
-    table_.erase(key);
-  else
-    table_.put(key, std::to_string(value));
 }
 
 void DataflowIssues::set_resumed(int64_t request_id) { table_.put(kResumedRequestKey, std::to_string(request_id)); }

@@ -41,10 +41,6 @@ class DataflowIssues {
   // Whether the ResumeRequest with this ID was applied.
   bool has_resumed(int64_t request_id) const;
 
-  // A number that the job stores with each dataflow, so that it survives a split of the job. It is 0 at first.
-  int64_t note(std::string_view key) const;
-  void set_note(std::string_view key, int64_t value);
-
   // The issues with a nonzero count.
   std::vector<RowIssue> all() const;
 

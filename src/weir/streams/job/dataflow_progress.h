@@ -16,6 +16,7 @@
 
 #include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/dataflow_issues.h"
+#include "weir/streams/job/input/input_state.h"
 #include "weir/streams/plan.h"
 
 namespace weir::streams {
@@ -26,6 +27,7 @@ class DataflowProgress {
   DataflowProgress(const std::vector<const Dataflow*>& dataflows, const std::vector<SourceDefinition>& sources);
 
   DataflowIssues& issues(size_t dataflow) { return members_[dataflow].issues; }
+  InputState input_state(size_t dataflow) { return InputState(issues(dataflow).table()); }
   // The sources that a dataflow reads directly or indirectly, in ascending order.
   std::span<const size_t> upstream_sources(size_t dataflow) const { return members_[dataflow].upstream_sources; }
   // Called after recovery and set_watermark().

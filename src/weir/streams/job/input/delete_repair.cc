@@ -32,7 +32,7 @@ DeleteRepair::DeleteRepair(InputContext& context, JobDataflows& dataflows, const
     const Table* const rows = graph->rows_by_key(input);
     if (rows == nullptr && !has_versions) continue;
     readers_.push_back({dataflow, input, rows, has_versions});
-    stored_ms_ = dataflows.progress().issues(dataflow).note(note_key());
+    stored_ms_ = dataflows.progress().input_state(dataflow).complete_ms(source.topic);
   }
   complete_ms_ = context.feed.taken_offsets(topic).empty() ? context.wall_ms() : stored_ms_;
 }
@@ -172,7 +172,8 @@ void DeleteRepair::store(bool has_records) {
   const int64_t step_ms = has_records ? kCompleteCheckInterval / 1ms : kIdleCompleteStoreMs;
   if (stage_ != Stage::kIdle || std::abs(complete_ms_ - stored_ms_) < step_ms) return;
   stored_ms_ = complete_ms_;
-  for (const Reader& reader : readers_) dataflows_.progress().issues(reader.dataflow).set_note(note_key(), stored_ms_);
+  for (const Reader& reader : readers_)
+    dataflows_.progress().input_state(reader.dataflow).set_complete_ms(source_.topic, stored_ms_);
 }
 
 }  // namespace weir::streams

@@ -51,7 +51,6 @@ class DeleteRepair {
     bool only_compacts = false;
   };
   static runtime::Task<void> read_cleanup(DeleteRepair* self);
-  std::string note_key() const { return "complete " + source_.topic; }
   void check_gap();
   void enter(Stage stage);
   void report(std::string_view failure);

@@ -10,8 +10,6 @@
 namespace weir::streams {
 namespace {
 
-constexpr std::string_view kHeldNote = "is held";
-constexpr std::string_view kDatabasesNote = "databases";
 // A shorter wait is part of normal operation, and is not reported.
 constexpr Duration kReportedInputWait = 3s;
 constexpr std::string_view kDisagreementWarning = "waits until all inputs of its job have reached the same transaction";
@@ -82,21 +80,19 @@ std::vector<size_t> InputControl::alerts_reading(const CutTracker& cuts) const {
 std::optional<CutReader::History> InputControl::history_for(const CutTracker& cuts) const {
   const std::vector<size_t> alerts = alerts_reading(cuts);
   if (alerts.empty()) return std::nullopt;
-  const DataflowIssues& notes = dataflows_.progress().issues(alerts.front());
-  const CutReader::History stored{notes.note("cut " + cuts.checkpoint_topic()),
-                                  notes.note("cut time " + cuts.checkpoint_topic())};
-  return !cuts.has_positions() || stored.after_number != 0 ? std::optional(stored) : std::nullopt;
+  const InputState::CutPosition stored = dataflows_.progress().input_state(alerts.front()).cut(cuts.checkpoint_topic());
+  if (cuts.has_positions() && stored.number == 0) return std::nullopt;
+  return CutReader::History{stored.number, stored.time};
 }
 
 void InputControl::store_targets() {
   for (const CutTracker& cuts : trackers_) {
     const CutPtr& target = cuts.target();
     if (target == nullptr && cuts.has_cuts()) continue;
-    for (const size_t alert : alerts_reading(cuts)) {
-      DataflowIssues& notes = dataflows_.progress().issues(alert);
-      notes.set_note("cut " + cuts.checkpoint_topic(), target != nullptr ? target->number : 0);
-      notes.set_note("cut time " + cuts.checkpoint_topic(), target != nullptr ? std::max<int64_t>(target->time, 0) : 0);
-    }
+    InputState::CutPosition position;
+    if (target != nullptr) position = {target->number, std::max<int64_t>(target->time, 0)};
+    for (const size_t alert : alerts_reading(cuts))
+      dataflows_.progress().input_state(alert).set_cut(cuts.checkpoint_topic(), position);
   }
 }
 
@@ -105,10 +101,7 @@ void InputControl::store_databases() {
   for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow) {
     std::set<std::string> databases;
     for (const size_t input : inputs_of_[dataflow]) databases.merge(std::set(lookups_[input].databases));
-    std::string names;
-    for (const std::string& database : databases) names += database + ' ';
-    Table& notes = dataflows_.progress().issues(dataflow).table();
-    if (notes.find(kDatabasesNote).value_or("") != names) notes.put(kDatabasesNote, names);
+    dataflows_.progress().input_state(dataflow).set_databases(databases);
   }
 }
 
@@ -116,17 +109,14 @@ void InputControl::on_restored() {
   // Without any note, the state may be from before version 0.4, so the job waits for all views if one turns out to have cuts.
   bool has_notes = false;
   for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
-    has_notes = has_notes || dataflows_.progress().issues(dataflow).table().find(kDatabasesNote);
+    has_notes = has_notes || dataflows_.progress().input_state(dataflow).databases();
   for (size_t dataflow = 0; dataflow < dataflows_.size() && views_ != nullptr; ++dataflow) {
     if (dataflows_[dataflow].upstream_status() == nullptr) continue;
     const size_t input = *inputs_of_[dataflow].begin();
-    std::string_view names = dataflows_.progress().issues(dataflow).table().find(kDatabasesNote).value_or("");
+    const std::set<std::string> names = dataflows_.progress().input_state(dataflow).databases().value_or(std::set<std::string>());
     // An empty copy may never have been attached.
     published_[input].is_known = !names.empty() || views_->stored_rows(input - topics_.size()).size() > 0;
-    for (size_t end = names.find(' '); end != std::string_view::npos; end = names.find(' ')) {
-      published_[input].cuts.emplace(names.substr(0, end), nullptr);
-      names.remove_prefix(end + 1);
-    }
+    for (const std::string& name : names) published_[input].cuts.emplace(name, nullptr);
     if (has_notes) views_->versions(input - topics_.size()).reset({.progress = published_[input]});
   }
 }
@@ -134,7 +124,7 @@ void InputControl::on_restored() {
 void InputControl::start() {
   is_running_ = true;
   for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
-    is_held_ = is_held_ || dataflows_.progress().issues(dataflow).note(kHeldNote) != 0;
+    is_held_ = is_held_ || dataflows_.progress().input_state(dataflow).is_held();
   if (is_held_) held_since_ = context_.now();
   for (CutTracker& cuts : trackers_) cuts.start(!is_held_, history_for(cuts));
   for (size_t index = 0; index < topics_.size() && !is_query_; ++index) {
@@ -406,7 +396,7 @@ void InputControl::on_published(uint64_t epoch, bool has_records) {
   if (is_held_ != held_since_.has_value()) {
     held_since_ = is_held_ ? std::optional(context_.now()) : std::nullopt;
     for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
-      dataflows_.progress().issues(dataflow).set_note(kHeldNote, is_held_ ? 1 : 0);
+      dataflows_.progress().input_state(dataflow).set_held(is_held_);
   }
   if (is_held_) return;
   for (size_t input = 0; input < published_.size(); ++input) published_[input] = current_progress(input);
