@@ -67,6 +67,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   void set_silences(const std::vector<Silence>& silences) { notifier_.set_silences(silences); }
 
   const std::string& name() const override { return definition_.name; }
+  streams::DataflowKind kind() const override { return streams::DataflowKind::kAlert; }
   std::string plan_text() const override;
   streams::IdleDefault idle_default() const override { return streams::IdleDefault::kAlert; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
@@ -78,6 +79,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   std::vector<streams::Table*> tables() override;
   std::vector<streams::Table*> spillable_tables() override { return {&rows_.table(), &view_rows_.table(), &cut_rows_.table()}; }
   void limit_epoch(size_t bytes) override;
+  const streams::BufferedInput* buffered_input() const override { return this; }
   void visit_buffered(size_t input, Visit visit) const override {
     rows_.visit(input, visit);
     cut_rows_.visit(input, visit);

@@ -47,7 +47,7 @@ class Graph {
   Step finish_epoch(const Frontier& at, Output& out);
   // Whether the last finish_epoch() has returned all changes of some keys, and no others.
   bool is_releasing() const;
-  // See Dataflow::limit_epoch().
+  // See MemoryConsumer::limit_epoch().
   void limit_epoch(size_t bytes);
 
   std::vector<Table*> tables();

@@ -8,28 +8,39 @@
 // Shard: runs on the job's shard, except for the calls that worker_calls() allows. The job never makes two calls at once.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "weir/runtime/wait_queue.h"
 #include "weir/streams/dropped_rows.h"
 #include "weir/streams/job/dataflow_status.h"
+#include "weir/streams/job/memory_consumer.h"
+#include "weir/streams/job/replicated_result.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/step_statistics.h"
 
 namespace weir::streams {
 
+class BufferedInput;
 class Graph;
 class OriginLog;  // late/origin_log.h
 
 // The calls of a dataflow that may run on a worker thread.
 enum class WorkerCalls : uint8_t { kNone, kChange, kChangeAndFinish };
 
-class Dataflow {
+enum class DataflowKind : uint8_t {
+  kView,       // a View
+  kViewCopy,   // the local copy of another job's view, which has an upstream_status()
+  kTopicSink,  // a TopicSink
+  kAlert,
+  kOther,  // the job has no special rules for it
+};
+
+class Dataflow : public MemoryConsumer, public ReplicatedResult {
  public:
   virtual ~Dataflow() = default;
-  virtual const std::string& name() const = 0;
+  const std::string& name() const override = 0;
+  virtual DataflowKind kind() const { return DataflowKind::kOther; }
   // Identifies the stored state. State is restored only if it was stored with the same text, so the text must never change.
   virtual std::string plan_text() const = 0;
   // The names of the sources and views that the dataflow reads. A view precedes its readers in the job.
@@ -57,42 +68,13 @@ class Dataflow {
   virtual void publish(const Frontier& at) = 0;
 
   // All state that the epoch log stores. After a restart the tables are filled, then on_restored() is called.
-  virtual std::vector<Table*> tables() = 0;
+  std::vector<Table*> tables() override = 0;
   virtual void on_restored() {}
-  // The tables that may be moved to disk before the next call, which may belong to the same epoch.
-  virtual std::vector<Table*> spillable_tables() { return {}; }
-  // Those of them that should be moved to disk even if memory is not short.
-  virtual std::vector<Table*> tables_to_spill_now() { return {}; }
-
-  // A job that follows another owner's epoch log fills the tables without running the dataflow, which must not change them, and
-  // calls on_restored() only if it takes over. These are the tables that readers see. They change atomically for each epoch.
-  virtual std::vector<Table*> result_tables() { return {}; }
-  // Called before a follower puts or erases (nullopt) a row of one of result_tables().
-  virtual void before_replicated_row(const Table& table, std::string_view key, std::optional<std::string_view> row) {}
-  // Called before a follower changes spillable result_tables() in steps. Readers must not see that until publish_replicated().
-  virtual void begin_replicated_parts() {}
-  // Called when result_tables() have reached `epoch`, also after they were loaded.
-  virtual void publish_replicated(uint64_t epoch) {}
 
   // Called before the first epoch if reading continues at `position` because of a gap. Its offsets may have been read before.
   virtual void on_repositioned(const Position& position) {}
-
-  // The memory used outside the tables, plus the amount by which they will grow when this epoch is published.
-  virtual size_t pending_bytes() const { return 0; }
-  // Sets the maximum size of each internal buffer. Called before the first epoch.
-  virtual void limit_buffers(size_t bytes) {}
-  // Sets the size above which the intermediate rows of an epoch should go to spillable tables. It may change between any two
-  // calls, and is SIZE_MAX if nothing can be spilled within an epoch.
-  virtual void limit_epoch(size_t bytes) {}
   // Called before the first epoch that may be held. From then on, every reader of the log knows the tables that this needs.
   virtual void enable_cuts() {}
-  // Called after the last epoch. Frees the state that neither readers nor a sink writer need; tables() then returns fewer tables.
-  virtual void release_state() {}
-  // The size of the tables that release_state() frees.
-  virtual size_t releasable_bytes() const { return 0; }
-  // Returns a value while the backlog of unsent output is so large that the job should pause reading. The value increases as the
-  // backlog drains.
-  virtual std::optional<uint64_t> backlog_progress() const { return std::nullopt; }
 
   // Returns true if this epoch has output for an external system, in which case the job fsyncs the epoch immediately.
   virtual bool has_unsynced_output() const { return false; }
@@ -105,6 +87,8 @@ class Dataflow {
   virtual Graph* graph() { return nullptr; }
   // Of a view or its copy: the records that caused its changes. May be null.
   virtual OriginLog* origin_log() { return nullptr; }
+  // Null unless it keeps input rows across epochs before its graph receives them.
+  virtual const BufferedInput* buffered_input() const { return nullptr; }
   // See Graph::statistics().
   virtual std::vector<StepStatistics> statistics() const { return {}; }
   // If this dataflow is the local copy of another job's view, returns that view's status as of the copied changes. Readers of the

@@ -38,7 +38,7 @@ uint64_t spill_threshold(uint64_t limit) {
                     std::max(limit / 8 * kSpillFromEighths, limit / 4));
 }
 
-uint64_t spillable_bytes_of(Dataflow& dataflow) {
+uint64_t spillable_bytes_of(MemoryConsumer& dataflow) {
   uint64_t bytes = 0;
   for (const Table* const table : dataflow.spillable_tables()) bytes += spillable_bytes(*table);
   return bytes;
@@ -46,7 +46,7 @@ uint64_t spillable_bytes_of(Dataflow& dataflow) {
 
 }  // namespace
 
-DataflowMemory::DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun)
+DataflowMemory::DataflowMemory(MemoryConsumer& dataflow, MemoryLimits limits, Callback<> on_overrun)
     : dataflow_(dataflow),
       tables_(dataflow.tables()),
       account_(limits, {Activity::Kind::kObject, dataflow.name()}, on_overrun, [this] { return retained_bytes_; }),

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "weir/base/callback.h"
-#include "weir/streams/job/dataflow.h"
 #include "weir/streams/job/job.h"
+#include "weir/streams/job/memory_consumer.h"
 #include "weir/streams/job/part_store.h"
 #include "weir/streams/memory_budget.h"
 #include "weir/streams/state/spill.h"
@@ -25,7 +25,7 @@ class DataflowMemory {
   static constexpr Duration kStallTimeout = 5s;
 
   // `dataflow` outlives this object. For `on_overrun`, see MemoryAccount.
-  DataflowMemory(Dataflow& dataflow, MemoryLimits limits, Callback<> on_overrun);
+  DataflowMemory(MemoryConsumer& dataflow, MemoryLimits limits, Callback<> on_overrun);
 
   // Runs one synchronous call into the dataflow, then checks its memory.
   template <typename Call>
@@ -91,14 +91,14 @@ class DataflowMemory {
   bool advance_spilling();
   std::string spill_failure_text() const;
 
-  Dataflow& dataflow_;
+  MemoryConsumer& dataflow_;
   std::vector<Table*> tables_;
   uint64_t retained_bytes_ = 0;  // as last measured: a worker may be changing the tables when the budget asks
   MemoryAccount account_;
   Callback<> on_overrun_;
   std::unique_ptr<Spiller> spiller_;  // null if spilling is disabled
   const PartStore* parts_ = nullptr;
-  size_t epoch_bytes_max_ = SIZE_MAX;   // see Dataflow::limit_epoch()
+  size_t epoch_bytes_max_ = SIZE_MAX;   // see MemoryConsumer::limit_epoch()
   std::optional<Error> write_failure_;  // of the last attempt to spill
   uint64_t retry_from_bytes_ = 0;       // the size at which to try again
   std::optional<Error> read_failure_;

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "weir/streams/job/dataflow.h"
 
 #include "weir/streams/state/observed_files_test.h"
 #include "weir/streams/state/table_rows.h"

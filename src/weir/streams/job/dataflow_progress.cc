@@ -125,7 +125,7 @@ void DataflowProgress::prepare(size_t dataflow, Frontier& at) {
 std::string DataflowProgress::location(const Member& member, const DroppedRows& rows) const {
   const bool has_one_topic =
       member.upstream_sources.size() == 1 && std::ranges::none_of(member.upstream_dataflows, [&](size_t below) {
-        return members_[below].dataflow->upstream_status() != nullptr;
+        return members_[below].dataflow->kind() == DataflowKind::kViewCopy;
       });
   if (rows.record && has_one_topic) return location_of(sources_[member.upstream_sources.front()].topic, *rows.record);
   std::string text;

@@ -58,6 +58,7 @@ class MirrorStandIn final : public Dataflow {
   const std::vector<Batch>& changes() const override { return changes_; }
   void publish(const Frontier&) override {}
   std::vector<Table*> tables() override { return {}; }
+  DataflowKind kind() const override { return DataflowKind::kViewCopy; }
   const DataflowStatus* upstream_status() const override { return &status; }
 
   DataflowStatus status;

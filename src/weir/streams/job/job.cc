@@ -286,7 +286,7 @@ JobStatus Job::status(std::string_view dataflow) const {
   const std::optional<size_t> number = state_->find_dataflow(dataflow);
   if (!number) return status;
   DataflowStatus own = state_->dataflow_status(*number);
-  const bool is_alert = state_->dataflows[*number].idle_default() == IdleDefault::kAlert;
+  const bool is_alert = state_->dataflows[*number].kind() == DataflowKind::kAlert;
   status.frontier.watermark = is_alert ? own.watermark.for_alerts() : own.watermark.idle_clock();
   const std::span<const size_t> sources = state_->dataflows.progress().upstream_sources(*number);
   std::erase_if(status.frontier.positions, [&](const Position& one) { return std::ranges::count(sources, one.source) == 0; });

@@ -54,7 +54,7 @@ Task<void> JobDataflows::finish_epoch(const Frontier* at) {
     progress_->prepare(dataflow, member.watermarks);
     calls_.push_back({dataflow, 0, nullptr});
     // The watermark of a view in another job is known only once its copy has finished.
-    if (member.dataflow->upstream_status() != nullptr) co_await run_calls();
+    if (member.dataflow->kind() == DataflowKind::kViewCopy) co_await run_calls();
   }
   co_await run_calls();
 }
@@ -79,7 +79,7 @@ Task<void> JobDataflows::run_calls() {
     member.memory->step([&] { took = make_step(); });
     inline_calls = took >= kHandoffWorkMin ? 0 : inline_calls - 1;
     // A step of one input of the job changes the others too, and any dataflow can relieve the budget.
-    const bool concerns_others = member.dataflow->upstream_status() != nullptr || member.memory->is_budget_short();
+    const bool concerns_others = member.dataflow->kind() == DataflowKind::kViewCopy || member.memory->is_budget_short();
     if (concerns_others ? must_spill_within_epoch() : member.memory->must_spill_within_epoch()) co_await spill_within_epoch();
     if (!time_slice_.is_expired()) continue;
     co_await time_slice_.yield_turn();
@@ -144,9 +144,9 @@ void JobDataflows::pass_changes(const Member& member, const std::vector<Batch>& 
 // The first input of a job reads the views of all inputs.
 void JobDataflows::pass_early_changes(const Member& member) {
   early_changes_.clear();
-  const bool is_input = member.dataflow->upstream_status() != nullptr;
+  const bool is_input = member.dataflow->kind() == DataflowKind::kViewCopy;
   for (const Member& other : is_input ? std::span<const Member>(members_) : std::span(&member, 1)) {
-    if (is_input && other.dataflow->upstream_status() == nullptr) continue;
+    if (is_input && other.dataflow->kind() != DataflowKind::kViewCopy) continue;
     std::vector<Batch> changes = other.dataflow->take_early_changes();
     if (changes.empty()) continue;
     pass_changes(other, early_changes_.emplace_back(std::move(changes)));

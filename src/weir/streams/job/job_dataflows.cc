@@ -19,7 +19,7 @@ namespace {
 
 // For a view the columns are derived from its plan. Other dataflows report them through reads_column().
 std::vector<size_t> columns_read_by(const Dataflow& dataflow, size_t input, size_t columns) {
-  if (const auto* const view = dynamic_cast<const View*>(&dataflow))
+  if (const View* const view = as_view(dataflow))
     return streams::columns_read(*view->definition().plan, dataflow.inputs()[input]);
   std::vector<size_t> read;
   for (size_t column = 0; column < columns; ++column) {
@@ -29,8 +29,7 @@ std::vector<size_t> columns_read_by(const Dataflow& dataflow, size_t input, size
 }
 
 bool is_dead_letter_sink(const Dataflow& dataflow) {
-  const auto* const sink = dynamic_cast<const TopicSink*>(&dataflow);
-  return sink != nullptr && sink->definition().writes_dead_letters;
+  return dataflow.kind() == DataflowKind::kTopicSink && static_cast<const TopicSink&>(dataflow).definition().writes_dead_letters;
 }
 
 }  // namespace
@@ -63,9 +62,9 @@ JobDataflows::JobDataflows(runtime::Environment& env, std::vector<std::unique_pt
     }
     all.push_back(dataflow.get());
     auto memory = std::make_unique<DataflowMemory>(*dataflow, limits, [this, number] { on_overrun(number); });
-    const auto* const view = dynamic_cast<const View*>(dataflow.get());
+    const View* const view = as_view(*dataflow);
     if (view != nullptr) view->publication().join(snapshots_);
-    const bool is_view = view != nullptr || dataflow->upstream_status() != nullptr;
+    const bool is_view = view != nullptr || dataflow->kind() == DataflowKind::kViewCopy;
     has_only_views_ = has_only_views_ && is_view;
     members_.push_back({std::move(dataflow), {}, {}, std::move(memory)});
   }
@@ -230,7 +229,8 @@ bool JobDataflows::check_backpressure() {
     // later. Then it waits if it is alone; otherwise the job ends, so that the sink can continue in a job of its own.
     if (backlog != DataflowMemory::Backlog::kStalled || !member.memory->is_half_full()) continue;
     const auto is_other = [&](const Member& other) {
-      return other.dataflow->name() != member.dataflow->name() && !other.stopped && other.dataflow->upstream_status() == nullptr;
+      return other.dataflow->name() != member.dataflow->name() && !other.stopped &&
+             other.dataflow->kind() != DataflowKind::kViewCopy;
     };
     if (std::ranges::none_of(members_, is_other)) {
       waits = true;

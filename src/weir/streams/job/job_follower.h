@@ -67,7 +67,7 @@ class JobFollower {
   const Callbacks callbacks_;
   // In the order of the catalog: the tables, or null for those that are not filled; and the dataflow of each that readers see.
   std::vector<Table*> tables_;
-  std::vector<Dataflow*> result_owners_;
+  std::vector<ReplicatedResult*> result_owners_;
   Replay replay_;
   PendingParts parts_{callbacks_.create_file};
   TimeSlice time_slice_;

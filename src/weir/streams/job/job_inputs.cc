@@ -77,6 +77,7 @@ class JobInputs::Input final : public Dataflow, private ViewObserver, private Jo
   }
 
   const std::string& name() const override { return copy_.layout().name; }
+  DataflowKind kind() const override { return DataflowKind::kViewCopy; }
   // Empty: the stored rows are valid whether a copy or the view itself wrote them.
   std::string plan_text() const override { return ""; }
   const std::vector<std::string>& inputs() const override { return no_inputs_; }

@@ -38,7 +38,7 @@ std::vector<OriginTracer::Input> traced_inputs_of(EarlierDataflows earlier, cons
 }
 
 std::vector<size_t> traced_result_key(const Dataflow& reader) {
-  const auto* const view = dynamic_cast<const View*>(&reader);
+  const View* const view = as_view(reader);
   return view == nullptr ? std::vector<size_t>() : view->layout().key;
 }
 
@@ -49,7 +49,7 @@ LateRecords::LateRecords(EarlierDataflows earlier, const LateSpec& spec)
   earlier.back()->graph()->set_tracer(tracer_);
   for (const std::string& input : earlier.back()->inputs()) {
     const Dataflow* const view = input_view_named(earlier, input);
-    is_in_other_job_.push_back(view != nullptr && view->upstream_status() != nullptr);
+    is_in_other_job_.push_back(view != nullptr && view->kind() == DataflowKind::kViewCopy);
   }
   // The tables are named after the topic that is read, because a source's name and its late topic can change.
   std::map<std::string, int> sources_of_topic;

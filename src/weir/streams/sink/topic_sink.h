@@ -60,6 +60,7 @@ class TopicSink final : public Dataflow {
   void on_caught_up() { has_caught_up_ = true; }
 
   const std::string& name() const override { return definition_.name; }
+  DataflowKind kind() const override { return DataflowKind::kTopicSink; }
   std::string plan_text() const override;
   IdleDefault idle_default() const override { return definition_.idle_default; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }

@@ -21,7 +21,7 @@ std::vector<size_t> versioned_columns(Dataflow& dataflow, size_t input, const So
   const size_t headers = source.schema->fields.size() - kHiddenColumns + static_cast<size_t>(HiddenColumn::kHeaders);
   if (graph != nullptr ? std::ranges::none_of(graph->lookups(), joins_versions) : !dataflow.reads_column(input, headers))
     return {};
-  if (const auto* const view = dynamic_cast<const View*>(&dataflow)) return columns_read(*view->definition().plan, source.name);
+  if (const View* const view = as_view(dataflow)) return columns_read(*view->definition().plan, source.name);
   std::vector<size_t> columns;
   for (size_t column = 0; column < source.declared; ++column) {
     if (dataflow.reads_column(input, column)) columns.push_back(column);

@@ -43,7 +43,7 @@ class PublishedRows {
   // A copy for readers, which shares the spilled rows.
   std::unique_ptr<PublishedRows> copy();
   size_t bytes() const { return table_.bytes() + indexes_.table().bytes(); }
-  // See Dataflow::before_replicated_row(). finish_replicated_epoch() returns the change.
+  // See ReplicatedResult::before_replicated_row(). finish_replicated_epoch() returns the change.
   void before_replicated_row(std::string_view key, std::optional<std::string_view> row);
   std::vector<Batch> finish_replicated_epoch();
   // Removes the batches of that change which are complete.

@@ -66,6 +66,7 @@ class View final : public Dataflow {
   void remove_observer(ViewObserver& observer);
 
   const std::string& name() const override;
+  DataflowKind kind() const override { return DataflowKind::kView; }
   std::string plan_text() const override;
   IdleDefault idle_default() const override { return definition().idle_default; }
   const std::vector<std::string>& inputs() const override;
@@ -99,5 +100,10 @@ class View final : public Dataflow {
   struct State;
   std::unique_ptr<State> state_;
 };
+
+// Null if the dataflow is of another kind.
+inline const View* as_view(const Dataflow& dataflow) {
+  return dataflow.kind() == DataflowKind::kView ? static_cast<const View*>(&dataflow) : nullptr;
+}
 
 }  // namespace weir::streams

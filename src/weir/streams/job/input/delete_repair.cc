@@ -121,7 +121,7 @@ void DeleteRepair::report(std::string_view failure) {
 }
 
 void DeleteRepair::retract_buffered(const Reader& reader) {
-  const auto* const buffer = dynamic_cast<const BufferedInput*>(&dataflows_[reader.dataflow]);
+  const BufferedInput* const buffer = dataflows_[reader.dataflow].buffered_input();
   if (buffer == nullptr) return;
   buffer->visit_buffered(reader.input, [&](const Batch& rows) {
     columnar::BatchBuilder tombstones(source_.schema);

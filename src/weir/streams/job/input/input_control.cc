@@ -71,7 +71,7 @@ std::vector<size_t> InputControl::alerts_reading(const CutTracker& cuts) const {
   const auto is_table = [&](size_t input) { return input < topics_.size() && topics_[input].cuts == &cuts; };
   std::vector<size_t> alerts;
   for (size_t index = 0; index < dataflows_.size() && !is_query_; ++index) {
-    if (dataflows_[index].idle_default() == IdleDefault::kAlert && std::ranges::any_of(inputs_of_[index], is_table))
+    if (dataflows_[index].kind() == DataflowKind::kAlert && std::ranges::any_of(inputs_of_[index], is_table))
       alerts.push_back(index);
   }
   return alerts;
@@ -111,7 +111,7 @@ void InputControl::on_restored() {
   for (size_t dataflow = 0; dataflow < dataflows_.size(); ++dataflow)
     has_notes = has_notes || dataflows_.progress().input_state(dataflow).databases();
   for (size_t dataflow = 0; dataflow < dataflows_.size() && views_ != nullptr; ++dataflow) {
-    if (dataflows_[dataflow].upstream_status() == nullptr) continue;
+    if (dataflows_[dataflow].kind() != DataflowKind::kViewCopy) continue;
     const size_t input = *inputs_of_[dataflow].begin();
     const std::set<std::string> names = dataflows_.progress().input_state(dataflow).databases().value_or(std::set<std::string>());
     // An empty copy may never have been attached.
@@ -205,7 +205,7 @@ std::string_view InputControl::lookup_warning(size_t dataflow, InputLookup looku
     return is_captured && rows.cuts.size() == 1 && table.cuts.size() == 1 ? std::string_view() : kSharedDatabaseWarning;
   if (std::max(lookup.rows, lookup.table) >= topics_.size()) return kUnorderedLookupWarning;
   const bool has_one_partition = lookup.rows == lookup.table && context_.feed.taken_offsets(lookup.rows).size() <= 1;
-  const bool is_alert = dataflows_[dataflow].idle_default() == IdleDefault::kAlert;
+  const bool is_alert = dataflows_[dataflow].kind() == DataflowKind::kAlert;
   return has_one_partition || is_alert ? std::string_view() : kUnorderedLookupWarning;
 }
 
