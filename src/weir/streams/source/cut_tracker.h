@@ -8,7 +8,7 @@
 // - A job with an alert that is behind stops at a cut of each second, so that the alert sees the states that it has missed.
 // - An ad hoc query reads up to one cut. If there is none that it can use, it reads all records, and warns.
 //
-// Owner: InputControl. Call close() before destruction.
+// Owner: the InputSet of InputControl. Call close() before destruction.
 #pragma once
 
 #include <memory>

@@ -4,7 +4,7 @@
 // - The end offsets in fetch responses cannot serve, because a fetch may have been answered earlier.
 // - The last stable offset cannot serve a lookup either, because a commit is acknowledged before its markers are written.
 //
-// Owner: InputControl. Errors are retried.
+// Owner: the InputSet of InputControl. Errors are retried.
 #pragma once
 
 #include <optional>

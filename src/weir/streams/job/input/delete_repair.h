@@ -6,7 +6,7 @@
 // 2. pauses, scans the keys below its positions, and retracts the stored rows of all other keys,
 // 3. reads to the end again, because a key may have been absent only since it has a newer record.
 //
-// Owner: InputControl. Call close() before destruction.
+// Owner: the InputSet of InputControl. Call close() before destruction.
 #pragma once
 
 #include <memory>

@@ -1,5 +1,4 @@
-// Decides how far a job reads each of its inputs, and whether an epoch is held (Frontier::is_held). The inputs are the topics of
-// its SourceFeed, followed by its views of other jobs.
+// Decides how far a job reads each of its inputs (input_set.h), and whether an epoch is held (Frontier::is_held).
 //
 // Owner: the job. Call close() before destruction.
 //
@@ -10,16 +9,10 @@
 // - Whether the last epoch was held is stored with it. A gap that it has seen is not, so a restart then assumes one.
 #pragma once
 
-#include <deque>
 #include <optional>
-#include <set>
 #include <vector>
 
-#include "weir/streams/job/input/cut_agreement.h"
-#include "weir/streams/job/input/delete_repair.h"
-#include "weir/streams/job/input/lookup_order.h"
-#include "weir/streams/job/job_inputs.h"
-#include "weir/streams/source/cut_tracker.h"
+#include "weir/streams/job/input/view_agreement.h"
 
 namespace weir::streams {
 
@@ -54,69 +47,27 @@ class InputControl {
   // Adds the reasons for which the dataflow waits.
   void amend(size_t dataflow, DataflowStatus& status) const;
   // Whether an ad hoc query has not reached its cuts yet.
-  bool is_query_incomplete() const { return is_query_ && !is_at_cuts(); }
+  bool is_query_incomplete() const { return inputs_.is_query && !inputs_.is_at_cuts(); }
   // The results include all that upstream views had published before this epoch began.
   uint64_t input_epoch() const { return input_epoch_; }
 
  private:
-  struct Topic {
-    TopicBarrier barrier;
-    CutTracker* cuts = nullptr;
-    std::vector<DeleteRepair*> repairs = {};
-    // Only for the left input of a lookup.
-    EndOffsets allowed = {};
-    EndOffsets arrived = {};
-    std::optional<MonoTime> arrived_at = {};  // while `arrived` waits for the tables
-  };
-  size_t view_count() const { return views_ != nullptr ? views_->size() : 0; }
-  void find_inputs();
   std::vector<size_t> alerts_reading(const CutTracker& cuts) const;
   std::optional<CutReader::History> history_for(const CutTracker& cuts) const;
   void store_targets();
-  void store_databases();
-  InputProgress current_progress(size_t input) const;
-  MonoTime complete_before(size_t input) const;
-  // As TopicBarrier::pass().
-  bool pass_barrier(size_t input, MonoTime time);
-  bool pass_table_barriers(size_t input, MonoTime time);
-  void update_lookups();
-  // Empty if the lookup sees all records that were written before a left row.
-  std::string_view lookup_warning(size_t dataflow, InputLookup lookup) const;
   void on_gap(size_t topic);
   void update_limit(size_t topic);
-  bool is_at_cuts() const;
-  // Whether a view depends on the tracker's database, or may.
-  bool is_shared(const CutTracker& cuts) const;
-  InputVersions versions_to_take(size_t view);
-  void plan_views();
-  // Returns false if the inputs have no common cut.
-  bool advance_views();
-  void update_comparison();
   bool must_hold() const;
-  std::optional<InputWarning> wait_reason(size_t input) const;
 
   runtime::StopSource stop_;
   InputContext context_;
-  JobDataflows& dataflows_;
-  JobInputs* views_;
-  bool is_query_ = false;
-  bool is_running_ = false;
-  std::deque<Topic> topics_;
-  std::deque<CutTracker> trackers_;
-  std::deque<DeleteRepair> repairs_;
-  std::vector<std::set<size_t>> inputs_of_;        // by dataflow, including indirect ones
-  std::vector<std::set<InputLookup>> lookups_of_;  // the same
-  std::vector<LookupInput> lookups_;               // by input
-  std::vector<std::set<size_t>> awaited_;          // by input
-  std::vector<InputProgress> published_;           // by input
+  InputSet inputs_;
+  LookupBarriers lookups_;
+  ViewAgreement agreement_;
   std::vector<JobListener*> listeners_;
+  bool is_running_ = false;
   bool is_forwarding_request_ = false;  // the previous versions of replaced views can form a cycle
-
-  bool is_planned_ = false;    // the next epoch has input that it must not pass
-  bool is_comparing_ = false;  // it compares the copies with the views
-  MonoTime last_comparison_;
-  bool views_agree_ = true;              // with each other and with the targets of trackers_
-  std::optional<MonoTime> compared_at_;  // views were taken whole, without waiting for the tables of lookups
+  bool is_planned_ = false;             // the next epoch has input that it must not pass
   bool is_held_ = false;
   std::optional<MonoTime> held_since_;
   bool has_been_current_ = false;

@@ -1,0 +1,47 @@
+// Makes the left input of a lookup wait until its tables have every record that was written before its rows.
+//
+// Owner: InputControl.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "weir/streams/job/input/input_set.h"
+
+namespace weir::streams {
+
+class LookupBarriers {
+ public:
+  explicit LookupBarriers(InputSet& inputs);
+
+  // Adopts and stores the databases of the inputs. Those of a view are known only once it is attached.
+  void update_databases();
+  bool has_databases() const;
+  // Returns the offsets below which the job may take records, or nullopt if the topic waits for no table.
+  std::optional<EndOffsets> update_limit(size_t topic);
+  // As TopicBarrier::pass(), for all tables that `input` waits for.
+  bool pass_tables(size_t input, MonoTime time);
+
+  const std::set<size_t>& tables_of(size_t input) const { return awaited_[input]; }
+  // Whether another input waits for this one.
+  bool is_table(size_t input) const;
+  bool has_left_view() const;
+  // Set while records of the topic wait for its tables.
+  std::optional<MonoTime> waiting_since(size_t topic) const { return topics_[topic].arrived_at; }
+
+ private:
+  struct LeftTopic {
+    EndOffsets allowed;
+    EndOffsets arrived;
+    std::optional<MonoTime> arrived_at;  // while `arrived` waits for the tables
+  };
+  void store_databases();
+
+  InputSet& inputs_;
+  std::vector<LeftTopic> topics_;
+  std::vector<LookupInput> lookups_;       // by input
+  std::vector<std::set<size_t>> awaited_;  // by input
+};
+
+}  // namespace weir::streams
