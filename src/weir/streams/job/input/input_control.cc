@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "weir/base/assert.h"
 #include "weir/streams/job/input/input_warnings.h"
 
 namespace weir::streams {
@@ -33,6 +34,7 @@ std::optional<CutReader::History> InputControl::history_for(const CutTracker& cu
   const std::vector<size_t> alerts = alerts_reading(cuts);
   if (alerts.empty()) return std::nullopt;
   const InputState::CutPosition stored = inputs_.state(alerts.front()).cut(cuts.checkpoint_topic());
+  // An alert that has read records but stored no cut does not know which cuts it has missed.
   if (cuts.has_positions() && stored.number == 0) return std::nullopt;
   return CutReader::History{stored.number, stored.time};
 }
@@ -40,6 +42,7 @@ std::optional<CutReader::History> InputControl::history_for(const CutTracker& cu
 void InputControl::store_targets() {
   for (const CutTracker& cuts : inputs_.trackers) {
     const CutPtr& target = cuts.target();
+    // The stored cut stays valid until the first target after a restart is chosen.
     if (target == nullptr && cuts.has_cuts()) continue;
     InputState::CutPosition position;
     if (target != nullptr) position = {target->number, std::max<int64_t>(target->time, 0)};
@@ -64,6 +67,7 @@ void InputControl::on_restored() {
 }
 
 void InputControl::start() {
+  WEIR_ASSERT(!is_running_);
   is_running_ = true;
   for (size_t dataflow = 0; dataflow < inputs_.dataflows.size(); ++dataflow)
     is_held_ = is_held_ || inputs_.state(dataflow).is_held();
@@ -71,6 +75,7 @@ void InputControl::start() {
   for (CutTracker& cuts : inputs_.trackers) cuts.start(!is_held_, history_for(cuts));
   for (size_t index = 0; index < inputs_.topics.size() && !inputs_.is_query; ++index) {
     for (const TopicSubscription::Source& source : context_.feed.decodings(index)) {
+      // Only a keyed source has tombstones.
       if (source.definition->key.empty() || context_.planted == PlantedBug::kNoDeleteRepair) continue;
       if (inputs_.repairs.emplace_back(context_, inputs_.dataflows, *source.definition, index, inputs_.topics[index].barrier)
               .has_readers())
@@ -109,6 +114,7 @@ void InputControl::update() {
   if (!is_running_) return;
   for (size_t index = 0; index < inputs_.topics.size(); ++index) {
     InputSet::Topic& topic = inputs_.topics[index];
+    // A gap in the offsets matters only to cuts and to tombstones.
     if ((topic.cuts != nullptr || !topic.repairs.empty()) && context_.feed.take_gap(index)) on_gap(index);
     topic.barrier.update();
   }
@@ -133,9 +139,11 @@ void InputControl::update_limit(size_t topic) {
 
 void InputControl::plan() {
   update();
+  // The trackers of an ad hoc query choose their cut in update(). Topics without cuts need no choice.
   if (!is_running_ || inputs_.is_query || is_planned_ || (inputs_.trackers.empty() && inputs_.view_count() == 0)) return;
   for (CutTracker& cuts : inputs_.trackers) {
     const bool was_catching_up = cuts.is_catching_up();
+    // A tracker that shares its database with a view gets its target from ViewAgreement.
     if (!cuts.can_advance() || inputs_.is_shared(cuts) || !cuts.advance()) continue;
     cuts.update();
     // A cut that changes only other tables matters only to downstream jobs.
@@ -146,11 +154,13 @@ void InputControl::plan() {
 }
 
 bool InputControl::must_hold() const {
+  // An ad hoc query holds no epoch. It reports is_query_incomplete() instead.
   return !inputs_.is_query && (!inputs_.is_at_cuts() || agreement_.holds_epochs() || inputs_.is_repairing());
 }
 
 bool InputControl::needs_epoch() const {
   if (is_planned_ || std::ranges::any_of(inputs_.repairs, &DeleteRepair::needs_epoch)) return true;
+  // An empty epoch releases the held ones, or tells downstream jobs that a barrier has been passed.
   if (is_held_) return !must_hold();
   for (size_t input = 0; !listeners_.empty() && input < inputs_.size(); ++input) {
     if (inputs_.complete_before(input) != inputs_.published[input].complete_before) return true;
@@ -182,9 +192,12 @@ bool InputControl::end_input() {
 
 void InputControl::on_published(uint64_t epoch, bool has_records) {
   if (!is_running_) return;
+  WEIR_ASSERT(is_held_ == must_hold(), epoch, is_held_);
+  WEIR_ASSERT(epoch > published_epoch_, epoch, published_epoch_);
   is_planned_ = false;
   agreement_.on_published();
   for (DeleteRepair& repair : inputs_.repairs) repair.store(has_records);
+  // Storing the target of every empty epoch would make an idle job write to its log.
   if (has_records || published_epoch_ == 0) store_targets();
   if (is_held_ != held_since_.has_value()) {
     held_since_ = is_held_ ? std::optional(context_.now()) : std::nullopt;
@@ -192,6 +205,7 @@ void InputControl::on_published(uint64_t epoch, bool has_records) {
   }
   if (is_held_) return;
   for (size_t input = 0; input < inputs_.size(); ++input) inputs_.published[input] = inputs_.current_progress(input);
+  // The job is current for the first time when its topics have caught up and every copy follows its view.
   bool is_current = has_been_current_ || !context_.feed.is_catching_up();
   for (size_t view = 0; view < inputs_.view_count() && !has_been_current_; ++view)
     is_current = is_current && inputs_.views->is_attached(view) && !inputs_.views->needs_comparison();

@@ -1,11 +1,19 @@
 // Decides how far a job reads each of its inputs (input_set.h), and whether an epoch is held (Frontier::is_held).
 //
+// Between start() and close(), each epoch has these steps:
+// 1. plan() chooses the next cut of each captured database, and the versions of the views (view_agreement.h). Once a choice needs
+//    an epoch, it stays until step 4.
+// 2. update() limits each topic to the least of its cut and what its lookups allow (lookup_barriers.h), or pauses it for a repair
+//    (delete_repair.h). The job takes records, and repeats this step.
+// 3. end_input() holds the epoch if a tracker is not at its cut, or if the views or a repair require it.
+// 4. on_published() stores whether the epoch was held. If it was not, downstream jobs get its progress.
+//
 // Owner: the job. Call close() before destruction.
 //
 // Invariants:
-// - In an epoch that is not held, all inputs are at the same cut of each captured database.
-// - The left rows of a lookup are taken only after its tables have passed a barrier that was requested after they had arrived.
-//   They wait in the reader's queue, so their watermark waits too.
+// - In an epoch that is not held, all inputs are at the same cut of each captured database. No reason to hold it begins or ends
+//   between steps 3 and 4.
+// - The epochs that downstream jobs see increase.
 // - Whether the last epoch was held is stored with it. A gap that it has seen is not, so a restart then assumes one.
 #pragma once
 

@@ -27,11 +27,13 @@ std::string_view InputWarnings::lookup_warning(size_t dataflow, InputLookup look
   // Without a barrier, cuts, event time or the offsets of a single partition may give the order.
   const bool is_captured = !rows.has_other_topics && !table.has_other_topics;
   if (is_captured && (rows.cuts.empty() || table.cuts.empty())) return {};  // not known yet
+  // A cut orders the records of its own database only.
   if (std::ranges::any_of(rows.cuts, [&](const auto& cut) { return table.cuts.contains(cut.first); }))
     return is_captured && rows.cuts.size() == 1 && table.cuts.size() == 1 ? std::string_view() : kSharedDatabaseWarning;
   if (!inputs.is_topic(std::max(lookup.rows, lookup.table))) return kUnorderedLookupWarning;
   const bool has_one_partition = lookup.rows == lookup.table && inputs.context.feed.taken_offsets(lookup.rows).size() <= 1;
   const bool is_alert = inputs.dataflows[dataflow].kind() == DataflowKind::kAlert;
+  // An alert processes the records of its topics in the order of event time.
   return has_one_partition || is_alert ? std::string_view() : kUnorderedLookupWarning;
 }
 
@@ -59,9 +61,11 @@ void InputWarnings::amend(size_t dataflow, DataflowStatus& status) const {
     if (std::optional<InputWarning> reason = is_read && is_running ? wait_reason(input) : std::nullopt)
       wait_for(std::move(*reason));
     const CutTracker* const cuts = inputs.is_topic(input) ? inputs.topics[input].cuts : nullptr;
+    // A table that stalls the job also stalls the dataflows that do not read it.
     if (cuts == nullptr || !(is_read || (is_stalled && !cuts->is_at_cut()))) continue;
     cuts->add_warnings(input, status.input_warnings);
     status.is_catching_up = status.is_catching_up || (is_running && cuts->is_catching_up());
+    // A job that has a target still has a result, even if it cannot read further checkpoints.
     if (!status.failure && cuts->target() == nullptr) status.failure = cuts->error();
     if (cuts->target() == nullptr) continue;
     for (const TopicSubscription::Source& source : inputs.context.feed.decodings(input)) {
@@ -74,6 +78,7 @@ void InputWarnings::amend(size_t dataflow, DataflowStatus& status) const {
     if (!warning.empty()) add_input_warning(status.input_warnings, {std::string(warning)});
   }
   if (is_running && held_since) {
+    // A short hold is normal for a job that has been current. Readers do not see its records yet, so the lag is not 0.
     status.is_catching_up = status.is_catching_up || is_stalled || !has_been_current;
     if (status.records_lag == 0) status.records_lag = -1;
   }

@@ -1,4 +1,9 @@
 // Tells the user why a dataflow waits for its inputs, or cannot rely on them. Changes no input.
+//
+// The warnings have this order:
+// 1. for each input, its wait for a lookup table or for the other inputs, then the warnings of its cut,
+// 2. the lookups whose order nothing ensures,
+// 3. the reasons for which epochs have been held for some seconds.
 #pragma once
 
 #include <optional>

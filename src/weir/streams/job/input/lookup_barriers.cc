@@ -4,13 +4,22 @@
 #include <span>
 #include <utility>
 
+#include "weir/base/assert.h"
+
 namespace weir::streams {
 
 LookupBarriers::LookupBarriers(InputSet& inputs) : inputs_(inputs), topics_(inputs.topics.size()), lookups_(inputs.size()) {
   for (const std::set<InputLookup>& lookups : inputs.lookups_of) {
     for (const InputLookup& lookup : lookups) lookups_[lookup.rows].tables.insert(lookup.table);
   }
+  find_awaited();
+}
+
+void LookupBarriers::find_awaited() {
   awaited_ = awaited_tables(lookups_);
+  for (size_t input = 0; input < awaited_.size(); ++input) {
+    for (const size_t table : awaited_[input]) WEIR_ASSERT(!awaited_[table].contains(input), input, table);
+  }
 }
 
 void LookupBarriers::update_databases() {
@@ -22,7 +31,7 @@ void LookupBarriers::update_databases() {
       has_changed = lookups_[input].databases.insert(database).second || has_changed;
   }
   if (!has_changed) return;
-  awaited_ = awaited_tables(lookups_);
+  find_awaited();
   store_databases();
 }
 
@@ -42,14 +51,18 @@ bool LookupBarriers::has_databases() const {
 std::optional<EndOffsets> LookupBarriers::update_limit(size_t topic) {
   if (awaited_[topic].empty()) return std::nullopt;
   LeftTopic& own = topics_[topic];
+  // One set of offsets waits at a time. If later arrivals replaced it, a busy topic would never pass its barrier.
   if (!own.arrived_at || pass_tables(topic, *own.arrived_at)) {
     own.allowed = std::exchange(own.arrived, inputs_.context.feed.arrived_offsets(topic));
     own.arrived_at = own.arrived != own.allowed ? std::optional(inputs_.context.now()) : std::nullopt;
+    // This requests the barriers. A view that no job maintains has passed every barrier already.
     if (own.arrived_at && pass_tables(topic, *own.arrived_at)) own.allowed = own.arrived;
   }
+  WEIR_ASSERT(own.arrived_at || own.allowed == own.arrived, topic);
   return own.allowed;
 }
 
+// It does not stop at the first table that is behind, so that all barriers are requested together.
 bool LookupBarriers::pass_tables(size_t input, MonoTime time) {
   return std::ranges::count_if(awaited_[input], [&](size_t table) { return !inputs_.pass_barrier(table, time); }) == 0;
 }

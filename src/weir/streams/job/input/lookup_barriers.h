@@ -1,6 +1,17 @@
 // Makes the left input of a lookup wait until its tables have every record that was written before its rows.
 //
+// For a left topic:
+// 1. note the offsets that have arrived in the reader's queue, and the time,
+// 2. request a barrier after that time from each table, and wait until the job has read all tables up to it,
+// 3. let the job take the records up to those offsets, and repeat with the records that have arrived meanwhile.
+// For a left view, ViewAgreement does the same with each version and the time of its arrival.
+//
 // Owner: InputControl.
+//
+// Invariants:
+// - No input waits for itself, or for an input that waits for it (lookup_order.h).
+// - Noted offsets that the job may not take yet have a time, so they cannot skip step 2. Their records wait in the reader's
+//   queue, so their watermark waits too.
 #pragma once
 
 #include <optional>
@@ -36,6 +47,7 @@ class LookupBarriers {
     EndOffsets arrived;
     std::optional<MonoTime> arrived_at;  // while `arrived` waits for the tables
   };
+  void find_awaited();
   void store_databases();
 
   InputSet& inputs_;

@@ -1,6 +1,20 @@
 // Chooses a version of each view of another job, so that the views agree with each other and with the job's captured tables.
 //
+// A job without captured databases and without a view on the left of a lookup takes the latest state of its views, unless it
+// starts from a held epoch. Any other job keeps their versions (view_versions.h), and before each epoch:
+// 1. finds the versions of each view whose lookup tables have passed a barrier,
+// 2. advances to the newest of them that agree (cut_agreement.h), and makes their cuts the targets of the trackers,
+// 3. if a view is new or has changed too much, lets the epoch compare the copies with the latest state of all views instead.
+//
+// After step 3 the views may be at different cuts, and ahead of their lookup tables. Epochs are then held until step 2 succeeds
+// again, and until those tables have passed a barrier after the comparison.
+//
 // Owner: InputControl.
+//
+// Invariants:
+// - After step 2, a tracker whose database the views have has their cut as its target.
+// - A job that keeps no versions has no trackers, and holds no epochs for its views.
+// - No versions are chosen between planning a comparison and publishing its epoch.
 #pragma once
 
 #include <optional>
