@@ -134,9 +134,10 @@ class Checkpoints(CutTest):
         self.assert_same("SELECT * FROM {}credit")
 
     def test_a_job_waits_for_the_first_cut(self):
-        # Property: a job that starts at a checkpoint of version 0.3.0 shows no part of a transaction while its source connects.
-        # Fails if it reads without cuts at once.
+        # Property: a job that starts at a checkpoint of version 0.3.0 shows no part of a transaction while its source connects,
+        # for at least 10 seconds. Fails if it reads without cuts at once.
         self.create_books()
+        self.node.command("topic", "create", "gaps", "--config", "message.timestamp.type=LogAppendTime")
         self.node.query(
             "CREATE SINK gaps AS SELECT sum(n) AS gap FROM (SELECT n FROM db.debit UNION ALL SELECT n FROM db.credit) u "
             "WITH (topic = 'gaps')"
@@ -146,7 +147,7 @@ class Checkpoints(CutTest):
         self.pause_with_old_checkpoint()
         delete = [{"key": self.node.sink_records("db.public.debit")[5][0], "value": None}]
         produce(self.node, "db.public.debit", delete)
-        started = time.monotonic()
+        wait_ends_ms = time.time() * 1000 + 10_000
         self.node.query("ALTER SINK gaps RESUME")
         # A job that starts later has read the first half.
         self.node.query("CREATE SOURCE raw (op text) WITH (topic = 'db.public.debit')")
@@ -156,9 +157,8 @@ class Checkpoints(CutTest):
         self.pg("UPDATE debit SET n = 1000 WHERE id = 0; UPDATE credit SET n = 0 WHERE id = 0")
         self.node.query("ALTER SOURCE db RESUME")
         self.eventually(lambda: self.node.sink_records("gaps")[-1][1], '{"gap":1000}')
-        if time.monotonic() - started >= 10:
-            self.skipTest("the job has stopped waiting for the source")
-        self.assertEqual([value for _, value in self.node.sink_records("gaps")], ['{"gap":0}', '{"gap":1000}'])
+        *earlier, _ = map(json.loads, self.node.command("consume", "gaps", "--read-committed", "--json").splitlines())
+        self.assertEqual([record["value"] for record in earlier if record["timestamp"] < wait_ends_ms], ['{"gap":0}'])
 
     def test_backup(self):
         # Property: restored tables can be read while their source is paused, and follow it afterwards. Fails if a cut keeps the
