@@ -45,6 +45,9 @@ set(WEIR_TEST_LIBRARIES_sql pg_query)
 # These tests need Kafka's jars, so the suite `peers` runs them.
 set(WEIR_TEST_ARGUMENTS_protocol --gtest_filter=-Definitions.*)
 set(WEIR_TEST_ARGUMENTS_security --gtest_filter=-AclPeer.*)
+# These need RWF_NOWAIT, which overlayfs in a container lacks, so the tier `ci` runs them.
+set(page_cache_tests PageCache.*:BadDay.a_file_is_sent_without_sendfile)
+set(WEIR_TEST_ARGUMENTS_runtime --gtest_filter=-${page_cache_tests})
 
 include(protocol/generate.cmake)
 include(${CMAKE_SOURCE_DIR}/cmake/web.cmake)
@@ -58,6 +61,7 @@ configure_file(demo/shop_sql.cc.in ${WEIR_GENERATED_demo} @ONLY)
 
 weir_read_floors()
 weir_finish_protocol()
+weir_add_test(runtime_page_cache ci unit COMMAND weir_runtime_test --gtest_filter=${page_cache_tests})
 
 # Each shares a name in an anonymous namespace with another test of its module.
 set_source_files_properties(runtime/real/network_test.cc storage/log_swap_test.cc storage/read_committed_test.cc
