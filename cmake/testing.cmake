@@ -59,13 +59,16 @@ function(weir_add_test name tier suite)
     SKIP_RETURN_CODE 77 ${test_PROPERTIES})
 endfunction()
 
-# weir_add_python_tests(<prefix> <tier> <suite> [FOLDER <folder>] [STARTING <start of the names>] [EXCEPT <start of the names>...]
-#                       [QUICK <name>...] [<option of weir_add_test>...])
+# weir_add_python_tests(<prefix> <tier> <suite> [FOLDER <folder>] [STARTING <start of the names>] [<option of weir_add_test>...]
+#                       [EXCEPT <start of the names>...] [ONLY <name>...] [QUICK <name>...])
 # Adds each test_NAME.py of the folder as the test <prefix>_NAME. Those in QUICK are in that tier instead.
 function(weir_add_python_tests prefix tier suite)
-  cmake_parse_arguments(PARSE_ARGV 3 tests "" "FOLDER;STARTING" "EXCEPT;QUICK")
+  cmake_parse_arguments(PARSE_ARGV 3 tests "" "FOLDER;STARTING" "EXCEPT;ONLY;QUICK")
   set(folder ${CMAKE_CURRENT_SOURCE_DIR}/${tests_FOLDER})
   file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${folder} ${folder}/test_${tests_STARTING}*.py)
+  if(tests_ONLY)
+    list(TRANSFORM tests_ONLY REPLACE "^(.+)$" "test_\\1.py" OUTPUT_VARIABLE modules)
+  endif()
   foreach(start ${tests_EXCEPT})
     list(FILTER modules EXCLUDE REGEX "^test_${start}")
   endforeach()

@@ -7,10 +7,10 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 # Under light load a broker would use only one.
 set(three_shards WEIR_SHARDS=3 WEIR_SHARDS_THRESHOLD_PERCENT=0)
 
-# weir_add_slices(<suite> <count> <option of weir_add_test>...): the command receives --slice K/<count>.
-function(weir_add_slices suite count)
+# weir_add_slices(<prefix> <count> <tier> <suite> <option of weir_add_test>...): <prefix>_K receives --slice K/<count>.
+function(weir_add_slices prefix count)
   foreach(slice RANGE 1 ${count})
-    weir_add_test(${suite}_${slice} ci ${suite} ${ARGN} --slice ${slice}/${count})
+    weir_add_test(${prefix}_${slice} ${ARGN} --slice ${slice}/${count})
   endforeach()
 endfunction()
 
@@ -25,7 +25,7 @@ endforeach()
 weir_add_python_tests(data ci data FOLDER data)
 # A demo searches for free ports from the default ones, without a reservation.
 set_tests_properties(data_demo PROPERTIES RESOURCE_LOCK demo_ports)
-weir_add_python_tests(failover ci failover FOLDER failover)
+weir_add_python_tests(failover ci failover FOLDER failover EXCEPT mixed)
 weir_add_python_tests(tier ci tier FOLDER tier EXCEPT s3 long)
 weir_add_python_tests(mirror ci mirror FOLDER mirror EXCEPT long)
 weir_add_python_tests(queues ci queues FOLDER queues EXCEPT long)
@@ -36,9 +36,9 @@ if(WEIR_SANITIZE)
 endif()
 weir_add_test(sql_process ci process COMMAND ${PYTHON3} ${here}/process/run ${WEIR_PROGRAM} ${sanitized})
 weir_add_python_tests(serve ci process FOLDER process)
-weir_add_slices(compat 4 ENVIRONMENT ${three_shards} COMMAND ${here}/compat/run --smoke --recorded)
-weir_add_slices(cluster 4 ENVIRONMENT ${three_shards} COMMAND ${here}/cluster/run --smoke --no-skips --without-kafka)
-weir_add_slices(web 3 SLOTS 2 COMMAND ${here}/web/run)
+weir_add_slices(compat 4 ci compat ENVIRONMENT ${three_shards} COMMAND ${here}/compat/run --smoke --recorded)
+weir_add_slices(cluster 4 ci cluster ENVIRONMENT ${three_shards} COMMAND ${here}/cluster/run --smoke --no-skips --without-kafka)
+weir_add_slices(web 3 ci web SLOTS 2 COMMAND ${here}/web/run)
 weir_add_test(crash ci crash SLOTS 2 ENVIRONMENT ${three_shards} COMMAND ${here}/crash/run --smoke --no-skips)
 weir_add_test(story ci story COMMAND ${here}/story/run --smoke --without-kafka)
 
@@ -52,14 +52,15 @@ weir_add_test(authorizer ci peers SLOTS 3 COMMAND ${here}/peers/authorizer_check
 weir_add_test(nexmark ci nexmark SLOTS 3 COMMAND ${here}/bench/nexmark/run --check q5 q9 q11 q19)
 weir_add_test(package_dependencies ci packaging SLOTS 3 COMMAND ${here}/packaging/check-dependencies ${WEIR_PROGRAM})
 weir_add_test(lint ci lint SLOTS 3 LIMIT 5400 COMMAND ${CMAKE_SOURCE_DIR}/tools/lint/run)
+weir_add_test(tiers ci lint PROPERTIES WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMAND ${PYTHON3} tools/test/tiers.py ${CMAKE_BINARY_DIR})
 weir_add_test(sanitize ci sanitize SLOTS 3 LIMIT 5400 COMMAND ${dev} sanitize)
 
 # --- full: .ci/run --full ---
-weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WEIR_LONG=1)
+weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WEIR_LONG=1 EXCEPT mixed)
 set_tests_properties(long_failover_large_transactions PROPERTIES PROCESSORS 3)
-weir_add_python_tests(long_data full data FOLDER data STARTING lake_catalog LIMIT 5400 ENVIRONMENT WEIR_LONG=1)
-weir_add_python_tests(long_data full data FOLDER data STARTING lake_credentials ENVIRONMENT WEIR_LONG=1)
-weir_add_python_tests(long_data full data FOLDER data STARTING postgres_migrations LIMIT 5400 ENVIRONMENT WEIR_LONG=1)
+weir_add_python_tests(long_data full data FOLDER data LIMIT 5400 ENVIRONMENT WEIR_LONG=1 ONLY
+  file_source lake lake_catalog lake_credentials lake_types lake_upsert postgres_migrations postgres_pipeline postgres_source_faults)
+weir_add_test(long_node full unit LIMIT 5400 ENVIRONMENT WEIR_LONG=1 COMMAND weir_node_test)
 foreach(folder data failover)
   weir_add_python_tests(v18_${folder} full postgres18 FOLDER ${folder} STARTING postgres ENVIRONMENT WEIR_TEST_POSTGRES=18)
 endforeach()
@@ -72,21 +73,53 @@ weir_add_python_tests(queues full queues FOLDER queues STARTING long SLOTS 3 ENV
 weir_add_test_program(weir_mirror_sim_test mirror/simulation_test.cc)
 target_link_libraries(weir_mirror_sim_test PRIVATE weir_node GTest::gtest_main)
 weir_add_test(mirror_simulation full mirror SLOTS 3 COMMAND weir_mirror_sim_test)
-weir_add_test(compat_kafka full compat SLOTS 3 LIMIT 5400 ENVIRONMENT ${three_shards} COMMAND ${here}/compat/run --smoke)
+set(long SLOTS 3 LIMIT 5400)
+weir_add_slices(long_compat 16 full compat ${long} ENVIRONMENT ${three_shards} COMMAND ${here}/compat/run)
+weir_add_test(compat_random full compat ${long} COMMAND ${here}/compat/differential)
+weir_add_test(compat_random_permissions full compat ${long} COMMAND ${here}/compat/differential --rights 25)
 weir_add_test(compat_kafka_4_4 full compat SLOTS 3 LIMIT 5400 ENVIRONMENT KAFKA_PEER_VERSION=4.4.0 COMMAND ${here}/compat/run --kafka-4.4)
 weir_add_test(cluster_kafka full cluster SLOTS 3 ENVIRONMENT ${three_shards} COMMAND ${here}/cluster/run --smoke --no-skips --with-kafka)
 weir_add_test(cluster_kafka_4_4 full cluster SLOTS 3 ENVIRONMENT KAFKA_PEER_VERSION=4.4.0
               COMMAND ${here}/cluster/run --smoke --no-skips --only beside_kafka)
+# scale_processes and cluster_upgrade run the exceptions.
+weir_add_slices(long_cluster 12 full cluster ${long}
+  COMMAND ${here}/cluster/run --no-skips --without-kafka --except "auto_balance|rolling_upgrade")
+weir_add_slices(long_cluster_kafka 2 full cluster ${long} COMMAND ${here}/cluster/run --no-skips --with-kafka)
+foreach(cases kill power_cut disk connections descriptors login)
+  weir_add_test(long_crash_${cases} full crash ${long} COMMAND ${here}/crash/run --no-skips --only ${cases})
+endforeach()
 weir_add_test(story_kafka full story SLOTS 3 COMMAND ${here}/story/run --smoke --with-kafka)
+weir_add_test(long_story full story ${long} COMMAND ${here}/story/run --without-kafka)
+weir_add_test(long_story_kafka full story ${long} COMMAND ${here}/story/run --with-kafka)
+weir_add_test(long_nexmark full nexmark ${long} COMMAND ${here}/bench/nexmark/run --check)
+weir_add_test(broker_demo full demo SLOTS 3 COMMAND ${here}/demo/run)
 add_subdirectory(scale)
 weir_add_test(soak full soak SLOTS 3 COMMAND ${here}/soak/run --smoke --no-skips)
+weir_add_test(long_soak full soak ${long} PROPERTIES RUN_SERIAL ON COMMAND ${here}/soak/run --no-skips)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   add_subdirectory(arm)
 endif()
-weir_add_test(flink_export full flink SLOTS 3 COMMAND ${here}/streaming/flink_export shop patterns q5 q9)
+weir_add_test(flink_export full flink ${long} COMMAND ${here}/streaming/flink_export)
 weir_add_test(flink_patterns full flink SLOTS 3 COMMAND ${here}/streaming/flink_patterns)
 
 set(alone LIMIT 21600 PROPERTIES RUN_SERIAL ON)
+
+# Rolling upgrades. The fixture release_VERSION provides the program ${releases}/VERSION.
+set(releases ${CMAKE_BINARY_DIR}/releases)
+function(weir_add_release version commit)
+  weir_add_test(release_${version} full upgrade ${alone} FIXTURES_SETUP release_${version}
+    COMMAND ${here}/support/provide-release ${commit} ${releases}/${version})
+endfunction()
+weir_add_release(0.2.0 fb91cb723f46)
+weir_add_release(0.3.0 a1ebaf20137e)
+weir_add_release(0.4.0 2557503381ba)
+weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_failover
+  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.2.0 PROPERTIES FIXTURES_REQUIRED release_0.2.0)
+weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_planner
+  ENVIRONMENT WEIR_PREVIOUS_PLANNER=${releases}/0.3.0 PROPERTIES FIXTURES_REQUIRED release_0.3.0)
+weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0
+  COMMAND ${here}/cluster/run --no-skips --only rolling_upgrade)
+
 set(with_nodes "cli|released|streaming|data|failover|tier|mirror|queues|process|monitoring")
 weir_add_test(packages full packages ${alone} FIXTURES_SETUP packages COMMAND ${here}/packaging/provide-packages)
 set(with_packages SLOTS 3 PROPERTIES FIXTURES_REQUIRED packages)

@@ -1,4 +1,5 @@
 // Runs the console tests, or the part of them that WEIR_WEB_SLICE=K/N selects.
+import { readdirSync, readFileSync } from 'node:fs';
 import { after } from 'node:test';
 import { Fixture } from './fixture.mjs';
 import { stop_shop } from './shop.mjs';
@@ -32,6 +33,11 @@ const kGroups = [
   [10, 'schemas'],
   [17, 'security'],
 ];
+
+for (const file of readdirSync(new URL('.', import.meta.url)).filter((name) => name.endsWith('.mjs'))) {
+  const has_tests = /^(describe|test)\(/m.test(readFileSync(new URL(file, import.meta.url), 'utf8'));
+  if (has_tests && !kGroups.flat().includes(file.replace('.mjs', ''))) throw new Error(`no slice runs ${file}: add it to kGroups`);
+}
 
 // Assigns the longest remaining group to the shortest slice.
 const split = (count) => {
