@@ -18,7 +18,6 @@ using client::ConfigSource;
 
 namespace {
 
-constexpr std::string_view kSavedRatePrefix = "weir.saved.";
 constexpr std::string_view kNoPreviousRate = "unset";
 
 using ReassignedPartition = std::pair<std::string_view, PartitionIndex>;
@@ -31,7 +30,7 @@ std::optional<std::string> own_value(const std::vector<ConfigEntry>& config, std
 
 void add_rate_changes(const std::vector<ConfigEntry>& config, std::string_view option, uint64_t rate,
                       std::vector<ConfigChange>& changes) {
-  const std::string prefix = fmt::format("{}{}.", kSavedRatePrefix, option);
+  const std::string prefix = fmt::format("{}{}.", kSavedValuePrefix, option);
   const std::optional<std::string> current = own_value(config, option, ConfigSource::kBroker);
   std::optional<std::string> previous = current;
   std::vector<std::string> saved;

@@ -5,11 +5,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "weir/protocol/weir/balance_state.h"
-#include "weir/protocol/weir/mirror_state.h"
-#include "weir/protocol/weir/tier_state.h"
 #include "weir/metadata/dynamic_options.h"
-#include "weir/metadata/console_state.h"
+#include "weir/metadata/reserved_keys.h"
 
 namespace weir::metadata {
 namespace {
@@ -132,7 +129,7 @@ std::vector<DescribedConfig> describe_broker_config(const ConfigContext& context
   }
   const ConfigMap& own = context.image.config({ConfigResourceType::kBroker, std::to_string(context.broker.value())});
   for (const auto& [name, value] : own) {
-    if (find_option(ConfigScope::kBroker, name) != nullptr || is_balance_state(name)) continue;
+    if (find_option(ConfigScope::kBroker, name) != nullptr || reserved_key(name).is_hidden_on_broker) continue;
     const std::optional<ListenerKey> key = dynamic_tls_key(name);
     const ConfigOption* option = key ? find_option(ConfigScope::kBroker, key->option) : nullptr;
     if (option == nullptr) {
@@ -152,10 +149,11 @@ std::vector<DescribedConfig> describe_broker_defaults(const ConfigContext& conte
   std::vector<DescribedConfig> rows;
   for (const auto& [name, value] : context.image.config({ConfigResourceType::kBroker, ""})) {
     const ConfigOption* option = find_option(ConfigScope::kBroker, name);
-    if (is_console_state(name) || is_mirror_state(name) || name.starts_with(kDeletedTopicPrefix)) continue;
+    const KeyRules rules = reserved_key(name);
+    if (rules.is_hidden_cluster_wide) continue;
     if (option == nullptr) {
       DescribedConfig& row = rows.emplace_back(unknown_row(name, ConfigSource::kDynamicDefaultBroker));
-      row.sensitive = !is_balance_state(name) && !is_tier_state(name);
+      row.sensitive = !rules.shows_value;
       if (!row.sensitive) row.value = row.synonyms.front().value = value;
       continue;
     }

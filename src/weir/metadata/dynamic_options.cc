@@ -7,16 +7,12 @@
 #include <fmt/format.h>
 
 #include "weir/base/text.h"
-#include "weir/metadata/console_state.h"
-#include "weir/protocol/weir/balance_state.h"
-#include "weir/protocol/weir/mirror_state.h"
-#include "weir/protocol/weir/tier_state.h"
+#include "weir/metadata/reserved_keys.h"
 
 namespace weir::metadata {
 namespace {
 
 constexpr std::string_view kListenerKeyPrefix = "listener.name.";
-constexpr std::string_view kSavedKeyPrefix = "weir.saved.";  // values that a command restores later
 
 constexpr std::string_view kDynamicTlsOptions[] = {
     "ssl.cipher.suites",       "ssl.enabled.protocols",       "ssl.key.password",        "ssl.keystore.certificate.chain",
@@ -65,8 +61,7 @@ Result<void> check_listener_key(std::string_view key, bool is_cluster_wide) {
 
 // Kafka stores any other key for its plugins, and tools use that. A mistake for a real option must not be stored.
 Result<void> check_unknown_key(std::string_view key) {
-  if (is_mirror_state(key)) return {};  // valid when stored; the controller rejects requests for it
-  if (is_console_state(key) || is_balance_state(key) || key == kTierSaveErrorKey || key.starts_with(kSavedKeyPrefix)) return {};
+  if (reserved_key(key).is_known) return {};
   if (const auto synonyms = broker_synonyms(key); !synonyms.empty()) {
     return not_dynamic(
         fmt::format("{} is a topic option; set the default for all topics with {}", key, synonyms.front().broker_option));

@@ -5,14 +5,12 @@
 
 #include <fmt/format.h>
 
-#include "weir/protocol/weir/balance_state.h"
-#include "weir/protocol/weir/tier_state.h"
 #include "weir/metadata/controller/config_resources.h"
 #include "weir/metadata/controller/min_insync.h"
 #include "weir/metadata/controller/mirror_changes.h"
 #include "weir/metadata/controller/tier_configs.h"
-#include "weir/metadata/console_state.h"
 #include "weir/metadata/mirrors.h"
+#include "weir/metadata/reserved_keys.h"
 
 namespace weir::metadata {
 namespace {
@@ -60,7 +58,7 @@ Result<std::string> edited_list(const ControllerContext& context, const ConfigRe
 
 Result<void> apply_change(const ControllerContext& context, const ConfigResource& resource, const Change& change,
                           ConfigMap& values) {
-  if (is_mirror_state(change.key))
+  if (reserved_key(change.key).needs_mirror_command)
     return fail(ErrorCode::kInvalidRequest, fmt::format("{} can be changed only with weir mirror", change.key));
   if (change.operation == Operation::kDelete) {
     // A stored key can always be deleted: another controller may have accepted what this one rejects.
@@ -97,7 +95,7 @@ void add_differences(const ConfigResource& resource, const ConfigMap& before, co
 ConfigMap kept_in_any_case(const ConfigMap& before) {
   ConfigMap kept;
   for (const auto& [key, value] : before) {
-    if (is_console_state(key) || is_balance_state(key) || is_tier_state(key) || is_mirror_state(key)) kept.set(key, value);
+    if (reserved_key(key).survives_replace) kept.set(key, value);
   }
   return kept;
 }

@@ -14,8 +14,7 @@
 
 namespace weir {
 
-// DescribeConfigs omits such entries, AlterConfigs keeps them, and only mirror commands change them.
-constexpr bool is_mirror_state(std::string_view name) { return name.starts_with("weir.mirror.state."); }
+inline constexpr std::string_view kMirrorStatePrefix = "weir.mirror.state.";
 
 using SourceConfig = std::map<std::string, std::string, std::less<>>;
 

@@ -11,8 +11,8 @@
 #include "weir/base/writer.h"
 #include "weir/metadata/delta.h"
 #include "weir/metadata/records.h"
+#include "weir/metadata/reserved_keys.h"
 #include "weir/protocol/weir/balance_state.h"
-#include "weir/protocol/weir/mirror_state.h"
 #include "weir/protocol/weir/tier_state.h"
 #include "weir/storage/text_fields.h"
 #include "weir/tier/cluster/generation.h"
@@ -78,7 +78,7 @@ void omit_broker_options(metadata::MetadataImage& image, std::set<std::string>& 
     for (const auto& [name, value] : options) {
       if (resource.name.empty() && is_set_by_balancer(image, "", name, value)) continue;
       const metadata::ConfigOption* const option = metadata::find_option(metadata::ConfigScope::kBroker, name);
-      if (resource.name.empty() && (option != nullptr ? !option->is_sensitive() : is_mirror_state(name)))
+      if (resource.name.empty() && (option != nullptr ? !option->is_sensitive() : metadata::reserved_key(name).is_saved_to_tier))
         kept.set(name, value);
       else if (option != nullptr || !name.starts_with("weir."))
         omitted.insert(name);
