@@ -15,7 +15,6 @@ namespace {
 constexpr Duration kSqlGroupTimeMax = 3s;
 constexpr size_t kSqlTopicReplicas = 3;
 constexpr size_t kSqlTopicInSyncMin = 2;  // of three replicas
-constexpr std::string_view kSqlCatalogTopic = "__weir_sql_catalog";
 constexpr std::string_view kJobCheck = "sql_job";
 constexpr std::string_view kLostCatalogAdvice =
     "run RESTORE CATALOG on a node that was running at the time; see \"The SQL catalog is lost\" in docs/runbooks.md";

@@ -4,14 +4,16 @@
 #include <cstdint>
 #include <string>
 
+#include "weir/base/weir_topics.h"
+
 namespace weir::engine {
 
 class TopicNames {
  public:
   // `group` is that of `weir sql run --group`, or empty for the nodes of a Weir cluster.
   explicit TopicNames(const std::string& group)
-      : group_(group.empty() ? "__weir_sql" : group),
-        prefix_(group.empty() ? "__weir_sql_" : group + "-"),
+      : group_(group.empty() ? kSqlGroup : group),
+        prefix_(group.empty() ? std::string(kSqlTopicPrefix) : group + "-"),
         job_prefix_(prefix_ + (group.empty() ? "job_" : "job-")) {}
 
   const std::string& group() const { return group_; }

@@ -2,10 +2,10 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/weir_topics.h"
+
 namespace weir::metadata {
 namespace {
-
-constexpr std::string_view kImportedSchemasTopic = "_schemas";
 
 const ConfigMap& mirror_entries(const MetadataImage& image) { return image.config({ConfigResourceType::kBroker, ""}); }
 
@@ -60,7 +60,7 @@ std::map<Uuid, Acl> acls_of_mirror(const MetadataImage& image, Uuid mirror_id) {
 }
 
 std::optional<MirrorDefinition> find_schema_importer(const MetadataImage& image, std::string_view topic) {
-  if (topic != kImportedSchemasTopic) return std::nullopt;
+  if (topic != kSchemasTopic) return std::nullopt;
   for (MirrorDefinition& mirror : all_mirrors(image)) {
     if (!mirror.is_promoted && !mirror.registry.empty()) return std::move(mirror);
   }
@@ -73,7 +73,7 @@ std::set<std::string> mirrored_topic_names(const MetadataImage& image) {
   for_each_mirror_entry(image, kMirrorTopicPrefix, [&](std::string_view, const std::string& value) {
     if (MirrorTopic topic = MirrorTopic::decode(value); topic.is_read_only()) names.insert(std::move(topic.name));
   });
-  if (find_schema_importer(image, kImportedSchemasTopic)) names.emplace(kImportedSchemasTopic);
+  if (find_schema_importer(image, kSchemasTopic)) names.emplace(kSchemasTopic);
   return names;
 }
 

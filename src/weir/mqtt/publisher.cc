@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/weir_topics.h"
 #include "weir/client/find_topic.h"
 
 namespace weir::mqtt {
@@ -47,7 +48,7 @@ Publisher::Publisher(const runtime::Environment& environment, const TopicMapping
       closing_(environment.executor) {}
 
 Task<Result<void>> Publisher::find_topic(std::string topic, client::Patience patience) {
-  if (is_closed_to_mqtt(topic))
+  if (!topic_rules(topic).is_open_to_mqtt)
     co_return fail(ErrorCode::kInvalidTopicException, fmt::format("cannot write to the internal topic \"{}\"", topic));
 
   runtime::Executor& executor = cluster_.environment().executor;

@@ -4,9 +4,9 @@
 
 #include <fmt/core.h>
 
-#include "weir/base/internal_topics.h"
 #include "weir/base/text.h"
 #include "weir/base/topic_name.h"
+#include "weir/base/weir_topics.h"
 
 namespace weir::mqtt {
 namespace {
@@ -33,10 +33,6 @@ bool matches_topic_filter(std::string_view name, std::string_view filter) {
 
 }  // namespace
 
-bool is_closed_to_mqtt(std::string_view topic) {
-  return is_internal_topic(topic) || topic.starts_with("__weir_") || topic == "_schemas";
-}
-
 Result<TopicMapping> TopicMapping::parse(std::string_view text) {
   TopicMapping mapping;
   while (!trim(text).empty()) {
@@ -53,7 +49,7 @@ Result<TopicMapping> TopicMapping::parse(std::string_view text) {
     if (!is_topic_filter(filter)) return invalid("expected an MQTT topic filter, in which + is a whole level and # the last one");
     if (filter.starts_with("$SYS/")) return invalid("messages under $SYS/ are not stored");
     if (!is_topic_name(topic)) return invalid(R"(expected a topic name of 1 to 249 letters, digits, ".", "_" and "-")");
-    if (is_closed_to_mqtt(topic)) return invalid("MQTT clients cannot write to an internal topic");
+    if (!topic_rules(topic).is_open_to_mqtt) return invalid("MQTT clients cannot write to an internal topic");
     mapping.rules_.push_back({std::string(filter), std::string(topic)});
   }
   return mapping;

@@ -32,7 +32,4 @@ class TopicMapping {
   std::vector<Rule> rules_;
 };
 
-// Kafka's internal topics, Weir's own, and that of the schema registry, which only Kafka clients may write for a migration.
-bool is_closed_to_mqtt(std::string_view topic);
-
 }  // namespace weir::mqtt

@@ -7,13 +7,14 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/base/weir_topics.h"
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/schema/schema.h"
 
 namespace weir::registry {
 
-inline constexpr std::string_view kSchemasTopic = "_schemas";
+using weir::kSchemasTopic;
 
 struct SchemaReference {
   std::string name;

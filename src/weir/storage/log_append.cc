@@ -15,10 +15,6 @@ namespace {
 constexpr size_t kQueuedBatchesMax = 1 << 20;  // per log; the server's request limits apply much earlier
 constexpr size_t kJobControlBatchBytesMax = 1 << 10;
 
-bool is_sql_control_topic(std::string_view topic) {
-  return topic == "__weir_sql_catalog" || topic == "__weir_sql_status" || topic == kSqlObjectsTopic;
-}
-
 Error reserve_reached_error(const LogDirectory& directory) {
   return {ErrorCode::kKafkaStorageError, fmt::format("the disk of log directory {} is nearly full", directory.path())};
 }
@@ -52,7 +48,7 @@ Result<void> Log::Core::reserve_space(size_t bytes, size_t largest_batch_bytes) 
   // may copy the state of a job.
   const std::string_view name = context_.files.name();
   const std::string_view topic = name.substr(0, name.rfind('-'));
-  if (is_sql_control_topic(topic)) return {};
+  if (topic_rules(topic).is_sql_control) return {};
   if (is_sql_log_topic(topic) && (largest_batch_bytes <= kJobControlBatchBytesMax || directory.take_reserve_room(bytes)))
     return {};
   return fail(reserve_reached_error(directory));

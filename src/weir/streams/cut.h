@@ -16,6 +16,7 @@
 #include "weir/base/error.h"
 #include "weir/base/ids.h"
 #include "weir/base/uuid.h"
+#include "weir/base/weir_topics.h"
 #include "weir/columnar/batch.h"
 
 namespace weir::streams {
@@ -61,7 +62,7 @@ struct Cut {
   std::vector<TableCut> tables;
 };
 
-inline constexpr std::string_view kCheckpointTopicPrefix = "__weir_source.";
+using weir::kCheckpointTopicPrefix;
 
 std::string cut_text(const Cut& cut);
 // The part of `checkpoint` that cut_text() wrote, or nullopt if it has none.

@@ -42,7 +42,7 @@ Result<void> check_tiered_topic(const ConfigContext& context, std::string_view t
   if (url == context.fixed.end() || trim(url->second).empty())
     return fail(ErrorCode::kInvalidConfig,
                 "remote.storage.enable=true requires tiered storage; set weir.tier.url on all brokers and controllers");
-  if (has_managed_replicas(topic) || topic.starts_with("__weir_"))
+  if (!topic_rules(topic).can_be_tiered)
     return fail(ErrorCode::kInvalidConfig,
                 fmt::format("remote.storage.enable=true is not supported for the internal topic {}", topic));
   const TopicConfig config = effective_topic_config(context, overrides);

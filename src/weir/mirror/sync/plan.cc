@@ -5,7 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/admin/mirror_skips.h"
-#include "weir/base/internal_topics.h"
+#include "weir/base/weir_topics.h"
 #include "weir/metadata/acl_filter.h"
 #include "weir/metadata/acl_host.h"
 #include "weir/metadata/metadata_version.h"
@@ -233,10 +233,9 @@ std::string abbreviated(const std::vector<std::string>& names) {
 }
 
 std::string_view exclusion_of(const MirrorDefinition& mirror, const NameFilter& filter, std::string_view topic) {
-  if (is_internal_topic(topic) || topic.starts_with("__weir_") || topic == "__remote_log_metadata")
-    return "it is internal to the source cluster";
+  if (!topic_rules(topic).can_be_mirrored) return "it is internal to the source cluster";
   if (mirror.topics.empty() && topic.starts_with("__")) return "names that begin with __ need --topics";
-  if (topic == "_schemas" && !mirror.registry.empty()) return "schemas are imported from --registry";
+  if (topic == kSchemasTopic && !mirror.registry.empty()) return "schemas are imported from --registry";
   return filter.matches(topic) ? "" : "it does not match --topics";
 }
 
