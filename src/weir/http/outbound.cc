@@ -1,7 +1,7 @@
 #include "weir/http/outbound.h"
 
+#include "weir/base/ip_address.h"
 #include "weir/base/text.h"
-#include "weir/http/ip_address.h"
 
 #include <algorithm>
 #include <cstring>

@@ -4,7 +4,7 @@
 
 #include <fmt/core.h>
 
-#include "weir/http/ip_address.h"
+#include "weir/base/ip_address.h"
 #include "weir/http/outbound_socket.h"
 
 namespace weir::http {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/http/ip_address.h"
+#include "weir/base/ip_address.h"
 #include "weir/runtime/network.h"
 
 namespace weir::http {

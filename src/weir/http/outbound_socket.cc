@@ -9,7 +9,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "weir/http/ip_address.h"
+#include "weir/base/ip_address.h"
 
 namespace weir::http {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
-#include "weir/http/ip_address.h"
+#include "weir/base/ip_address.h"
 
 namespace weir::http {
 

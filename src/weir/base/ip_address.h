@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace weir::http {
+namespace weir {
 
 // 16 bytes in network order; IPv4 as ::ffff:a.b.c.d.
 using IpBytes = std::string;
@@ -26,4 +26,4 @@ struct IpNetwork {
   int bits = 0;  // of the 128
 };
 
-}  // namespace weir::http
+}  // namespace weir

@@ -1,4 +1,4 @@
-#include "weir/http/ip_address.h"
+#include "weir/base/ip_address.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 #include "weir/base/text.h"
 
-namespace weir::http {
+namespace weir {
 namespace {
 
 constexpr std::string_view kIpv4Prefix("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);
@@ -56,4 +56,4 @@ bool IpNetwork::contains(std::string_view other) const {
   return rest == 0 || ((static_cast<uint8_t>(other[whole]) ^ static_cast<uint8_t>(address[whole])) >> (8 - rest)) == 0;
 }
 
-}  // namespace weir::http
+}  // namespace weir
