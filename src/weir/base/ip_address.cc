@@ -17,43 +17,59 @@ constexpr int kIpv4Bits = 32;
 
 }  // namespace
 
-IpBytes ip_from_ipv4(const void* bytes) { return IpBytes(kIpv4Prefix) + std::string(static_cast<const char*>(bytes), 4); }
-
-bool is_ipv4(std::string_view address) { return address.starts_with(kIpv4Prefix); }
-
-std::optional<IpBytes> parse_ip(std::string_view text) {
+std::optional<IpAddress> IpAddress::parse(std::string_view text) {
   const std::string terminated(text);
-  char bytes[16];
-  if (::inet_pton(AF_INET, terminated.c_str(), bytes) == 1) return ip_from_ipv4(bytes);
-  if (::inet_pton(AF_INET6, terminated.c_str(), bytes) == 1) return IpBytes(bytes, sizeof bytes);
+  char bytes[sizeof(in6_addr)];
+  if (::inet_pton(AF_INET, terminated.c_str(), bytes) == 1) return from_ipv4(bytes);
+  if (::inet_pton(AF_INET6, terminated.c_str(), bytes) == 1) return from_ipv6(bytes);
   return std::nullopt;
 }
 
-std::string ip_text(const IpBytes& address) {
+IpAddress IpAddress::from_ipv4(const void* bytes) {
+  IpAddress address;
+  char* const rest = std::copy_n(kIpv4Prefix.data(), kIpv4Prefix.size(), address.bytes_.data());
+  std::copy_n(static_cast<const char*>(bytes), sizeof(in_addr), rest);
+  return address;
+}
+
+IpAddress IpAddress::from_ipv6(const void* bytes) {
+  IpAddress address;
+  std::copy_n(static_cast<const char*>(bytes), sizeof(in6_addr), address.bytes_.data());
+  return address;
+}
+
+bool IpAddress::is_ipv4() const { return ipv6_bytes().starts_with(kIpv4Prefix); }
+
+std::string_view IpAddress::bytes() const { return ipv6_bytes().substr(is_ipv4() ? kIpv4Prefix.size() : 0); }
+
+std::string IpAddress::text() const {
   char text[INET6_ADDRSTRLEN] = "";
-  if (is_ipv4(address)) {
-    ::inet_ntop(AF_INET, address.data() + kIpv4Prefix.size(), text, sizeof text);
-  } else {
-    ::inet_ntop(AF_INET6, address.data(), text, sizeof text);
-  }
+  ::inet_ntop(is_ipv4() ? AF_INET : AF_INET6, &bytes().front(), text, sizeof text);
   return text;
+}
+
+std::optional<std::string> normalize_address(std::string_view text) {
+  const std::optional<IpAddress> address = IpAddress::parse(text);
+  return address ? std::optional(address->text()) : std::nullopt;
 }
 
 std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {
   const size_t slash = std::min(text.find('/'), text.size());
-  std::optional<IpBytes> address = parse_ip(text.substr(0, slash));
+  const std::optional<IpAddress> address = IpAddress::parse(text.substr(0, slash));
   if (!address) return std::nullopt;
-  const int bits_max = is_ipv4(*address) ? kIpv4Bits : kAddressBits;
+  const int bits_max = address->is_ipv4() ? kIpv4Bits : kAddressBits;
   const auto bits = slash < text.size() ? parse_integer<int>(text.substr(slash + 1), {.min = 0, .max = bits_max}) : bits_max;
   if (!bits) return std::nullopt;
-  return IpNetwork{.address = std::move(*address), .bits = kAddressBits - bits_max + *bits};
+  return IpNetwork{.address = *address, .bits = kAddressBits - bits_max + *bits};
 }
 
-bool IpNetwork::contains(std::string_view other) const {
+bool IpNetwork::contains(const IpAddress& other) const {
+  const std::string_view own = address.ipv6_bytes();
+  const std::string_view given = other.ipv6_bytes();
   const auto whole = static_cast<size_t>(bits / 8);
-  if (other.substr(0, whole) != std::string_view(address).substr(0, whole)) return false;
+  if (given.substr(0, whole) != own.substr(0, whole)) return false;
   const int rest = bits % 8;
-  return rest == 0 || ((static_cast<uint8_t>(other[whole]) ^ static_cast<uint8_t>(address[whole])) >> (8 - rest)) == 0;
+  return rest == 0 || ((static_cast<uint8_t>(given[whole]) ^ static_cast<uint8_t>(own[whole])) >> (8 - rest)) == 0;
 }
 
 }  // namespace weir

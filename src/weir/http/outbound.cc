@@ -1,6 +1,5 @@
 #include "weir/http/outbound.h"
 
-#include "weir/base/ip_address.h"
 #include "weir/base/text.h"
 
 #include <algorithm>
@@ -18,14 +17,14 @@ constexpr size_t kRulesMax = 256;
 struct Range {
   const char* network;
   int bits;
-  bool contains(std::string_view address) const {
-    const IpBytes parsed = parse_ip(network).value_or(IpBytes());
-    return IpNetwork{parsed, is_ipv4(parsed) ? 96 + bits : bits}.contains(address);
+  bool contains(const IpAddress& address) const {
+    const IpAddress parsed = IpAddress::parse(network).value_or(IpAddress());
+    return IpNetwork{parsed, parsed.is_ipv4() ? 96 + bits : bits}.contains(address);
   }
 };
 
 template <size_t N>
-bool is_in(std::string_view address, const Range (&ranges)[N]) {
+bool is_in(const IpAddress& address, const Range (&ranges)[N]) {
   return std::any_of(std::begin(ranges), std::end(ranges), [&](const Range& range) { return range.contains(address); });
 }
 
@@ -35,9 +34,9 @@ constexpr struct {
   size_t at;
 } kCarriers[] = {{{"64:ff9b::", 96}, 12}, {{"64:ff9b:1::", 48}, 12}, {{"2002::", 16}, 2}};
 
-IpBytes unpacked(const IpBytes& address) {
+IpAddress unpacked(const IpAddress& address) {
   for (const auto& carrier : kCarriers) {
-    if (carrier.range.contains(address)) return ip_from_ipv4(address.data() + carrier.at);
+    if (carrier.range.contains(address)) return IpAddress::from_ipv4(&address.ipv6_bytes()[carrier.at]);
   }
   return address;
 }
@@ -68,8 +67,8 @@ std::optional<std::string> parse_endpoint(std::string_view word) {
   const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
   if (!port || *port == 0) return std::nullopt;
   const std::string plain = plain_host(host);
-  if (const auto address = parse_ip(plain); address && (is_bracketed || is_ipv4(*address))) {
-    return fmt::format("{}:{}", ip_text(*address), *port);
+  if (const auto address = IpAddress::parse(plain); address && (is_bracketed || address->is_ipv4())) {
+    return fmt::format("{}:{}", address->text(), *port);
   }
   if (plain.empty() || is_bracketed || plain.find_first_of(" :[]@/") != std::string::npos) return std::nullopt;
   return fmt::format("{}:{}", plain, *port);
@@ -87,7 +86,6 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
     if (word.empty()) continue;
     if (count >= kRulesMax) return fail(ErrorCode::kInvalidArgument, fmt::format("at most {} rules are allowed", kRulesMax));
 
-    const size_t slash = std::min(word.find('/'), word.size());
     const std::string name = ascii_lower(word);
     if (name == "public") {
       rules.public_ = true;
@@ -97,14 +95,11 @@ Result<OutboundRules> OutboundRules::parse(std::string_view text) {
       rules.loopback_ = true;
     } else if (name == "link-local") {
       rules.link_local_ = true;
-    } else if (const auto address = parse_ip(word.substr(0, slash))) {
-      const int before = is_ipv4(*address) ? 96 : 0;
-      const auto bits =
-          slash == word.size() ? 128 - before : parse_integer<int>(word.substr(slash + 1), {.min = 0, .max = 128 - before});
-      if (!bits)
-        return fail(ErrorCode::kInvalidArgument,
-                    fmt::format("invalid rule \"{}\": expected a prefix length from 0 to {}", word, 128 - before));
-      rules.networks_.push_back({*address, before + *bits});
+    } else if (const auto network = IpNetwork::parse(word)) {
+      rules.networks_.push_back(*network);
+    } else if (const auto address = IpAddress::parse(word.substr(0, word.find('/')))) {
+      return fail(ErrorCode::kInvalidArgument,
+                  fmt::format("invalid rule \"{}\": expected a prefix length from 0 to {}", word, address->is_ipv4() ? 32 : 128));
     } else if (auto endpoint = parse_endpoint(word)) {
       rules.endpoints_.push_back(*std::move(endpoint));
     } else {
@@ -121,24 +116,24 @@ bool OutboundRules::lists_endpoint(std::string_view host, uint16_t port) const {
 }
 
 std::string OutboundRules::denial_reason(const sockaddr& to, std::string_view host, uint16_t port, bool is_local_address) const {
-  IpBytes address;
+  IpAddress address;
   if (to.sa_family == AF_INET) {
-    address = ip_from_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
+    address = IpAddress::from_ipv4(&reinterpret_cast<const sockaddr_in&>(to).sin_addr);
   } else if (to.sa_family == AF_INET6) {
-    address = IpBytes(reinterpret_cast<const char*>(&reinterpret_cast<const sockaddr_in6&>(to).sin6_addr), 16);
+    address = IpAddress::from_ipv6(&reinterpret_cast<const sockaddr_in6&>(to).sin6_addr);
   } else {
     return "unsupported address family: expected IPv4 or IPv6";
   }
   address = unpacked(address);
-  const std::string shown = ip_text(address);
+  const std::string shown = address.text();
   if (lists_endpoint(shown, port)) return {};
   if (is_in(address, kMetadata)) {
-    const std::string name = is_ipv4(address) ? shown : "[" + shown + "]";
+    const std::string name = address.is_ipv4() ? shown : "[" + shown + "]";
     return fmt::format("{} is a cloud metadata service; to allow it, list it in weir.outbound.allow as {}:{}", shown, name, port);
   }
   if (lists_endpoint(host, port)) return {};
-  for (const Network& network : networks_) {
-    if (IpNetwork{network.address, network.bits}.contains(address)) return {};
+  for (const IpNetwork& network : networks_) {
+    if (network.contains(address)) return {};
   }
 
   const auto unless = [&](bool allowed, std::string_view kind) {

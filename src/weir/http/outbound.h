@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/base/ip_address.h"
 
 struct sockaddr;
 
@@ -30,15 +31,11 @@ class OutboundRules {
   bool lists_endpoint(std::string_view host, uint16_t port) const;
 
  private:
-  struct Network {
-    std::string address;  // 16 bytes; IPv4 as ::ffff:a.b.c.d
-    int bits = 0;
-  };
   bool public_ = true;
   bool private_ = true;
   bool loopback_ = false;
   bool link_local_ = false;
-  std::vector<Network> networks_;
+  std::vector<IpNetwork> networks_;
   std::vector<std::string> endpoints_;  // host:port, in lowercase
 };
 

@@ -10,7 +10,7 @@
 namespace weir::http {
 
 Result<void> OutboundDialer::check(const std::string& address, const runtime::Endpoint& to) const {
-  if (!parse_ip(address)) return {};  // a host of the simulator
+  if (!IpAddress::parse(address)) return {};  // a host of the simulator
   const std::string reason = outbound_denial_reason(rules_, address, to.host, to.port);
   if (reason.empty()) return {};
   return fail(ErrorCode::kPermissionDenied, fmt::format("cannot connect to {}: {}", to.text(), reason));

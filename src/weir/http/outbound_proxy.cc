@@ -24,8 +24,8 @@ Result<OutboundProxy> OutboundProxy::parse(std::string_view url, std::string_vie
     exclusions.remove_prefix(std::min(comma + 1, exclusions.size()));
     if (entry.empty()) continue;
     std::string domain = domain_suffix(entry.substr(entry.starts_with("*.") ? 1 : 0));
-    if (std::optional<IpNetwork> network = IpNetwork::parse(trim(entry, "[]"))) {
-      proxy.excluded_networks_.push_back(std::move(*network));
+    if (const std::optional<IpNetwork> network = IpNetwork::parse(trim(entry, "[]"))) {
+      proxy.excluded_networks_.push_back(*network);
     } else if (domain != "." && codec::percent_encoded(domain) == domain) {
       proxy.excluded_domains_.push_back(std::move(domain));
     } else {
@@ -51,7 +51,7 @@ Result<OutboundProxy> OutboundProxy::parse(std::string_view url, std::string_vie
 
 bool OutboundProxy::applies_to(std::string_view host) const {
   if (server_.host.empty() || host.starts_with('/')) return false;
-  if (const std::optional<IpBytes> address = parse_ip(host))
+  if (const std::optional<IpAddress> address = IpAddress::parse(host))
     return std::ranges::none_of(excluded_networks_, [&](const IpNetwork& network) { return network.contains(*address); });
   const std::string name = domain_suffix(host);
   return std::ranges::none_of(excluded_domains_, [&](const std::string& domain) { return name.ends_with(domain); });

@@ -52,15 +52,15 @@ int open_outbound_socket(const OutboundRules* rules, const sockaddr& to, int typ
 }
 
 std::string outbound_denial_reason(const OutboundRules& rules, std::string_view address, std::string_view host, uint16_t port) {
-  const std::optional<IpBytes> bytes = parse_ip(address);
-  if (!bytes) return "unsupported address: expected IPv4 or IPv6";
+  const std::optional<IpAddress> parsed = IpAddress::parse(address);
+  if (!parsed) return "unsupported address: expected IPv4 or IPv6";
   sockaddr_in v4{};
   v4.sin_family = AF_INET;
-  std::memcpy(&v4.sin_addr, bytes->data() + bytes->size() - sizeof v4.sin_addr, sizeof v4.sin_addr);
+  std::memcpy(&v4.sin_addr, &parsed->bytes().front(), sizeof v4.sin_addr);
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
-  std::memcpy(&v6.sin6_addr, bytes->data(), sizeof v6.sin6_addr);
-  const sockaddr& to = is_ipv4(*bytes) ? reinterpret_cast<const sockaddr&>(v4) : reinterpret_cast<const sockaddr&>(v6);
+  std::memcpy(&v6.sin6_addr, &parsed->ipv6_bytes().front(), sizeof v6.sin6_addr);
+  const sockaddr& to = parsed->is_ipv4() ? reinterpret_cast<const sockaddr&>(v4) : reinterpret_cast<const sockaddr&>(v6);
   return rules.denial_reason(to, host, port, is_own_address(to));
 }
 

@@ -40,21 +40,21 @@ Response redirect_to_directory(const Request& request) {
 }
 
 // Some proxies append the client's port.
-std::optional<IpBytes> parse_forwarded_address(std::string_view text) {
-  if (auto address = parse_ip(text)) return address;
+std::optional<IpAddress> parse_forwarded_address(std::string_view text) {
+  if (auto address = IpAddress::parse(text)) return address;
   const auto endpoint = runtime::Endpoint::parse(text);
-  return endpoint ? parse_ip(endpoint->host) : std::nullopt;
+  return endpoint ? IpAddress::parse(endpoint->host) : std::nullopt;
 }
 
 }  // namespace
 
-bool ProxiedHandler::is_trusted(std::string_view address) const {
+bool ProxiedHandler::is_trusted(const IpAddress& address) const {
   return std::ranges::any_of(options_.trusted, [&](const IpNetwork& network) { return network.contains(address); });
 }
 
 // Each proxy appends the address of its peer. Everything before the last untrusted address was written by the client.
 Result<void> ProxiedHandler::apply_forwarded_headers(Request& request) const {
-  std::optional<IpBytes> address = parse_ip(request.peer.host);
+  std::optional<IpAddress> address = IpAddress::parse(request.peer.host);
   if (!address || !is_trusted(*address)) return {};
   std::vector<std::string_view> hops = list_elements(request.fields, "X-Forwarded-For");
   for (; !hops.empty() && is_trusted(*address); hops.pop_back()) {
@@ -62,7 +62,7 @@ Result<void> ProxiedHandler::apply_forwarded_headers(Request& request) const {
     if (!address) {
       return fail(ErrorCode::kInvalidRequest, fmt::format("invalid X-Forwarded-For \"{}\": expected an IP address", hops.back()));
     }
-    request.peer = {ip_text(*address), 0};
+    request.peer = {address->text(), 0};
   }
   const std::vector<std::string_view> schemes = list_elements(request.fields, "X-Forwarded-Proto");
   if (!schemes.empty()) request.is_encrypted = equals_ignore_case(schemes.back(), "https");

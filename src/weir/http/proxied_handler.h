@@ -27,7 +27,7 @@ class ProxiedHandler final : public Handler {
   BodyRule body_rule(const Request& head) const override;
 
  private:
-  bool is_trusted(std::string_view address) const;
+  bool is_trusted(const IpAddress& address) const;
   Result<void> apply_forwarded_headers(Request& request) const;
 
   const ProxyOptions options_;

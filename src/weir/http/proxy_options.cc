@@ -29,7 +29,7 @@ bool is_plain_path(std::string_view path) {
 
 Result<PublicUrl> PublicUrl::parse(std::string_view text) {
   const std::optional<Url> url = Url::parse(text);
-  if (!url || url->server.port == 0 || !(is_plain_segment(url->server.host) || parse_ip(url->server.host)))
+  if (!url || url->server.port == 0 || !(is_plain_segment(url->server.host) || IpAddress::parse(url->server.host)))
     return fail(ErrorCode::kInvalidArgument, "expected http[s]://HOST[:PORT][/PATH]");
   std::string_view path = url->target;
   if (path.ends_with('/')) path.remove_suffix(1);

@@ -4,12 +4,9 @@
 #include <climits>
 
 #include "weir/base/text.h"
-#include "weir/metadata/client_limits.h"
 
 namespace weir::metadata {
 namespace {
-
-constexpr size_t kIpv6AddressBytes = 16;
 
 std::string without_leading_zeros(std::string_view address) {
   const auto is_separator = [](char c) { return c == '.' || c == ':'; };
@@ -34,37 +31,35 @@ bool has_ipv4_digits(std::string_view address, std::string_view length) {
 
 }  // namespace
 
-std::optional<std::string> parse_acl_address(std::string_view text) {
+std::optional<IpAddress> parse_acl_address(std::string_view text) {
   if (text.contains('\0')) return std::nullopt;
   if (text.contains(':')) {
     if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
     text = text.substr(0, text.find('%'));
   }
-  const std::optional<std::string> plain = normalize_address(without_leading_zeros(text));
-  if (!plain) return std::nullopt;
-  const Bytes bytes = address_bytes(*plain);
-  return std::string(reinterpret_cast<const char*>(bytes.data()), bytes.size());
+  return IpAddress::parse(without_leading_zeros(text));
 }
 
-std::string network_of(std::string address, size_t bits) {
-  for (char& byte : address) {
+std::string network_of(const IpAddress& address, size_t bits) {
+  std::string network(address.bytes());
+  for (char& byte : network) {
     const size_t kept = std::min<size_t>(bits, CHAR_BIT);
     byte = static_cast<char>(static_cast<unsigned char>(byte) & (0xff00U >> kept));
     bits -= kept;
   }
-  return address;
+  return network;
 }
 
 std::optional<AclRange> parse_acl_range(std::string_view host) {
   const size_t slash = host.find('/');
   if (slash == std::string_view::npos) return std::nullopt;
-  const std::optional<std::string> address = parse_acl_address(host.substr(0, slash));
+  const std::optional<IpAddress> address = parse_acl_address(host.substr(0, slash));
   if (!address) return std::nullopt;
   std::string_view length = host.substr(slash + 1);
   const bool is_ipv6 = host.contains(':');
-  if (is_ipv6 ? address->size() != kIpv6AddressBytes : !has_ipv4_digits(host.substr(0, slash), length)) return std::nullopt;
+  if (is_ipv6 ? address->is_ipv4() : !has_ipv4_digits(host.substr(0, slash), length)) return std::nullopt;
   if (is_ipv6 && length.starts_with('+')) length.remove_prefix(1);
-  const auto bits = parse_integer<int64_t>(length, {.min = 0, .max = std::ssize(*address) * CHAR_BIT});
+  const auto bits = parse_integer<int64_t>(length, {.min = 0, .max = std::ssize(address->bytes()) * CHAR_BIT});
   if (!bits) return std::nullopt;
   return AclRange{network_of(*address, static_cast<size_t>(*bits)), static_cast<size_t>(*bits)};
 }
@@ -73,7 +68,7 @@ bool acl_host_matches(std::string_view host, std::string_view client_address) {
   if (host == "*" || host == client_address) return true;
   if (const std::optional<std::string> plain = normalize_address(host)) return plain == normalize_address(client_address);
   const std::optional<AclRange> range = parse_acl_range(host);
-  const std::optional<std::string> address = parse_acl_address(client_address);
+  const std::optional<IpAddress> address = parse_acl_address(client_address);
   return range && address && network_of(*address, range->bits) == range->network;
 }
 

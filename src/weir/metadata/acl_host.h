@@ -9,12 +9,13 @@
 #include <string>
 #include <string_view>
 
+#include "weir/base/ip_address.h"
+
 namespace weir::metadata {
 
-// Returns 4 or 16 bytes in network order, or nothing if `text` is not an IP address.
-std::optional<std::string> parse_acl_address(std::string_view text);
-// Clears all but the first `bits` bits of such an address.
-std::string network_of(std::string address, size_t bits);
+std::optional<IpAddress> parse_acl_address(std::string_view text);
+// The 4 or 16 bytes of `address`, with all but the first `bits` bits cleared.
+std::string network_of(const IpAddress& address, size_t bits);
 
 struct AclRange {
   std::string network;  // a result of network_of()

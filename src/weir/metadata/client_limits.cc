@@ -2,16 +2,13 @@
 
 #include <array>
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
+#include "weir/base/ip_address.h"
 
 namespace weir::metadata {
 namespace {
 
 constexpr std::array<std::string_view, kQuotaCount> kQuotaNames = {"producer_byte_rate", "consumer_byte_rate",
                                                                    "request_percentage", "controller_mutation_rate"};
-
-constexpr std::string_view kMappedIpv4("\0\0\0\0\0\0\0\0\0\0\xff\xff", 12);  // ::ffff:a.b.c.d
 
 const double* quota_of(const QuotaTable& quotas, const QuotaEntity& entity, std::string_view name) {
   const QuotaMap* found = quotas.find(entity);
@@ -62,29 +59,6 @@ std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, s
     return ClientLimit{*rate, std::move(sharing_key)};
   }
   return std::nullopt;
-}
-
-std::optional<std::string> normalize_address(std::string_view text) {
-  const std::string terminated(text);
-  char bytes[sizeof(in6_addr)];
-  char plain[INET6_ADDRSTRLEN] = "";
-  for (const int family : {AF_INET, AF_INET6}) {
-    if (::inet_pton(family, terminated.c_str(), bytes) != 1) continue;
-    const bool is_mapped = family == AF_INET6 && std::string_view(bytes, kMappedIpv4.size()) == kMappedIpv4;
-    const char* const written = is_mapped ? ::inet_ntop(AF_INET, bytes + kMappedIpv4.size(), plain, sizeof plain)
-                                          : ::inet_ntop(family, bytes, plain, sizeof plain);
-    return written == nullptr ? std::nullopt : std::optional<std::string>(written);
-  }
-  return std::nullopt;
-}
-
-Bytes address_bytes(std::string_view text) {
-  const std::string terminated(text);
-  Bytes bytes(sizeof(in6_addr));
-  if (::inet_pton(AF_INET6, terminated.c_str(), bytes.data()) == 1) return bytes;
-  bytes.resize(sizeof(in_addr));
-  if (::inet_pton(AF_INET, terminated.c_str(), bytes.data()) != 1) (void)::inet_pton(AF_INET, "127.0.0.1", bytes.data());
-  return bytes;
 }
 
 std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& quotas) {

@@ -38,10 +38,6 @@ using QuotaTable = PersistentMap<QuotaEntity, QuotaMap>;
 // Returns nullopt if no quota applies.
 std::optional<ClientLimit> client_limit(const QuotaTable& quotas, Quota quota, std::string_view user, std::string_view client_id);
 
-// Normalizes an IP address to the form that sockets report. Returns nullopt if `text` is not an IP address.
-std::optional<std::string> normalize_address(std::string_view text);
-// Returns the 4 or 16 bytes of an IP address. Falls back to 127.0.0.1 if `text` is not an IP address.
-Bytes address_bytes(std::string_view text);
 // Returns the limit on new connections per second for each address. The key "" holds the default, which applies separately to
 // each address that has no limit of its own.
 std::map<std::string, double, std::less<>> connection_limits(const QuotaTable& quotas);

@@ -1,6 +1,6 @@
 #include "weir/metadata/envelope.h"
 
-#include "weir/metadata/client_limits.h"
+#include "weir/base/ip_address.h"
 #include "weir/metadata/controller/tokens.h"
 #include "weir/protocol/frame.h"
 #include "weir/protocol/internal/default_principal.h"
@@ -9,6 +9,14 @@ namespace weir::metadata {
 namespace {
 
 constexpr int16_t kPrincipalVersion = 0;  // precedes the serialized principal
+
+// 4 or 16 bytes, according to the form of `text`. Falls back to 127.0.0.1 if it is not an IP address.
+SharedBytes envelope_address(std::string_view text) {
+  constexpr char kLoopback[] = {127, 0, 0, 1};
+  const std::optional<IpAddress> address = IpAddress::parse(text);
+  if (!address) return SharedBytes::copy_of(as_bytes(std::string_view(kLoopback, sizeof kLoopback)));
+  return SharedBytes::copy_of(as_bytes(text.contains(':') ? address->ipv6_bytes() : address->bytes()));
+}
 
 SharedBytes joined(const std::vector<SharedBytes>& parts, size_t without) {
   size_t size = 0;
@@ -58,7 +66,7 @@ Result<protocol::EnvelopeRequest> envelope_of(const EnvelopeCaller& caller, cons
   protocol::EnvelopeRequest envelope;
   envelope.request_data = joined(frame, protocol::kFrameSizeBytes);
   WEIR_TRY(envelope.request_principal, bytes_of(caller.principal));
-  envelope.client_host_address = SharedBytes::copy_of(address_bytes(caller.address));
+  envelope.client_host_address = envelope_address(caller.address);
   return envelope;
 }
 

@@ -69,8 +69,8 @@ class ServiceListenerChooser {
 
   void read_proxy() {
     for (const std::string& text : list_of(settings_, kTrustedProxies)) {
-      if (auto network = IpNetwork::parse(text)) {
-        proxy_.trusted.push_back(std::move(*network));
+      if (const auto network = IpNetwork::parse(text)) {
+        proxy_.trusted.push_back(*network);
       } else {
         reject(kTrustedProxies, text, "expected an IP address or a CIDR range");
       }

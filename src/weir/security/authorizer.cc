@@ -1,8 +1,8 @@
 #include "weir/security/authorizer.h"
 
+#include "weir/base/ip_address.h"
 #include "weir/base/text.h"
 #include "weir/base/weir_topics.h"
-#include "weir/metadata/client_limits.h"
 
 namespace weir::security {
 namespace {
@@ -11,7 +11,7 @@ using Acls = PersistentMap<Uuid, metadata::Acl>;
 
 // Normalizes the host to the form that sockets report. Java writes ::1 as 0:0:0:0:0:0:0:1.
 metadata::Acl with_plain_host(metadata::Acl acl) {
-  if (const auto plain = metadata::normalize_address(acl.host)) acl.host = *plain;
+  if (const auto plain = normalize_address(acl.host)) acl.host = *plain;
   return acl;
 }
 

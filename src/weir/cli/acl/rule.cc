@@ -5,11 +5,11 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/ip_address.h"
 #include "weir/codec/json_writer.h"
 #include "weir/command/missing_permission.h"
 #include "weir/command/text_width.h"
 #include "weir/metadata/acl_host.h"
-#include "weir/metadata/client_limits.h"
 
 namespace weir::cli {
 
@@ -110,7 +110,7 @@ Result<std::vector<AclBinding>> RuleArgs::rules(Permission permission) const {
 }
 
 bool is_client_address(std::string_view host) {
-  return metadata::normalize_address(host.contains(':') ? host.substr(0, host.find('%')) : host).has_value();
+  return normalize_address(host.contains(':') ? host.substr(0, host.find('%')) : host).has_value();
 }
 
 std::string why_unmatchable(const AclBinding& rule) {

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/ip_address.h"
 #include "weir/metadata/client_limits.h"
 
 namespace weir::metadata {
