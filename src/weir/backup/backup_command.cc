@@ -24,9 +24,7 @@ usage: weir backup --to DIR [options]
   --sql-group NAME            back up the objects of weir sql run --group NAME instead of those of the cluster
   --verify                    check every checksum, batch and record of a backup; does not need a cluster
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 The backup contains no records of open or aborted transactions, and no committed offset beyond its records. It is not

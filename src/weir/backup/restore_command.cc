@@ -27,9 +27,7 @@ usage: weir restore DIR [options]
   --resume                    resume an interrupted restore
   --overwrite                 delete existing topics with the same names first
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 By default, if any of the topics exists, nothing is changed. Timestamps, headers and compression are preserved.

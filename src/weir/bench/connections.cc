@@ -40,9 +40,7 @@ usage: weir bench connections [N] [options]
   --hold TIME                 how long to keep them open (default 2s)
 
   --pid PID                   broker process to measure (default: the local process on that port)
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example

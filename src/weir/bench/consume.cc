@@ -25,9 +25,7 @@ usage: weir bench consume TOPIC [options]
   --min-bytes BYTES           minimum size of a fetch response (default 1)
 
   --pid PID                   broker process to measure (default: the local process on that port)
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 Records are counted from the batch headers and are not decoded.

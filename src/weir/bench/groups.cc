@@ -47,9 +47,7 @@ share, is reported separately.
   --session TIME              session timeout (default 45s)
 
   --pid PID                   broker process to measure (default: the local process on that port)
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 The broker delays the first rebalance of an empty group by group.initial.rebalance.delay.ms.

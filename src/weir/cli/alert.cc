@@ -40,8 +40,7 @@ usage: weir alert list [NAME] [options]
   --limit N                   maximum number of firings (default 20)
   --json                      print one JSON object
   --url URL                   the node's HTTP address (default http://localhost:8080)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
 )";
 
 constexpr std::string_view kShowPage = R"(weir alert show: show a firing's message, delivery attempts and source records
@@ -51,8 +50,7 @@ usage: weir alert show ID [options]
   ID                          firing ID, as shown by weir alert list
   --json                      print one JSON object
   --url URL                   the node's HTTP address (default http://localhost:8080)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
 )";
 
 struct AlertArgs {

@@ -72,9 +72,7 @@ output
 Control characters in records are shown as \xNN on a terminal, and written unchanged to a pipe or file.
 
 connection
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
 
 consumer groups
   --group NAME, -G NAME       consume in this group until Ctrl-C and commit the printed records; without a

@@ -79,9 +79,7 @@ transactions
   --transaction-timeout TIME  the cluster aborts a transaction after this time (default 1m; brokers allow up to
                               15m by default)
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 With --acks all, every record is stored exactly once and in order, even if connections fail. Ctrl-C stops reading

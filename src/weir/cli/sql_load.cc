@@ -46,8 +46,7 @@ usage: weir sql load FILE | -e SQL [options]
   --dry-run                   list what would be created, replaced, rebuilt and dropped, and change nothing
   --yes, -y                   do not ask before rebuilding a view from a topic whose older records were deleted
   --url URL                   the node's HTTP address (default http://localhost:8080)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
 
 If a statement fails, the error shows its line and none of the statements take effect.
 )";

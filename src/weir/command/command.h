@@ -8,6 +8,9 @@
 //
 //   extern constinit const Command kCheckCommand{"demo check", kCheckPage, &declare_check};
 //
+// In a page, the line "  {connection options}" stands for -b, --command-config and --data-dir, and "  {credential options}" for
+// the last two.
+//
 // cli/command_list.cc lists all commands. Argument parsing, usage errors and shell completion use that list.
 #pragma once
 

@@ -5,9 +5,23 @@
 namespace weir::command {
 namespace {
 
+constexpr std::string_view kBootstrapHelp = "  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)\n";
+constexpr std::string_view kCredentialHelp =
+    "  --command-config FILE       client.properties file with credentials and TLS settings\n"
+    "  --data-dir DIR              connect as the owner of the local node that uses this data directory\n";
+
+std::string expand_page(std::string page) {
+  const auto expand = [&](std::string_view line, std::string_view options) {
+    if (const size_t at = page.find(line); at != std::string::npos) page.replace(at, line.size(), options);
+  };
+  expand("  {connection options}\n", std::string(kBootstrapHelp).append(kCredentialHelp));
+  expand("  {credential options}\n", kCredentialHelp);
+  return page;
+}
+
 // --help prints the command's own page instead of CLI11's.
 void set_page(CLI::App& app, std::string_view page) {
-  app.formatter_fn([page](const CLI::App*, std::string, CLI::AppFormatMode) { return std::string(page); });
+  app.formatter_fn([page](const CLI::App*, std::string, CLI::AppFormatMode) { return expand_page(std::string(page)); });
 }
 
 }  // namespace

@@ -45,8 +45,7 @@ usage: weir sql [options]                     open an interactive shell with his
   -f, --file FILE             file to run; repeatable; - means standard input, which is also the default when
                               standard input is not a terminal
   --server HOST:PORT          the node's weir.postgres.listener (default: a node running on this machine)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
   --format FORMAT             table, expanded, tabs (tab-separated, NULL as \N), csv (with a header line) or
                               json (one object per line); default: table on a terminal, otherwise tabs
   --json                      same as --format json
@@ -69,8 +68,7 @@ usage: weir sql jobs [options]
 Runs SHOW JOBS, which lists each job with its objects, state, owner, standbys, lag and the replicas of its state.
 
   --server HOST:PORT          the weir.postgres.listener of any node (default: a node running on this machine)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
   --format FORMAT             table, expanded, tabs, csv or json, as for weir sql
   --json                      same as --format json
 
@@ -88,8 +86,7 @@ node is available. Jobs that are connected to it by views move with it.
   JOB                         a job number, or the name of a materialized view, sink, alert or source with a connector
   NODE                        a node ID, a member of weir sql run --group, or default to remove an earlier choice
   --server HOST:PORT          the weir.postgres.listener of any node (default: a node running on this machine)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
   --format FORMAT             table, expanded, tabs, csv or json, as for weir sql
   --json                      same as --format json
 

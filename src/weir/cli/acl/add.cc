@@ -27,9 +27,7 @@ usage: weir acl allow USER OPERATION[,OPERATION...] TYPE NAME [options]
   NAME                        resource name; 'orders.*' matches the prefix "orders."; '*' matches all names
 
   --host ADDRESS              apply only to clients at this IP address or in this CIDR range
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 The read, write, alter and delete permissions imply describe.
@@ -44,9 +42,7 @@ constexpr std::string_view kAclDenyPage = R"(weir acl deny: deny a permission to
 usage: weir acl deny USER OPERATION[,OPERATION...] TYPE NAME [options]
 
   --host ADDRESS              apply only to clients at this IP address or in this CIDR range
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 The arguments are the same as for weir acl allow.

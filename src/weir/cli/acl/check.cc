@@ -31,9 +31,7 @@ constexpr std::string_view kAclCheckPage = R"(weir acl check: check a permission
 usage: weir acl check USER OPERATION TYPE NAME [options]
 
   --host ADDRESS              check for a client at this IP address
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 examples

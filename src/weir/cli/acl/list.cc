@@ -21,9 +21,7 @@ constexpr std::string_view kAclListPage = R"(weir acl list: list ACLs
 
 usage: weir acl list [USER] [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 example

@@ -23,9 +23,7 @@ usage: weir acl remove USER OPERATION[,OPERATION...] TYPE NAME [options]
 
   --all                       remove all of the user's ACLs
   --host ADDRESS              remove the ACLs for this IP address or CIDR range
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print each removed ACL as a JSON object
 
 The arguments are the same as for weir acl allow. Matching allow and deny rules are both removed.

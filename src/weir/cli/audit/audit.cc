@@ -36,9 +36,7 @@ __weir_audit.
   --since WHEN                start at this time: -2h, 2026-11-28, 2026-11-28T10:00Z or beginning (default -1d)
   --user USER                 show only this user's actions
   --follow, -f                keep printing new records until Ctrl-C
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print the stored JSON records, one per line
 
 example
@@ -113,9 +111,7 @@ usage: weir audit verify [options]
 Each record contains the hash of the previous record from the same node. The command prints each node's latest
 hash. Store these hashes elsewhere to detect later whether the whole log was rewritten.
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 exit codes: 0 the log is intact, 1 verification failed or the log cannot be read

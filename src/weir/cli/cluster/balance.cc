@@ -37,9 +37,7 @@ its plan and asks for confirmation.
   --throttle RATE             limit replication to RATE bytes per second and broker during the moves, such as 50m
   --yes                       do not ask for confirmation
   --dry-run                   print the plan and change nothing
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 examples

@@ -46,9 +46,7 @@ usage: weir cluster [options]
   elect                       elect leaders for partitions that have none, and accept the loss of records
   recover                     rebuild the cluster from one node after the controller quorum is lost permanently
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 exit codes: 0 the state is current, 1 no active controller or the cluster is unreachable, 2 usage error

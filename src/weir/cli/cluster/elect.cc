@@ -43,9 +43,7 @@ shows each replica's log and what may be lost, and asks for confirmation.
   --topic NAME                only this topic; repeatable (default: all topics, including internal ones)
   --yes                       do not ask for confirmation
   --dry-run                   print the plan and change nothing
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 exit codes: 0 done, 1 a partition still has no leader or the cluster is unreachable, 2 usage error

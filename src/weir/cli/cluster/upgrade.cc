@@ -28,9 +28,7 @@ feature. It cannot be undone: software that does not support the release can no 
   --release-version VERSION   4.3 or 4.4 (default)
   --dry-run                   show and check the changes without making them
   --yes                       do not ask for confirmation
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example

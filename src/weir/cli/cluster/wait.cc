@@ -27,9 +27,7 @@ usage: weir cluster wait [options]
 Also waits until every voter in the controller quorum has caught up. Run it between the steps of a rolling restart.
 
   --timeout DURATION          maximum wait, such as 30s, 5m or 2h (default 10m)
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 exit codes: 0 in sync, 1 timed out or the cluster is unreachable, 2 usage error

@@ -27,9 +27,7 @@ usage: weir config get topic|broker|group|client-metrics NAME [OPTION...] [optio
   NAME                        resource name, or the broker ID
   OPTION                      show only these options (default: all options with a non-default value)
   --all, -a                   include options with default values
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 The source "properties file" is the broker's static configuration, which includes environment variables and --override.

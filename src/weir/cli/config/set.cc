@@ -23,9 +23,7 @@ constexpr std::string_view kConfigSetPage = R"(weir config set: change configura
 usage: weir config set topic|broker|group|client-metrics NAME KEY=VALUE... [options]
 
   --reset KEY                 reset an option to its default; repeatable
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 examples

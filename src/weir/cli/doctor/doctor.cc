@@ -60,9 +60,7 @@ storage fails or falls behind, it estimates how long the disks will last. It rep
   --all, -a                   also show checks that passed
   --pid PID                   broker process to inspect (default: the local process on that port)
   --url URL                   HTTP address for checking a node's views (default: from the broker's configuration)
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per finding
 
 exit codes: 0 no errors (there may be warnings), 1 errors found or the cluster is unreachable, 2 usage error

@@ -31,9 +31,7 @@ constexpr std::string_view kGroupDeletePage = R"(weir group delete: delete group
 usage: weir group delete NAME... [options]
 
   --topic TOPIC[:LIST]        delete only the offsets for this topic, or for the listed partitions; repeatable
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per group
 
 The offsets of a share group can be deleted only for whole topics, and only while it has no members.

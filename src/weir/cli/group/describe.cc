@@ -36,9 +36,7 @@ constexpr std::string_view kGroupDescribePage = R"(weir group describe: show the
 
 usage: weir group describe NAME... [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per group
 
 COMMITTED is the offset at which the group resumes. LAG is the number of offsets between COMMITTED and END,

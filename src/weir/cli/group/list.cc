@@ -29,9 +29,7 @@ constexpr std::string_view kGroupListPage = R"(weir group list: list the groups 
 usage: weir group list [options]
 
   --state STATE               list only groups in this state (Stable, Empty, PreparingRebalance...); repeatable
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per group
 
 example

@@ -26,8 +26,7 @@ usage: weir group rebalances NAME [options]
 
   --json                      print one JSON object
   --url URL                   HTTP address of the group's coordinator (default http://localhost:8080)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {credential options}
 
 The group's coordinator keeps the last 32 rebalances in memory.
 

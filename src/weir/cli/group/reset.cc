@@ -55,9 +55,7 @@ TARGET is one of
   --topic TOPIC[:LIST]        reset only this topic, or the listed partitions (0,2-5); repeatable
                               (default: all partitions with a committed offset)
   --execute                   apply the change; by default, or with --dry-run, only print the plan
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per partition
 
 New offsets are limited to the range of the log. The group must have no active members, because they would continue

@@ -13,9 +13,7 @@ usage: weir mirror pause NAME [options]
 
 The topics stay read-only. Records that the source deletes during the pause are never copied.
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example
@@ -26,9 +24,7 @@ constexpr std::string_view kMirrorResumePage = R"(weir mirror resume: continue c
 
 usage: weir mirror resume NAME [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example
@@ -41,9 +37,7 @@ constexpr std::string_view kMirrorDeletePage =
 usage: weir mirror delete NAME [options]
 
   --force                     first promote the remaining topics as they are, without waiting for the source
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example

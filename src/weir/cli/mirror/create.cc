@@ -32,9 +32,7 @@ usage: weir mirror create NAME --from HOST:PORT[,HOST:PORT...] [options]
   --truncate                  remove the local records that the source lacks, after saving them as a backup
   --backup-dir DIR            directory for that backup (default: NAME-truncated-TIME)
   --replace                   change an existing mirror; omitted options return to their defaults
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print the status as one JSON object
 
 The topics are read-only until weir mirror promote. On a former source, this command is the failback: its topics

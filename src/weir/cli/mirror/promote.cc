@@ -19,9 +19,7 @@ everything is copied, and no transaction is open. If it is interrupted, run it a
   --topics REGEX              promote only these topics; the others are still copied
   --force                     do not wait for the source: give up the lag, and abort open transactions
   --timeout DURATION          fail after this time, without changing a topic (default 60s)
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 examples

@@ -18,9 +18,7 @@ usage: weir mirror status [NAME] [options]
 
 The lag counts offsets up to the last known end of the source.
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per mirror, with each partition
 
 exit codes: 0 the status was read (the mirror may have errors), 1 failure, 2 usage error

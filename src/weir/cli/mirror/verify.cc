@@ -30,9 +30,7 @@ the records that compaction removes.
   --topic TOPIC               compare only this topic; repeatable
   --source-config FILE        client.properties file for the source; required if the mirror's options name a
                               file or an environment variable
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 exit codes: 0 no differences, 1 differences or unreadable partitions, 2 usage error

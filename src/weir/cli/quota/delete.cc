@@ -25,9 +25,7 @@ constexpr std::string_view kQuotaDeletePage = R"(weir quota delete: delete all q
 usage: weir quota delete --client ID|--user NAME|--ip ADDRESS [options]
 
   --any-client                delete the default quotas for client IDs; also --any-user, --any-ip
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example

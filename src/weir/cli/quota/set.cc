@@ -35,9 +35,7 @@ limits
   --mutations N               partitions created or deleted per second
   --connections N             new connections per second from an IP address
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 examples

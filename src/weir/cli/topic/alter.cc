@@ -28,9 +28,7 @@ usage: weir topic alter NAME [options]
   --partitions N              increase the partition count to N; this changes the mapping of keys to partitions
   --config KEY=VALUE          set a topic option; repeatable
   --reset KEY                 reset a topic option to its default; repeatable
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 example

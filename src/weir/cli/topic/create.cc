@@ -28,9 +28,7 @@ usage: weir topic create NAME... [options]
   --replicas N                replication factor (default: the broker's default.replication.factor)
   --config KEY=VALUE          set a topic option; repeatable
   --dry-run                   validate the request without creating the topics
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per topic
 
 examples

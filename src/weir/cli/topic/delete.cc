@@ -26,9 +26,7 @@ usage: weir topic delete NAME... [options]
 
 Names are matched literally; patterns are not supported. If any of the topics does not exist, nothing is deleted.
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per topic
 
 example

@@ -38,9 +38,7 @@ usage: weir topic delete-records NAME --before WHERE [options]
                               -N (all but the last N), or a time (2026-11-28T10:00, -1h, @MILLISECONDS since 1970)
   --partition LIST, -p LIST   only these partitions, such as 3 or 0,2-5
   --dry-run                   show what would be deleted
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per partition
 
 examples

@@ -37,9 +37,7 @@ usage: weir topic describe NAME... [options]
 For a tiered topic, it also shows the bytes on the leader's disk and in tiered storage. An unknown value is shown as ?.
 For a mirrored topic, it shows the mirror, the lag and the errors.
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per topic
 
 example

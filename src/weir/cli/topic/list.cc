@@ -26,9 +26,7 @@ constexpr std::string_view kTopicListPage = R"(weir topic list: list the topics 
 usage: weir topic list [options]
 
   --all, -a                   include internal topics
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 examples

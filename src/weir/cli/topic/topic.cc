@@ -18,9 +18,7 @@ usage: weir topic COMMAND [options]
   alter NAME                  add partitions or change the configuration
   delete-records NAME         delete the records before an offset or time
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 examples

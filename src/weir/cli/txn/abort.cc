@@ -34,9 +34,7 @@ constexpr std::string_view kTxnAbortPage = R"(weir txn abort: abort an open tran
 
 usage: weir txn abort ID|TOPIC-PARTITION [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 Aborts the transaction in all of its partitions and fences its producer, which must then be reinitialized. Given a

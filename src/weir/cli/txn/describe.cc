@@ -26,9 +26,7 @@ constexpr std::string_view kTxnDescribePage = R"(weir txn describe: show the sta
 
 usage: weir txn describe ID... [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per ID
 
 example

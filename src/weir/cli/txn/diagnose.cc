@@ -31,9 +31,7 @@ constexpr std::string_view kTxnDiagnosePage = R"(weir txn diagnose: show which t
 
 usage: weir txn diagnose ID|TOPIC-PARTITION [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 A read_committed consumer reads only up to the last stable offset (LSO), where the partition's oldest open

@@ -26,9 +26,7 @@ constexpr std::string_view kTxnListPage = R"(weir txn list: list the transaction
 usage: weir txn list [options]
 
   --open                      list only IDs with an open transaction
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per ID
 
 By default, an ID expires a week after its last transaction (transactional.id.expiration.ms).

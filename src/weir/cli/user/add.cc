@@ -42,9 +42,7 @@ usage: weir user add NAME [options]
                               names start with NAME)
   --format FORMAT             java (default), or librdkafka for kcat -F and the clients built on that library
   --expire-tokens             when changing a password, also expire the user's delegation tokens
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 Kafka clients can use the output unchanged. If the user exists, the new password replaces the old one and the user's

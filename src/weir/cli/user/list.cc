@@ -24,9 +24,7 @@ constexpr std::string_view kUserListPage = R"(weir user list: list the users tha
 
 usage: weir user list [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object per line
 
 example

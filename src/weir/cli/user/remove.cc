@@ -24,9 +24,7 @@ constexpr std::string_view kUserRemovePage = R"(weir user remove: delete a user'
 
 usage: weir user remove NAME [options]
 
-  -b, --bootstrap-server LIST host:port[,host:port...] (default localhost:9092)
-  --command-config FILE       client.properties file with credentials and TLS settings
-  --data-dir DIR              connect as the owner of the local node that uses this data directory
+  {connection options}
   --json                      print one JSON object
 
 The user's connections are closed and delegation tokens expire within a second. Views, alerts and sinks owned by the
