@@ -9,6 +9,14 @@ else()
   set(WEIR_PROGRAM ${CMAKE_BINARY_DIR}/weir)
 endif()
 
+# The tier of further seeds and configurations of a test in `quick` or `ci`. The tier `full` runs the tier `ci` of the builds with
+# sanitizers and of the package, so they stay there.
+if(WEIR_SANITIZE OR WEIR_TEST_PACKAGE)
+  set(WEIR_REPETITIONS ci)
+else()
+  set(WEIR_REPETITIONS full)
+endif()
+
 # The programs that the tier `quick` needs.
 add_custom_target(weir_quick_tests)
 add_dependencies(weir_quick_tests weir)

@@ -48,6 +48,9 @@ set(WEIR_TEST_ARGUMENTS_security --gtest_filter=-AclPeer.*)
 # These need RWF_NOWAIT, which overlayfs in a container lacks, so the tier `ci` runs them.
 set(page_cache_tests PageCache.*:BadDay.a_file_is_sent_without_sendfile)
 set(WEIR_TEST_ARGUMENTS_runtime --gtest_filter=-${page_cache_tests})
+# The searches for planted bugs are part of the tests more_MODULE.
+set(WEIR_TEST_ARGUMENTS_replication --gtest_filter=-ReplicasModel/PlantedBugs.*)
+set(WEIR_TEST_ARGUMENTS_storage --gtest_filter=-CleanModel.planted_bugs_are_found:LogCrash.an_acknowledgement_before_the_sync_is_found)
 
 include(protocol/generate.cmake)
 include(${CMAKE_SOURCE_DIR}/cmake/web.cmake)
@@ -62,6 +65,9 @@ configure_file(demo/shop_sql.cc.in ${WEIR_GENERATED_demo} @ONLY)
 weir_read_floors()
 weir_finish_protocol()
 weir_add_test(runtime_page_cache ci unit COMMAND weir_runtime_test --gtest_filter=${page_cache_tests})
+foreach(module node replication storage)
+  weir_add_test(more_${module} ${WEIR_REPETITIONS} unit ENVIRONMENT WEIR_ROBUST_ROUNDS=1 COMMAND weir_${module}_test)
+endforeach()
 
 # Each shares a name in an anonymous namespace with another test of its module.
 set_source_files_properties(runtime/real/network_test.cc storage/log_swap_test.cc storage/read_committed_test.cc

@@ -24,10 +24,12 @@ SHORTENED = ("tests/cluster/run", "tests/crash/run", "tests/soak/run", "tests/st
 # The variables that enable further tests or longer forms, and how a test file refers to them.
 SWITCHES = {
     "WEIR_LONG": r"\b(IS_LONG|WEIR_LONG)\b",
+    "WEIR_ROBUST_ROUNDS": r"\brounds\((\d|k[A-Z])",
     "WEIR_PREVIOUS": r"\bWEIR_PREVIOUS\b",
     "WEIR_PREVIOUS_PLANNER": r"\bWEIR_PREVIOUS_PLANNER\b",
 }
 SWITCH_DEFINITIONS = Path("tests/support/node.py")
+WEB_RUNNER = Path("tests/web/run")
 # Measurements, and programs that tests or developers call.
 NOT_TESTS = (
     "tests/*/prepare",
@@ -57,7 +59,7 @@ class Test(NamedTuple):
     def runs_all_of(self, file: Path) -> bool:
         if file.suffix == ".cc":
             program = f"weir_{file.parts[2]}_test"  # src/weir/MODULE
-            return Path(self.command[0]).name == program
+            return Path(self.command[0]).name == program and not any("--gtest_filter" in word for word in self.command)
         return "-k" not in self.command and self.names(file)
 
 
@@ -132,6 +134,7 @@ def check_files(tests: list[Test], files: list[Path]) -> Iterator[Finding]:
     scripts = [file for file in files if file.parts[0] == "tests" and file.suffix == ".py" and file != SWITCH_DEFINITIONS]
     units = [file for file in files if file.parts[0] == "src" and file.match("*_test.cc")]
     texts = {file: file.read_text() for file in scripts + units if file in modules or file.suffix == ".cc"}
+    texts |= {file: "".join(map(Path.read_text, file.parent.glob("*.mjs"))) for file in files if file == WEB_RUNNER}
     helpers = {file: file.read_text() for file in scripts if file not in modules}
     for variable, reference in SWITCHES.items():
         imports = [rf"^(from|import) (\w+\.)?{file.stem}\b" for file, text in helpers.items() if re.search(reference, text)]

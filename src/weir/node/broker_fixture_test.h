@@ -17,6 +17,7 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/rounds_test.h"
 #include "weir/node/node_run_test.h"
 #include "weir/protocol/api_versions.h"
 #include "weir/protocol/create_topics.h"
@@ -28,12 +29,6 @@
 #include "weir/record/builder.h"
 
 namespace weir::node {
-
-// WEIR_ROBUST_ROUNDS=20 runs that many times more seeds than a plain ctest does.
-inline uint64_t rounds(uint64_t usual) {
-  const char* const factor = std::getenv("WEIR_ROBUST_ROUNDS");
-  return factor == nullptr ? usual : usual * std::strtoull(factor, nullptr, 10);
-}
 
 // Bytes to and from one connection.
 class Wire {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/base/rounds_test.h"
 #include "weir/storage/log_manager.h"
 #include "weir/storage/meta_properties.h"
 #include "weir/storage/testing/faulty_disk.h"
@@ -386,7 +387,7 @@ TEST_F(JournalTest, a_failed_sync_takes_the_directory_offline) {
 TEST_F(JournalTest, survives_crashes_at_any_time) {
   options_.defaults.segment_bytes = 150'000;
   options_.recovery_point_checkpoint_ms = 30;
-  for (uint64_t seed = 0; seed < 40; ++seed) {
+  for (uint64_t seed = 0; seed < rounds(40); ++seed) {
     reset(seed);
     Prng prng(seed);
     options_.journal_bytes = prng.between(8'000, 300'000);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "weir/base/prng.h"
+#include "weir/base/rounds_test.h"
 #include "weir/storage/testing/log_kit.h"
 
 namespace weir::storage {
@@ -103,7 +104,7 @@ Task<void> follow(runtime::Environment& env, uint64_t seed) {
 // batch read before a truncation is appended after it, records of an older leader remain where the log has newer ones, or a gap
 // or a start offset inside a batch restarts the copy forever.
 TEST(LogCopy, follows_all_changes_of_the_log) {
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
+  for (uint64_t seed = 1; seed <= rounds(100); ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);
     runtime::SimNode& node = world.add_node("broker");

@@ -3,6 +3,7 @@
 
 #include <numeric>
 
+#include "weir/base/rounds_test.h"
 #include "weir/storage/segment_files.h"
 #include "weir/storage/testing/log_kit.h"
 
@@ -147,7 +148,7 @@ Task<void> open_until_the_power_goes(runtime::Environment* env, LogRecovery reco
 // Property: a swap survives a power failure at any point of the start that completes it, and of the next start. Fails if an old
 // segment is deleted before the new one is verified, or a rename is assumed to be durable too early.
 TEST(LogSwap, a_swap_survives_power_cuts) {
-  for (uint64_t seed = 0; seed < 400; ++seed) {
+  for (uint64_t seed = 0; seed < rounds(400); ++seed) {
     SCOPED_TRACE(seed);
     SimWorld world(seed);
     runtime::SimNode& node = world.add_node("broker");

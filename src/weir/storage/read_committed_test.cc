@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "weir/base/rounds_test.h"
 #include "weir/storage/testing/log_kit.h"
 
 namespace weir::storage {
@@ -166,7 +167,7 @@ Task<void> live_with_transactions(runtime::Environment& env, uint64_t seed) {
 // This holds across segments, restarts and recoveries, from any start offset. Fails if the last stable offset or a transaction
 // index entry is off by one.
 TEST(ReadCommitted, matches_a_full_replay) {
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  for (uint64_t seed = 1; seed <= rounds(40); ++seed) {
     SCOPED_TRACE(seed);
     runtime::SimWorld world(seed);
     runtime::SimNode& node = world.add_node("broker");

@@ -97,7 +97,7 @@ TEST(JobFollowerSim, equals_the_owner_for_random_plans) {
   const PlanPtr events = named_leaf(PlanNode::Kind::kSource, source.schema, "events");
   std::vector<ExpressionPtr> declared;
   for (size_t i = 0; i < source.declared; ++i) declared.push_back(column(events, i));
-  for (uint64_t seed = 1; seed <= node::rounds(10) && !HasFailure(); ++seed) {
+  for (uint64_t seed = 1; seed <= rounds(10) && !HasFailure(); ++seed) {
     RandomPlan plans(seed);
     const PlanPtr first = plans.over(map(events, nullptr, declared), true);
     const PlanPtr second = plans.over(named_leaf(PlanNode::Kind::kView, first->schema, "first"), false);

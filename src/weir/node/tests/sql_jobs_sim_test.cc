@@ -1,6 +1,7 @@
 // Tests views over views, replacements and stopped objects against a simulated node.
 #include <fmt/format.h>
 
+#include "weir/base/rounds_test.h"
 #include "weir/client/admin.h"
 #include "weir/node/tests/sql_sim_fixture_test.h"
 
@@ -366,12 +367,7 @@ TEST_P(SqlChainsSim, chains_equal_ad_hoc_queries) {
   expect_soon("SELECT count(*), count(DISTINCT n) FROM topics.odd_out", {fmt::format("{0}|{0}", kRounds)});
 }
 
-// WEIR_CHAIN_SEEDS=200 runs more seeds.
-uint64_t chain_seeds() {
-  const char* const wanted = std::getenv("WEIR_CHAIN_SEEDS");
-  return wanted == nullptr ? 8 : std::strtoull(wanted, nullptr, 10);
-}
-INSTANTIATE_TEST_SUITE_P(Seeds, SqlChainsSim, testing::Range<uint64_t>(1, chain_seeds() + 1));
+INSTANTIATE_TEST_SUITE_P(Seeds, SqlChainsSim, testing::Range<uint64_t>(1, rounds(8) + 1));
 
 }  // namespace
 }  // namespace weir

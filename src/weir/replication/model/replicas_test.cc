@@ -1,6 +1,7 @@
 // Three replicas in simulated time, using the I/O-free parts of replication: isr_state.h, followers.h and fetch_plan.h.
 #include <gtest/gtest.h>
 
+#include "weir/base/rounds_test.h"
 #include "weir/replication/model/cluster_test.h"
 
 namespace weir::replication {
@@ -16,12 +17,12 @@ constexpr uint64_t kSeeds = 500;
 // an ISR or follower rule is broken, as by the planted bugs below.
 TEST(ReplicasModel, keeps_acknowledged_and_consumed_records) {
   size_t acknowledged = 0;
-  for (uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (uint64_t seed = 0; seed < rounds(kSeeds); ++seed) {
     ModelCluster cluster(seed, PlantedBug::kNone);
     ASSERT_EQ(cluster.run(), "") << "seed " << seed;
     acknowledged += cluster.acknowledged_count();
   }
-  EXPECT_GT(acknowledged, kSeeds * 100);
+  EXPECT_GT(acknowledged, runs_all_rounds() ? kSeeds * 100 : 0);
 }
 
 class PlantedBugs : public ::testing::TestWithParam<std::pair<const char*, PlantedBug>> {};

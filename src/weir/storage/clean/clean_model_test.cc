@@ -1,4 +1,5 @@
 // Random appends, compactions and power failures on a log, checked by a consumer that replays all of it.
+#include "weir/base/rounds_test.h"
 #include "weir/storage/clean/clean_kit_test.h"
 #include "weir/storage/segment_files.h"
 
@@ -233,14 +234,14 @@ CompactedLog live_through(uint64_t seed, Plants plants) {
 TEST(CleanModel, a_compacted_log_reads_as_before) {
   int passes = 0;
   int64_t gone = 0;
-  for (uint64_t seed = 0; seed < kSeeds; ++seed) {
+  for (uint64_t seed = 0; seed < rounds(kSeeds); ++seed) {
     const CompactedLog model = live_through(seed, {});
     ASSERT_EQ(model.violation, "") << "seed " << seed;
     passes += model.passes;
     gone += model.records_gone;
   }
-  EXPECT_GT(passes, 500);
-  EXPECT_GT(gone, 5000);
+  EXPECT_GT(passes, runs_all_rounds() ? 500 : 0);
+  EXPECT_GT(gone, runs_all_rounds() ? 5000 : 0);
 }
 
 // Property: the model finds each planted bug within a few runs.
