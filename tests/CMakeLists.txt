@@ -23,6 +23,8 @@ endforeach()
 
 # --- ci: .ci/run ---
 weir_add_python_tests(data ci data FOLDER data)
+weir_add_python_tests(more_data ${WEIR_REPETITIONS} data FOLDER data ENVIRONMENT WEIR_SEEDS=2,3 WEIR_TEST_SEEDS=2-3
+  ONLY postgres_migrations schema_evolution)
 # A demo searches for free ports from the default ones, without a reservation.
 set_tests_properties(data_demo PROPERTIES RESOURCE_LOCK demo_ports)
 weir_add_python_tests(failover ci failover FOLDER failover EXCEPT mixed)
@@ -36,11 +38,37 @@ if(WEIR_SANITIZE)
 endif()
 weir_add_test(sql_process ci process COMMAND ${PYTHON3} ${here}/process/run ${WEIR_PROGRAM} ${sanitized})
 weir_add_python_tests(serve ci process FOLDER process)
-weir_add_slices(compat 4 ci compat ENVIRONMENT ${three_shards} COMMAND ${here}/compat/run --smoke --recorded)
-weir_add_slices(cluster 4 ci cluster ENVIRONMENT ${three_shards} COMMAND ${here}/cluster/run --smoke --no-skips --without-kafka)
-weir_add_slices(web 3 ci web SLOTS 2 COMMAND ${here}/web/run)
+if(WEIR_REPETITIONS STREQUAL full)
+  # These cases repeat what others check, with another codec, client, tool or configuration. long_compat and long_cluster run them.
+  string(JOIN | repeated_compat _roundtrip_none _roundtrip_snappy ^aiokafka_admin ^purepython_group_shares ^node_group_shares
+    "^java_(topics_alter|topics_create_refusals|configs|offsets|console_headers|console_codec|producer_performance)"
+    "^java_(broker_api_versions|reassignments|metadata_quorum|log_dirs|delete_records)")
+  set(compat_options --except ${repeated_compat})
+  set(cluster_options --except "^(all_nodes_lose_power_with_auto|kafka_tools|a_removed_controller_stays_removed)$")
+  weir_add_slices(long_web 3 full web SLOTS 2 ENVIRONMENT WEIR_LONG=1 COMMAND ${here}/web/run)
+else()
+  set(web_options ENVIRONMENT WEIR_LONG=1)
+endif()
+weir_add_slices(compat 4 ci compat ENVIRONMENT ${three_shards} COMMAND ${here}/compat/run --smoke --recorded ${compat_options})
+weir_add_slices(cluster 4 ci cluster ENVIRONMENT ${three_shards}
+  COMMAND ${here}/cluster/run --smoke --no-skips --without-kafka ${cluster_options})
+weir_add_slices(web 3 ci web SLOTS 2 ${web_options} COMMAND ${here}/web/run)
 weir_add_test(crash ci crash SLOTS 2 ENVIRONMENT ${three_shards} COMMAND ${here}/crash/run --smoke --no-skips)
 weir_add_test(story ci story COMMAND ${here}/story/run --smoke --without-kafka)
+
+# ./dev sanitize runs these modules without their long randomized tests and sweeps.
+function(weir_add_short_test module)
+  string(JOIN : omitted ${ARGN})
+  weir_add_test(short_${module} ci sanitize COMMAND weir_${module}_test --gtest_filter=-${omitted})
+endfunction()
+if(WEIR_SANITIZE)
+  weir_add_short_test(storage CleanModel.* LogCrash.* LogDamage.* LogManagerDamage.* LogModel.* LogCopy.* ReadCommitted.*
+    *power_cuts JournalTest.survives_crashes_at_any_time JournalTest.is_replayed_in_steps_on_a_full_disk)
+  weir_add_short_test(columnar *agree*_with_the_general_parser TimeText.dates_round_trip)
+  weir_add_short_test(sql SqlOracle.* PlanningBudget.*)
+  weir_add_short_test(streams RandomPlans.* JobMemory.* DataflowMemory.* Spill.* SpilledView.* RowCopy.* OverRows.* *equal*_a_model
+    *equal*_a_sorted_map *across_crashes EpochLog.power_cuts* Table.is_a_map* Table.ranges_are_even ViewSnapshot.threads*)
+endif()
 
 # The remaining tests use the release build, or start another one.
 if(WEIR_SANITIZE OR WEIR_TEST_PACKAGE)
@@ -62,7 +90,8 @@ weir_add_python_tests(long_data full data FOLDER data LIMIT 5400 ENVIRONMENT WEI
   file_source lake lake_catalog lake_credentials lake_types lake_upsert postgres_migrations postgres_pipeline postgres_source_faults)
 weir_add_test(long_node full unit LIMIT 5400 ENVIRONMENT WEIR_LONG=1 COMMAND weir_node_test)
 foreach(folder data failover)
-  weir_add_python_tests(v18_${folder} full postgres18 FOLDER ${folder} STARTING postgres ENVIRONMENT WEIR_TEST_POSTGRES=18)
+  weir_add_python_tests(v18_${folder} full postgres18 FOLDER ${folder} STARTING postgres
+    ENVIRONMENT WEIR_TEST_POSTGRES=18 WEIR_SEEDS=1,2,3)
 endforeach()
 weir_add_python_tests(long_schemas full data FOLDER data STARTING schema_evolution ENVIRONMENT WEIR_TEST_SEEDS=4-20)
 foreach(start s3 long)

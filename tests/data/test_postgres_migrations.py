@@ -16,7 +16,7 @@ from support.node import IS_LONG
 from support.postgres import PostgresTest
 from support.waiting import Failure
 
-SEEDS = [int(seed) for seed in os.environ.get("WEIR_SEEDS", "").split(",") if seed] or range(1, 25 if IS_LONG else 4)
+SEEDS = [int(seed) for seed in os.environ.get("WEIR_SEEDS", "").split(",") if seed] or range(1, 25 if IS_LONG else 2)
 ROUNDS = 15 if IS_LONG else 5
 MIGRATIONS_PER_ROUND = 2
 FAULTS = ("none", "pause source", "pause sink", "kill node", "kill server")

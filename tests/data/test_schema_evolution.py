@@ -8,7 +8,7 @@ from kafka_support import produce
 from registry_support import Client, RegistryTest
 from schema_versions import AvroSubject, ProtobufSubject
 
-FIRST_SEED, LAST_SEED = map(int, os.environ.get("WEIR_TEST_SEEDS", "1-3").split("-"))
+FIRST_SEED, LAST_SEED = map(int, os.environ.get("WEIR_TEST_SEEDS", "1-1").split("-"))
 VERSIONS = 5
 
 

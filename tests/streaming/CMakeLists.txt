@@ -4,13 +4,18 @@ weir_add_test_program(weir_replay ${sources})
 target_link_libraries(weir_replay PRIVATE weir_sql)
 
 file(GLOB scripts CONFIGURE_DEPENDS scripts/*.test)
-weir_add_test(streaming_scripts quick streaming COMMAND weir_replay --seeds 3 ${scripts})
+weir_add_test(streaming_scripts quick streaming COMMAND weir_replay ${scripts})
+weir_add_test(more_streaming_scripts ${WEIR_REPETITIONS} streaming COMMAND weir_replay --seed 2 --seeds 2 ${scripts})
 
 weir_add_python_tests(streaming ci streaming QUICK alert_examples)
 # The tests of DDL run in both deployments.
 set(only_resume -k position -k new_partition)  # the others use a group already, or roll back all topics
 foreach(name dashboards forced_drop functions jobs manual rename resume source_options subscribe tables view_statements)
-  weir_add_test(streaming_${name}_shared ci streaming ENVIRONMENT WEIR_SHARED_SQL=1
+  set(tier ${WEIR_REPETITIONS})
+  if(name MATCHES "^(jobs|resume|view_statements)$")
+    set(tier ci)
+  endif()
+  weir_add_test(streaming_${name}_shared ${tier} streaming ENVIRONMENT WEIR_SHARED_SQL=1
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} COMMAND ${PYTHON3} -m unittest test_${name}.py ${only_${name}})
 endforeach()
 weir_add_test(long_streaming_large_epochs full streaming SLOTS 3 ENVIRONMENT WEIR_LONG=1

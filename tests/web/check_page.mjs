@@ -27,6 +27,8 @@ export const check_page = async (page, name) => {
   if (!(await page.evaluate(() => 'axe' in globalThis))) await page.evaluate(axe_source);
   const findings = [];
   // Only colors depend on the theme, so each width gets all rules in one theme and the contrast rule in the other.
+  // The latter needs WEIR_LONG=1.
+  const is_long = shots || process.env.WEIR_LONG === '1';
   const kContrast = ['color-contrast'];
   for (const [width, theme, rules] of [
     [390, 'light', kContrast],
@@ -34,6 +36,7 @@ export const check_page = async (page, name) => {
     [1280, 'dark', kContrast],
     [1280, 'light'],
   ]) {
+    if (rules && !is_long) continue;
     await show(page, width, theme);
     if (shots) await page.screenshot({ path: join(shots, `${name}-${theme}-${width}.png`), fullPage: true });
     const found = await violations(page, rules);
