@@ -8,10 +8,12 @@
 
 #include <coroutine>
 #include <exception>
+#include <new>
 #include <optional>
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/base/error.h"
 #include "weir/runtime/frame_pool.h"
 
 namespace weir::runtime {
@@ -38,24 +40,40 @@ struct TaskPromiseBase : PooledFrame {
   [[noreturn]] void unhandled_exception() const noexcept { std::terminate(); }
 };
 
+// Out of line, because every co_await checks it.
+[[noreturn, gnu::cold, gnu::noinline]] inline void fail_task_misuse() noexcept {
+  WEIR_UNREACHABLE("a Task must be awaited once, and must return a value");
+}
+
+// The result is in a union, because std::optional would be instantiated for every result type, which slows the build.
 template <typename T>
 struct TaskPromise : TaskPromiseBase {
-  std::optional<T> value;
+  bool has_value = false;
+  union {
+    T value;
+  };
 
-  Task<T> get_return_object();
-  template <typename U>
-  void return_value(U&& result) {
-    value.emplace(std::forward<U>(result));
+  TaskPromise() noexcept {}
+  ~TaskPromise() {
+    if (has_value) value.~T();
   }
-  T take() {
-    WEIR_ASSERT(value.has_value());
-    return std::move(*value);
+
+  Task<T> get_return_object() noexcept;
+  template <typename U>
+  void return_value(U&& result) noexcept {
+    ::new (static_cast<void*>(&value)) T(static_cast<U&&>(result));
+    has_value = true;
+  }
+  [[gnu::noinline]] void return_value(PropagatedError failure) noexcept { return_value(fail(std::move(failure.error))); }
+  T take() noexcept {
+    if (!has_value) fail_task_misuse();
+    return static_cast<T&&>(value);
   }
 };
 
 template <>
 struct TaskPromise<void> : TaskPromiseBase {
-  Task<void> get_return_object();
+  Task<void> get_return_object() noexcept;
   void return_void() const noexcept {}
   void take() const noexcept {}
 };
@@ -68,7 +86,7 @@ class [[nodiscard]] Task {
   using promise_type = detail::TaskPromise<T>;
   using Handle = std::coroutine_handle<promise_type>;
 
-  explicit Task(Handle handle) : handle_(handle) {}
+  explicit Task(Handle handle) noexcept : handle_(handle) {}
   Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}
   Task& operator=(Task&& other) noexcept {
     std::swap(handle_, other.handle_);
@@ -85,11 +103,11 @@ class [[nodiscard]] Task {
       handle.promise().continuation = awaiting;
       return handle;
     }
-    T await_resume() { return handle.promise().take(); }
+    T await_resume() noexcept { return handle.promise().take(); }
   };
   // The Task must stay alive until the await is over; it does when awaited in the expression that makes it.
   Awaiter operator co_await() && noexcept {
-    WEIR_ASSERT(handle_ && !handle_.done());
+    if (!handle_ || handle_.done()) detail::fail_task_misuse();
     return Awaiter{handle_};
   }
 
@@ -98,10 +116,10 @@ class [[nodiscard]] Task {
 };
 
 template <typename T>
-Task<T> detail::TaskPromise<T>::get_return_object() {
+Task<T> detail::TaskPromise<T>::get_return_object() noexcept {
   return Task<T>(Task<T>::Handle::from_promise(*this));
 }
-inline Task<void> detail::TaskPromise<void>::get_return_object() {
+inline Task<void> detail::TaskPromise<void>::get_return_object() noexcept {
   return Task<void>(Task<void>::Handle::from_promise(*this));
 }
 
