@@ -3,20 +3,15 @@
 #
 # The files are sorted by their paths within the module, and a new batch starts at each name below. A new file changes only its own
 # batch, and the others stay in the compiler cache. Every preset has the same batches.
-set(WEIR_CUTS_weir_cli config/ mirror/ produce)
-set(WEIR_CUTS_weir_columnar functions/ functions/r)
-set(WEIR_CUTS_weir_coordinator partition_writer)
-set(WEIR_CUTS_weir_engine ddl/ failover/ job/ query/query_s)
-set(WEIR_CUTS_weir_metadata controller/replica_placer)
+set(WEIR_CUTS_weir_cli mirror/)
+set(WEIR_CUTS_weir_columnar functions/r)
+set(WEIR_CUTS_weir_engine failover/ query/query_s)
 set(WEIR_CUTS_weir_node_test tests/)
-set(WEIR_CUTS_weir_protocol f metadata/)
-set(WEIR_CUTS_weir_runtime real/stream)
-set(WEIR_CUTS_weir_server handlers/32)
+set(WEIR_CUTS_weir_protocol internal/s)
 set(WEIR_CUTS_weir_sim broker group late)
-set(WEIR_CUTS_weir_sql c parser/parse_s planner/)
-set(WEIR_CUTS_weir_storage log_load)
-set(WEIR_CUTS_weir_streams ops/ ops/k source/ view/)
-set(WEIR_BATCH_FILES_MAX 64)
+set(WEIR_CUTS_weir_sql optimizer/ pg_catalog/)
+set(WEIR_CUTS_weir_streams ops/ source/)
+set(WEIR_BATCH_FILES_MAX 96)
 
 # The files that are being edited, which are compiled singly. ./dev check writes the list.
 set(list_file ${CMAKE_BINARY_DIR}/unbatched.txt)
