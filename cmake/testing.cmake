@@ -98,7 +98,7 @@ function(weir_add_test_program target)
   add_executable(${target} ${ARGN})
   weir_compile_in_batches(${target})
   if(NOT WEIR_SANITIZE)
-    target_compile_options(${target} PRIVATE -O0)
+    target_compile_options(${target} PRIVATE -O0 -g0)
   endif()
 endfunction()
 
