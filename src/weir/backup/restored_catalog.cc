@@ -90,8 +90,7 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
   }
   objects.file.next_job = next_job;
   for (const engine::TableTopic& topic : catalog.objects.table_topics) {
-    if (std::ranges::count(objects.file.table_topics, topic.name, &engine::TableTopic::name) == 0)
-      objects.file.table_topics.push_back(topic);
+    if (engine::find_table_topic(objects.file.table_topics, topic) == nullptr) objects.file.table_topics.push_back(topic);
   }
   catalog.objects = objects.file;
   // Of a cluster's properties only the nodes whose files objects use apply here, if those nodes exist.

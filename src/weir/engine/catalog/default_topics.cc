@@ -24,7 +24,7 @@ constexpr Duration kUnusedTopicCheck = 5s;
 constexpr size_t kTableTopicsMax = 100'000;  // beyond it, the oldest are forgotten
 
 bool is_table_topic(const ObjectsFile& file, std::string_view topic) {
-  return std::ranges::find(file.table_topics, topic, &TableTopic::name) != file.table_topics.end();
+  return find_table_topic(file.table_topics, {std::string(topic)}) != nullptr;
 }
 
 // Tools such as dbt and ADBC qualify the name, and expect an empty table. The old rows would lack the IDs of append_only = false.
@@ -76,7 +76,7 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
   const bool is_known = is_table_topic(store_.objects().file, table);
   const Content content = co_await content_of(table);
   const bool is_taken = old_rows == OldRows::kRenamed;
-  const bool is_truncated = is_table_topic(store_.objects().file, truncation_note(table).name);
+  const bool is_truncated = notes_of_topic(store_.objects().file.table_topics, table).is_truncated;
   if (is_known && (is_taken || (content == Content::kRecords && (is_truncated || old_rows == OldRows::kAvoid)))) {
     std::string topic = generate_topic_name(context_.env, table);
     choice->topics.push_back({topic, true});
@@ -149,7 +149,7 @@ Task<bool> DefaultTopics::keep_missing_values(const std::vector<sql::Prepared>* 
   };
   std::vector<TableTopic> notes;
   for (const TableTopic& entry : store_.objects().file.table_topics) {
-    if (noted_topic(entry) != entry.name) notes.push_back(entry);
+    if (entry.fact == TableTopic::Fact::kMissingValue) notes.push_back(entry);
   }
   for (const sql::Prepared& one : *statements) {
     const sql::ObjectPtr old = table_of(one) != nullptr ? store_.objects().catalog.find(table_of(one)->name) : nullptr;
@@ -164,7 +164,7 @@ Task<bool> DefaultTopics::keep_missing_values(const std::vector<sql::Prepared>* 
     const sql::ObjectPtr table = table_of(one);
     if (table == nullptr) continue;
     sql::Object kept = *table;
-    if (text.at((*parsed)->at) == table->text) kept.text = with_noted_values(*table, notes);
+    if (text.at((*parsed)->at) == table->text) kept.text = with_noted_values(*table, notes_of_topic(notes, table->topic));
     if (kept.text != table->text) {
       if (co_await content_of(table->topic) != Content::kRecords) continue;
       choice->sql.replace((*parsed)->at.begin + choice->sql.size() - original.size(), table->text.size(), kept.text);
@@ -185,12 +185,13 @@ void DefaultTopics::record(const std::vector<TableTopic>& created, Objects& next
     if (old != nullptr && old->table != nullptr && old != next.catalog.find(entry.name)) note_missing_values(*old, topics);
   }
   std::erase_if(topics, [&](const TableTopic& entry) {
-    const std::string topic(noted_topic(entry));
-    return deleted_.contains(topic) || (topic != entry.name && std::ranges::count(created, topic, &TableTopic::name) > 0);
+    // A topic that starts empty has none of the records that its notes are about.
+    const bool is_obsolete_note = entry.fact != TableTopic::Fact::kCreated && find_table_topic(created, {entry.name}) != nullptr;
+    return is_obsolete_note || deleted_.contains(entry.name);
   });
   std::erase_if(deleted_, [&](const std::string& topic) { return !is_table_topic(store_.objects().file, topic); });
   for (const TableTopic& topic : created) {
-    if (!is_table_topic(next.file, topic.name)) topics.push_back(topic);
+    if (find_table_topic(topics, topic) == nullptr) topics.push_back(topic);
   }
   if (topics.size() > kTableTopicsMax) topics.erase(topics.begin(), topics.end() - kTableTopicsMax);
   next_check_ = {};

@@ -10,6 +10,7 @@
 #include "weir/codec/json_writer.h"
 #include "weir/engine/catalog/resolution_json.h"
 #include "weir/sql/catalog.h"
+#include "weir/sql/parser/print.h"
 
 namespace weir::engine {
 namespace {
@@ -214,6 +215,44 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   return {};
 }
 
+// A note is stored as a name with a space, which no topic has, so release 0.3.0 keeps and ignores it.
+std::string stored_table_topic_name(const TableTopic& entry) {
+  switch (entry.fact) {
+    case TableTopic::Fact::kCreated: break;
+    case TableTopic::Fact::kTruncated: return entry.name + " truncated";
+    case TableTopic::Fact::kMissingValue:
+      return fmt::format("{} missing {} {}", entry.name, sql::print_quoted_name(entry.column), sql::print_string(entry.value));
+    case TableTopic::Fact::kUnknown: return entry.name + ' ' + entry.value;
+  }
+  return entry.name;
+}
+
+// Removes `text` up to the end of its first quoted part, and returns the content of that part.
+std::string take_quoted_note_part(std::string_view& text, char quote) {
+  std::string content;
+  size_t at = std::min(text.find(quote), text.size()) + 1;
+  for (; at < text.size(); ++at) {
+    if (text[at] == quote && (++at == text.size() || text[at] != quote)) break;
+    content += text[at];
+  }
+  text.remove_prefix(std::min(at, text.size()));
+  return content;
+}
+
+// The inverse of stored_table_topic_name().
+TableTopic parse_table_topic_name(const std::string& stored) {
+  const size_t space = stored.find(' ');
+  if (space == std::string::npos) return {stored};
+  TableTopic entry{.name = stored.substr(0, space), .fact = TableTopic::Fact::kTruncated};
+  if (stored_table_topic_name(entry) == stored) return entry;
+  std::string_view rest = stored;
+  entry.fact = TableTopic::Fact::kMissingValue;
+  entry.column = take_quoted_note_part(rest, '"');
+  entry.value = take_quoted_note_part(rest, '\'');
+  if (stored_table_topic_name(entry) == stored) return entry;
+  return {.name = entry.name, .fact = TableTopic::Fact::kUnknown, .value = stored.substr(space + 1)};
+}
+
 // In version 1 an alert recomputes every view that it reads, and a view or a sink every view of another job.
 void convert_version_1(ObjectsFile& file) {
   for (auto entry = file.objects.begin(); entry != file.objects.end(); ++entry) {
@@ -226,6 +265,13 @@ void convert_version_1(ObjectsFile& file) {
 }
 
 }  // namespace
+
+const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const TableTopic& wanted) {
+  const auto found = std::ranges::find_if(entries, [&](const TableTopic& one) {
+    return one.name == wanted.name && one.fact == wanted.fact && one.column == wanted.column && one.value == wanted.value;
+  });
+  return found == entries.end() ? nullptr : &*found;
+}
 
 // One object per line, which JsonWriter cannot produce.
 std::string text_of(const ObjectsFile& file, EntryTexts* cache) {
@@ -243,7 +289,7 @@ std::string text_of(const ObjectsFile& file, EntryTexts* cache) {
     codec::JsonWriter json;
     json.begin_array();
     for (const TableTopic& topic : file.table_topics)
-      json.begin_object().field("name", topic.name).field("generated", topic.is_generated).end_object();
+      json.begin_object().field("name", stored_table_topic_name(topic)).field("generated", topic.is_generated).end_object();
     text += ",\"table_topics\":" + json.end_array().take();
   }
   text += "}\n";
@@ -312,8 +358,8 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
   }
   if (const codec::JsonValue* const topics = json.field("table_topics")) {
     for (const codec::JsonValue& item : topics->items) {
-      TableTopic& topic = file.table_topics.emplace_back();
-      WEIR_TRY(topic.name, text_field(item, "name"));
+      WEIR_TRY(const std::string name, text_field(item, "name"));
+      TableTopic& topic = file.table_topics.emplace_back(parse_table_topic_name(name));
       topic.is_generated = item.field("generated") != nullptr && item.field("generated")->flag;
     }
   }

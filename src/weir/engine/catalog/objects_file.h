@@ -93,16 +93,28 @@ struct ObjectEntry {
   friend bool operator==(const ObjectEntry&, const ObjectEntry&) = default;
 };
 
-// A topic that was created for a table whose statement named none. No other table adopts it unless its statement names it.
+// One fact about the topic of a table. It outlives the table.
 struct TableTopic {
+  enum class Fact : uint8_t {
+    kCreated,       // for a table whose statement named no topic; no other table adopts it unless its statement names it
+    kTruncated,     // TRUNCATE has removed its rows from their table
+    kMissingValue,  // a table that was dropped or replaced had `value` as the WHEN MISSING value of `column`
+    kUnknown,       // of a later release; `value` is its text
+  };
   std::string name;
   bool is_generated = false;  // Weir chose a unique name, and deletes the topic once no object uses it
+  Fact fact = Fact::kCreated;
+  std::string column = {};
+  std::string value = {};
 };
+
+// The entry that states the same fact as `wanted`, whether or not it is generated. Null if there is none.
+const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const TableTopic& wanted);
 
 struct ObjectsFile {
   uint64_t next_job = 1;
   std::vector<ObjectEntry> objects;
-  std::vector<TableTopic> table_topics = {};
+  std::vector<TableTopic> table_topics = {};  // oldest first
 };
 
 // The entries that text_of() has last written, in order, each with its text.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "weir/engine/catalog/topic_notes.h"
+
 namespace weir::engine {
 namespace {
 
@@ -90,6 +92,27 @@ TEST(ObjectsFile, keeps_an_unknown_kind) {
       R"({"version":2,"next_job":1,"objects":[{"unit":"","name":"a","kind":"trigger","sql":"","job":0,"since":0,"planner":1}]})");
   ASSERT_TRUE(file);
   EXPECT_TRUE(text_of(*file).contains(R"("kind":"trigger")"));
+}
+
+// Property: the notes of release 0.4.0 are decoded, and written again with the same bytes in the same order, as is a note of a
+// later release. Fails if a quote in a column or a value ends it early, or if a note counts as a topic.
+TEST(ObjectsFile, keeps_the_topic_notes_of_0_4_0) {
+  const std::string stored =
+      "{\"version\":2,\"next_job\":1,\"objects\":[\n],"
+      R"("table_topics":[{"name":"t missing \"a \"\"b\"\" 'c\" 'it''s \"x\"'","generated":false},)"
+      R"({"name":"u truncated","generated":false},{"name":"u-0123456789ab","generated":true},)"
+      R"({"name":"t missing \"n\" ''","generated":false},{"name":"t missing \"later","generated":false}]})"
+      "\n";
+  const auto file = parse_objects_file(stored);
+  ASSERT_TRUE(file) << file.error().message();
+  const TopicNotes notes = notes_of_topic(file->table_topics, "t");
+  const std::map<std::string, std::string> values{{R"(a "b" 'c)", R"(it's "x")"}, {"n", ""}};
+  EXPECT_EQ(notes.missing_values, values);
+  EXPECT_FALSE(notes.is_truncated);
+  EXPECT_TRUE(notes_of_topic(file->table_topics, "u").is_truncated);
+  EXPECT_EQ(find_table_topic(file->table_topics, {"u"}), nullptr);
+  EXPECT_EQ(find_table_topic(file->table_topics, {"u-0123456789ab"}), &file->table_topics[2]);
+  EXPECT_EQ(text_of(*file), stored);
 }
 
 }  // namespace

@@ -99,7 +99,7 @@ Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Pr
     std::vector<TableTopic>& topics = plan.next.file.table_topics;
     const bool leaves_topic =
         entry.kind == sql::ObjectKind::kTable && entry.name != old.name && before.catalog.find(old.name)->topic == old.name;
-    if (leaves_topic && std::ranges::find(topics, old.name, &TableTopic::name) == topics.end()) topics.push_back({old.name});
+    if (leaves_topic && find_table_topic(topics, {old.name}) == nullptr) topics.push_back({old.name});
   }
   for (const auto& [id, job] : plan.jobs) {
     for (ObjectEntry& entry : plan.next.file.objects) {

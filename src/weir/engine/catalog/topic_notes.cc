@@ -1,9 +1,5 @@
 #include "weir/engine/catalog/topic_notes.h"
 
-#include <algorithm>
-
-#include <fmt/format.h>
-
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
@@ -15,10 +11,6 @@ std::vector<sql::ColumnDeclaration> column_declarations_of(const sql::Object& ta
   const auto parsed = sql::parse_first_statement(sql::SourceText(table.text));
   const auto* const create = parsed && *parsed ? std::get_if<sql::CreateTableStatement>(&(*parsed)->what) : nullptr;
   return create != nullptr ? create->columns : std::vector<sql::ColumnDeclaration>();
-}
-
-std::string missing_note_prefix(const sql::Object& table, const sql::ColumnDeclaration& column) {
-  return fmt::format("{} missing {} ", table.topic, sql::print_quoted_name(column.name.text));
 }
 
 size_t declaration_end(std::string_view statement, const sql::ColumnDeclaration& column) {
@@ -36,26 +28,33 @@ size_t declaration_end(std::string_view statement, const sql::ColumnDeclaration&
 
 }  // namespace
 
-std::string_view noted_topic(const TableTopic& entry) { return std::string_view(entry.name).substr(0, entry.name.find(' ')); }
+TopicNotes notes_of_topic(const std::vector<TableTopic>& entries, std::string_view topic) {
+  TopicNotes notes;
+  for (const TableTopic& entry : entries) {
+    if (entry.name != topic) continue;
+    if (entry.fact == TableTopic::Fact::kTruncated) notes.is_truncated = true;
+    if (entry.fact == TableTopic::Fact::kMissingValue) notes.missing_values.emplace(entry.column, entry.value);
+  }
+  return notes;
+}
 
-TableTopic truncation_note(std::string_view topic) { return {fmt::format("{} truncated", topic)}; }
-
-void note_missing_values(const sql::Object& table, std::vector<TableTopic>& notes) {
+void note_missing_values(const sql::Object& table, std::vector<TableTopic>& entries) {
+  constexpr auto kFact = TableTopic::Fact::kMissingValue;
   for (const sql::ColumnDeclaration& column : column_declarations_of(table)) {
-    const std::string prefix = missing_note_prefix(table, column);
-    std::erase_if(notes, [&](const TableTopic& note) { return note.name.starts_with(prefix); });
-    if (column.missing) notes.push_back({prefix + sql::print_string(column.missing->text)});
+    std::erase_if(entries, [&](const TableTopic& entry) {
+      return entry.fact == kFact && entry.name == table.topic && entry.column == column.name.text;
+    });
+    if (column.missing) entries.push_back({table.topic, false, kFact, column.name.text, column.missing->text});
   }
 }
 
-std::string with_noted_values(const sql::Object& table, const std::vector<TableTopic>& notes) {
+std::string with_noted_values(const sql::Object& table, const TopicNotes& notes) {
   std::string text = table.text;
   for (const sql::ColumnDeclaration& column : column_declarations_of(table)) {
-    const std::string prefix = missing_note_prefix(table, column);
-    const auto note = std::ranges::find_if(notes, [&](const TableTopic& one) { return one.name.starts_with(prefix); });
-    if (column.is_added || note == notes.end()) continue;
+    const auto value = notes.missing_values.find(column.name.text);
+    if (column.is_added || value == notes.missing_values.end()) continue;
     const size_t inserted = text.size() - table.text.size();
-    text.insert(declaration_end(table.text, column) + inserted, " WHEN MISSING " + note->name.substr(prefix.size()));
+    text.insert(declaration_end(table.text, column) + inserted, " WHEN MISSING " + sql::print_string(value->second));
   }
   return text;
 }

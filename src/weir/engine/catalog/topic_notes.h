@@ -1,9 +1,7 @@
-// Facts about the records of a topic that outlive its table. They are entries of ObjectsFile::table_topics whose names are not
-// valid topic names, so version 0.3.0 keeps and ignores them. No I/O.
-//
-// Format: docs/formats/sql-objects.md.
+// Facts about the records of a topic that outlive its table. They are entries of ObjectsFile::table_topics. No I/O.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,13 +11,15 @@
 
 namespace weir::engine {
 
-// The topic that an entry names, or is a note about.
-std::string_view noted_topic(const TableTopic& entry);
-// The note that TRUNCATE has removed the rows of `topic` from their table.
-TableTopic truncation_note(std::string_view topic);
+struct TopicNotes {
+  bool is_truncated = false;
+  std::map<std::string, std::string> missing_values = {};  // by column
+};
+
+TopicNotes notes_of_topic(const std::vector<TableTopic>& entries, std::string_view topic);
 // Notes the WHEN MISSING values of a table.
-void note_missing_values(const sql::Object& table, std::vector<TableTopic>& notes);
+void note_missing_values(const sql::Object& table, std::vector<TableTopic>& entries);
 // Returns the statement of a table, with the noted values for the columns that have no WHEN MISSING.
-std::string with_noted_values(const sql::Object& table, const std::vector<TableTopic>& notes);
+std::string with_noted_values(const sql::Object& table, const TopicNotes& notes);
 
 }  // namespace weir::engine

@@ -13,7 +13,6 @@
 #include "weir/engine/catalog/expiring_windows.h"
 #include "weir/engine/catalog/function_privileges.h"
 #include "weir/engine/catalog/rename_plan.h"
-#include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
 #include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/ddl/alert_silences.h"
@@ -297,7 +296,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
     rest = without_unit(store_.objects(), options.unit, owner, creates);
     WEIR_CO_TRY(text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
   }
-  if (topic.replaced != nullptr) chosen.topics.push_back(truncation_note(topic.replaced->topic));
+  if (topic.replaced != nullptr) chosen.topics.push_back({topic.replaced->topic, false, TableTopic::Fact::kTruncated});
   if (!topic.generated.empty()) chosen.topics.push_back({std::move(topic.generated), true});
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);

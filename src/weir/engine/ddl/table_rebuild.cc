@@ -77,9 +77,8 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   if (stored == nullptr || stored->table == nullptr || stored->has_key)
     co_return fail(SqlState::kUndefinedTable, fmt::format("table \"{}\" no longer exists", name));
   const sql::Object& table = *stored;
-  const std::vector<TableTopic>& own = engine->store.objects().file.table_topics;
-  const auto old = std::ranges::find(own, table.topic, &TableTopic::name);
-  if (old == own.end()) {
+  const TableTopic* const old = find_table_topic(engine->store.objects().file.table_topics, {table.topic});
+  if (old == nullptr) {
     co_return fail(SqlState::kObjectNotInPrerequisiteState,
                    fmt::format("cannot truncate table \"{}\", because it is append-only and its topic was named or existed "
                                "before; use CREATE OR REPLACE TABLE with another topic",

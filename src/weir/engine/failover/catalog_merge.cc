@@ -117,8 +117,7 @@ Result<void> merge_directory(const DirectoryObjects& directory, CatalogState& ca
     next.objects.objects.push_back(std::move(entry));
   }
   for (const TableTopic& topic : stored.table_topics) {
-    if (std::ranges::count(catalog.objects.table_topics, topic.name, &TableTopic::name) == 0)
-      next.objects.table_topics.push_back(topic);
+    if (find_table_topic(catalog.objects.table_topics, topic) == nullptr) next.objects.table_topics.push_back(topic);
   }
   const Objects merged = Objects::of(next.objects);
   WEIR_CHECK(check_merged_plans(directory.objects, merged, catalog.objects));
