@@ -88,7 +88,8 @@ class LakeSink final : public SinkConnector {
     const bool starts_over = is_new && !can_resume();
     WEIR_CO_CHECK(begin_table(starts_over));
     if (!is_new || table_->metadata() == nullptr) co_return std::string();
-    const std::string lacks = starts_over ? "" : TargetHistory(property(kLakeOffsetsProperty), *rows_.schema).warning("lake");
+    const std::string lacks =
+        starts_over ? "" : TargetPosition::parse(property(kLakeOffsetsProperty)).warning(*rows_.schema, "lake");
     co_return join_lake_warnings({existing_rows_notice(starts_over), unwritten_columns_notice(*table_), lacks});
   }
 

@@ -272,7 +272,7 @@ std::string PostgresSink::existing_rows_warning(const SinkProgress& progress) co
         table);
   }
   const bool resumes = rows_.can_resume && !progress.offsets.empty();
-  const std::string lacks = resumes ? TargetHistory(progress.offsets, *rows_.schema).warning("postgres") : "";
+  const std::string lacks = resumes ? TargetPosition::parse(progress.offsets).warning(*rows_.schema, "postgres") : "";
   if (!lacks.empty()) return fmt::format("it keeps the rows of table {}, and continues after their records; {}", table, lacks);
   if (existing_ == ExistingRows::kKeep) {
     if (resumes || rows_.key || progress.id.empty()) return "";

@@ -8,6 +8,7 @@
 #include "weir/base/assert.h"
 #include "weir/base/memory_charge.h"
 #include "weir/connect/sink/batch_codec.h"
+#include "weir/connect/sink/target_history.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/sink/outbox_rows.h"
 #include "weir/streams/source/source_columns.h"
@@ -107,7 +108,7 @@ void ConnectorSink::on_repositioned(const streams::Position& position) {
     held_bytes_ += stored.size();
     return;
   }
-  if (!offsets_) offsets_ = SourceOffsets::parse(outbox_.offsets());
+  if (!offsets_) offsets_ = TargetPosition::parse(outbox_.offsets()).offsets;
   offsets_->rewind(position.topic, position.partition.value(), position.next.value());
   has_new_offsets_ = has_new_offsets_ || !offsets_->text().empty();
 }
@@ -180,7 +181,7 @@ void ConnectorSink::begin_epoch(const streams::Frontier& at) {
     const auto position = std::ranges::find(at.positions, input.source, &streams::Position::source);
     if (position != at.positions.end()) input.topic = position->topic;
   }
-  if (!resumed_inputs_.empty() && !offsets_ && outbox_.has_base()) offsets_ = SourceOffsets::parse(outbox_.offsets());
+  if (!resumed_inputs_.empty() && !offsets_ && outbox_.has_base()) offsets_ = TargetPosition::parse(outbox_.offsets()).offsets;
 }
 
 Step ConnectorSink::release_held_input() {

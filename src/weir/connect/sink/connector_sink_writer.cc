@@ -70,16 +70,18 @@ Task<Result<uint64_t>> count_missed_offsets(client::Cluster* cluster, std::vecto
 
 // A skipped record that no row follows is not covered by the offsets, so the next sink reads it again.
 SinkCommit with_target_history(SinkCommit commit, const CommitOutbox& outbox, const std::vector<streams::RowIssue>& issues) {
-  if (SourceOffsets::parse(commit.progress.offsets).text().empty()) return commit;
-  TargetHistory history(outbox.base_offsets(), *outbox.rows().schema);
+  TargetPosition position = TargetPosition::parse(commit.progress.offsets);
+  if (position.offsets.text().empty()) return commit;
+  TargetHistory history = TargetPosition::parse(outbox.base_offsets()).history_for(*outbox.rows().schema);
   const uint64_t skipped_max = outbox.base_offsets().empty() ? UINT64_MAX : outbox.unread_offsets();
   for (const streams::RowIssue& issue : issues) {
     const auto count = static_cast<uint64_t>(issue.count);
-    if (issue.kind == streams::RowIssue::Kind::kSkipped) history.add_skipped(std::min(count, skipped_max));
-    if (issue.kind == streams::RowIssue::Kind::kFailed) history.add_skipped(count);
+    if (issue.kind == streams::RowIssue::Kind::kSkipped) history.skipped += std::min(count, skipped_max);
+    if (issue.kind == streams::RowIssue::Kind::kFailed) history.skipped += count;
   }
-  history.add_skipped(outbox.missed_offsets());
-  commit.progress.offsets = history.appended_to(commit.progress.offsets);
+  history.skipped += outbox.missed_offsets();
+  position.history = std::move(history);
+  commit.progress.offsets = position.text();
   return commit;
 }
 
@@ -126,7 +128,8 @@ Status ConnectorSinkWriter::status() const {
     status.warnings.push_back(
         fmt::format("changes that the target lacks because a trigger or rule suppressed or redirected them: {}",
                     outbox.suppressed_changes()));
-  if (std::string lacks = TargetHistory(outbox.base_offsets(), *outbox.rows().schema).warning(status.connector); !lacks.empty())
+  if (std::string lacks = TargetPosition::parse(outbox.base_offsets()).warning(*outbox.rows().schema, status.connector);
+      !lacks.empty())
     status.warnings.push_back(std::move(lacks));
   if (outbox.missed_offsets() > 0) {
     status.warnings.push_back(
@@ -164,8 +167,9 @@ Task<Result<void>> ConnectorSinkWriter::write_all(runtime::StopToken stop) {
   WEIR_CO_TRY(const SinkTarget target, co_await connector->open(was_new, stop));
   if (!outbox.has_base() && outbox.resumes(target)) {
     const client::Patience patience{Deadline::at(context_.env().executor.now() + kSinkOffsetsTimeout), stop};
-    WEIR_CO_TRY(const uint64_t missed, co_await count_missed_offsets(&cluster_, sink_.source_starts(),
-                                                                     SourceOffsets::parse(target.progress.offsets), patience));
+    WEIR_CO_TRY(const uint64_t missed,
+                co_await count_missed_offsets(&cluster_, sink_.source_starts(),
+                                              TargetPosition::parse(target.progress.offsets).offsets, patience));
     outbox.set_missed_offsets(missed);
   }
   const bool follows_earlier_sink = !outbox.has_base() && !target.progress.id.empty();

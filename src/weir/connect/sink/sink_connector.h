@@ -33,7 +33,7 @@ namespace weir::connect {
 struct SinkProgress {
   std::string id;       // random, different for each commit; empty if the target has no commit of this sink
   uint64_t number = 0;  // increases with each commit, also when the sink is rebuilt
-  std::string offsets;  // the source offsets that the commit covers, if the sink can resume from them; one line of ASCII
+  std::string offsets;  // the text of a TargetPosition, if the sink can resume from it; one line of ASCII
 };
 
 struct SinkTarget {

@@ -17,39 +17,48 @@ uint32_t target_column_hash(std::string_view name) {
 
 }  // namespace
 
-TargetHistory::TargetHistory(std::string_view offsets, const columnar::Schema& columns) {
-  const size_t start = offsets.find(kTargetHistoryPrefix);
-  const bool is_known = start != std::string_view::npos;
-  std::set<uint32_t> stored;
-  if (is_known) {
-    const char* const end = offsets.data() + offsets.size();
-    const char* next = std::from_chars(offsets.data() + start + kTargetHistoryPrefix.size(), end, skipped_).ptr;
-    for (uint32_t hash = 0; next != end && *next == ' '; stored.insert(hash)) next = std::from_chars(next + 1, end, hash, 16).ptr;
-  }
-  for (const columnar::Field& field : columns.fields) {
-    const uint32_t hash = target_column_hash(field.name);
-    if (!is_known || stored.contains(hash))
-      complete_.insert(hash);
-    else
-      incomplete_.push_back(field.name);
-  }
+TargetPosition TargetPosition::parse(std::string_view text) {
+  const size_t start = text.find(kTargetHistoryPrefix);
+  TargetPosition position{.offsets = SourceOffsets::parse(text.substr(0, start))};
+  if (start == std::string_view::npos) return position;
+  TargetHistory& history = position.history.emplace();
+  const char* const end = text.data() + text.size();
+  const char* next = std::from_chars(text.data() + start + kTargetHistoryPrefix.size(), end, history.skipped).ptr;
+  for (uint32_t hash = 0; next != end && *next == ' '; history.complete_columns.insert(hash))
+    next = std::from_chars(next + 1, end, hash, 16).ptr;
+  return position;
 }
 
-std::string TargetHistory::appended_to(std::string_view offsets) const {
-  std::string text = fmt::format("{}{}{}", offsets.substr(0, offsets.find(kTargetHistoryPrefix)), kTargetHistoryPrefix, skipped_);
-  for (const uint32_t hash : complete_) text += fmt::format(" {:x}", hash);
+std::string TargetPosition::text() const {
+  if (!history) return offsets.text();
+  std::string text = fmt::format("{}{}{}", offsets.text(), kTargetHistoryPrefix, history->skipped);
+  for (const uint32_t hash : history->complete_columns) text += fmt::format(" {:x}", hash);
   return text;
 }
 
-std::string TargetHistory::warning(std::string_view connector) const {
+TargetHistory TargetPosition::history_for(const columnar::Schema& columns) const {
+  TargetHistory continued{.skipped = history ? history->skipped : 0};
+  for (const columnar::Field& field : columns.fields) {
+    const uint32_t hash = target_column_hash(field.name);
+    if (!history || history->complete_columns.contains(hash)) continued.complete_columns.insert(hash);
+  }
+  return continued;
+}
+
+std::string TargetPosition::warning(const columnar::Schema& columns, std::string_view connector) const {
+  if (!history) return "";
   std::string missing;
-  for (const std::string& name : incomplete_) missing += fmt::format("{}\"{}\"", missing.empty() ? "" : ", ", name);
+  size_t incomplete = 0;
+  for (const columnar::Field& field : columns.fields) {
+    if (!history->complete_columns.contains(target_column_hash(field.name)))
+      missing += fmt::format("{}\"{}\"", incomplete++ == 0 ? "" : ", ", field.name);
+  }
   if (!missing.empty())
-    missing = fmt::format("the values of column{} {} in earlier rows (if their records had any)",
-                          incomplete_.size() == 1 ? "" : "s", missing);
-  if (skipped_ > 0) {
+    missing =
+        fmt::format("the values of column{} {} in earlier rows (if their records had any)", incomplete == 1 ? "" : "s", missing);
+  if (history->skipped > 0) {
     missing += fmt::format("{}up to {} record{} that the sink skipped before it was rebuilt", missing.empty() ? "" : ", and ",
-                           skipped_, skipped_ == 1 ? "" : "s");
+                           history->skipped, history->skipped == 1 ? "" : "s");
   }
   if (missing.empty()) return "";
   return fmt::format(

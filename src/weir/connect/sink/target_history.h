@@ -1,34 +1,37 @@
-// What the rows of a target lack. Each commit stores it after the source offsets, so that a sink that continues after them still
-// reports it. Pure.
+// What each commit of an append-only sink stores in its target: the source offsets that it covers, and what the rows of the
+// target lack, so that a sink that continues after those offsets still reports it. Pure.
 //
-// Format: ",history=SKIPPED", then " HASH" for each complete column. SourceOffsets ignores this entry.
+// Format: the text of SourceOffsets, then ",history=SKIPPED", then " HASH" for each complete column.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "weir/columnar/batch.h"
+#include "weir/connect/sink/source_offsets.h"
 
 namespace weir::connect {
 
-class TargetHistory {
- public:
-  // For a sink that writes `columns` after `offsets`. If those have no history, nothing is known to be missing.
-  TargetHistory(std::string_view offsets, const columnar::Schema& columns);
+struct TargetHistory {
+  uint64_t skipped = 0;                      // records; an upper bound
+  std::set<uint32_t> complete_columns = {};  // the FNV-1a hashes of the names of the columns that every sink has written
+};
 
-  void add_skipped(uint64_t records) { skipped_ += records; }
-  // Replaces the history in `offsets`.
-  std::string appended_to(std::string_view offsets) const;
-  // Has the remedy for `connector`. Empty if nothing is missing.
-  std::string warning(std::string_view connector) const;
+// The content of SinkProgress::offsets.
+struct TargetPosition {
+  SourceOffsets offsets = {};
+  std::optional<TargetHistory> history = {};  // if nullopt, nothing is known to be missing
 
- private:
-  uint64_t skipped_ = 0;         // an upper bound
-  std::set<uint32_t> complete_;  // the FNV-1a hashes of the names of the columns that every sink has written
-  std::vector<std::string> incomplete_;
+  static TargetPosition parse(std::string_view text);
+  std::string text() const;
+
+  // The history with which a sink begins that writes `columns` after this position.
+  TargetHistory history_for(const columnar::Schema& columns) const;
+  // For such a sink. Has the remedy for `connector`. Empty if nothing is missing.
+  std::string warning(const columnar::Schema& columns, std::string_view connector) const;
 };
 
 }  // namespace weir::connect
