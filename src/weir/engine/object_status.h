@@ -24,6 +24,7 @@ struct ObjectFlow {
   int64_t input_rows = -1;  // since its job was opened
   int64_t memory_bytes = -1;
   int64_t spilled_bytes = -1;
+  bool has_open_window = false;  // see streams::StepStatistics
 };
 
 struct ObjectStatus {

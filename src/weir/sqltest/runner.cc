@@ -35,15 +35,6 @@ const ExpectedRows* find_expected(const std::vector<ExpectedRows>& all, const st
   return found == all.end() ? nullptr : &*found;
 }
 
-bool has_open_window(const engine::ViewRows& statistics) {
-  const size_t operation = *statistics.schema.find("operation");
-  const size_t state_rows = *statistics.schema.find("state_rows");
-  // One row of such a step's state is its watermark.
-  return std::ranges::any_of(statistics.rows, [&](const Row& step) {
-    return columnar::text_of(step[operation]).contains("on window close") && std::get<int64_t>(step[state_rows].datum) > 1;
-  });
-}
-
 class TestRun {
  public:
   TestRun(const Pipeline& pipeline, const TestCase& test)
@@ -174,7 +165,7 @@ class TestRun {
     }
     for (const ExpectedRows& rows : expect.rows) {
       WEIR_CHECK(check_rows(rows));
-      if (rows.rows.empty() && last_check_[rows.name] == &expect) WEIR_CHECK(warn_of_held_rows(rows.name));
+      if (rows.rows.empty() && last_check_[rows.name] == &expect) warn_of_held_rows(rows.name);
     }
     std::set<std::pair<int64_t, std::string>> alerts;  // those with the shortest wait first
     for (const auto& [name, alert] : pipeline_.alerts) {
@@ -241,16 +232,16 @@ class TestRun {
   }
 
   // The window may belong to the object, or to a view that it reads.
-  Result<void> warn_of_held_rows(const std::string& output) {
+  void warn_of_held_rows(const std::string& output) {
+    const std::vector<engine::ObjectStatus> running = node_.objects();
     for (const auto& [name, object] : pipeline_.catalog.all()) {
       if (!object->state_options.emits_on_window_close) continue;
       if (name != output && std::ranges::count(pipeline_.catalog.dependents(name), output) == 0) continue;
-      WEIR_TRY(const auto results, node_.execute("SHOW STATISTICS FOR " + sql::print_quoted_name(name)));
-      if (has_open_window(*results.back().rows))
+      const auto status = std::ranges::find(running, name, &engine::ObjectStatus::name);
+      if (status != running.end() && status->flow.has_open_window)
         outcome_.warnings.push_back(
             fmt::format("{}: {} may yet have rows: a window of {} is still open; advance the time", place_, output, name));
     }
-    return {};
   }
 
   Result<void> warn_of_open_windows(const std::string& alert) {

@@ -15,6 +15,7 @@
 #include "weir/streams/ops/upsert.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/result_buffer.h"
+#include "weir/streams/step_method.h"
 #include "weir/streams/window_replay.h"
 
 namespace weir::streams {
@@ -114,6 +115,7 @@ struct Graph::State {
     nodes.back().has_ttl = plan.ttl_us != 0;
     nodes.back().at.inputs.resize(plan.inputs.size());
     nodes.back().step = &plan;
+    nodes.back().emits_on_window_close = plan.method != nullptr && plan.method->emits_on_window_close();
     const bool is_lookup = plan.temporal && plan.temporal->kind != TemporalMatch::Kind::kAsOf;
     Lookup lookup{.has_versions = nodes.back().waits_for_table};
     for (size_t input = 0; input < plan.inputs.size(); ++input) {
@@ -424,6 +426,7 @@ std::vector<StepStatistics> Graph::statistics() const {
       step.memory_bytes += table->bytes();
       step.spilled_bytes += table->spilled_bytes();
     }
+    step.has_open_window = node.emits_on_window_close && step.state_rows > 1;
   }
   if (state_->buffer != nullptr && state_->buffer->table().size() > 0) {
     steps.front().memory_bytes += state_->buffer->table().bytes();

@@ -40,6 +40,8 @@ class StepMethod {
   virtual void refine(const PlanNode& step, const std::vector<PlanProperties>& inputs, PlanProperties& properties) const {}
   // Null unless the step is a group that computes the bounds of its windows itself.
   virtual const WindowedGroup* windowed_group() const { return nullptr; }
+  // Whether the step holds its rows until their window closes. One row of its state is then its watermark.
+  virtual bool emits_on_window_close() const { return false; }
   // `name` is unique in the plan, and is the prefix of the operator's table names.
   virtual std::unique_ptr<Operator> make_operator(const PlanNode& step, const std::string& name) const = 0;
 };

@@ -14,6 +14,7 @@ struct StepStatistics {
   uint64_t state_rows = 0;
   uint64_t memory_bytes = 0;
   uint64_t spilled_bytes = 0;
+  bool has_open_window = false;  // it holds rows until their window closes; not in the reports to other members
 };
 
 }  // namespace weir::streams

@@ -29,6 +29,7 @@ void set_flow_figures(ObjectFlow& flow, const DataflowDefinition& dataflow,
       if (!node.name.empty() && inputs.insert(node.name).second) flow.input_rows += static_cast<int64_t>(step.input_rows);
       if (!counted_steps.insert(&node).second) continue;
     }
+    flow.has_open_window = flow.has_open_window || step.has_open_window;
     flow.memory_bytes += static_cast<int64_t>(step.memory_bytes);
     flow.spilled_bytes += static_cast<int64_t>(step.spilled_bytes);
   }

@@ -70,6 +70,7 @@ class WindowHoldMethod final : public StepMethod {
     return fmt::format("hold 1 append-only {:d} column {} {}", is_append_only_, column_,
                        closing_ ? closing_->stored_text() : "open");
   }
+  bool emits_on_window_close() const override { return closing_.has_value(); }
   std::string describe(const PlanNode& step) const override {
     return closing_ ? "emit on window close, by " + step.schema->fields[column_].name : "materialize";
   }

@@ -401,6 +401,7 @@ class SlicedGroupMethod final : public StepMethod {
 
   std::string stored_text(const PlanNode&) const override { return "slices 1 " + group_.stored_text(); }
   const WindowedGroup* windowed_group() const override { return &group_; }
+  bool emits_on_window_close() const override { return group_.emits_on_close; }
   std::string describe(const PlanNode& step) const override {
     return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
   }
