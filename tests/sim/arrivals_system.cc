@@ -272,7 +272,7 @@ Result<QueryResult> System::execute(const std::string& sql) {
   engine::Engine& engine = wait_for_engine().engine;
   WEIR_TRY(const auto results, run_call(world_, *members_[0].machine, engine.execute(sql, engine::ExecuteOptions()), sql));
   const engine::StatementResult& last = results.back();
-  QueryResult result{.rows = {}, .warning = last.rows ? last.rows->warning : last.warning};
+  QueryResult result{.rows = {}, .warning = engine::warnings_text(last.rows ? last.rows->warnings : last.warnings)};
   for (size_t i = 0; last.rows && i < last.rows->rows.size(); ++i)
     std::ranges::transform(last.rows->rows[i], std::back_inserter(result.rows.emplace_back()), &number_of);
   std::ranges::sort(result.rows);

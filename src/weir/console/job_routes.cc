@@ -19,7 +19,7 @@ engine::ViewRows rows_of_jobs(const engine::JobSummaries& summaries) {
     rows.text_or_null(job.reason).json(job.wants_standby ? "true" : "false");
   }
   engine::ViewRows found = std::move(rows).take();
-  found.warning = summaries.warning;
+  found.warnings = summaries.warnings;
   return found;
 }
 
@@ -32,7 +32,8 @@ Task<http::Response> JobRoutes::list(http::Request /*request*/) {
   RowWriter writer(found.schema);
   codec::JsonWriter json;
   json.begin_object().field("shared", summaries->is_shared).field("connected", summaries->is_connected);
-  json.field("catalog_failed", summaries->has_catalog_failure).field("warning", null_if_empty(summaries->warning));
+  json.field("catalog_failed", summaries->has_catalog_failure)
+      .field("warning", null_if_empty(engine::warnings_text(summaries->warnings)));
   json.key("jobs").begin_array();
   for (const std::vector<columnar::Value>& row : found.rows) {
     std::string line = "\n";

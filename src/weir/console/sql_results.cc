@@ -27,9 +27,10 @@ std::string result_prefix(const engine::StatementResult& result) {
 
 std::string result_suffix(const engine::StatementResult& result) {
   std::string json = result.rows ? "]" : "";
-  if (result.rows && !result.rows->warning.empty()) json += ",\"warning\":" + codec::json_string(result.rows->warning);
-  if (!result.warning.empty()) json += ",\"warning\":" + codec::json_string(result.warning);
-  if (!result.notice.empty()) json += ",\"notice\":" + codec::json_string(result.notice);
+  if (result.rows && !result.rows->warnings.empty())
+    json += ",\"warning\":" + codec::json_string(engine::warnings_text(result.rows->warnings));
+  if (!result.warnings.empty()) json += ",\"warning\":" + codec::json_string(engine::warnings_text(result.warnings));
+  if (!result.notices.empty()) json += ",\"notice\":" + codec::json_string(engine::warnings_text(result.notices));
   return json + '}';
 }
 

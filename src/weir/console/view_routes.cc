@@ -152,7 +152,7 @@ Task<http::Response> ViewRoutes::rows(http::Request request) {
   json.key("watermark").raw(json_of_watermark(found.frontier.watermark)).key("key").begin_array();
   for (const size_t column : found.key) json.value(found.schema.fields[column].name);
   json.end_array();
-  if (!found.warning.empty()) json.field("warning", found.warning);
+  if (!found.warnings.empty()) json.field("warning", engine::warnings_text(found.warnings));
   std::string begin = json.key("rows").begin_array().end_array().end_object().take();
   begin.resize(begin.size() - 2);  // RowList writes the rows and the closing "]}"
   const size_t count = found.rows.size();

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "weir/engine/warnings.h"
+
 namespace weir::engine {
 
 // The names under which jobs and sources are listed and placed.
@@ -34,7 +36,7 @@ struct JobSummary {
 
 struct JobSummaries {
   std::vector<JobSummary> jobs = {};
-  std::string warning = {};  // about all of them; one per line
+  Warnings warnings = {};    // about all of them
   bool is_shared = false;    // the state is in topics
   bool is_connected = true;  // to the group; otherwise the placement may be outdated
   bool has_catalog_failure = false;

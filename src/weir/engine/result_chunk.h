@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "weir/columnar/batch.h"
+#include "weir/engine/warnings.h"
 
 namespace weir::engine {
 
@@ -20,7 +21,7 @@ struct ResultChunk {
   columnar::SchemaPtr columns;
   std::vector<columnar::Batch> batches;
   bool is_last = false;  // these are the last rows
-  std::string warning;
+  Warnings warnings;
   QueryProgress progress;
   std::shared_ptr<const void> memory = {};  // charges the batches to the memory budget until it is released
 };

@@ -8,6 +8,7 @@
 
 #include "weir/columnar/batch.h"
 #include "weir/engine/object_change.h"
+#include "weir/engine/warnings.h"
 #include "weir/streams/frontier.h"
 
 namespace weir::engine {
@@ -19,7 +20,7 @@ struct ViewRows {
   std::vector<size_t> key;
   std::vector<std::vector<columnar::Value>> rows;
   streams::Frontier frontier;
-  std::string warning = {};                 // why the result is incomplete; one warning per line
+  Warnings warnings = {};                   // why the result is incomplete
   std::shared_ptr<const void> memory = {};  // charges the rows to the memory budget until it is released
 };
 
@@ -36,11 +37,11 @@ struct StatementResult {
   std::string tag;                    // "CREATE MATERIALIZED VIEW", "SELECT 3"
   std::string text;                   // the output of EXPLAIN or SHOW
   std::optional<ViewRows> rows = {};  // the result of SELECT
-  std::string warning = {};           // set only for a statement that returns no rows
+  Warnings warnings = {};             // set only for a statement that returns no rows
   // Set in the last result of a DDL script. A script that has no statements but drops objects has one result, with an empty tag.
   std::vector<ObjectChange> changes = {};
   std::string unit = {};
-  std::string notice = {};  // remarks that need no action, one per line
+  Warnings notices = {};  // remarks that need no action
 };
 
 // The schema for the text of EXPLAIN or SHOW, for clients that expect rows: one column, with one row per line.

@@ -150,11 +150,6 @@ std::vector<std::string> view_warnings(const WarningSubject& subject, bool shows
   return warnings;
 }
 
-void append_warning(std::string& warning, std::string_view lines) {
-  if (!warning.empty() && !lines.empty()) warning += '\n';
-  warning += lines;
-}
-
 std::string connector_state_text(const connect::Status& status, bool shows_details) {
   const std::string reason = shows_details && !status.last_error.empty() ? ": " + status.last_error : "";
   switch (status.state) {

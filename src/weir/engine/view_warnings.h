@@ -8,6 +8,7 @@
 
 #include "weir/connect/status.h"
 #include "weir/engine/warning_cause.h"
+#include "weir/engine/warnings.h"
 #include "weir/sql/object_kind.h"
 #include "weir/streams/job/job.h"
 
@@ -39,9 +40,6 @@ std::string skipped_records_remedy(const WarningSubject& subject);
 // Returns `text` with control characters and invalid UTF-8 escaped. This is needed because error messages quote records, which
 // may have been truncated in the middle of a character.
 std::string warning_line(std::string_view text);
-
-// Appends `lines` to `warning`, which contains one warning per line.
-void append_warning(std::string& warning, std::string_view lines);
 
 // Continues a sentence about a source that is not up to date: "is paused". Empty if it is running.
 std::string connector_state_text(const connect::Status& status, bool shows_details);

@@ -165,13 +165,8 @@ void MessageWriter::report(std::string_view severity, const Error& error) {
   end();
 }
 
-// One notice for each line: in a single one, later lines would be its DETAIL, which many drivers do not show.
-void MessageWriter::warning(std::string_view message, SqlState state, std::string_view severity) {
-  while (!message.empty()) {
-    const std::string_view line = message.substr(0, message.find('\n'));
-    report(severity, Error(state, std::string(line)));
-    message.remove_prefix(std::min(line.size() + 1, message.size()));
-  }
+void MessageWriter::warning(const std::string& line, SqlState state, std::string_view severity) {
+  report(severity, Error(state, line));
 }
 
 void MessageWriter::empty_message(char type) {

@@ -64,7 +64,7 @@ class MessageWriter {
   void command_complete(std::string_view tag);
   // Writes an ErrorResponse. `severity` is ERROR or FATAL.
   void report(std::string_view severity, const Error& error);
-  void warning(std::string_view message, SqlState state, std::string_view severity = "WARNING");
+  void warning(const std::string& line, SqlState state, std::string_view severity = "WARNING");
   // Messages without fields: ParseComplete '1', BindComplete '2', CloseComplete '3', NoData 'n', EmptyQueryResponse 'I',
   // PortalSuspended 's'.
   void empty_message(char type);

@@ -24,7 +24,8 @@ std::shared_ptr<RowReader> rows_of_text(const engine::StatementResult& result) {
     rows.push_back({text_value(std::string(rest.substr(0, end)))});
     rest = end == std::string_view::npos ? std::string_view() : rest.substr(end + 1);
   }
-  return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(engine::text_columns(result.tag)), rows, "");
+  return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(engine::text_columns(result.tag)), rows,
+                                     engine::Warnings());
 }
 
 // DDL statements in one message are executed as one unit, like a file of views.
@@ -180,10 +181,10 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
   WEIR_CO_CHECK(apply_effects(call_context.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
-    Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warning = result.warning, .notice = result.notice});
+    Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warnings = result.warnings, .notices = result.notices});
     if (result.rows) {
       outcome.rows = std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(result.rows->schema)),
-                                                 result.rows->rows, result.rows->warning);
+                                                 result.rows->rows, result.rows->warnings);
     } else if (!result.text.empty()) {
       outcome.rows = rows_of_text(result);
     }

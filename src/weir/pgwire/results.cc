@@ -22,8 +22,8 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
       if (rows->awaits_changes() && is_fetch && sent > 0) break;  // FETCH waits only for the first row
       while (rows->awaits_changes()) {
         WEIR_CO_CHECK(co_await connection_.send());
-        WEIR_CO_TRY(const std::string warning, co_await rows->await_changes());
-        warn(warning);
+        WEIR_CO_TRY(const engine::Warnings warnings, co_await rows->await_changes());
+        warn(warnings);
       }
       if (!rows->has_fetched_row()) {
         WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
@@ -37,10 +37,10 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
       if (outcome->remaining_rows) --*outcome->remaining_rows;
       if (connection_.has_full_buffer()) WEIR_CO_CHECK(co_await connection_.send(false));
     }
-    warn(rows->warning());
+    warn(rows->warnings());
   }
-  warn(outcome->warning);
-  notice(outcome->notice);
+  warn(outcome->warnings);
+  notice(outcome->notices);
   const size_t place = outcome->tag.find("{}");
   out_.command_complete(place == std::string::npos ? outcome->tag : fmt::format("{}{}", outcome->tag.substr(0, place), sent));
   co_return co_await connection_.send(false);

@@ -4,9 +4,10 @@
 
 namespace weir::pgwire {
 
-RowReader::RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, std::string warning) {
+RowReader::RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows,
+                     engine::Warnings warnings) {
   fetched_.columns = columns;
-  fetched_.warning = std::move(warning);
+  fetched_.warnings = std::move(warnings);
   columnar::BatchBuilder builder(std::move(columns));
   for (const std::vector<columnar::Value>& row : rows) {
     for (size_t column = 0; column < row.size(); ++column) builder.column(column).add_value(row[column]);
@@ -50,9 +51,9 @@ Task<Result<void>> RowReader::fetch() {
   co_return Result<void>();
 }
 
-Task<Result<std::string>> RowReader::await_changes() {
-  if (fetched_.warning.empty()) WEIR_CO_CHECK(co_await fetch());
-  co_return std::exchange(fetched_.warning, {});
+Task<Result<engine::Warnings>> RowReader::await_changes() {
+  if (fetched_.warnings.empty()) WEIR_CO_CHECK(co_await fetch());
+  co_return std::exchange(fetched_.warnings, {});
 }
 
 Task<Result<bool>> RowReader::has_next() {

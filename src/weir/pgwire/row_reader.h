@@ -13,7 +13,7 @@ namespace weir::pgwire {
 class RowReader {
  public:
   // Reads rows that are already in memory.
-  RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, std::string warning);
+  RowReader(columnar::SchemaPtr columns, const std::vector<std::vector<columnar::Value>>& rows, engine::Warnings warnings);
   // Reads the rows of a running query. `calls` must outlive the reader.
   RowReader(EngineCalls& calls, engine::FetchedRows first, engine::RequestPtr request);
   RowReader(const RowReader&) = delete;
@@ -35,15 +35,15 @@ class RowReader {
   bool awaits_changes() const {
     return batch_ == fetched_.batches.size() && fetched_.cursor != 0 && request_ != nullptr && request_->is_subscription;
   }
-  // Call while awaits_changes(). Waits for rows or for a warning, and returns the warning. Errors: as for has_next().
-  Task<Result<std::string>> await_changes();
+  // Call while awaits_changes(). Waits for rows or for warnings, and returns the warnings. Errors: as for has_next().
+  Task<Result<engine::Warnings>> await_changes();
   // The current row. Valid after has_next() returned true.
   const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
   uint32_t row() const { return row_; }
   void advance();
   // The number of rows read so far.
   uint64_t count() const { return count_; }
-  const std::string& warning() const { return fetched_.warning; }
+  const engine::Warnings& warnings() const { return fetched_.warnings; }
 
  private:
   Task<Result<void>> fetch();

@@ -125,14 +125,16 @@ const Session::ParsedSettings& Session::parsed_settings() {
 
 void Session::begin_statement() { calls_.begin(parsed_settings().statement_timeout); }
 
-void Session::warn(std::string_view message, SqlState state) {
-  if (!message.empty() && settings().find("client_min_messages") != "error") out_.warning(message, state);
+// One message for each: in a single one, later lines would be its DETAIL, which many drivers do not show.
+void Session::warn(const engine::Warnings& warnings, SqlState state) {
+  if (warnings.empty() || settings().find("client_min_messages") == "error") return;
+  for (const std::string& line : warnings) out_.warning(line, state);
 }
 
-void Session::notice(std::string_view message) {
-  if (message.empty() || settings().find("client_min_messages") == "error" || settings().find("client_min_messages") == "warning")
+void Session::notice(const engine::Warnings& notices) {
+  if (notices.empty() || settings().find("client_min_messages") == "error" || settings().find("client_min_messages") == "warning")
     return;
-  out_.warning(message, SqlState::kWarning, "NOTICE");
+  for (const std::string& line : notices) out_.warning(line, SqlState::kWarning, "NOTICE");
 }
 
 void Session::send_error(const Error& error) {

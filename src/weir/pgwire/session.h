@@ -45,8 +45,8 @@ class Session final : private engine::SignalTarget, private CallContextSource {
     std::shared_ptr<RowReader> rows = {};         // null if the statement returns no rows
     std::optional<uint64_t> remaining_rows = {};  // rows still to return; nullopt means all
     std::optional<CopyStatement> copy = {};
-    std::string warning = {};  // in addition to the warning of `rows`
-    std::string notice = {};
+    engine::Warnings warnings = {};  // in addition to those of `rows`
+    engine::Warnings notices = {};
     bool is_from_cached_plan = false;
   };
   using Outcomes = std::vector<Outcome>;
@@ -102,8 +102,9 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   void on_signal(sql::SessionSignal signal) override;
   void terminate(Error reason);
   void begin_statement();
-  void warn(std::string_view message, SqlState state = SqlState::kWarning);
-  void notice(std::string_view message);
+  void warn(const engine::Warnings& warnings, SqlState state = SqlState::kWarning);
+  void warn(std::string_view message, SqlState state = SqlState::kWarning) { warn(engine::as_warnings(message), state); }
+  void notice(const engine::Warnings& notices);
   void send_error(const Error& error);
   // Ends an implicit transaction, and sends ReadyForQuery.
   Task<Result<void>> send_ready_for_query();

@@ -24,7 +24,7 @@ Result<std::shared_ptr<RowReader>> rows_of_setting(const Settings& settings, con
     if (!value) return fail(SqlState::kUndefinedObject, fmt::format("unrecognized configuration parameter \"{}\"", name));
     rows.push_back({text_value(*value)});
   }
-  return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(columns)), rows, "");
+  return std::make_shared<RowReader>(std::make_shared<const columnar::Schema>(std::move(columns)), rows, engine::Warnings());
 }
 
 // Without a `name`, erases all entries except the unnamed one, which belongs to the extended protocol.

@@ -82,7 +82,8 @@ class TestRun {
       const auto results = node_.execute(file.text);
       if (!results) return fail(results.error().within(file.path));
       for (const engine::StatementResult& result : *results) {
-        if (!result.warning.empty()) outcome_.warnings.push_back(fmt::format("{}: {}", file.path, result.warning));
+        if (!result.warnings.empty())
+          outcome_.warnings.push_back(fmt::format("{}: {}", file.path, engine::warnings_text(result.warnings)));
       }
       WEIR_CHECK(settle());
     }
@@ -204,10 +205,11 @@ class TestRun {
     WEIR_TRY(const std::vector<engine::StatementResult> results, node_.execute(output.query));
     const engine::ViewRows& found = *results.back().rows;
     compare("rows", expected, found.rows);
-    if (output.is_materialized || found.warning.empty()) return {};
+    if (output.is_materialized || found.warnings.empty()) return {};
     // A query has no counters, and repeats the warnings of the views that it reads.
     const bool is_expected = std::ranges::any_of(counters_, [](const auto& counter) { return counter.second > 0; });
-    (is_expected ? outcome_.warnings : outcome_.failures).push_back(fmt::format("{}: {}", expected.place, found.warning));
+    (is_expected ? outcome_.warnings : outcome_.failures)
+        .push_back(fmt::format("{}: {}", expected.place, engine::warnings_text(found.warnings)));
     return {};
   }
 

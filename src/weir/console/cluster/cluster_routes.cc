@@ -37,7 +37,8 @@ http::Response group_error_response(const Error& error) {
 }
 
 admin::SqlJobs jobs_to_check(const engine::JobSummaries& summaries) {
-  admin::SqlJobs found{.warning = summaries.warning, .has_catalog_failure = summaries.has_catalog_failure};
+  admin::SqlJobs found{.warning = engine::warnings_text(summaries.warnings),
+                       .has_catalog_failure = summaries.has_catalog_failure};
   for (const engine::JobSummary& job : summaries.jobs) {
     found.jobs.push_back({job.job, job.objects, job.state, job.owner, job.standbys, job.lag_records, job.standby_lag_records,
                           job.reason, job.wants_standby});

@@ -71,7 +71,7 @@ engine::ViewRows ListRows::take(std::initializer_list<ColumnAlias> aliases) && {
 }
 
 Result<engine::ViewRows> select_rows(const engine::ViewRows& all, const engine::Engine::ReadQuery& query) {
-  engine::ViewRows found{.schema = all.schema, .key = all.key, .rows = {}, .frontier = all.frontier, .warning = all.warning};
+  engine::ViewRows found{.schema = all.schema, .key = all.key, .rows = {}, .frontier = all.frontier, .warnings = all.warnings};
   std::vector<std::pair<size_t, std::string_view>> equals;
   for (const auto& [name, text] : query.equals) {
     WEIR_TRY(const size_t column, column_of(all, query.view, name));

@@ -130,7 +130,7 @@ void DashboardFeeds::store(Feed& feed, engine::PanelRows result, MonoTime began)
         own_interval(schedule) > 2 * kTopicScanIntervalMin
             ? fmt::format("the query takes {:.1f} s; compute it in a materialized view", in_seconds(result.time))
             : "other slow queries share its time";
-    engine::append_warning(result.warning, fmt::format("updated only every {:.0f} s, because {}", in_seconds(interval), reason));
+    engine::append_warning(result.warnings, fmt::format("updated only every {:.0f} s, because {}", in_seconds(interval), reason));
   }
   feed.state.update(std::move(result), ++revision_);
 }

@@ -66,7 +66,7 @@ void DashboardState::update(engine::PanelRows result, uint64_t revision) {
       history.start = history.edits.front().first;
       history.edits.pop_front();
     }
-  } else if (result.warning == last.warning && result.error == last.error &&
+  } else if (result.warnings == last.warnings && result.error == last.error &&
              result.updated_ms - last.updated_ms < kAgePrecisionMs) {
     return;
   }
@@ -101,12 +101,8 @@ const std::string& DashboardState::changes_since(uint64_t seen) {
     }
     json.end_array().field("updated",
                            last.updated_ms == 0 || !last.error.empty() ? std::nullopt : std::optional(last.updated_ms));
-    json.key("warnings").begin_array();
-    for (size_t begin = 0, end = 0; begin < last.warning.size(); begin = end + 1) {
-      end = std::min(last.warning.find('\n', begin), last.warning.size());
-      json.value(std::string_view(last.warning).substr(begin, end - begin));
-    }
-    json.end_array().field("error", null_if_empty(http::sanitize_utf8(last.error))).end_object();
+    json.key("warnings").array(last.warnings);
+    json.field("error", null_if_empty(http::sanitize_utf8(last.error))).end_object();
   }
   return text = json.end_object().end_object().take();
 }

@@ -29,11 +29,12 @@ void QueryLines::add_columns(const columnar::Schema& schema) {
   has_columns_ = true;
 }
 
-void QueryLines::add_end(std::string_view tag, std::string_view text, std::string_view warning, std::string_view notice) {
+void QueryLines::add_end(std::string_view tag, std::string_view text, const engine::Warnings& warnings,
+                         const engine::Warnings& notices) {
   codec::JsonWriter json;
   json.begin_object().key("end").begin_object().field("tag", tag);
-  json.field("text", null_if_empty(text)).field("warning", null_if_empty(warning));
-  if (!notice.empty()) json.field("notice", notice);
+  json.field("text", null_if_empty(text)).field("warning", null_if_empty(engine::warnings_text(warnings)));
+  if (!notices.empty()) json.field("notice", engine::warnings_text(notices));
   parts_.emplace_back(json.end_object().end_object().take_line());
   has_columns_ = false;
   rows_ = 0;
@@ -50,9 +51,9 @@ void QueryLines::add(engine::ResultChunk chunk) {
   json.begin_object().key("progress").begin_object().field("read", progress.records);
   const auto remaining = progress.remaining_records < 0 ? std::nullopt : std::optional(progress.remaining_records);
   json.field("remaining", remaining).field("left", remaining);  // "left" is the former name
-  if (!chunk.is_last && !chunk.warning.empty()) json.field("warning", chunk.warning);
+  if (!chunk.is_last && !chunk.warnings.empty()) json.field("warning", engine::warnings_text(chunk.warnings));
   parts_.emplace_back(json.end_object().end_object().take_line());
-  if (chunk.is_last) add_end(fmt::format("SELECT {}", rows_), "", chunk.warning);
+  if (chunk.is_last) add_end(fmt::format("SELECT {}", rows_), "", chunk.warnings);
 }
 
 void QueryLines::add(engine::StatementResult result) {
@@ -61,7 +62,7 @@ void QueryLines::add(engine::StatementResult result) {
     const auto schema = std::make_shared<const columnar::Schema>(result.rows->schema);
     for (size_t next = 0; next < result.rows->rows.size();) parts_.emplace_back(batch_of(schema, result.rows->rows, next));
   }
-  add_end(result.tag, result.text, result.rows ? result.rows->warning : result.warning, result.notice);
+  add_end(result.tag, result.text, result.rows ? result.rows->warnings : result.warnings, result.notices);
 }
 
 void QueryLines::add(const Error& error) {

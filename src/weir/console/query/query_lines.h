@@ -32,7 +32,8 @@ class QueryLines {
   static constexpr size_t kChunkBytes = 64 << 10;
 
   void add_columns(const columnar::Schema& schema);
-  void add_end(std::string_view tag, std::string_view text, std::string_view warning, std::string_view notice = {});
+  void add_end(std::string_view tag, std::string_view text, const engine::Warnings& warnings,
+               const engine::Warnings& notices = {});
   // Formats rows of `batch`, from row_ on, until `out` is full.
   void take_rows(std::string& out, const columnar::Batch& batch);
 

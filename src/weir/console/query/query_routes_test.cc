@@ -28,7 +28,7 @@ columnar::Batch cells(int64_t first, int64_t count, const std::string& name = "<
 }
 
 engine::ResultChunk piece(std::vector<columnar::Batch> batches, bool is_last, engine::QueryProgress progress = {}) {
-  return {.columns = cells_schema(), .batches = std::move(batches), .is_last = is_last, .warning = "", .progress = progress};
+  return {.columns = cells_schema(), .batches = std::move(batches), .is_last = is_last, .warnings = {}, .progress = progress};
 }
 
 struct QueryRoutesTest : ConsoleTest {

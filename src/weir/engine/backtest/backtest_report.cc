@@ -93,7 +93,7 @@ void BacktestReport::on_deleted_records(const std::string& topic, columnar::Time
 }
 
 void BacktestReport::add_warnings(const BacktestExtent& extent) {
-  const auto warn = [&](const std::string& text) { append_warning(warning_, warning_line(text)); };
+  const auto warn = [&](const std::string& text) { append_warning(warnings_, warning_line(text)); };
   for (const auto& [topic, time] : first_retained_) {
     if (statement_.since && *statement_.since >= time && *statement_.since >= extent.first_event) continue;
     warn(fmt::format("retention has removed {}, so firings of the period may be missing",

@@ -12,6 +12,7 @@
 
 #include "weir/alert/firing/firing_observer.h"
 #include "weir/columnar/batch.h"
+#include "weir/engine/warnings.h"
 #include "weir/sql/backtest.h"
 #include "weir/streams/dropped_rows.h"
 
@@ -38,9 +39,9 @@ class BacktestReport final : public alert::FiringObserver {
   void on_deleted_records(const std::string& topic, columnar::TimestampUs first_retained);
   size_t bytes() const { return bytes_; }
 
-  // Returns the rows. Call it once, and then warning().
+  // Returns the rows. Call it once, and then warnings().
   std::vector<columnar::Batch> finish(const BacktestExtent& extent);
-  const std::string& warning() const { return warning_; }
+  const Warnings& warnings() const { return warnings_; }
 
  private:
   void add_row(const alert::Firing& firing, std::string_view state, const alert::Message* message);
@@ -53,7 +54,7 @@ class BacktestReport final : public alert::FiringObserver {
   std::vector<columnar::Batch> batches_;
   size_t bytes_ = 0;
   std::map<std::string, columnar::TimestampUs> first_retained_;  // by topic
-  std::string warning_;
+  Warnings warnings_;
   uint64_t rows_ = 0;  // including those beyond the limit
   uint64_t firings_ = 0;
   uint64_t emails_ = 0;

@@ -284,7 +284,7 @@ Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backte
                                                                      .records = query->records(),
                                                                      .dropped = state->alert.dropped_rows(),
                                                                      .order_by = state->order_by()});
-  query->warn(state->report.warning());
+  query->warn(state->report.warnings());
   if (std::ranges::any_of(state->cuts, [](const auto& one) { return one.second.has_rows_without_cut(); }))
     query->warn("the transaction boundaries of older records are no longer known, so firings may show a part of a transaction");
   for (const columnar::Batch& rows : batches) query->feed(0, rows);

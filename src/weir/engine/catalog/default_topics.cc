@@ -9,7 +9,6 @@
 #include "weir/base/topic_name.h"
 #include "weir/client/admin.h"
 #include "weir/engine/catalog/topic_notes.h"
-#include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
@@ -80,24 +79,24 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
   if (is_known && (is_taken || (content == Content::kRecords && (is_truncated || old_rows == OldRows::kAvoid)))) {
     std::string topic = generate_topic_name(context_.env, table);
     choice->topics.push_back({topic, true});
-    choice->notices[table] = fmt::format(
+    choice->notices[table] = as_warnings(fmt::format(
         "table \"{0}\" is stored in the new topic \"{1}\", because topic \"{0}\" has the rows of a {2} table. To use those rows, "
         "create it WITH (topic = '{0}')",
         table, topic,
         is_taken       ? "renamed"
         : is_truncated ? "truncated"
-                       : "dropped");
+                       : "dropped"));
     co_return topic;
   }
   if (content == Content::kNoTopic || (is_known && content == Content::kEmpty)) choice->topics.push_back({table});
   if (content != Content::kRecords) co_return table;
   if (is_known && old_rows == OldRows::kWarn) {
-    choice->warnings[table] = fmt::format(
+    choice->warnings[table] = as_warnings(fmt::format(
         "table \"{}\" has the rows of the dropped table with this name, because they are still in its topic. To start empty, "
         "run TRUNCATE {}",
-        table, sql::print_name(table));
+        table, sql::print_name(table)));
   } else {
-    choice->notices[table] = fmt::format("table \"{0}\" contains the records that topic \"{0}\" already has", table);
+    choice->notices[table] = as_warnings(fmt::format("table \"{0}\" contains the records that topic \"{0}\" already has", table));
   }
   co_return table;
 }

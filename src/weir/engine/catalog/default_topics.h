@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "weir/engine/catalog/object_store.h"
+#include "weir/engine/warnings.h"
 
 namespace weir::engine {
 
@@ -25,10 +26,10 @@ std::string_view generated_topic_prefix(std::string_view topic);
 class DefaultTopics {
  public:
   struct Choice {
-    std::string sql;                                   // with the option `topic` where the default does not apply
-    std::vector<TableTopic> topics = {};               // those that start empty, and notes (topic_notes.h)
-    std::map<std::string, std::string> notices = {};   // by table
-    std::map<std::string, std::string> warnings = {};  // by table
+    std::string sql;                                // with the option `topic` where the default does not apply
+    std::vector<TableTopic> topics = {};            // those that start empty, and notes (topic_notes.h)
+    std::map<std::string, Warnings> notices = {};   // by table
+    std::map<std::string, Warnings> warnings = {};  // by table
   };
 
   DefaultTopics(EngineContext& context, const ObjectStore& store) : context_(context), store_(store) {}

@@ -69,7 +69,7 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, const Deploymen
     const std::string subject = fmt::format("sink \"{}\"", change.name);
     if (deployment->uses_remote_files(change.name, sink->connector->options)) {
       append_warning(
-          is_stated ? (*results)[statement].warning : results->back().warning,
+          is_stated ? (*results)[statement].warnings : results->back().warnings,
           warning_line(subject + " writes to the files of another node, so its target was not validated; see SHOW CONNECTORS"));
       continue;
     }
@@ -81,7 +81,7 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, const Deploymen
     if (checked && checked->empty()) continue;
     if (checked && is_new) *checked += late_start_warning(*plan->next.dataflow(change.name));
     append_warning(
-        is_stated ? (*results)[statement].warning : results->back().warning,
+        is_stated ? (*results)[statement].warnings : results->back().warnings,
         warning_line(subject + (is_stated ? stated_sink_warning(checked) : rebuilt_sink_warning(checked, is_restricted))));
   }
   co_return Result<void>();

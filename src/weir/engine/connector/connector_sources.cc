@@ -103,18 +103,18 @@ Task<Result<void>> check_connector_sources(EngineContext* context, const ObjectS
     const sql::ObjectPtr old = connector_source_in(before, name);
     WEIR_CO_TRY(const auto checkpoint, co_await stored_checkpoint(context, name, *source->source_connector));
     if (old == nullptr && checkpoint) {
-      append_warning(result.notice, fmt::format("source \"{}\" continues from the position in topic \"{}\"; to start over, drop "
-                                                "the source and create it again",
-                                                name, connect::checkpoint_topic_of(name)));
+      append_warning(result.notices, fmt::format("source \"{}\" continues from the position in topic \"{}\"; to start over, drop "
+                                                 "the source and create it again",
+                                                 name, connect::checkpoint_topic_of(name)));
     }
     if (old != nullptr && old->topic != source->topic) {
-      append_warning(result.warning, fmt::format("source \"{}\" continues at its position, so the earlier lines are only in "
-                                                 "topic \"{}\"",
-                                                 name, old->topic));
+      append_warning(result.warnings, fmt::format("source \"{}\" continues at its position, so the earlier lines are only in "
+                                                  "topic \"{}\"",
+                                                  name, old->topic));
     }
     for (const std::string& topic : obsolete_source_topics(before, next, name).deleted) {
       append_warning(
-          result.warning,
+          result.warnings,
           fmt::format(R"(topic "{}" is deleted with its records, because source "{}" no longer has its table)", topic, name));
     }
     const std::vector<connect::SourceTable> tables = tables_of_source(*source, next);
@@ -130,11 +130,11 @@ Task<Result<void>> check_connector_sources(EngineContext* context, const ObjectS
       // A consumer may have created the topic, with the broker's retention.
       RowTopic topic{.name = table.topic, .has_key = true, .keeps_all_rows = !table.columns.empty()};
       const std::string warning = co_await retention_warning(&context->cluster, std::move(topic), patience);
-      append_warning(result.warning, warning);
+      append_warning(result.warnings, warning);
       if (!is_foreign) continue;
-      append_warning(result.warning, fmt::format("topic \"{}\" already has records, which source \"{}\" shows too; if they came "
-                                                 "from the same file, its lines appear twice",
-                                                 table.topic, name));
+      append_warning(result.warnings, fmt::format("topic \"{}\" already has records, which source \"{}\" shows too; if they came "
+                                                  "from the same file, its lines appear twice",
+                                                  table.topic, name));
     }
   }
   co_return Result<void>();
@@ -155,14 +155,14 @@ Task<Result<void>> prepare_connector_sources(EngineContext* context, const Objec
     const bool is_dropped = !has_source_connector(next.entry(entry.name));
     const ObsoleteTopics topics = obsolete_source_topics(before, next, entry.name);
     for (const std::string& topic : topics.kept)
-      append_warning(result.warning, leftover_topic_warning(topic, "its table could not be loaded"));
+      append_warning(result.warnings, leftover_topic_warning(topic, "its table could not be loaded"));
     if (is_dropped && source == nullptr && !entry.resolution->relations.empty()) {
       const std::string warning = fmt::format(
           "source \"{}\": its statement could not be loaded, so its replication slot, which retains WAL, and its publication are "
           "left behind; find them in pg_replication_slots and pg_publication, and drop them",
           entry.name);
       context->env.log.warning("{}", warning);
-      append_warning(result.warning, warning);
+      append_warning(result.warnings, warning);
     }
   }
   co_return Result<void>();

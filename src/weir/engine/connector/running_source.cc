@@ -46,17 +46,17 @@ std::string leftover_topic_warning(const std::string& topic, const std::string& 
   return warning_line(fmt::format("topic \"{0}\" is left behind ({1}); to delete it, run: weir topic delete {0}", topic, reason));
 }
 
-Task<std::string> delete_source_topics(EngineContext* context, std::vector<std::string> topics) {
+Task<Warnings> delete_source_topics(EngineContext* context, std::vector<std::string> topics) {
   client::Admin admin(context->cluster);
   const client::Patience patience = context->patience(kSourceDeleteTimeMax);
-  std::string warning;
+  Warnings warnings;
   for (const std::string& topic : topics) {
     const Result<void> deleted = co_await admin.delete_topic(topic, patience);
     context->cluster.forget(topic);
     if (!deleted && deleted.error().code() != ErrorCode::kUnknownTopicOrPartition)
-      append_warning(warning, leftover_topic_warning(topic, deleted.error().describe()));
+      append_warning(warnings, leftover_topic_warning(topic, deleted.error().describe()));
   }
-  co_return warning;
+  co_return warnings;
 }
 
 RunningSource::RunningSource(EngineContext& context, connect::SourceOwnership* ownership)

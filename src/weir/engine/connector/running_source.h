@@ -10,6 +10,7 @@
 #include "weir/connect/status.h"
 #include "weir/engine/catalog/objects.h"
 #include "weir/engine/context.h"
+#include "weir/engine/warnings.h"
 #include "weir/runtime/task_group.h"
 
 namespace weir::connect {
@@ -24,7 +25,7 @@ connect::Status with_pause(connect::Status status, const std::string& reason);
 
 // Removes what a dropped source has created in the other system, or deletes topics. Both return warnings about what is left.
 Task<std::string> remove_remote_resources(EngineContext* context, std::string source, streams::ConnectorOptions options);
-Task<std::string> delete_source_topics(EngineContext* context, std::vector<std::string> topics);
+Task<Warnings> delete_source_topics(EngineContext* context, std::vector<std::string> topics);
 std::string leftover_topic_warning(const std::string& topic, const std::string& reason);
 
 class RunningSource {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/base/time.h"
+#include "weir/engine/warnings.h"
 
 namespace weir::engine {
 
@@ -50,7 +51,7 @@ struct PanelRows {
   int64_t updated_ms = 0;              // when its newest input last changed; 0 if unknown
   std::string columns = {};            // JSON
   std::vector<std::string> rows = {};  // each a JSON array
-  std::string warning = {};            // one per line
+  Warnings warnings = {};
   std::string error = {};
 };
 

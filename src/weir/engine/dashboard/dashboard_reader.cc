@@ -72,7 +72,7 @@ std::string_view local_time_warning(const streams::PlanNode& plan, const sql::Da
 }
 
 void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) {
-  result.warning = found.warning;
+  result.warnings = found.warnings;
   size_t bytes = 0;
   for (const std::vector<columnar::Value>& values : found.rows) {
     std::string row = "[";
@@ -86,7 +86,7 @@ void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) 
   }
   if (is_reversed) std::ranges::reverse(result.rows);
   if (result.rows.size() == found.rows.size()) return;
-  append_warning(result.warning,
+  append_warning(result.warnings,
                  fmt::format("only the {} {} rows are shown; a panel has at most {} rows and {} MiB",
                              is_reversed ? "newest" : "first", result.rows.size(), sql::kDashboardRowsMax, kPanelBytesMax >> 20));
 }
@@ -227,7 +227,7 @@ Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run
       if (!reading->query.omits_rows) set_panel_rows(found, run->panel.is_reversed, run->result);
       if (const sql::Dashboard& dashboard = *reading->object->dashboard; dashboard.time_zone.empty()) {
         const sql::DashboardSelection selection = selection_of(reading->query, dashboard, reading->now_ms);
-        append_warning(run->result.warning, local_time_warning(*run->panel.logical_plan, selection, reading->now_ms * 1000));
+        append_warning(run->result.warnings, local_time_warning(*run->panel.logical_plan, selection, reading->now_ms * 1000));
       }
     };
     (void)co_await self->context_.query_pool.submit(QueryPool::Priority::kShort, format, {});

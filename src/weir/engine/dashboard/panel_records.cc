@@ -109,14 +109,6 @@ bool complete_records(ViewRows& listed, const ViewRows& complete) {
   return has_all;
 }
 
-void add_record_notes(std::set<std::string>& notes, std::string_view lines) {
-  while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
-    notes.emplace(line);
-    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
-  }
-}
-
 void add_source_records(codec::JsonWriter& json, const StatementResult& result, size_t bytes_max) {
   constexpr auto kFirst = static_cast<size_t>(sql::RecordColumn::kRecord);
   columnar::Schema schema = result.rows->schema;
@@ -167,7 +159,7 @@ Task<Result<PanelRecords::Found>> PanelRecords::find(const sql::SelectedRow* row
   Found found{std::move(planned)};
   queries_.statements = found.planned.statements;
   WEIR_CO_TRY(found.results, co_await service_.execute_all(&queries_, stop_.token()));
-  if (std::ranges::all_of(found.results, [](const StatementResult& one) { return one.rows->warning.empty(); })) co_return found;
+  if (std::ranges::all_of(found.results, [](const StatementResult& one) { return one.rows->warnings.empty(); })) co_return found;
 
   // The list has all columns, so it may have skipped records that the panel counts.
   PreparedQueries narrow = queries_;
@@ -248,9 +240,10 @@ Task<Result<std::string>> PanelRecords::read_until_stopped(sql::SelectedRow row)
     const sql::ObjectPtr object = store_.objects().catalog.find(name);
     if (object != nullptr && object->kind == sql::ObjectKind::kMaterializedView) views.push_back(warnings_.subject(name));
   }
-  const std::string warning = co_await warnings_.text(std::move(views), &queries_.caller);
-  add_record_notes(found.planned.notes, warning);
-  for (const StatementResult& result : found.results) add_record_notes(found.planned.notes, result.rows->warning);
+  const Warnings warnings = co_await warnings_.all(std::move(views), &queries_.caller);
+  found.planned.notes.insert(warnings.begin(), warnings.end());
+  for (const StatementResult& result : found.results)
+    found.planned.notes.insert(result.rows->warnings.begin(), result.rows->warnings.end());
   std::string json;
   const auto format = [&] { json = source_records_json(found.results, topics, found.planned.notes, row.column.has_value()); };
   WEIR_CO_CHECK(co_await context_.query_pool.submit(QueryPool::Priority::kShort, format, {}));

@@ -85,32 +85,32 @@ void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan,
   const sql::ObjectPtr created = sql::object_of(statement);
   if (created == nullptr || statement.is_skipped || !plan.new_dataflows.contains(created->name)) return;
   const sql::ObjectPtr object = plan.next.catalog.find(created->name);
-  append_warning(result.warning, warning_line(expiring_input_warning(*object, plan.next)));
+  append_warning(result.warnings, warning_line(expiring_input_warning(*object, plan.next)));
   if (object->times != nullptr) {
-    const auto add = [&](std::string& lines, const std::string& text) {
+    const auto add = [&](Warnings& lines, const std::string& text) {
       if (!text.empty())
         append_warning(lines, warning_line(fmt::format("{} \"{}\" {}", name_of(object->kind), object->name, text)));
     };
-    add(result.warning, object->times->warning);
-    add(result.notice, object->times->notice);
+    add(result.warnings, object->times->warning);
+    add(result.notices, object->times->notice);
     if (plan.is_planner_limited)
-      add(result.warning,
+      add(result.warnings,
           "is planned as in an earlier release, because a node of the cluster has yet to be upgraded; to get the current plan "
           "and defaults, drop and recreate it after the upgrade");
   }
   const sql::GrowthMessage message = sql::growth_message_of(*object, plan.next.catalog);
-  append_warning(result.warning, warning_line(message.warning));
-  append_warning(result.notice, warning_line(message.notice));
+  append_warning(result.warnings, warning_line(message.warning));
+  append_warning(result.notices, warning_line(message.notice));
 }
 
 // Names the append-only sinks that are rebuilt because a function or an input is redefined. Connectors have their own rules.
-std::string repeated_rows_warning(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared) {
+Warnings repeated_rows_warnings(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared) {
   const auto defines_dependency = [](const sql::Prepared& one) {
     const sql::ObjectPtr object = sql::object_of(one);
     return object != nullptr && object->kind != sql::ObjectKind::kSink;
   };
-  if (std::ranges::none_of(prepared, defines_dependency)) return "";
-  std::string lines;
+  if (std::ranges::none_of(prepared, defines_dependency)) return {};
+  Warnings lines;
   for (const ObjectChange& change : plan.changes) {
     const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
     if (change.action != ObjectChange::Action::kRebuilt || dataflow == nullptr) continue;
@@ -131,8 +131,8 @@ std::string repeated_rows_warning(const ChangePlan& plan, const std::vector<sql:
 void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
                    std::vector<StatementResult>& results) {
   for (size_t i = 0; i < prepared.size(); ++i) {
-    append_warning(results[i].warning, followed_views_notice(prepared[i], plan));
-    append_warning(results[i].warning, derived_columns_warning(prepared[i]));
+    append_warning(results[i].warnings, followed_views_notice(prepared[i], plan));
+    append_warning(results[i].warnings, derived_columns_warning(prepared[i]));
     report_new_dataflow(prepared[i], plan, results[i]);
   }
   if (results.empty()) results.push_back({.tag = "", .text = ""});
@@ -152,20 +152,21 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
     if (change.action == ObjectChange::Action::kDropped && !is_dropped_by_name(change.name, prepared))
       dropped.push_back(described(change));
   }
-  append_warning(last.warning, repeated_rows_warning(plan, prepared));
+  append_warnings(last.warnings, repeated_rows_warnings(plan, prepared));
   if (!lossy.empty()) {
-    append_warning(last.warning,
+    append_warning(last.warnings,
                    fmt::format("rebuilding {} from topics that no longer have all of their records: the results will lack the "
                                "deleted records",
                                fmt::join(lossy, ", ")));
   }
   if (!restarted.empty()) {
-    append_warning(last.warning,
+    append_warning(last.warnings,
                    fmt::format("rebuilding {} from a source with start = 'latest': the results will lack all earlier records",
                                fmt::join(restarted, ", ")));
   }
   if (!dropped.empty() && !options.unit.empty())
-    append_warning(last.warning, fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));
+    append_warning(last.warnings,
+                   fmt::format("dropping {}: no longer defined in \"{}\"", fmt::join(dropped, ", "), options.unit));
 }
 
 }  // namespace weir::engine

@@ -191,7 +191,7 @@ Task<Result<void>> DdlExecutor::create_topics(CheckedText* text) {
       const Result<void> existing = co_await ensure_topic(&context_.cluster, topic, patience);
       if (!existing) co_return fail(existing.error().within(fmt::format("\"{}\"", sql::object_of(one)->name)));
       const std::string warning = co_await retention_warning(&context_.cluster, std::move(topic), patience);
-      if (!one.is_implicit) append_warning(text->results[results - 1].warning, warning);
+      if (!one.is_implicit) append_warning(text->results[results - 1].warnings, warning);
     }
   }
   co_return Result<void>();
@@ -244,16 +244,16 @@ Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string
     if (const auto* const result = std::get_if<sql::TextResult>(&one.what)) {
       const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
       added.text = co_await text_result(result, caller);
-      added.warning = co_await warnings.text_for(result, caller);
+      added.warnings = co_await warnings.all_for(result, caller);
     }
-    append_warning(added.warning, one.warning);
+    append_warning(added.warnings, one.warning);
     if (one.depends_on_date_order)
-      append_warning(added.warning, sql::date_order_warning(sql::object_of(one)->name, request->session));
+      append_warning(added.warnings, sql::date_order_warning(sql::object_of(one)->name, request->session));
     if (one.depends_on_time_zone)
-      append_warning(added.warning, sql::time_zone_warning(sql::object_of(one)->name, request->session));
+      append_warning(added.warnings, sql::time_zone_warning(sql::object_of(one)->name, request->session));
     const auto* const change = std::get_if<sql::ChangeOwner>(&one.what);
     if (change != nullptr && !change->from.empty() && deployment_->has_separate_nodes())
-      added.warning = "only objects on this node were reassigned; run the statement on the other nodes too";
+      added.warnings = {"only objects on this node were reassigned; run the statement on the other nodes too"};
   }
   WEIR_CO_CHECK(report_forced_drops(checked.prepared, is_restricted ? seen : checked.prepared,
                                     context_.member_support().planner_version, checked.results));
@@ -301,8 +301,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
     if (made == nullptr) continue;
-    append_warning(text.results[i].notice, std::exchange(chosen.notices[made->name], {}));
-    append_warning(text.results[i].warning, std::exchange(chosen.warnings[made->name], {}));
+    append_warnings(text.results[i].notices, std::exchange(chosen.notices[made->name], {}));
+    append_warnings(text.results[i].warnings, std::exchange(chosen.warnings[made->name], {}));
   }
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
@@ -330,10 +330,10 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   co_await mark_lost_records(&*plan);
   co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);
-  append_warning(text.results.back().warning, unit.warning);
+  append_warning(text.results.back().warnings, unit.warning);
   WEIR_CO_CHECK(co_await plan_resumes({context_, *deployment_, privileges_, caller}, &text.prepared, &*plan, &text.results));
   for (size_t i = 0; i < text.prepared.size(); ++i)
-    append_warning(text.results[i].warning, old_keys_warning(text.prepared[i], *plan, *deployment_));
+    append_warning(text.results[i].warnings, old_keys_warning(text.prepared[i], *plan, *deployment_));
   WEIR_CO_CHECK(co_await check_connector_sinks(&context_, &*deployment_, chosen.sql, &text.prepared, &*plan,
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
@@ -342,7 +342,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
   if (options.dry_run) co_return std::move(text.results);
-  WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warning));
+  WEIR_CO_CHECK(co_await register_sink_schemas(&context_, &*plan, &text.results.back().warnings));
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
@@ -381,8 +381,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
   for (size_t i = 0; i < text->prepared.size(); ++i) {
     const ObjectEntry* const entry = store_.objects().entry(std::get<sql::RenameObject>(text->prepared[i].what).from);
     if (entry == nullptr || entry->unit.empty()) continue;
-    text->results[i].warning = fmt::format("\"{}\" is defined in \"{}\"; change its name there too, or the next load drops it",
-                                           entry->name, entry->unit);
+    text->results[i].warnings = as_warnings(fmt::format(
+        "\"{}\" is defined in \"{}\"; change its name there too, or the next load drops it", entry->name, entry->unit));
   }
   if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));

@@ -18,7 +18,7 @@ Result<void> report_forced_drops(const std::vector<sql::Prepared>& statements, c
     std::string names;
     for (const std::string& name : known) names += (names.empty() ? "\"" : ", \"") + name + '"';
     if (known.size() < drop->stopped.size()) names.append(names.empty() ? "" : " and ").append("objects of other users");
-    append_warning(results[i].warning,
+    append_warning(results[i].warnings,
                    warning_line("stopping dependent objects, which keep their definitions and state: " + names));
   }
   return {};

@@ -33,10 +33,10 @@ std::set<std::string> declared_value_fields(const streams::SourceDefinition& sou
   return names;
 }
 
-std::string missing_fields_notice(const streams::SourceDefinition& source, const std::vector<columnar::Field>& sampled) {
+Warnings missing_fields_notices(const streams::SourceDefinition& source, const std::vector<columnar::Field>& sampled) {
   const std::set<std::string> declared = declared_value_fields(source);
   // Such a source may read Kafka Connect's envelope, which the sample omits.
-  if (declared.contains("schema") || declared.contains("payload")) return "";
+  if (declared.contains("schema") || declared.contains("payload")) return {};
   std::set<std::string> missing = declared;
   std::vector<std::string_view> unread;
   for (const columnar::Field& field : sampled) {
@@ -44,15 +44,15 @@ std::string missing_fields_notice(const streams::SourceDefinition& source, const
     missing.erase(name);
     if (!declared.contains(name)) unread.push_back(field.name);
   }
-  if (unread.empty()) return "";  // no field can have been misspelled
-  std::string notice;
+  if (unread.empty()) return {};  // no field can have been misspelled
+  Warnings notices;
   for (const std::string& name : missing) {
     const std::string_view similar = sql::nearest(name, unread);
-    append_warning(notice, warning_line(fmt::format(
-                               "source \"{}\" reads field \"{}\", which is not in the latest records of topic \"{}\"{}",
-                               source.name, name, source.topic, similar.empty() ? "" : "; " + sql::did_you_mean(similar))));
+    append_warning(notices, warning_line(fmt::format(
+                                "source \"{}\" reads field \"{}\", which is not in the latest records of topic \"{}\"{}",
+                                source.name, name, source.topic, similar.empty() ? "" : "; " + sql::did_you_mean(similar))));
   }
-  return notice;
+  return notices;
 }
 
 }  // namespace
@@ -70,7 +70,7 @@ Task<void> report_missing_fields(EngineContext* context, const ObjectStore* stor
     const streams::SourceDefinition* const source = plan->next.definitions.source(object->name);
     if (source == nullptr || source->format != nullptr || source->is_plain) continue;
     const Result<std::vector<columnar::Field>> sampled = co_await columns.json_fields(source->topic, until);
-    if (sampled) append_warning((*results)[i].notice, missing_fields_notice(*source, *sampled));
+    if (sampled) append_warnings((*results)[i].notices, missing_fields_notices(*source, *sampled));
   }
 }
 

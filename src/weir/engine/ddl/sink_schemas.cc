@@ -15,7 +15,7 @@ constexpr Duration kSinkSchemasTimeMax = 10s;  // for all sinks together: other 
 
 }  // namespace
 
-Task<Result<void>> register_sink_schemas(EngineContext* context, const ChangePlan* plan, std::string* warning) {
+Task<Result<void>> register_sink_schemas(EngineContext* context, const ChangePlan* plan, Warnings* warnings) {
   const client::Patience patience = context->patience(kSinkSchemasTimeMax);
   for (const ObjectChange& change : plan->changes) {
     const DataflowDefinition* const dataflow = plan->next.dataflow(change.name);
@@ -26,8 +26,8 @@ Task<Result<void>> register_sink_schemas(EngineContext* context, const ChangePla
     if (ids) continue;
     if (ids.error().code() == ErrorCode::kInvalidArgument)
       co_return fail(SqlState::kInvalidObjectDefinition, fmt::format("sink \"{}\": {}", sink->name, ids.error().message()));
-    append_warning(*warning, warning_line(fmt::format("sink \"{}\" is waiting for the schema registry: {}", sink->name,
-                                                      ids.error().message())));
+    append_warning(*warnings, warning_line(fmt::format("sink \"{}\" is waiting for the schema registry: {}", sink->name,
+                                                       ids.error().message())));
   }
   co_return Result<void>();
 }

@@ -54,7 +54,7 @@ Result<void> check_table_changes(const DdlChange& change, int planner) {
       return fail(SqlState::kFeatureNotSupported,
                   "a file of objects cannot alter its own table; add the column to its CREATE TABLE");
     append_warning(
-        change.results[i].warning,
+        change.results[i].warnings,
         fmt::format("\"{}\" is defined in \"{}\"; copy the statements of SHOW CREATE there, or the next load removes the column",
                     entry->name, entry->unit));
   }

@@ -34,7 +34,7 @@ Task<Result<StatementResults>> create_table_as(TableRebuild* engine, PreparedQue
   auto& rows = std::get<sql::InsertRows>(queries->statements.front().what);
   if (queries->statements.front().is_skipped) {
     const std::string notice = fmt::format("relation \"{}\" already exists, skipping", rows.table->name);
-    co_return StatementResults(1, {.tag = "CREATE TABLE AS", .text = "", .notice = notice});
+    co_return StatementResults(1, {.tag = "CREATE TABLE AS", .text = "", .notices = as_warnings(notice)});
   }
   std::string definition = rows.table->text;
   std::string generated;
@@ -93,7 +93,7 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   results.front().tag = "TRUNCATE TABLE";
   if (keeps_old_topic) {
     append_warning(
-        results.front().warning,
+        results.front().warnings,
         fmt::format("table \"{}\" is now stored in topic \"{}\", and no longer reads topic \"{}\", which has its old rows",
                     table.name, topic, table.topic));
   }

@@ -44,7 +44,7 @@ Task<Result<void>> wait_for_owners(Failover* failover, const AwaitedChange* chan
   const std::vector<SourceRequest> pending = co_await wait_for_source_owners(failover, change->revision, patience);
   for (const SourceRequest& request : pending) {
     const bool is_clean_up = request.action == SourceRequest::Action::kCleanUp;
-    append_warning(result->warning,
+    append_warning(result->warnings,
                    fmt::format("the change is stored, but source \"{}\" has not {} yet; see SHOW JOBS", request.source,
                                is_clean_up ? "removed its topics and what it created in the other system" : "applied it"));
   }
@@ -66,7 +66,7 @@ Task<Result<void>> wait_for_owners(Failover* failover, const AwaitedChange* chan
   });
   for (size_t i = 0; i < sink_subjects.size(); ++i) {
     if (std::ranges::count(replies, sink_subjects[i], &OwnerReply::subject) > 0) continue;
-    append_warning(result->warning,
+    append_warning(result->warnings,
                    warning_line(fmt::format("sink \"{}\" is dropped, and its target may lack rows: its job was not running",
                                             change->dropped_sinks[i].second)));
   }
@@ -78,7 +78,7 @@ Task<Result<void>> wait_for_owners(Failover* failover, const AwaitedChange* chan
   (void)co_await failover->catalog().update(remove, failover->context().patience(kOwnerReplyCatalogTimeMax));
   for (const OwnerReply& reply : replies) {
     if (reply.is_error) co_return fail(SqlState::kObjectNotInPrerequisiteState, reply.text);
-    append_warning(result->warning, reply.text);
+    append_warning(result->warnings, reply.text);
   }
   co_return Result<void>();
 }

@@ -122,7 +122,8 @@ Task<Result<StatementResult>> execute_job_statement(Failover* failover, const Jo
                                                     const sql::Prepared* statement, const Request* request) {
   StatementResult result{.tag = statement->tag, .text = ""};
   if (const auto* const move = std::get_if<sql::MoveJob>(&statement->what)) {
-    WEIR_CO_TRY(result.warning, co_await move_job(failover, jobs, privileges, move, request));
+    WEIR_CO_TRY(const std::string warning, co_await move_job(failover, jobs, privileges, move, request));
+    append_warning(result.warnings, warning);
     co_return result;
   }
   if (privileges->is_restricted(request->caller)) {

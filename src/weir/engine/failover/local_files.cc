@@ -161,7 +161,7 @@ Result<void> explain_failover_limits(const Objects& before, const ChangePlan& pl
     if (change.action == ObjectChange::Action::kKept || change.action == ObjectChange::Action::kDropped) continue;
     const std::string subject = fmt::format("{} \"{}\"", name_of(change.kind), change.name);
     if (const std::string owner = file_member_of(next, change.name); !owner.empty()) {
-      append_warning(result.notice,
+      append_warning(result.notices,
                      warning_line(fmt::format("{} uses the files of {} {}, so it runs only there and has no failover", subject,
                                               noun, owner)));
     }
@@ -172,13 +172,13 @@ Result<void> explain_failover_limits(const Objects& before, const ChangePlan& pl
     std::string required;
     for (const std::string& one : local_requirements(plan.next, change.name)) required += (required.empty() ? "" : ", ") + one;
     if (required.empty()) continue;
-    append_warning(result.warning,
+    append_warning(result.warnings,
                    warning_line(fmt::format("{0} can run on any {1}, so each {1} needs {2}", subject, noun, required)));
   }
   if (pinned.empty()) return {};
   if (const size_t others = pinned.size() - named; others > 0)
     names += fmt::format("{}{} other {}", named > 0 ? " and " : "", others, others == 1 ? "object" : "objects");
-  append_warning(result.warning,
+  append_warning(result.warnings,
                  warning_line(fmt::format("no failover for {}: objects that share a job with a sink that writes local files, or "
                                           "that are connected to it by views, run only on that sink's {}; see SHOW JOBS",
                                           names, noun)));

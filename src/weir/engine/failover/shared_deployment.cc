@@ -92,7 +92,7 @@ Task<Result<bool>> SharedDeployment::accept_startup_file(std::string* unit, std:
 
 Result<void> SharedDeployment::check(DdlChange change) {
   for (size_t i = 0; i < change.statements.size(); ++i)
-    append_warning(change.results[i].warning, loopback_webhook_warning(change.statements[i]));
+    append_warning(change.results[i].warnings, loopback_webhook_warning(change.statements[i]));
   for (const SourceRequest& request : source_requests(catalog())) {
     const sql::ObjectPtr source = connector_source_in(change.plan.next, request.source);
     if (request.action != SourceRequest::Action::kCleanUp || source == nullptr) continue;
@@ -138,7 +138,7 @@ Task<Result<void>> SharedDeployment::end(StatementResult* last) {
   if (last == nullptr || awaited.empty()) co_return Result<void>();
   for (const AwaitedChange& change : awaited) WEIR_CO_CHECK(co_await wait_for_owners(&failover_, &change, last));
   const std::string late = co_await failover_.wait_until_applied(first_revision, revision());
-  append_warning(last->warning, late);
+  append_warning(last->warnings, late);
   co_return Result<void>();
 }
 
@@ -228,13 +228,13 @@ const RunningJob* SharedDeployment::follower(uint64_t job) const {
 
 JobSummaries SharedDeployment::job_summaries() const {
   const JobScheduler& scheduler = failover_.scheduler();
-  JobSummaries all{.warning = catalog_warning(),
+  JobSummaries all{.warnings = as_warnings(catalog_warning()),
                    .is_shared = true,
                    .is_connected = catalog().revision == 0 || scheduler.is_connected(),
                    .has_catalog_failure = failover_.catalog().failure().has_value(),
                    .takeovers = scheduler.takeovers()};
   if (!all.is_connected) {
-    append_warning(all.warning,
+    append_warning(all.warnings,
                    warning_line(fmt::format("owners and standbys may be outdated, because {} is not connected to group {}",
                                             member_text(failover_, member()), failover_.names().group())));
   }

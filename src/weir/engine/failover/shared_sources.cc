@@ -106,9 +106,9 @@ class SharedSources::Owned final : public connect::SourceOwnership {
     }
     if (has_request && !reply_ && request->action == SourceRequest::Action::kCleanUp) {
       co_await source_.stop();
-      const Result<std::string> warning = co_await clean_up(&*request);
-      if (!warning) co_return kOwnedSourceRetryDelay;
-      reply_ = OwnerReply{.subject = request->key, .text = *warning, .revision = request->revision};
+      const Result<Warnings> warnings = co_await clean_up(&*request);
+      if (!warnings) co_return kOwnedSourceRetryDelay;
+      reply_ = OwnerReply{.subject = request->key, .text = warnings_text(*warnings), .revision = request->revision};
       co_return 0s;
     }
     if (object != nullptr) source_.start(object, store_.objects(), pause_reason());
@@ -145,23 +145,23 @@ class SharedSources::Owned final : public connect::SourceOwnership {
     co_return Result<void>();
   }
 
-  // Returns the warnings.
-  Task<Result<std::string>> clean_up(const SourceRequest* request) {
+  Task<Result<Warnings>> clean_up(const SourceRequest* request) {
     WEIR_CO_CHECK(co_await check_pending(request));
     // A previous owner may be suspended, with an open transaction. It cannot commit to deleted topics in any case.
     (void)co_await connect::fence_source(&context_.cluster, name_, catalog_patience());
-    std::string warning;
+    Warnings warnings;
     if (!request->options.connector.value.empty()) {
       WEIR_CO_CHECK(co_await check_pending(request));
-      warning = co_await remove_remote_resources(&context_, name_, request->options);
+      const std::string leftovers = co_await remove_remote_resources(&context_, name_, request->options);
+      append_warning(warnings, leftovers);
     }
     for (const std::string& topic : request->topics) {
       WEIR_CO_CHECK(co_await check_pending(request));
       std::vector<std::string> one(1, topic);
-      const std::string leftover = co_await delete_source_topics(&context_, std::move(one));
-      append_warning(warning, leftover);
+      const Warnings leftover = co_await delete_source_topics(&context_, std::move(one));
+      append_warnings(warnings, leftover);
     }
-    co_return warning;
+    co_return warnings;
   }
 
   EngineContext& context_;

@@ -161,7 +161,7 @@ Task<Result<void>> plan_resumes(ResumeContext context, const std::vector<sql::Pr
     if (statement->from) chosen[stored.name] = *statement->from;
     // The reported positions of a running job may be outdated.
     for (size_t gap = 0; is_stopped && gap < gaps->size(); ++gap) {
-      append_warning((*results)[i].warning,
+      append_warning((*results)[i].warnings,
                      warning_line(subject + " continues after a gap in its input" + (shows_details ? ": " + (*gaps)[gap] : "")));
     }
   }

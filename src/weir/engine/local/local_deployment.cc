@@ -31,9 +31,9 @@ std::string claimed_kind(const ObjectEntry& entry, const ObjectsFile& file) {
 }
 
 // Commits the waiting rows of the connector sinks that `plan` drops, rebuilds or pauses. Returns a warning if rows are discarded.
-Task<std::string> flush_connector_sinks(EngineContext* context, const JobManager* jobs, const ChangePlan* plan) {
+Task<Warnings> flush_connector_sinks(EngineContext* context, const JobManager* jobs, const ChangePlan* plan) {
   const client::Patience patience = context->patience(kSinkFlushTimeMax);
-  std::string warning;
+  Warnings warnings;
   // The DDL lock keeps the jobs as they are.
   for (const ObjectEntry& entry : jobs->objects().file.objects) {
     const std::string& name = entry.name;
@@ -42,9 +42,9 @@ Task<std::string> flush_connector_sinks(EngineContext* context, const JobManager
     const bool is_dropped = connector_sink_named(plan->next, name) == nullptr;
     if (job == nullptr || (!is_dropped && !plan->new_dataflows.contains(name) && !plan->next.entry(name)->pause)) continue;
     const std::string unsent = co_await flush_sink(context, job, name, patience);
-    if (is_dropped && std::ranges::count(plan->changes, name, &ObjectChange::name) > 0) append_warning(warning, unsent);
+    if (is_dropped && std::ranges::count(plan->changes, name, &ObjectChange::name) > 0) append_warning(warnings, unsent);
   }
-  co_return warning;
+  co_return warnings;
 }
 
 }  // namespace
@@ -80,8 +80,8 @@ Result<void> LocalDeployment::check_changeable() const {
 }
 
 Task<Result<void>> LocalDeployment::apply(DdlChange change) {
-  const std::string unsent = co_await flush_connector_sinks(&context_, &jobs_, &change.plan);
-  append_warning(change.results.back().warning, unsent);
+  const Warnings unsent = co_await flush_connector_sinks(&context_, &jobs_, &change.plan);
+  append_warnings(change.results.back().warnings, unsent);
   std::vector<std::string> obsolete = co_await sources_.begin_change(change);
   WEIR_CO_CHECK(co_await commit(std::move(change.plan.next), std::move(change.plan.new_dataflows)));
   for (const auto& [name, id] : resumed_objects(change.statements, objects())) {

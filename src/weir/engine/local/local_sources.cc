@@ -25,15 +25,15 @@ Task<std::vector<std::string>> LocalSources::begin_change(DdlChange change) {
     std::ranges::move(obsolete_source_topics(before, next, entry.name).deleted, std::back_inserter(obsolete));
     if (has_source_connector(next.entry(entry.name)) || source == nullptr) continue;
     const std::string leftovers = co_await remove_remote_resources(&context_, entry.name, *source->source_connector);
-    append_warning(change.results.back().warning, leftovers);
+    append_warning(change.results.back().warnings, leftovers);
   }
   co_return obsolete;
 }
 
 Task<Result<void>> LocalSources::end_change(std::vector<std::string> obsolete, DdlChange change) {
   const std::vector<SourceRequest> requests = requests_of_statements(change.statements, store_.objects(), 0);
-  const std::string leftovers = co_await delete_source_topics(&context_, std::move(obsolete));
-  append_warning(change.results.back().warning, leftovers);
+  const Warnings leftovers = co_await delete_source_topics(&context_, std::move(obsolete));
+  append_warnings(change.results.back().warnings, leftovers);
   for (const SourceRequest& request : requests) {
     const auto source = sources_.find(request.source);
     if (request.action == SourceRequest::Action::kApply && source != sources_.end() && source->second->has_failed())

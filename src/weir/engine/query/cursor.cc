@@ -53,7 +53,7 @@ Task<Result<ResultChunk>> Cursor::fetch(Deadline deadline) {
     (void)co_await has_ended_.wait(env_.executor);
   if (!ended_) co_return fail(ended_.error());
   ResultChunk found{
-      .columns = run_.schema(), .batches = {}, .warning = {}, .progress = {run_.records(), run_.remaining_records()}};
+      .columns = run_.schema(), .batches = {}, .warnings = {}, .progress = {run_.records(), run_.remaining_records()}};
   size_t bytes = 0;
   // Rows without columns use no memory here, but do once they are formatted.
   for (size_t rows = 0; !defers_rows() && bytes + rows < kFetchedBytesMax;) {
@@ -67,7 +67,7 @@ Task<Result<ResultChunk>> Cursor::fetch(Deadline deadline) {
   WEIR_CO_TRY(found.memory, control_.reserve_result(bytes));
   run_.notify();
   found.is_last = has_ended_.is_set() && !run_.has_ready();
-  if (found.is_last) found.warning = run_.warning();
+  if (found.is_last) found.warnings = run_.warnings();
   co_return found;
 }
 

@@ -28,7 +28,7 @@ Task<Result<StatementResult>> QueryService::show_watermarks(const auth::Caller* 
       std::erase_if(status.sources, [&](const streams::SourceTime& time) { return !visible->can_see_source(time.source); });
     add_watermark_rows(name, status, rows);
   }
-  rows.warning = co_await warnings_.text(std::move(subjects), caller);
+  rows.warnings = co_await warnings_.all(std::move(subjects), caller);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
 }
 
@@ -52,14 +52,14 @@ Task<Result<StatementResult>> QueryService::show_waiting_firings(const auth::Cal
         listed_firings(*deployment_, name, kShownWaitingFiringsMax + 1, filter, with_sources.contains(name));
     if (firings.size() > kShownWaitingFiringsMax) {
       firings.resize(kShownWaitingFiringsMax);
-      append_warning(rows.warning,
+      append_warning(rows.warnings,
                      warning_line(fmt::format("alert \"{}\" has more waiting firings than these {}", name, firings.size())));
     }
     for (const alert::Firing& firing : firings) add_waiting_firing_row(firing, rows);
     subjects.push_back(warnings_.subject(name));
   }
-  const std::string warning = co_await warnings_.text(std::move(subjects), caller);
-  append_warning(rows.warning, warning);
+  const Warnings warnings = co_await warnings_.all(std::move(subjects), caller);
+  append_warnings(rows.warnings, warnings);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
 }
 

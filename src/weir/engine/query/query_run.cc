@@ -139,8 +139,6 @@ QueryRun::~QueryRun() {
   control_.set_working_bytes(0);
 }
 
-void QueryRun::warn(std::string_view lines) { append_warning(warning_, lines); }
-
 Task<Result<void>> QueryRun::wait_for_change(Deadline deadline) {
   co_return co_await changed_.wait(env_.executor, deadline, control_.token());
 }

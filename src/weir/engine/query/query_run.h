@@ -16,6 +16,7 @@
 #include "weir/client/cluster.h"
 #include "weir/engine/query/query_computation.h"
 #include "weir/engine/query_control.h"
+#include "weir/engine/warnings.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/task_group.h"
 
@@ -73,8 +74,9 @@ class QueryRun {
   uint64_t records() const { return records_; }
   int64_t remaining_records() const { return remaining_records_; }
   // Warnings that the result is incomplete, for example because records were skipped.
-  const std::string& warning() const { return warning_; }
-  void warn(std::string_view lines);
+  const Warnings& warnings() const { return warnings_; }
+  void warn(std::string_view text) { append_warning(warnings_, text); }
+  void warn(const Warnings& more) { append_warnings(warnings_, more); }
   void warn_of_skipped_records(uint64_t count, std::string_view last);
   // `remedy` continues the warning about skipped records.
   void set_skipped_records_remedy(std::string remedy) { skipped_records_remedy_ = std::move(remedy); }
@@ -105,7 +107,7 @@ class QueryRun {
   std::string skipped_records_remedy_;
   int64_t remaining_records_ = -1;
   bool discards_input_ = false;  // further records are discarded
-  std::string warning_;
+  Warnings warnings_;
 };
 
 }  // namespace weir::engine

@@ -214,14 +214,14 @@ Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const Prepa
 Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* prepared, const PreparedQueries* queries,
                                                         QueryControl* control) {
   if (const auto* const text = std::get_if<sql::TextResult>(&prepared->what)) {
-    std::string warning = co_await warnings_.text_for(text, &queries->caller);
-    co_return StatementResult{.tag = prepared->tag, .text = text->text, .warning = std::move(warning)};
+    Warnings warnings = co_await warnings_.all_for(text, &queries->caller);
+    co_return StatementResult{.tag = prepared->tag, .text = text->text, .warnings = std::move(warnings)};
   }
   if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
     WEIR_CO_CHECK(co_await refresh_views(&context_, deployment_, prepared->reads, control));
     std::vector<WarningSubject> subjects{warnings_.subject(prepared->reads.front())};
-    std::string warning = co_await warnings_.text(std::move(subjects), &queries->caller);
-    co_return StatementResult{.tag = prepared->tag, .text = "", .warning = std::move(warning)};
+    Warnings warnings = co_await warnings_.all(std::move(subjects), &queries->caller);
+    co_return StatementResult{.tag = prepared->tag, .text = "", .warnings = std::move(warnings)};
   }
   if (const auto* const rows = std::get_if<sql::InsertRows>(&prepared->what)) {
     if (rows->kind == sql::InsertRows::Kind::kCreate)
@@ -247,8 +247,8 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
   co_return StatementResult{.tag = std::move(tag), .text = "", .rows = std::move(rows)};
 }
 
-Task<Result<std::string>> QueryService::stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
-                                                    QueryControl* control, Consumer consume) {
+Task<Result<Warnings>> QueryService::stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                                 QueryControl* control, Consumer consume) {
   QueryRun query(context_.env, *statement, *control, {});
   WEIR_CO_CHECK(co_await run(&query, statement, queries, control));
   while (const std::optional<columnar::Batch> batch = query.take()) {
@@ -258,7 +258,7 @@ Task<Result<std::string>> QueryService::stream_rows(const sql::SelectRows* state
     control->set_result_bytes(control->result_bytes() + *bytes);
     WEIR_CO_CHECK(co_await control->yield_and_check());
   }
-  co_return query.warning();
+  co_return query.warnings();
 }
 
 Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement, const PreparedQueries* queries,
@@ -316,8 +316,8 @@ Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* sta
     subjects.push_back(warnings_.subject(name));
     query->computation().add_snapshot(input_named(*query, name), serving_view(*deployment_, name)->pin());
   }
-  const std::string warning = co_await warnings_.text(std::move(subjects), &queries->caller);
-  query->warn(warning);
+  const Warnings warnings = co_await warnings_.all(std::move(subjects), &queries->caller);
+  query->warn(warnings);
   if (!sources.empty()) co_await read_caches(query, &sources, queries->request->table_ticket, control);
   Result<void> done;
   if (!sources.empty()) done = co_await read_sources(query, std::move(sources), control);

@@ -68,8 +68,8 @@ class QueryService final : private SelectRunner {
   Task<Result<void>> check_topic(std::string topic, const auth::Caller* caller);
   // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
-  Task<Result<std::string>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
-                                        Consumer consume) override;
+  Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
+                                     Consumer consume) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
   // The rows of a query that has finished.

@@ -26,7 +26,7 @@ Task<Result<StatementResult>> QueryService::analyze(const sql::AnalyzeQuery* sta
   notes.push_back(fmt::format("execution time: {:.3f} ms", elapsed.count()));
   co_return StatementResult{.tag = "EXPLAIN",
                             .text = sql::format_plan(*done.plan(), statement->style, done.statistics(), notes),
-                            .warning = query.warning()};
+                            .warnings = query.warnings()};
 }
 
 Task<Result<StatementResult>> QueryService::show_steps(const sql::ShowSteps* statement, const auth::Caller* caller) {
@@ -57,8 +57,8 @@ Task<Result<StatementResult>> QueryService::show_steps(const sql::ShowSteps* sta
         .schema = statistics_columns(), .key = {}, .rows = statistics_rows(*dataflow, report->statistics), .frontier = {}};
   }
   std::vector<WarningSubject> subjects{warnings_.subject(name)};
-  std::string warning = co_await warnings_.text(std::move(subjects), caller);
-  (result.rows ? result.rows->warning : result.warning) = std::move(warning);
+  Warnings warnings = co_await warnings_.all(std::move(subjects), caller);
+  (result.rows ? result.rows->warnings : result.warnings) = std::move(warnings);
   co_return result;
 }
 
@@ -76,7 +76,7 @@ Task<Result<StatementResult>> QueryService::show_connectors(const auth::Caller* 
     const bool omits_rows = object->kind == sql::ObjectKind::kSink && !deployment_->status(name).issues.empty();
     if (omits_rows || !status->warnings.empty()) subjects.push_back(warnings_.subject(name));
   }
-  rows.warning = co_await warnings_.text(std::move(subjects), caller);
+  rows.warnings = co_await warnings_.all(std::move(subjects), caller);
   co_return StatementResult{.tag = "SHOW", .text = "", .rows = std::move(rows)};
 }
 

@@ -60,7 +60,7 @@ class ServedViews::Read final : public DirectRead {
     const auto found = leases_->by_view.find(leaf_.name);
     if (found == leases_->by_view.end()) return nullptr;
     const Leases::Lease& lease = found->second;
-    const bool needs_redaction = is_restricted_ && !lease.rows->warning.empty();
+    const bool needs_redaction = is_restricted_ && !lease.rows->warnings.empty();
     return now < lease.until && lease.catalog_version == catalog_version_ && !needs_redaction ? lease.rows : nullptr;
   }
 
@@ -76,7 +76,7 @@ class ServedViews::Read final : public DirectRead {
     if (!read_rows(served, rows)) return std::nullopt;
     while (rows.finish() == streams::Step::kMoreOutput) {
     }
-    ResultChunk result{.columns = rows.schema(), .is_last = true, .warning = served.warning};
+    ResultChunk result{.columns = rows.schema(), .is_last = true, .warnings = served.warnings};
     size_t bytes = 0;
     while (std::optional<columnar::Batch> batch = rows.ready().take()) {
       bytes += streams::memory_bytes(*batch) + batch->rows;
@@ -114,9 +114,9 @@ class ServedViews::Read final : public DirectRead {
       co_return nullptr;
     const Pin rows = owner_.current_rows(*view);
     add_lease(rows);
-    if (!is_restricted_ || rows->warning.empty()) co_return rows;
-    std::string warning = co_await owner_.warnings_.text(std::vector(1, owner_.warnings_.subject(leaf_.name)), &caller_);
-    co_return std::make_shared<const ServedRows>(rows->snapshot, std::move(warning));
+    if (!is_restricted_ || rows->warnings.empty()) co_return rows;
+    Warnings warnings = co_await owner_.warnings_.all(std::vector(1, owner_.warnings_.subject(leaf_.name)), &caller_);
+    co_return std::make_shared<const ServedRows>(rows->snapshot, std::move(warnings));
   }
 
   void add_lease(const Pin& rows) const {
@@ -137,8 +137,8 @@ class ServedViews::Read final : public DirectRead {
     std::erase_if(subjects, [](const WarningSubject& subject) {
       return subject.connectors.empty() && subject.status.input_warnings.empty();
     });
-    std::string warning = co_await owner_.warnings_.text(std::move(subjects), &caller_);
-    co_return std::make_shared<const ServedRows>(std::move(cached.front().rows), std::move(warning));
+    Warnings warnings = co_await owner_.warnings_.all(std::move(subjects), &caller_);
+    co_return std::make_shared<const ServedRows>(std::move(cached.front().rows), std::move(warnings));
   }
 
   ServedViews& owner_;
@@ -189,9 +189,7 @@ std::shared_ptr<const DirectRead> ServedViews::direct_read(const PreparedQueries
 }
 
 DirectRead::Pin ServedViews::current_rows(const streams::View& view) const {
-  std::string warning;
-  for (const std::string& line : view_warnings(warnings_.subject(view.name()), true)) append_warning(warning, line);
-  return std::make_shared<const ServedRows>(view.pin(), std::move(warning));
+  return std::make_shared<const ServedRows>(view.pin(), view_warnings(warnings_.subject(view.name()), true));
 }
 
 void ServedViews::on_change(const RunningJob* published) {

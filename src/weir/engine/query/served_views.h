@@ -20,7 +20,7 @@ namespace weir::engine {
 
 struct ServedRows {
   std::shared_ptr<const streams::ViewSnapshot> snapshot;
-  std::string warning;
+  Warnings warnings;
 };
 
 class ServedViews final : private ChangeListener {

@@ -275,11 +275,11 @@ Result<void> Subscription::follow_view(Input& input) {
 Task<void> Subscription::update_warning() {
   const ObjectWarnings warnings(context_, store_, privileges_, deployment_);
   std::vector<WarningSubject> subjects;
-  std::string text;
+  Warnings found;
   for (Input& input : inputs_) {
     const std::string problem = deployment_->job_health(store_.objects().entry(input.name)->serving_job()).problem;
     if (!std::exchange(input.is_outdated, !problem.empty()) && !problem.empty())
-      append_warning(text, warning_line(fmt::format("changes of view \"{}\" may be delayed, because {}", input.name, problem)));
+      append_warning(found, warning_line(fmt::format("changes of view \"{}\" may be delayed, because {}", input.name, problem)));
     if (problem.empty()) subjects.push_back(warnings.subject(input.name));
   }
   for (const sql::ObjectPtr& source : sources_) {
@@ -300,9 +300,9 @@ Task<void> Subscription::update_warning() {
     }
   }
   if (!std::ranges::includes(std::exchange(warned_, current), current))
-    append_warning(text, co_await warnings.text(std::move(subjects), &queries_.caller));
-  if (text.empty()) co_return;
-  warning_ = std::move(text);
+    append_warnings(found, co_await warnings.all(std::move(subjects), &queries_.caller));
+  if (found.empty()) co_return;
+  warnings_ = std::move(found);
   changed_.notify_all();
 }
 
@@ -351,13 +351,13 @@ Task<Result<ResultChunk>> Subscription::fetch(Deadline deadline) {
   (void)co_await has_started_.wait(executor, statement().has_snapshot ? deadline : Deadline::never());
   (void)co_await fetching_.acquire(executor);
   const runtime::HeldPermit only_fetch(fetching_);
-  ResultChunk found{.columns = columns_, .batches = {}, .warning = {}, .progress = {}};
+  ResultChunk found{.columns = columns_, .batches = {}, .warnings = {}, .progress = {}};
   const MonoTime until = executor.now() + kSubscriberGatherTime;
   size_t bytes = 0;
   while (bytes < std::min<uint64_t>(kFetchedBytesMax, control_.bytes_max() / 8)) {
     WEIR_CO_CHECK(control_.check());
-    if (!warning_.empty() && found.batches.empty()) {  // it comes without rows
-      found.warning = std::exchange(warning_, {});
+    if (!warnings_.empty() && found.batches.empty()) {  // it comes without rows
+      found.warnings = std::exchange(warnings_, {});
       break;
     }
     if (!ready_.empty()) {

@@ -109,7 +109,7 @@ class Subscription final : public RowStream {
   uint64_t changed_epoch_ = 0;                 // the last that the client gets; a new owner may repeat epoch numbers
   streams::ViewSnapshotPtr remembered_;        // the last rows of a view whose job is reopened from its topic
   std::set<std::string> warned_;               // the current warnings, without their details and numbers
-  std::string warning_;                        // not fetched yet
+  Warnings warnings_;                          // not fetched yet
 
   std::deque<columnar::Batch> ready_;
   std::optional<PendingEpoch> current_;  // used only by compute()

@@ -97,7 +97,7 @@ Task<std::vector<Result<ViewRows>>> QueryService::read_all(std::vector<Engine::R
     Result<ViewRows> rows = co_await read_snapshot(&queries[i], std::move(pins[i]));
     if (rows) {
       rows->frontier = std::move(subjects[i].status.frontier);
-      for (const std::string& line : warnings[i]) append_warning(rows->warning, line);
+      append_warnings(rows->warnings, warnings[i]);
     }
     found.push_back(std::move(rows));
   }
@@ -112,7 +112,7 @@ Task<std::vector<Result<ViewRows>>> QueryService::read_all(std::vector<Engine::R
 }
 
 Task<Result<ViewRows>> QueryService::take_values(QueryRun* query, QueryControl* control) {
-  ViewRows found{.schema = *query->schema(), .key = {}, .rows = {}, .frontier = {}, .warning = query->warning()};
+  ViewRows found{.schema = *query->schema(), .key = {}, .rows = {}, .frontier = {}, .warnings = query->warnings()};
   ReadyRows ready = query->take_all();
   uint64_t bytes = control->result_bytes();
   const auto next = [&] {

@@ -121,7 +121,7 @@ columnar::Schema job_columns() {
 }
 
 ViewRows job_rows(const JobSummaries& summaries) {
-  ViewRows found{.schema = job_columns(), .key = {}, .rows = {}, .frontier = {}, .warning = summaries.warning};
+  ViewRows found{.schema = job_columns(), .key = {}, .rows = {}, .frontier = {}, .warnings = summaries.warnings};
   for (SampledRow& sampled : sample_jobs(summaries).rows) {
     std::vector<columnar::Value>& row = found.rows.emplace_back();
     for (SampledRow::Cell& cell : sampled.cells) row.push_back({found.schema.fields[row.size()].type, std::move(cell)});

@@ -222,22 +222,21 @@ Task<std::vector<std::vector<std::string>>> ObjectWarnings::lines(std::vector<Wa
   co_return found;
 }
 
-Task<std::string> ObjectWarnings::text(std::vector<WarningSubject> subjects, const auth::Caller* caller) const {
+Task<Warnings> ObjectWarnings::all(std::vector<WarningSubject> subjects, const auth::Caller* caller) const {
   const std::vector<std::vector<std::string>> found = co_await lines(std::move(subjects), caller);
-  std::string warning;
-  for (const std::vector<std::string>& of_one : found) {
-    for (const std::string& line : of_one) append_warning(warning, line);
-  }
-  co_return warning;
+  Warnings warnings;
+  for (const Warnings& of_one : found) append_warnings(warnings, of_one);
+  co_return warnings;
 }
 
-Task<std::string> ObjectWarnings::text_for(const sql::TextResult* shown, const auth::Caller* caller) const {
+Task<Warnings> ObjectWarnings::all_for(const sql::TextResult* shown, const auth::Caller* caller) const {
   std::vector<WarningSubject> subjects;
   if (!shown->object_name.empty()) subjects.push_back(subject(shown->object_name));
   for (const std::string& name : shown->listed) subjects.push_back(subject(name));
-  std::string warning = deployment_->catalog_warning();
-  append_warning(warning, co_await text(std::move(subjects), caller));
-  co_return warning;
+  Warnings warnings = as_warnings(deployment_->catalog_warning());
+  const Warnings of_objects = co_await all(std::move(subjects), caller);
+  append_warnings(warnings, of_objects);
+  co_return warnings;
 }
 
 }  // namespace weir::engine

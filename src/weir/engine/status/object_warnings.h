@@ -25,10 +25,10 @@ class ObjectWarnings {
   WarningSubject subject(std::string_view name) const;
   // The warnings about each of `subjects`.
   Task<std::vector<std::vector<std::string>>> lines(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
-  // All warnings, one per line.
-  Task<std::string> text(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
+  // The same, as one list.
+  Task<Warnings> all(std::vector<WarningSubject> subjects, const auth::Caller* caller) const;
   // The warnings about the objects that a SHOW statement shows or lists.
-  Task<std::string> text_for(const sql::TextResult* shown, const auth::Caller* caller) const;
+  Task<Warnings> all_for(const sql::TextResult* shown, const auth::Caller* caller) const;
 
  private:
   const EngineContext& context_;

@@ -97,7 +97,7 @@ Result<void> encode_copied(const sql::InsertRows& insert, TableEncoding& encodin
 
 }  // namespace
 
-Task<Result<uint64_t>> write_copied(EngineContext* context, const CopyInput* copy, QueryControl* control, std::string* warning) {
+Task<Result<uint64_t>> write_copied(EngineContext* context, const CopyInput* copy, QueryControl* control, Warnings* warnings) {
   uint64_t count = 0;
   size_t bytes = 0;
   for (const CopyInput::Records& records : copy->records) {
@@ -126,7 +126,8 @@ Task<Result<uint64_t>> write_copied(EngineContext* context, const CopyInput* cop
   co_await transaction.close();
   if (!done) co_return fail(done.error().within(is_undecided ? "either all rows or none were written" : "no rows were written"));
   const bool is_visible = co_await wait_for_markers(context, topic);
-  if (!is_visible) *warning = "the rows are stored, but queries see them only once earlier transactions on the table's topic end";
+  if (!is_visible)
+    *warnings = {"the rows are stored, but queries see them only once earlier transactions on the table's topic end"};
   co_return count;
 }
 

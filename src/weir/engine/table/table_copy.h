@@ -9,6 +9,7 @@
 #include "weir/engine/copy_input.h"
 #include "weir/engine/query_control.h"
 #include "weir/engine/table/table_records.h"
+#include "weir/engine/warnings.h"
 
 namespace weir::engine {
 
@@ -17,6 +18,6 @@ namespace weir::engine {
 Task<Result<void>> add_copied(EngineContext* context, const sql::InsertRows* insert, sql::ObjectPtr table,
                               streams::SourceDefinition definition, CopyInput* copy, QueryControl* control);
 // Writes all rows or none, and returns their number.
-Task<Result<uint64_t>> write_copied(EngineContext* context, const CopyInput* copy, QueryControl* control, std::string* warning);
+Task<Result<uint64_t>> write_copied(EngineContext* context, const CopyInput* copy, QueryControl* control, Warnings* warnings);
 
 }  // namespace weir::engine

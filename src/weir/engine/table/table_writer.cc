@@ -74,7 +74,7 @@ struct TableWriter::Write {
   uint64_t stored = 0;
   std::map<PartitionIndex, Offset> ends = {};
   std::vector<std::vector<columnar::Value>> returned = {};
-  std::string warning = {};
+  Warnings warnings = {};
 };
 
 std::shared_ptr<TableWriter::Topic> TableWriter::topic_named(const std::string& name) {
@@ -147,9 +147,9 @@ Task<Result<StatementResult>> TableWriter::write_rows(const sql::Prepared* prepa
   std::string tag = insert->kind == Kind::kInsert ? "INSERT 0" : insert->kind == Kind::kCreate ? "SELECT" : prepared->tag;
   if (tag != "TRUNCATE TABLE") tag += fmt::format(" {}", write.stored);
   if (insert->returning.empty())
-    co_return StatementResult{.tag = std::move(tag), .text = "", .warning = std::move(write.warning)};
+    co_return StatementResult{.tag = std::move(tag), .text = "", .warnings = std::move(write.warnings)};
   co_return StatementResult{std::move(tag), "",
-                            ViewRows{insert->returned_columns, {}, std::move(write.returned), {}, write.warning}};
+                            ViewRows{insert->returned_columns, {}, std::move(write.returned), {}, write.warnings}};
 }
 
 Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRows& insert) const {
@@ -177,7 +177,7 @@ Task<Result<void>> TableWriter::write_locked(Write* write, Topic* topic) {
     WEIR_ASSERT(write->permits == kInsertsMax, write->permits);
     WEIR_CO_CHECK(definition_of(insert));
     WEIR_CO_TRY(write->stored,
-                co_await write_copied(&context_, write->queries->request->copy.get(), write->control, &write->warning));
+                co_await write_copied(&context_, write->queries->request->copy.get(), write->control, &write->warnings));
     co_return Result<void>();
   }
   WEIR_CO_TRY(std::vector<RowRecord> records, co_await records_of(write));
@@ -228,7 +228,7 @@ Task<Result<void>> TableWriter::change_rows(Write* write, Topic* topic) {
     WEIR_CO_CHECK(co_await write->lock(&executor, topic, kInsertsMax));
   }
   if (!is_safe) {
-    append_warning(write->warning,
+    append_warning(write->warnings,
                    fmt::format("a concurrent change of a row may have been overwritten: table \"{}\" received other records "
                                "during the statement, and only brokers of Weir 0.4 or later check them",
                                name));
@@ -253,7 +253,7 @@ Task<Result<std::vector<RowRecord>>> TableWriter::records_of(Write* write) {
     const auto append = [&](const columnar::Batch& found) {
       return update ? update->add(found) : append_row_records(*insert, encoding, found, records, failed);
     };
-    WEIR_CO_TRY(write->warning, co_await select_runner_.stream_rows(&*insert->query, write->queries, control, append));
+    WEIR_CO_TRY(write->warnings, co_await select_runner_.stream_rows(&*insert->query, write->queries, control, append));
     if (update) {
       WEIR_CO_TRY(records, co_await update->finish());
     }

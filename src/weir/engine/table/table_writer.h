@@ -27,8 +27,8 @@ class SelectRunner {
   // A callback that receives rows and returns the number of bytes that it retains for them.
   using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
   // Passes all rows to `consume`, and returns the query's warning.
-  virtual Task<Result<std::string>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
-                                                QueryControl* control, Consumer consume) = 0;
+  virtual Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
+                                             QueryControl* control, Consumer consume) = 0;
 
  protected:
   ~SelectRunner() = default;

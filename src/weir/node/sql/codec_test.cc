@@ -18,7 +18,7 @@ ReadViews::Response sample_views() {
       {{rows.schema.fields[0].type, columnar::Numeric::of(-1999, 2)}, {rows.schema.fields[1].type, std::string("a\0b", 3)}},
       {{rows.schema.fields[0].type, {}}, {rows.schema.fields[1].type, std::string()}}};
   rows.frontier.epoch = UINT64_MAX;
-  rows.warning = "incomplete";
+  rows.warnings = {"incomplete"};
   const Error error = Error(ErrorCode::kNotFound, "no such view")
                           .with(SqlState::kUndefinedTable)
                           .with(SqlDetail{.summary = "summary", .hint = "hint", .position = 7});
@@ -38,7 +38,7 @@ TEST(SqlLinkCodec, values_and_errors_arrive_unchanged) {
   EXPECT_FALSE(rows.rows.at(1).at(1).is_null());
   EXPECT_EQ(rows.frontier.epoch, UINT64_MAX);
   EXPECT_EQ(rows.frontier.watermark, streams::kNoTime);
-  EXPECT_EQ(rows.warning, "incomplete");
+  EXPECT_EQ(rows.warnings, engine::Warnings{"incomplete"});
   const Error& error = views->back().error();
   EXPECT_EQ(error.describe(), Error(ErrorCode::kNotFound, "no such view").describe());
   EXPECT_EQ(error.sql_state(), SqlState::kUndefinedTable);

@@ -64,7 +64,8 @@ class SqlGroupSim : public testing::Test {
     const std::shared_ptr<Question> question = send(member, sql);
     ASSERT_TRUE(world_.run_until_true([&] { return question->answer.has_value(); }, 120s)) << sql;
     ASSERT_TRUE(*question->answer) << sql << ": " << lines_of(*question).front();
-    EXPECT_THAT((*question->answer)->back().warning, testing::Not(testing::HasSubstr("SHOW JOBS"))) << sql;
+    EXPECT_THAT(engine::warnings_text((*question->answer)->back().warnings), testing::Not(testing::HasSubstr("SHOW JOBS")))
+        << sql;
   }
   std::shared_ptr<Question> send(size_t member, std::string sql) {
     auto question = std::make_shared<Question>(Question{std::move(sql), {}});

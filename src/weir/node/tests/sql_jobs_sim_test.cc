@@ -96,7 +96,8 @@ TEST_F(SqlJobsSim, an_alert_does_not_see_the_history_of_a_view) {
     execute("INSERT INTO sales VALUES ('north', 10)");
     world_.run_for(3s);
   }
-  EXPECT_THAT(execute("CREATE ALERT seen AS SELECT total FROM totals KEY (total)").warning, HasSubstr("successive states"));
+  EXPECT_THAT(engine::warnings_text(execute("CREATE ALERT seen AS SELECT total FROM totals KEY (total)").warnings),
+              HasSubstr("successive states"));
   world_.run_for(10s);
   EXPECT_EQ(firings_of("seen").size(), 1U);
 }
@@ -135,23 +136,24 @@ TEST_F(SqlJobsSim, an_unused_column_keeps_the_state) {
   execute("INSERT INTO shops VALUES ('north', 'Oslo'); INSERT INTO sales VALUES ('north', 100)");
   expect_soon("SELECT * FROM totals", {"Oslo|100"});
   delete_all_records("sales");
-  EXPECT_THAT(load(file("note text,", "sum")).warning, Not(HasSubstr("rebuilding")));
+  EXPECT_THAT(engine::warnings_text(load(file("note text,", "sum")).warnings), Not(HasSubstr("rebuilding")));
   restart();
   execute("INSERT INTO shops VALUES ('moved', 'north', 'Bergen'); INSERT INTO sales VALUES ('x', 'north', 1)");
   expect_soon("SELECT * FROM totals", {"Bergen|101"});
 
   const engine::StatementResult preview = execute(file("note text,", "max"), {.unit = "file", .dry_run = true});
-  EXPECT_THAT(preview.warning, HasSubstr("rebuilding materialized view \"totals\""));
+  EXPECT_THAT(engine::warnings_text(preview.warnings), HasSubstr("rebuilding materialized view \"totals\""));
   world_.run_for(2s);
   EXPECT_THAT(ask("SELECT * FROM totals"), ElementsAre("Bergen|101"));
-  EXPECT_THAT(load(file("note text,", "max")).warning, HasSubstr("rebuilding materialized view \"totals\""));
+  EXPECT_THAT(engine::warnings_text(load(file("note text,", "max")).warnings),
+              HasSubstr("rebuilding materialized view \"totals\""));
   expect_soon("SELECT * FROM totals", {"Bergen|1"});
 }
 
 // Property: an object that a unit no longer defines is named when it is dropped.
 TEST_F(SqlJobsSim, a_unit_names_what_it_drops) {
   load(fmt::format("{}{}", kSales, kTotals));
-  EXPECT_THAT(load(std::string(kSales)).warning, HasSubstr("dropping materialized view \"totals\""));
+  EXPECT_THAT(engine::warnings_text(load(std::string(kSales)).warnings), HasSubstr("dropping materialized view \"totals\""));
 }
 
 // Property: a paused view and its dependents keep their rows and report why they are stopped, the rest of their file continues,

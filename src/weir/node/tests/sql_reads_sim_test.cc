@@ -38,9 +38,8 @@ class SqlReadsSim : public SqlGroupSim {
   }
   std::string warning_of(size_t member, const std::string& sql) {
     const auto results = world_.run(*machines_[member], lives_[member]->engine.execute(sql, ""));
-    return !results               ? "!" + results.error().message()
-           : results->back().rows ? results->back().rows->warning
-                                  : results->back().warning;
+    if (!results) return "!" + results.error().message();
+    return engine::warnings_text(results->back().rows ? results->back().rows->warnings : results->back().warnings);
   }
   Lines ask_as(const std::string& user, const std::string& sql) {
     auth::Caller caller;
@@ -61,7 +60,7 @@ class SqlReadsSim : public SqlGroupSim {
   static void add_changes(const Result<engine::FetchedRows>& rows, Subscriber& subscriber) {
     ASSERT_TRUE(rows) << "member " << subscriber.member << ": " << rows.error().describe();
     subscriber.cursor = rows->cursor;
-    subscriber.warning += rows->warning;
+    subscriber.warning += engine::warnings_text(rows->warnings);
     for (const columnar::Batch& batch : rows->batches) {
       for (uint32_t row = 0; row < batch.rows; ++row) {
         const auto cell = [&](size_t column) { return columnar::text_of(batch.columns[column]->value(row)); };

@@ -101,9 +101,9 @@ class SqlRightsSim : public testing::Test {
                             std::string name) -> runtime::Task<std::string> {
       const auto results = co_await engine->execute(std::move(text), "", who);
       if (!results) co_return "!" + results.error().message();
-      std::string all = results->back().rows ? results->back().rows->warning : results->back().warning;
+      std::string all = engine::warnings_text(results->back().rows ? results->back().rows->warnings : results->back().warnings);
       const auto rows = co_await engine->read({.view = name, .equals = {}, .order = {}}, who);
-      all += "|" + (rows ? rows->warning : "!");
+      all += "|" + (rows ? engine::warnings_text(rows->warnings) : "!");
       const std::vector<engine::ObjectStatus> objects = co_await engine->objects_for(who);
       for (const engine::ObjectStatus& one : objects) {
         if (one.name == name) all += fmt::format("|{}", fmt::join(one.warnings, "\n"));

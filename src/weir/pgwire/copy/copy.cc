@@ -46,8 +46,8 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   for (;;) {
     while (rows.awaits_changes()) {
       WEIR_CO_CHECK(co_await connection_.send());
-      WEIR_CO_TRY(const std::string warning, co_await rows.await_changes());
-      warn(warning);
+      WEIR_CO_TRY(const engine::Warnings warnings, co_await rows.await_changes());
+      warn(warnings);
     }
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
     if (!has_row) break;
@@ -62,7 +62,7 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   }
   if (is_binary) out_.copy_data(header + "\xff\xff");
   out_.end_copy();
-  warn(rows.warning());
+  warn(rows.warnings());
   out_.command_complete(fmt::format("COPY {}", rows.count()));
   co_return Result<void>();
 }
@@ -132,7 +132,7 @@ Task<Result<Session::Outcome>> Session::copy_in(std::string_view text, CopyOptio
   for (const std::string& note : reader.notes()) warn(note);
   if (!passed) co_return fail(passed.error());
   if (!input->records.empty()) transaction_.record_change();
-  co_return Outcome{.tag = std::move(passed->tag), .warning = std::move(passed->warning)};
+  co_return Outcome{.tag = std::move(passed->tag), .warnings = std::move(passed->warnings)};
 }
 
 }  // namespace weir::pgwire
