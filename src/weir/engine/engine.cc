@@ -191,7 +191,7 @@ void copy_warnings_to_connector(ObjectStatus& status) {
 }
 
 // The last report of a job that runs nowhere says that it is running.
-void set_object_placement(const Deployment& deployment, const ObjectEntry& entry, ObjectStatus& status) {
+void set_object_placement(const DeploymentStatus& deployment, const ObjectEntry& entry, ObjectStatus& status) {
   const bool is_source = has_source_connector(&entry);
   if (!is_source && entry.job == 0) return;
   const JobHealth health = is_source ? deployment.source_health(entry.name) : deployment.job_health(entry.serving_job());

@@ -3,13 +3,13 @@
 #include <fmt/core.h>
 
 #include "weir/engine/connector/sink_loop.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_status.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/streams/sink/connector_sink_definition.h"
 
 namespace weir::engine {
 
-std::optional<connect::Status> connector_status(const Deployment& deployment, std::string_view name) {
+std::optional<connect::Status> connector_status(const DeploymentStatus& deployment, std::string_view name) {
   const ObjectReport* const remote = deployment.remote_report(name);
   const RunningJob* const job = deployment.serving(name);
   std::optional<connect::Status> reported = remote == nullptr ? std::nullopt : remote->connector;

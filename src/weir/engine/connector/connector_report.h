@@ -12,10 +12,10 @@
 
 namespace weir::engine {
 
-class Deployment;
+class DeploymentStatus;
 
 // Nullopt unless `name` is a source or a sink with a connector.
-std::optional<connect::Status> connector_status(const Deployment& deployment, std::string_view name);
+std::optional<connect::Status> connector_status(const DeploymentStatus& deployment, std::string_view name);
 
 columnar::Schema connector_columns();
 std::vector<columnar::Value> connector_row(const std::string& name, const std::string& kind, const connect::Status& status);

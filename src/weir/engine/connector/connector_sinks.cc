@@ -17,7 +17,7 @@ namespace {
 
 constexpr Duration kSinkFlushPoll = 10ms;
 
-bool awaits_first_commit(const Deployment& deployment, std::string_view sink) {
+bool awaits_first_commit(const DeploymentStatus& deployment, std::string_view sink) {
   const RunningJob* const job = deployment.serving(sink);
   const connect::ConnectorSinkWriter* const writer = job == nullptr ? nullptr : job->connector_writer(sink);
   if (writer != nullptr) return writer->sink().outbox().is_new();
@@ -48,7 +48,7 @@ std::string late_start_warning(const DataflowDefinition& sink) {
 
 }  // namespace
 
-Task<Result<void>> check_connector_sinks(EngineContext* context, const Deployment* deployment, std::string_view sql,
+Task<Result<void>> check_connector_sinks(EngineContext* context, const DeploymentStatus* deployment, std::string_view sql,
                                          const std::vector<sql::Prepared>* prepared, const ChangePlan* plan, bool is_restricted,
                                          std::vector<StatementResult>* results) {
   using Action = ObjectChange::Action;

@@ -5,7 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/catalog/change_plan.h"
+#include "weir/engine/job/deployment_status.h"
 
 namespace weir::engine {
 
@@ -16,7 +17,7 @@ inline constexpr Duration kSinkFlushTimeMax = 20s;
 // of `prepared`, and receives the warnings. A target that is unavailable causes a warning, not an error, and so does any
 // problem of a sink that is rebuilt only because its input changes. The warning about such a sink omits its target and the reason
 // if the caller `is_restricted`.
-Task<Result<void>> check_connector_sinks(EngineContext* context, const Deployment* deployment, std::string_view sql,
+Task<Result<void>> check_connector_sinks(EngineContext* context, const DeploymentStatus* deployment, std::string_view sql,
                                          const std::vector<sql::Prepared>* prepared, const ChangePlan* plan, bool is_restricted,
                                          std::vector<StatementResult>* results);
 

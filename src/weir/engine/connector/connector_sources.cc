@@ -71,7 +71,7 @@ std::map<std::string, sql::ObjectPtr> changed_connector_sources(const Objects& b
 
 }  // namespace
 
-Task<Result<sql::Resolution>> resolve_connector_source(EngineContext* context, const Deployment* deployment,
+Task<Result<sql::Resolution>> resolve_connector_source(EngineContext* context, const DeploymentStatus* deployment,
                                                        sql::ResolveRequest* request, client::Patience patience) {
   const streams::ConnectorOptions& options = *request->connector;
   const sql::ObjectPtr old = connector_source_in(deployment->objects(), request->object);

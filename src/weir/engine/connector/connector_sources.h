@@ -11,7 +11,7 @@
 namespace weir::engine {
 
 // Validates the options, and asks the connector for its tables. Moves `request->at` to an invalid option.
-Task<Result<sql::Resolution>> resolve_connector_source(EngineContext* context, const Deployment* deployment,
+Task<Result<sql::Resolution>> resolve_connector_source(EngineContext* context, const DeploymentStatus* deployment,
                                                        sql::ResolveRequest* request, client::Patience patience);
 // Changes nothing but the results.
 Task<Result<void>> check_connector_sources(EngineContext* context, const ObjectStore* store, DdlChange change);

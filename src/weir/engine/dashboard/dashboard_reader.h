@@ -14,7 +14,7 @@ namespace weir::engine {
 
 class DashboardReader {
  public:
-  DashboardReader(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+  DashboardReader(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment,
                   QueryService& queries)
       : context_(context), store_(store), privileges_(privileges), deployment_(deployment), queries_(queries) {}
 
@@ -36,7 +36,7 @@ class DashboardReader {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
   QueryService& queries_;
 };
 

@@ -14,7 +14,7 @@ namespace weir::engine {
 class PanelRecords {
  public:
   // `queries` is the prepared query of `panel`.
-  PanelRecords(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+  PanelRecords(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentStatus deployment,
                QueryService& service, PreparedQueries queries, sql::PreparedPanel panel)
       : context_(context),
         store_(store),

@@ -96,7 +96,7 @@ Result<void> check_replaced_version(const std::string& version, const std::vecto
 }
 
 // The warning for a statement that replaces a sink whose keys cannot be deleted from the topic. Empty otherwise.
-std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const Deployment& deployment) {
+std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& plan, const DeploymentStatus& deployment) {
   const auto* const create = std::get_if<sql::CreateSink>(&prepared.what);
   if (create == nullptr) return "";
   const std::string& name = create->sink.name;

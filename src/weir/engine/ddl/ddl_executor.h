@@ -12,6 +12,7 @@
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/ddl/statement_resolver.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/job/job_supervisor.h"
 #include "weir/engine/table/table_retention.h"
 #include "weir/runtime/semaphore.h"

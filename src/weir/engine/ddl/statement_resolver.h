@@ -11,17 +11,17 @@
 #include <vector>
 
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/sql/resolution.h"
 
 namespace weir::engine {
 
 class StatementResolver {
  public:
-  StatementResolver(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+  StatementResolver(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment)
       : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
 
-  // Like Deployment::prepare(). `catalog->resolutions()` is not null, and receives the resolutions.
+  // Like DeploymentReads::prepare(). `catalog->resolutions()` is not null, and receives the resolutions.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
                                                    const Request* request);
 
@@ -31,7 +31,7 @@ class StatementResolver {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
 };
 
 }  // namespace weir::engine

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "weir/engine/catalog/privileges.h"
+#include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/failover/job_reports.h"
 
 namespace weir::engine {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_status.h"
 
 namespace weir::engine {
 

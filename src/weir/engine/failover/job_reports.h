@@ -36,7 +36,7 @@ class JobReports {
   const JobReport* find(std::string_view workload, std::string_view member) const { return topic_.report(workload, member); }
   // Whether the reports may be outdated, because their topic cannot be read.
   bool is_unavailable() const { return topic_.is_unavailable(); }
-  // These three are described in job/deployment.h.
+  // These three are described in job/deployment_status.h.
   const ObjectReport* published(uint64_t job, std::string_view name) const;
   std::optional<connect::Status> source_status(std::string_view name) const;
   Task<const JobSpec*> request_report(uint64_t job, runtime::StopToken stop);

@@ -5,6 +5,7 @@
 #include "weir/engine/failover/awaited_change.h"
 #include "weir/engine/failover/failover.h"
 #include "weir/engine/failover/job_health.h"
+#include "weir/engine/job/deployment.h"
 
 namespace weir::engine {
 

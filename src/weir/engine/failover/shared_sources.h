@@ -31,7 +31,7 @@ class SharedSources {
   void update();
   Task<void> close();
 
-  // See Deployment::source_status(). `known` is what the owner has published.
+  // See DeploymentStatus::source_status(). `known` is what the owner has published.
   std::optional<connect::Status> status(std::string_view name, std::optional<connect::Status> known) const;
 
  private:

@@ -8,7 +8,7 @@
 
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_status.h"
 #include "weir/engine/statement_result.h"
 #include "weir/sql/prepare.h"
 
@@ -16,7 +16,7 @@ namespace weir::engine {
 
 struct ResumeContext {
   EngineContext& engine;
-  const Deployment& deployment;
+  const DeploymentStatus& deployment;
   Privileges& privileges;
   const auth::Caller* caller;
 };

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "weir/engine/catalog/privileges.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/local/cluster_catalog.h"
 #include "weir/engine/local/local_sources.h"
 

@@ -8,7 +8,7 @@
 
 #include "weir/alert/delivery/sender.h"
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/request.h"
 
 namespace weir::engine {
@@ -19,7 +19,7 @@ class AlertTester {
  public:
   static constexpr size_t kRememberedMax = 100;
 
-  AlertTester(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+  AlertTester(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment)
       : context_(context),
         store_(store),
         privileges_(privileges),
@@ -41,7 +41,7 @@ class AlertTester {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
   alert::Sender sender_;
   std::vector<Remembered> tests_;  // oldest first
 };

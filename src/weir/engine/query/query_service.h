@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/query/cursor.h"
 #include "weir/engine/query/served_views.h"
 #include "weir/engine/query/subscription.h"
@@ -24,7 +24,7 @@ bool is_job_statement(const sql::Prepared& statement);
 
 class QueryService final : private SelectRunner {
  public:
-  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment)
       : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
 
   // The result has no statements if the text is DDL. Errors: 0A000 if the text mixes queries and DDL. Also propagates errors from
@@ -107,7 +107,7 @@ class QueryService final : private SelectRunner {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
   SystemViews& system_views_ = deployment_->jobs().system_views();
   ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
   TopicColumns topic_columns_{context_};

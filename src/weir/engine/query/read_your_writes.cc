@@ -53,7 +53,7 @@ Task<Result<void>> wait_until_stable(EngineContext* context, std::string topic, 
 
 }  // namespace
 
-Task<Result<void>> wait_for_own_writes(EngineContext* context, CurrentDeployment deployment, const Request* request,
+Task<Result<void>> wait_for_own_writes(EngineContext* context, CurrentReads deployment, const Request* request,
                                        const std::vector<std::string>* relations, QueryControl* control) {
   const auto setting = request->session.settings.find(kReadYourWrites);
   if (request->own_writes == nullptr || setting == request->session.settings.end() || setting->second != "on")

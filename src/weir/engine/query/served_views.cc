@@ -156,7 +156,7 @@ class ServedViews::Read final : public DirectRead {
   const uint64_t catalog_version_;
 };
 
-ServedViews::ServedViews(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+ServedViews::ServedViews(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment,
                          TableCaches& caches)
     : context_(context),
       store_(store),

@@ -27,7 +27,7 @@ class ServedViews final : private ChangeListener {
  public:
   static constexpr Duration kLeaseTime = 200ms;
 
-  ServedViews(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+  ServedViews(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment,
               TableCaches& caches);
   ServedViews(const ServedViews&) = delete;
   ServedViews& operator=(const ServedViews&) = delete;
@@ -47,7 +47,7 @@ class ServedViews final : private ChangeListener {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
   TableCaches& caches_;
   const ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
   const std::shared_ptr<Leases> leases_;

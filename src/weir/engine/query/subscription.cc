@@ -62,7 +62,7 @@ void Subscription::Input::on_view_closed() {
   closed_epoch = std::exchange(view, nullptr)->changed_epoch();
 }
 
-Subscription::Subscription(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+Subscription::Subscription(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment,
                            PreparedQueries queries)
     : context_(context),
       store_(store),

@@ -37,7 +37,7 @@ class Subscription final : public RowStream {
   static constexpr uint64_t kBacklogBytesMax = uint64_t{64} << 20;
 
   // `queries` holds exactly one SUBSCRIBE, which was planned with the current catalog.
-  Subscription(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment,
+  Subscription(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment,
                PreparedQueries queries);
 
   bool needs_job() const { return statement().view.empty(); }
@@ -94,7 +94,7 @@ class Subscription final : public RowStream {
   EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
   const PreparedQueries queries_;
   const columnar::SchemaPtr columns_;
   QueryDependencies dependencies_;

@@ -10,8 +10,8 @@
 namespace weir::engine {
 namespace {
 
-Task<Result<void>> wait_for_view(EngineContext* context, CurrentDeployment deployment, std::string name,
-                                 columnar::SchemaPtr columns, QueryControl* control) {
+Task<Result<void>> wait_for_view(EngineContext* context, CurrentReads deployment, std::string name, columnar::SchemaPtr columns,
+                                 QueryControl* control) {
   const Deadline patience = Deadline::at(context->env.executor.now() + kShortLoadTimeMax);
   for (;;) {
     deployment->keep_loaded(name);
@@ -52,12 +52,12 @@ Result<void> check_as_planned(const streams::PlanNode& plan, std::string_view na
                   .with(SqlState::kUndefinedTable));
 }
 
-streams::View* serving_view(const Deployment& deployment, std::string_view name) {
+streams::View* serving_view(const DeploymentStatus& deployment, std::string_view name) {
   const RunningJob* const job = deployment.serving(name);
   return job == nullptr ? nullptr : job->view(name);
 }
 
-Task<void> prepare_views(EngineContext* context, CurrentDeployment deployment, std::vector<std::string> names,
+Task<void> prepare_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names,
                          runtime::StopToken stop) {
   for (const std::string& name : names) {
     const streams::View* const view = serving_view(*deployment, name);
@@ -72,7 +72,7 @@ Task<void> prepare_views(EngineContext* context, CurrentDeployment deployment, s
   }
 }
 
-Task<Result<void>> wait_for_views(EngineContext* context, CurrentDeployment deployment, const streams::PlanNode* plan,
+Task<Result<void>> wait_for_views(EngineContext* context, CurrentReads deployment, const streams::PlanNode* plan,
                                   std::vector<std::string> names, bool pins, QueryControl* control) {
   const auto is_served = [&](const std::string& name) {
     const streams::View* const view = serving_view(*deployment, name);

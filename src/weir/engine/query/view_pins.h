@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/query_control.h"
 
 namespace weir::engine {
@@ -17,16 +17,16 @@ const streams::PlanNode* leaf_of(const streams::PlanNode& plan, std::string_view
 Result<void> check_as_planned(const streams::PlanNode& plan, std::string_view name, const sql::Catalog& catalog);
 
 // Null unless an open job of this process has the view. A co_await invalidates the pointer.
-streams::View* serving_view(const Deployment& deployment, std::string_view name);
+streams::View* serving_view(const DeploymentStatus& deployment, std::string_view name);
 
 // Makes View::pin() cheap for those of the views that are open.
-Task<void> prepare_views(EngineContext* context, CurrentDeployment deployment, std::vector<std::string> names,
+Task<void> prepare_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names,
                          runtime::StopToken stop);
 
 // Waits while the job of one of these inputs of `plan` is reopened, and while a replacement with other columns is being built.
 // With `pins`, also prepares them. Until the next co_await, serving_view() then returns all of them.
 // Errors: kUnavailable; 55000; those of `control`.
-Task<Result<void>> wait_for_views(EngineContext* context, CurrentDeployment deployment, const streams::PlanNode* plan,
+Task<Result<void>> wait_for_views(EngineContext* context, CurrentReads deployment, const streams::PlanNode* plan,
                                   std::vector<std::string> names, bool pins, QueryControl* control);
 
 }  // namespace weir::engine

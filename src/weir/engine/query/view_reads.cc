@@ -11,7 +11,7 @@ namespace weir::engine {
 namespace {
 
 // `catalog` contains only the objects that are visible to the reader.
-Result<streams::ViewSnapshotPtr> pin_for_read(const Deployment& deployment, const Engine::ReadQuery& query,
+Result<streams::ViewSnapshotPtr> pin_for_read(const DeploymentReads& deployment, const Engine::ReadQuery& query,
                                               const sql::Catalog& catalog) {
   const sql::ObjectPtr object = catalog.find(query.view);
   if (object == nullptr) {

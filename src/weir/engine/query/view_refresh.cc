@@ -53,7 +53,7 @@ bool has_read_up_to(const EndOffsets& ends, const JobSpec& job, const streams::F
 }
 
 // Whether the view's rows at this process have reached `epoch`, or do so soon.
-Task<Result<bool>> wait_for_local_epoch(EngineContext* context, CurrentDeployment deployment, std::string name, uint64_t epoch,
+Task<Result<bool>> wait_for_local_epoch(EngineContext* context, CurrentReads deployment, std::string name, uint64_t epoch,
                                         QueryControl* control) {
   co_await deployment->load(std::vector(1, name), kLoadTimeMax, control->token());
   WEIR_CO_CHECK(control->check());
@@ -83,7 +83,7 @@ struct RefreshFailures {
 };
 
 // `is_read` also waits for the rows at this process. Returns false if the view has stopped.
-Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment deployment, std::string name, bool is_read,
+Task<Result<bool>> wait_until_current(EngineContext* context, CurrentReads deployment, std::string name, bool is_read,
                                       RefreshFailures* failures, QueryControl* control) {
   runtime::Executor& executor = context->env.executor;
   const DataflowDefinition* const dataflow = deployment->objects().dataflow(name);
@@ -143,7 +143,7 @@ Task<Result<bool>> wait_until_current(EngineContext* context, CurrentDeployment 
 
 }  // namespace
 
-Task<Result<void>> refresh_views(EngineContext* context, CurrentDeployment deployment, std::vector<std::string> names,
+Task<Result<void>> refresh_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names,
                                  QueryControl* control) {
   // Each view, with the member of `names` that reads it. Errors name only those.
   std::vector<std::pair<std::string, std::string>> views;

@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/query_control.h"
 
 namespace weir::engine {
 
 // Waits until the views among `names`, and those that they read, reflect every record that their topics have now.
 // Errors: 55000 if one is paused or has stopped.
-Task<Result<void>> refresh_views(EngineContext* context, CurrentDeployment deployment, std::vector<std::string> names,
+Task<Result<void>> refresh_views(EngineContext* context, CurrentReads deployment, std::vector<std::string> names,
                                  QueryControl* control);
 
 }  // namespace weir::engine

@@ -67,7 +67,7 @@ void set_related_panels(const sql::Catalog& catalog, const sql::Dashboard& dashb
   std::erase_if(alerts, [](const AlertPeriods& one) { return one.panels.empty(); });
 }
 
-void set_period_list(const Deployment& deployment, const PeriodQuery& query, AlertPeriods& result) {
+void set_period_list(const DeploymentReads& deployment, const PeriodQuery& query, AlertPeriods& result) {
   const RunningJob* const job = deployment.serving(result.alert);
   const alert::AlertDataflow* const dataflow = job == nullptr || !job->is_open() ? nullptr : job->alert(result.alert);
   if (const Result<void> loaded = deployment.check_loaded(result.alert); !loaded) {
@@ -81,8 +81,8 @@ void set_period_list(const Deployment& deployment, const PeriodQuery& query, Ale
 
 }  // namespace
 
-Task<Result<std::vector<AlertPeriods>>> read_alert_periods(CurrentDeployment deployment, Privileges* privileges,
-                                                           PeriodQuery query, auth::Caller caller) {
+Task<Result<std::vector<AlertPeriods>>> read_alert_periods(CurrentReads deployment, Privileges* privileges, PeriodQuery query,
+                                                           auth::Caller caller) {
   std::vector<std::string> names;
   std::vector<AlertPeriods> found;
   for (const ObjectEntry& entry : deployment->objects().file.objects) {

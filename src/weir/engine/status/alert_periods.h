@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/period_query.h"
 
 namespace weir::engine {
@@ -11,7 +11,7 @@ namespace weir::engine {
 class Privileges;
 
 // An alert that cannot be loaded does not fail the others. Errors: kNotFound if the caller cannot read such a dashboard.
-Task<Result<std::vector<AlertPeriods>>> read_alert_periods(CurrentDeployment deployment, Privileges* privileges,
-                                                           PeriodQuery query, auth::Caller caller);
+Task<Result<std::vector<AlertPeriods>>> read_alert_periods(CurrentReads deployment, Privileges* privileges, PeriodQuery query,
+                                                           auth::Caller caller);
 
 }  // namespace weir::engine

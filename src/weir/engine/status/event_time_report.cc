@@ -120,7 +120,7 @@ void explain_wait(Firing& firing, const streams::JobStatus& status, bool shows_s
   }
 }
 
-std::vector<Firing> listed_firings(const Deployment& deployment, const std::string& alert, size_t limit,
+std::vector<Firing> listed_firings(const DeploymentStatus& deployment, const std::string& alert, size_t limit,
                                    const alert::FiringFilter& filter, bool shows_sources) {
   const RunningJob* const job = deployment.serving(alert);
   const alert::AlertDataflow* const dataflow = job == nullptr ? nullptr : job->alert(alert);

@@ -6,7 +6,7 @@
 
 #include "weir/alert/firing/firing.h"
 #include "weir/alert/firing/firing_filter.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_status.h"
 
 namespace weir::engine {
 
@@ -18,7 +18,7 @@ void add_watermark_rows(const std::string& name, const streams::JobStatus& statu
 // Sets Firing::wait if the firing waits. `status` is that of its alert; no source is named unless `shows_sources`.
 void explain_wait(alert::Firing& firing, const streams::JobStatus& status, bool shows_sources);
 // The firings of a loaded alert, with their waits. Includes the entry for its waiting input if `filter` names that kind.
-std::vector<alert::Firing> listed_firings(const Deployment& deployment, const std::string& alert, size_t limit,
+std::vector<alert::Firing> listed_firings(const DeploymentStatus& deployment, const std::string& alert, size_t limit,
                                           const alert::FiringFilter& filter, bool shows_sources);
 
 // The columns and rows of SHOW WAITING FIRINGS.

@@ -33,7 +33,7 @@ void set_job_state(std::string_view state, JobSummary& summary) {
 }
 
 // For an object whose job runs. The reason names no view, because the reader may not be allowed to see it.
-void set_blocked_state(const Deployment& deployment, std::string_view name, const streams::JobStatus& status,
+void set_blocked_state(const DeploymentStatus& deployment, std::string_view name, const streams::JobStatus& status,
                        JobSummary& summary) {
   if (status.failure) summary.state = "stopped";
   if (!summary.reason.empty() || (!status.failure && !status.is_catching_up)) return;
@@ -45,7 +45,7 @@ void set_blocked_state(const Deployment& deployment, std::string_view name, cons
     summary.reason = "one of its objects is retrying after an error; see the warnings of its objects";
 }
 
-void set_job_progress(const Deployment& deployment, uint64_t id, JobSummary& summary) {
+void set_job_progress(const DeploymentStatus& deployment, uint64_t id, JobSummary& summary) {
   const RunningJob* const local = deployment.jobs().find(id);
   const bool is_current = summary.state.empty() || summary.state == "moving";
   bool is_lag_known = is_current;
@@ -74,7 +74,7 @@ void set_job_progress(const Deployment& deployment, uint64_t id, JobSummary& sum
 
 }  // namespace
 
-std::vector<JobSummary> summarize_jobs(const Deployment& deployment, std::map<uint64_t, JobSummary> by_number,
+std::vector<JobSummary> summarize_jobs(const DeploymentStatus& deployment, std::map<uint64_t, JobSummary> by_number,
                                        FunctionRef<void(uint64_t, JobSummary&)> add_placement) {
   for (const ObjectEntry& entry : deployment.objects().file.objects) {
     if (entry.job != 0) by_number[entry.job].objects.push_back(entry.name);
@@ -101,7 +101,7 @@ std::vector<JobSummary> summarize_jobs(const Deployment& deployment, std::map<ui
   return all;
 }
 
-Task<JobSummaries> visible_jobs(EngineContext* context, CurrentDeployment deployment, Privileges* privileges,
+Task<JobSummaries> visible_jobs(EngineContext* context, CurrentStatus deployment, Privileges* privileges,
                                 const auth::Caller* caller) {
   JobSummaries all = deployment->job_summaries();
   if (privileges->is_restricted(*caller)) {

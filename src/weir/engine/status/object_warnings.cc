@@ -18,7 +18,8 @@ namespace {
 
 constexpr Duration kUnreportedProducerDelay = 3s;  // follows every restart of a broker
 
-void add_placement_warnings(const Deployment& deployment, int64_t now_ms, const ObjectEntry& entry, WarningSubject& subject) {
+void add_placement_warnings(const DeploymentStatus& deployment, int64_t now_ms, const ObjectEntry& entry,
+                            WarningSubject& subject) {
   if (const std::string problem = entry.job == 0 ? "" : deployment.job_health(entry.serving_job()).problem; !problem.empty()) {
     const int64_t updated_ms = subject.status.frontier.now / 1000;
     const Duration age = (std::max<int64_t>(now_ms - updated_ms, 1) + 999) / 1000 * 1s;
@@ -37,7 +38,8 @@ void add_placement_warnings(const Deployment& deployment, int64_t now_ms, const 
 }
 
 // The sources with a connector that the object is, or reads directly or indirectly.
-std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const Deployment& deployment, std::string_view name) {
+std::vector<std::pair<std::string, connect::Status>> connector_inputs_of(const DeploymentStatus& deployment,
+                                                                         std::string_view name) {
   std::vector<std::pair<std::string, connect::Status>> inputs;
   if (!deployment.objects().has_connector_sources) return inputs;
   std::set<std::string_view> seen;
@@ -122,14 +124,14 @@ void add_watermark_warnings(const Objects& objects, Duration producer_delay, War
   }
 }
 
-void add_stopped_inputs(const Deployment& deployment, WarningSubject& subject) {
+void add_stopped_inputs(const DeploymentStatus& deployment, WarningSubject& subject) {
   if (subject.is_paused || (!subject.status.failure && !subject.status.is_catching_up)) return;
   for (const StoppedInput& input : stopped_inputs_of(deployment, subject.name))
     subject.status.input_warnings.push_back(
         {fmt::format("depends on a {} view", input.state), fmt::format("\"{}\"", input.view)});
 }
 
-void add_rebuild_warning(const Deployment& deployment, const ObjectEntry& entry, WarningSubject& subject) {
+void add_rebuild_warning(const DeploymentStatus& deployment, const ObjectEntry& entry, WarningSubject& subject) {
   if (!entry.previous) return;
   const RunningJob* const job = deployment.jobs().find(entry.job);
   const std::optional<Error> failure = job != nullptr ? job->status(entry.name).failure : std::nullopt;

@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "weir/engine/catalog/privileges.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_status.h"
 #include "weir/engine/view_warnings.h"
 
 namespace weir::engine {
 
 class ObjectWarnings {
  public:
-  ObjectWarnings(const EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentDeployment deployment)
+  ObjectWarnings(const EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentStatus deployment)
       : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
 
   // The current state of the object. Call it in the same step that reads the object's rows.
@@ -34,7 +34,7 @@ class ObjectWarnings {
   const EngineContext& context_;
   const ObjectStore& store_;
   Privileges& privileges_;
-  const CurrentDeployment deployment_;
+  const CurrentStatus deployment_;
 };
 
 }  // namespace weir::engine

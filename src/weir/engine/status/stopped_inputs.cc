@@ -5,7 +5,7 @@
 
 namespace weir::engine {
 
-std::vector<StoppedInput> stopped_inputs_of(const Deployment& deployment, std::string_view name) {
+std::vector<StoppedInput> stopped_inputs_of(const DeploymentStatus& deployment, std::string_view name) {
   const Objects& objects = deployment.objects();
   std::vector<StoppedInput> found;
   std::set<std::string_view> seen{name};

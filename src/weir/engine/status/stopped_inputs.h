@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_status.h"
 
 namespace weir::engine {
 
@@ -15,6 +15,6 @@ struct StoppedInput {
 };
 
 // The views at any level below the object that are paused or have failed, except those that only share the pause of another.
-std::vector<StoppedInput> stopped_inputs_of(const Deployment& deployment, std::string_view name);
+std::vector<StoppedInput> stopped_inputs_of(const DeploymentStatus& deployment, std::string_view name);
 
 }  // namespace weir::engine

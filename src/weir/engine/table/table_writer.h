@@ -13,7 +13,7 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/client/producer.h"
-#include "weir/engine/job/deployment.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/query_control.h"
 #include "weir/engine/table/table_caches.h"
@@ -36,7 +36,7 @@ class SelectRunner {
 
 class TableWriter {
  public:
-  TableWriter(EngineContext& context, CurrentDeployment deployment, TableCaches& caches, SelectRunner& select_runner)
+  TableWriter(EngineContext& context, CurrentReads deployment, TableCaches& caches, SelectRunner& select_runner)
       : context_(context), deployment_(deployment), caches_(caches), select_runner_(select_runner) {}
 
   // UPDATE and DELETE lock the table at this process. So does the write of COPY, whose open transaction would hide the rows of a
@@ -60,7 +60,7 @@ class TableWriter {
   Task<Result<void>> insert_records(std::string topic, std::span<RowRecord> records);
 
   EngineContext& context_;
-  const CurrentDeployment deployment_;
+  const CurrentReads deployment_;
   TableCaches& caches_;
   SelectRunner& select_runner_;
   std::unique_ptr<client::Producer> producer_;  // created with the first row

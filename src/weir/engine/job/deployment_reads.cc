@@ -1,0 +1,35 @@
+#include "weir/engine/job/deployment_reads.h"
+
+#include <algorithm>
+
+#include "weir/base/sql_state.h"
+#include "weir/sql/planning_cancel.h"
+
+namespace weir::engine {
+
+Error with_redirect(const Error& error, const Redirects& redirects) {
+  const SqlDetail* const detail = error.sql_detail();
+  if (detail == nullptr || error.sql_state() != SqlState::kUndefinedTable) return error;
+  const auto found = redirects.find(detail->object);
+  if (found == redirects.end()) return error;
+  // The message is the summary, the quoted line with its caret, then a space and the hint.
+  std::string_view line = std::string_view(error.message()).substr(detail->summary.size());
+  if (!detail->hint.empty()) line.remove_suffix(std::min(detail->hint.size() + 1, line.size()));
+  return Error(SqlState::kUndefinedTable, found->second + std::string(line))
+      .with(SqlDetail{.summary = found->second, .position = detail->position, .object = detail->object});
+}
+
+Task<Result<std::vector<sql::Prepared>>> DeploymentReads::prepare(std::string_view sql, sql::Catalog* catalog,
+                                                                  const auth::Caller* caller, const Request* request,
+                                                                  std::vector<columnar::Type>* parameters,
+                                                                  columnar::TimestampUs now) {
+  Result<std::vector<sql::Prepared>> prepared = [&] {
+    const sql::PlanningCancelScope cancel(request->is_cancelled);
+    return sql::prepare(sql, *catalog, parameters, now);
+  }();
+  if (prepared || prepared.error().sql_state() != SqlState::kUndefinedTable) co_return prepared;
+  const Redirects redirects = co_await redirects_for(caller);
+  co_return fail(with_redirect(prepared.error(), redirects));
+}
+
+}  // namespace weir::engine
