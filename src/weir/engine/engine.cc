@@ -6,6 +6,7 @@
 
 #include "weir/alert/firing/redaction.h"
 #include "weir/base/sql_state.h"
+#include "weir/engine/backtest/query_backtest.h"
 #include "weir/engine/connector/connector_report.h"
 #include "weir/engine/dashboard/dashboard_reader.h"
 #include "weir/engine/ddl/ddl_executor.h"
@@ -17,6 +18,7 @@
 #include "weir/engine/query/alert_tester.h"
 #include "weir/engine/query/generic_planner.h"
 #include "weir/engine/query/query_service.h"
+#include "weir/engine/query/view_reads.h"
 #include "weir/engine/status/alert_periods.h"
 #include "weir/engine/status/event_time_report.h"
 #include "weir/engine/status/job_listing.h"
@@ -65,7 +67,9 @@ struct Engine::State {
   DirectoryExport directory_export{context, store, jobs, failover};
   const CurrentDeployment deployment = directory_import.current();
   ObjectWarnings warnings{context, store, privileges, deployment};
-  QueryService queries{context, store, privileges, deployment};
+  Backtests backtests{context, store, privileges};
+  QueryService queries{context, store, privileges, deployment, backtests};
+  ViewReads view_reads{context, store, privileges, deployment};
   DashboardReader dashboards{context, store, privileges, deployment, queries};
   AlertTester alert_tester{context, store, privileges, deployment};
   DdlExecutor ddl{context, store, privileges, directory_import};
@@ -278,7 +282,7 @@ Task<Result<ViewRows>> Engine::read(ReadQuery query, auth::Caller caller) {
 }
 
 Task<std::vector<Result<ViewRows>>> Engine::read_all(std::vector<ReadQuery> queries, auth::Caller caller) {
-  return state_->queries.read_all(std::move(queries), std::move(caller));
+  return state_->view_reads.read_all(std::move(queries), std::move(caller));
 }
 
 Task<Result<DashboardRows>> Engine::read_dashboard(DashboardQuery query, auth::Caller caller) {

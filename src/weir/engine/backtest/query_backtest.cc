@@ -1,4 +1,5 @@
-// BACKTEST ALERT: runs the dataflow of an alert over the retained records, and feeds its report to the query.
+#include "weir/engine/backtest/query_backtest.h"
+
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -16,12 +17,9 @@
 #include "weir/engine/backtest/backtest_cuts.h"
 #include "weir/engine/backtest/backtest_report.h"
 #include "weir/engine/backtest/backtest_times.h"
-#include "weir/engine/query/query_run.h"
-#include "weir/engine/query/query_service.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/view_warnings.h"
-#include "weir/sql/backtest.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {
@@ -232,8 +230,8 @@ Task<Result<void>> read_backtest_cuts(client::Cluster* cluster, BacktestState* s
 
 }  // namespace
 
-Task<Result<void>> QueryService::run_backtest(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
-                                              QueryControl* control) {
+Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
+                                  QueryControl* control) {
   runtime::Semaphore& replays = context_.query_pool.replays();
   const Result<void> admitted = co_await replays.acquire(context_.env.executor, 1, Deadline::never(), control->token());
   if (!admitted) co_return control->check();

@@ -5,13 +5,13 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/engine/query/query_results.h"
 #include "weir/engine/query/query_run.h"
 #include "weir/engine/query/read_your_writes.h"
 #include "weir/engine/query/result_columns.h"
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_refresh.h"
-#include "weir/engine/status/job_listing.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/parser/syntax.h"
@@ -231,13 +231,10 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
   if (const auto* const query = std::get_if<sql::AnalyzeQuery>(&prepared->what))
     co_return co_await analyze(query, queries, control);
   if (const auto* const steps = std::get_if<sql::ShowSteps>(&prepared->what))
-    co_return co_await show_steps(steps, &queries->caller);
+    co_return co_await show_.show_steps(steps, &queries->caller);
   if (const auto* const show = std::get_if<sql::ShowStatus>(&prepared->what))
-    co_return co_await show_status(*show, &queries->caller);
-  if (std::holds_alternative<sql::ShowJobs>(prepared->what)) {
-    const JobSummaries jobs = co_await visible_jobs(&context_, deployment_, &privileges_, &queries->caller);
-    co_return StatementResult{.tag = "SHOW", .text = "", .rows = job_rows(jobs)};
-  }
+    co_return co_await show_.show_status(*show, &queries->caller);
+  if (std::holds_alternative<sql::ShowJobs>(prepared->what)) co_return co_await show_.show_jobs(&queries->caller);
   if (std::holds_alternative<sql::Subscribe>(prepared->what)) {
     co_return fail(SqlState::kFeatureNotSupported,
                    "SUBSCRIBE requires a streaming result; send it alone, through a PostgreSQL client or POST /api/query");
@@ -268,9 +265,18 @@ Task<Result<ViewRows>> QueryService::run_select(const sql::SelectRows* statement
   co_return co_await take_values(&query, control);
 }
 
+Task<Result<StatementResult>> QueryService::analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
+                                                    QueryControl* control) {
+  const MonoTime began = context_.env.executor.now();
+  QueryRun query(context_.env, statement->query, *control, {.prefers_log_order = false, .is_analyzed = true});
+  WEIR_CO_CHECK(co_await run(&query, &statement->query, queries, control));
+  const sql::Catalog& catalog = queries->visible_catalog ? *queries->visible_catalog : store_.objects().catalog;
+  co_return analysis_of(*statement, query, catalog, context_.env.executor.now() - began);
+}
+
 Task<Result<void>> QueryService::run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
                                      QueryControl* control) {
-  if (statement->backtest != nullptr) co_return co_await run_backtest(query, statement->backtest.get(), queries, control);
+  if (statement->backtest != nullptr) co_return co_await backtests_.run(query, statement->backtest.get(), queries, control);
   co_await enable_effects(query, queries);
   WEIR_CO_CHECK(co_await wait_for_own_writes(&context_, deployment_, queries->request.get(), &query->inputs(), control));
   std::vector<std::string> stored = query->inputs();

@@ -9,11 +9,13 @@
 #include <vector>
 
 #include "weir/engine/job/deployment_reads.h"
+#include "weir/engine/query/backtest_runner.h"
 #include "weir/engine/query/cursor.h"
 #include "weir/engine/query/served_views.h"
 #include "weir/engine/query/subscription.h"
 #include "weir/engine/query/topic_columns.h"
 #include "weir/engine/status/object_warnings.h"
+#include "weir/engine/status/show_statements.h"
 #include "weir/engine/table/table_caches.h"
 #include "weir/engine/table/table_writer.h"
 
@@ -24,8 +26,9 @@ bool is_job_statement(const sql::Prepared& statement);
 
 class QueryService final : private SelectRunner {
  public:
-  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment)
-      : context_(context), store_(store), privileges_(privileges), deployment_(deployment) {}
+  QueryService(EngineContext& context, const ObjectStore& store, Privileges& privileges, CurrentReads deployment,
+               BacktestRunner& backtests)
+      : context_(context), store_(store), privileges_(privileges), deployment_(deployment), backtests_(backtests) {}
 
   // The result has no statements if the text is DDL. Errors: 0A000 if the text mixes queries and DDL. Also propagates errors from
   // sql::prepare.
@@ -44,7 +47,6 @@ class QueryService final : private SelectRunner {
   Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait);
   Task<Result<void>> authorize(RequestPtr request);
   Task<void> close_cursor(uint64_t id);
-  Task<std::vector<Result<ViewRows>>> read_all(std::vector<Engine::ReadQuery> queries, auth::Caller caller);
 
   // Adds the topics to `catalog`. Errors include kTopicAuthorizationFailed.
   // The columns that the stored object `reader` has for a topic take precedence.
@@ -72,21 +74,8 @@ class QueryService final : private SelectRunner {
                                      Consumer consume) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
-  // The rows of a query that has finished.
-  static Task<Result<ViewRows>> take_values(QueryRun* query, QueryControl* control);
-  // view_reads.cc
-  Task<Result<ViewRows>> read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned);
-  // query_backtest.cc
-  Task<Result<void>> run_backtest(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
-                                  QueryControl* control);
-  // query_steps.cc
   Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,
                                         QueryControl* control);
-  Task<Result<StatementResult>> show_connectors(const auth::Caller* caller);
-  Task<Result<StatementResult>> show_watermarks(const auth::Caller* caller);
-  Task<Result<StatementResult>> show_waiting_firings(const auth::Caller* caller);
-  Task<Result<StatementResult>> show_status(sql::ShowStatus what, const auth::Caller* caller);
-  Task<Result<StatementResult>> show_steps(const sql::ShowSteps* statement, const auth::Caller* caller);
   streams::MemoryLimits limits() const { return {context_.options.memory_max, &context_.budget}; }
   // Feeds `query` all inputs of `statement`, which is one of `queries`.
   Task<Result<void>> run(QueryRun* query, const sql::SelectRows* statement, const PreparedQueries* queries,
@@ -108,8 +97,10 @@ class QueryService final : private SelectRunner {
   const ObjectStore& store_;
   Privileges& privileges_;
   const CurrentReads deployment_;
+  BacktestRunner& backtests_;
   SystemViews& system_views_ = deployment_->jobs().system_views();
   ObjectWarnings warnings_{context_, store_, privileges_, deployment_};
+  ShowStatements show_{context_, store_, privileges_, deployment_};
   TopicColumns topic_columns_{context_};
   TableCaches caches_{context_, store_};
   TableWriter writer_{context_, deployment_, caches_, *this};

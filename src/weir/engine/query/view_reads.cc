@@ -1,9 +1,10 @@
-// The reads of whole views, which the HTTP API and the console make without SQL, and the conversion of results to values.
+#include "weir/engine/query/view_reads.h"
+
 #include <algorithm>
 
 #include <fmt/format.h>
 
-#include "weir/engine/query/query_service.h"
+#include "weir/engine/query/query_results.h"
 #include "weir/engine/query/read_select.h"
 #include "weir/engine/query/view_pins.h"
 
@@ -34,26 +35,13 @@ Result<streams::ViewSnapshotPtr> pin_for_read(const DeploymentReads& deployment,
   return view->pin();
 }
 
-// Appends the rows of `batch` as values, and returns their memory size.
-size_t append_value_rows(const columnar::Batch& batch, std::vector<std::vector<columnar::Value>>& rows) {
-  constexpr size_t kRowOverheadBytes = 64;  // its slot in a vector that doubles, and the allocator's header
-  for (uint32_t row = 0; row < batch.rows; ++row) {
-    std::vector<columnar::Value>& values = rows.emplace_back();
-    values.reserve(batch.columns.size());
-    for (const columnar::ColumnPtr& column : batch.columns) values.push_back(column->value(row));
-  }
-  size_t bytes = batch.rows * (kRowOverheadBytes + batch.columns.size() * sizeof(columnar::Value));
-  for (const columnar::ColumnPtr& column : batch.columns) bytes += column->heap.size();
-  return bytes;
-}
-
 }  // namespace
 
-Task<Result<ViewRows>> QueryService::read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned) {
+Task<Result<ViewRows>> ViewReads::read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned) {
   WEIR_CO_TRY(streams::ViewSnapshotPtr snapshot, std::move(pinned));
   WEIR_CO_TRY(const sql::SelectRows statement, select_rows_of(snapshot->layout(), *query));
   std::vector<size_t> key = snapshot->layout().key;
-  QueryControl control(context_.env, limits(), query->view);
+  QueryControl control(context_.env, {context_.options.memory_max, &context_.budget}, query->view);
   control.set_pool(context_.query_pool);
   control.cancel_on(context_.stop.token());
   QueryRun reading(context_.env, statement, control, {});
@@ -65,7 +53,7 @@ Task<Result<ViewRows>> QueryService::read_snapshot(const Engine::ReadQuery* quer
   co_return found;
 }
 
-Task<std::vector<Result<ViewRows>>> QueryService::read_all(std::vector<Engine::ReadQuery> queries, auth::Caller caller) {
+Task<std::vector<Result<ViewRows>>> ViewReads::read_all(std::vector<Engine::ReadQuery> queries, auth::Caller caller) {
   const auto is_unknown = [&](const Engine::ReadQuery& query) { return store_.objects().entry(query.view) == nullptr; };
   if (std::ranges::any_of(queries, is_unknown)) co_await deployment_->refresh();
   std::optional<sql::Catalog> known;
@@ -108,23 +96,6 @@ Task<std::vector<Result<ViewRows>>> QueryService::read_all(std::vector<Engine::R
     const auto elsewhere = redirects.find(queries[i].view);
     if (is_missing(found[i]) && elsewhere != redirects.end()) found[i] = fail(ErrorCode::kNotFound, elsewhere->second);
   }
-  co_return found;
-}
-
-Task<Result<ViewRows>> QueryService::take_values(QueryRun* query, QueryControl* control) {
-  ViewRows found{.schema = *query->schema(), .key = {}, .rows = {}, .frontier = {}, .warnings = query->warnings()};
-  ReadyRows ready = query->take_all();
-  uint64_t bytes = control->result_bytes();
-  const auto next = [&] {
-    if (const std::optional<columnar::Batch> batch = ready.take()) bytes += append_value_rows(*batch, found.rows);
-    return !ready.is_empty();
-  };
-  while (!ready.is_empty()) {
-    WEIR_CO_CHECK(co_await control->run_slice(next));
-    control->set_working_bytes(ready.bytes());
-    control->set_result_bytes(bytes);
-  }
-  WEIR_CO_CHECK(control->check());
   co_return found;
 }
 
