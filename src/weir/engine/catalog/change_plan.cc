@@ -149,6 +149,20 @@ std::unexpected<Error> cannot_resume(const ObjectEntry& entry, std::string_view 
               fmt::format("cannot resume {} \"{}\": {}", name_of(entry.kind), entry.name, reason));
 }
 
+// Plans one change, in these steps:
+//
+// 1. Reject the change if it leaves an object invalid that has to be valid.
+// 2. Mark the objects that the text defines as outdated. So is every object that reads a changed one.
+// 3. Decide about each outdated dataflow, in the order of the file, so that the views that it reads are decided before it:
+//
+//      an old object of this name and kind? -- no --> start_fresh(): a new job, without state
+//        | yes                                          ^
+//      recipe_that_keeps_state() ------- nullopt -------+  (the old view serves reads until the new one has caught up)
+//        | a recipe
+//      the old job and its state, with the current statements if they give the same state, or else with the old ones
+//
+// 4. Report the dropped objects, and plan each dataflow from its recipe.
+// 5. Move the new dataflows whose lookups would form a cycle to jobs of their own.
 class ChangePlanner {
  public:
   ChangePlanner(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us)
@@ -164,6 +178,7 @@ class ChangePlanner {
                              "an object that it reads is missing, is stopped or has other columns; create or resume that first");
     }
     for (const auto& [name, error] : plan_.next.invalid) {
+      // An object that was invalid before, or that DROP ... FORCE stops, must not block a change that does not define it.
       if (defined_.contains(name) || (!before_.invalid.contains(name) && !stopped.contains(name))) return fail(error);
     }
     for (const std::string& name : defined_) {
@@ -173,6 +188,7 @@ class ChangePlanner {
       if (entry.has_dropped_input()) mark_lost_history(entry);
       if (!plan_.next.is_outdated(entry)) continue;
       if (plan_.next.definitions.has_dataflow(entry.name)) place(entry);
+      // RESUME promises to continue from the state, so it must not rebuild.
       if (plan_.new_dataflows.contains(entry.name) && resumes_after_drop(entry))
         return cannot_resume(entry, "its state does not match the objects that it now reads; rebuild it with CREATE OR REPLACE");
       forget_dataflow(entry);
@@ -185,11 +201,13 @@ class ChangePlanner {
   }
 
  private:
+  // An object of another kind has only the name in common with `entry`, and counts as dropped.
   const ObjectEntry* old_entry(const ObjectEntry& entry) const {
     const ObjectEntry* const old = before_.entry(entry.name);
     return old != nullptr && old->kind == entry.kind ? old : nullptr;
   }
 
+  // A new definition also ends the pause, but may start without state.
   bool resumes_after_drop(const ObjectEntry& entry) const {
     const ObjectEntry* const old = old_entry(entry);
     return old != nullptr && old->has_dropped_input() && !entry.has_dropped_input() && !defined_.contains(entry.name);
@@ -213,6 +231,7 @@ class ChangePlanner {
     for (const streams::ViewLayout& view : stopped->views) {
       const ObjectEntry* const old = before_.entry(view.name);
       const ObjectEntry* const now = plan_.next.entry(view.name);
+      // Only this change knows that the history ends: a later one finds a view of the same name.
       const bool is_gone =
           old != nullptr && (now == nullptr || now->kind != old->kind || plan_.new_dataflows.contains(view.name));
       if (is_gone && relies_on_history(*stopped->plan(), view.name)) entry.pause->needs_rebuild = true;
@@ -222,6 +241,7 @@ class ChangePlanner {
   // A source has a dataflow only while it writes dead letters.
   void forget_dataflow(ObjectEntry& entry) const {
     const Definitions& now = plan_.next.definitions;
+    // If it no longer does, nothing else would release its job, because place() is not called for it.
     if (before_.dataflow(entry.name) == nullptr || now.source(entry.name) == nullptr || now.has_dataflow(entry.name)) return;
     entry.job = 0;
     entry.recipe = {};
@@ -246,10 +266,13 @@ class ChangePlanner {
     // An invalid dataflow that can be planned again continues from its state, unless its statement changes.
     if (running == nullptr) return old.sql == entry.sql ? std::optional(old.recipe) : std::nullopt;
     if (old.pause && old.pause->needs_rebuild) return std::nullopt;
+    // A view of its job has no difference to send it, and other options would have kept or emitted other rows.
     if (reads_rebuilt_view_of_own_job(old) || !have_same_options(before_, plan_.next, entry.name)) return std::nullopt;
+    // The inlined views have grown too large to plan; start_fresh() subscribes to them instead.
     if (old.recipe.not_inlined && is_too_large(entry.name, *old.recipe.not_inlined)) return std::nullopt;
     const PlanRecipe unpinned{.not_inlined = old.recipe.not_inlined};
     const DataflowDefinition wanted = plan_.next.definitions.for_job(entry.name, unpinned.not_inlined);
+    // The stored rows of a view, and its followers, have the old layout.
     if (running->is_view() && layout_of_view(wanted) != layout_of_view(*running)) return std::nullopt;
     if (!can_follow_its_views(*running, old.has_dropped_input())) return std::nullopt;
     if (state_signature(wanted) == state_signature(*running)) return unpinned;
@@ -266,9 +289,12 @@ class ChangePlanner {
   bool can_follow_its_views(const DataflowDefinition& running, bool was_stopped) const {
     return std::ranges::all_of(running.views, [&](const streams::ViewLayout& view) {
       const bool is_rebuilt = plan_.new_dataflows.contains(view.name);
+      // While a dataflow was stopped, any of its views may have been recreated.
       if (!is_rebuilt && (!was_stopped || !plan_.next.definitions.has_dataflow(view.name))) return true;
+      // A step that needs appended or ordered rows cannot apply the difference.
       if (is_rebuilt && relies_on_history(*running.plan(), view.name)) return false;
       const DataflowDefinition rebuilt = plan_.next.definitions.for_job(view.name, std::nullopt);
+      // Its state was computed with the columns and the keys of the old view.
       return rebuilt.is_view() && layout_of_view(rebuilt) == view &&
              !relies_on_old_key(*running.plan(), std::get<streams::ViewDefinition>(rebuilt.definition));
     });
@@ -303,10 +329,13 @@ class ChangePlanner {
     entry.pause.reset();
     entry.resume.reset();
     plan_.new_dataflows.insert(entry.name);
+    // The other causes of a pause concern the old plan or state.
     if (old != nullptr && old->pause && old->pause->cause == Pause::Cause::kUser) entry.pause = old->pause;
     const DataflowDefinition* const running = old == nullptr ? nullptr : before_.dataflow(old->name);
+    // Only a view is read, and only one that runs can serve those reads until its successor has caught up.
     if (running != nullptr && running->is_view() && !old->has_dropped_input())
       entry.previous = old->previous.value_or(PreviousVersion{old->job, {before_.statements_of(*old), old->recipe.not_inlined}});
+    // An alert inlines the views of its job, and a sink those whose windows expire (expiring_windows.h). All else subscribes.
     const bool is_alert = entry.kind == sql::ObjectKind::kAlert;
     const std::set<std::string> expiring = views_with_expiring_windows(*plan_.next.catalog.find(entry.name), plan_.next.catalog);
     if (!is_alert && (expiring.empty() || !sql::PlannerRules{.version = entry.planner}.replays_expiring_windows)) return;
@@ -323,6 +352,7 @@ class ChangePlanner {
     using Action = ObjectChange::Action;
     const ObjectEntry* const old = old_entry(entry);
     const bool is_fresh = plan_.new_dataflows.contains(entry.name);
+    // A reader that keeps its state is not affected, unless the text names it.
     if (!is_fresh && !defined_.contains(entry.name)) return;
     const Action action = old == nullptr                                                 ? Action::kCreated
                           : is_fresh                                                     ? Action::kRebuilt
