@@ -8,7 +8,7 @@
   import Field from '../../parts/Field.svelte';
   import Warning from '../../parts/Warning.svelte';
   import { free_name } from '../editor/statement.js';
-  import { embedded, embedding_error, split_order, trim_query } from '../editor/tokens.js';
+  import { embedded, embedding_error, split_order, trim_query } from '../../lib/tokens.js';
   import { kKindSpecs, type Kind } from '../model.js';
   import { extent_of } from '../series.js';
   import { time_in } from '../times.js';

@@ -2,7 +2,7 @@
 import { quoted } from '../../lib/names.js';
 import type { Column } from '../../lib/query.js';
 import { print_dashboard } from '../editor/statement.js';
-import { embedding_error, trim_query } from '../editor/tokens.js';
+import { embedding_error, trim_query } from '../../lib/tokens.js';
 import type { Kind } from '../model.js';
 import { DashboardData } from '../panel_data.svelte.js';
 

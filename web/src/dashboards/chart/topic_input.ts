@@ -3,7 +3,7 @@ import { sql_literal } from '../../lib/command.js';
 import { quoted, relation_of_topic } from '../../lib/names.js';
 import type { Column } from '../../lib/query.js';
 import type { StoredObject } from '../editor/storage.js';
-import { is_code, is_word, tokens_of } from '../editor/tokens.js';
+import { is_code, is_word, tokens_of } from '../../lib/tokens.js';
 import { time_in } from '../times.js';
 import { date_order_query } from './chart_sql.js';
 import { fields_of, time_fields, type Field, type TimeField } from './fields.js';

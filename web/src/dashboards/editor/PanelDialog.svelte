@@ -13,7 +13,7 @@
   import SqlInput from './SqlInput.svelte';
   import type { Definition } from './statement.js';
   import { check_definition } from './storage.js';
-  import { embedding_error, trim_query } from './tokens.js';
+  import { embedding_error, trim_query } from '../../lib/tokens.js';
 
   interface Props {
     dashboard: Definition;

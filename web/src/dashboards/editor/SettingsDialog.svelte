@@ -7,7 +7,7 @@
   import FormDialog from './FormDialog.svelte';
   import { with_option, type Definition } from './statement.js';
   import { check_definition } from './storage.js';
-  import { embedding_error, tokens_of, trim_query } from './tokens.js';
+  import { embedding_error, tokens_of, trim_query } from '../../lib/tokens.js';
 
   type Settings = Pick<Definition, 'options' | 'variables'>;
   let { dashboard, apply, close }: { dashboard: Definition; apply: (settings: Settings) => void; close: () => void } = $props();

@@ -3,7 +3,7 @@ import { parse_error_position, place_of } from '../../lib/error_position.js';
 import { kRoleOptions, type Panel } from '../model.js';
 import { DashboardData, type PanelData } from '../panel_data.svelte.js';
 import { print_dashboard, with_option, type Definition } from './statement.js';
-import { trim_query } from './tokens.js';
+import { trim_query } from '../../lib/tokens.js';
 
 // A dashboard with only this panel. It does not depend on the panel's title and size, which need no new result.
 export const preview_statement = ({ options, variables }: Definition, panel: Panel): string =>

@@ -2,7 +2,7 @@
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 import { kOptions, type Dashboard, type Options, type OptionSpec, type Panel, type Variable } from '../model.js';
-import { embedded, tokens_of } from './tokens.js';
+import { embedded, tokens_of } from '../../lib/tokens.js';
 
 export type Definition = Pick<Dashboard, 'name' | 'options' | 'variables' | 'panels'>;
 

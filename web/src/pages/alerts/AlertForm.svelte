@@ -5,7 +5,7 @@
   import EditConflict from '../../parts/EditConflict.svelte';
   import Field from '../../parts/Field.svelte';
   import SqlError from '../../parts/SqlError.svelte';
-  import { trim_query } from '../../dashboards/editor/tokens.js';
+  import { trim_query } from '../../lib/tokens.js';
   import { error_of, run_sql } from '../../lib/api.js';
   import { quoted } from '../../lib/names.js';
   import { describe } from '../../lib/query.js';

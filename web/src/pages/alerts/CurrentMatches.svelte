@@ -1,6 +1,6 @@
 <!-- Says how many rows match now. An alert over existing views, or one that skips its history, starts with these rows. -->
 <script lang="ts">
-  import { trim_query } from '../../dashboards/editor/tokens.js';
+  import { trim_query } from '../../lib/tokens.js';
   import { DashboardData } from '../../dashboards/panel_data.svelte.js';
   import { sql_literal } from '../../lib/command.js';
   import { plural } from '../../lib/format.js';

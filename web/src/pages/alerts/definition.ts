@@ -1,5 +1,5 @@
 // The definition of an alert as GET /api/alerts returns it (docs/http.md, "Alerts"), and the SQL that the form writes for it.
-import { embedding_error, is_code, is_word, tokens_of, trim_query } from '../../dashboards/editor/tokens.js';
+import { embedding_error, is_code, is_word, tokens_of, trim_query } from '../../lib/tokens.js';
 import { sql_literal } from '../../lib/command.js';
 import { quoted } from '../../lib/names.js';
 

@@ -1,5 +1,5 @@
 // Turns a panel and the choices of the form into the query and the key of an alert (docs/dashboards.md, "Alerts from panels"). Pure.
-import { split_order } from '../../dashboards/editor/tokens.js';
+import { split_order } from '../../lib/tokens.js';
 import { parse_thresholds, type Panel } from '../../dashboards/model.js';
 import { extent_of } from '../../dashboards/series.js';
 import { time_in } from '../../dashboards/times.js';

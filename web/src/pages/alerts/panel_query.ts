@@ -1,5 +1,5 @@
 // The query of a panel with its variables and its time range filled in, because an alert has no parameters. Pure.
-import { embedded, is_code, split_order, substitute, tokens_of } from '../../dashboards/editor/tokens.js';
+import { embedded, is_code, split_order, substitute, tokens_of } from '../../lib/tokens.js';
 import type { Variable } from '../../dashboards/model.js';
 import { sql_literal } from '../../lib/command.js';
 
