@@ -8,6 +8,7 @@
   import { acl_command, kOperations, pattern_of, text_of, user_of, type Acl } from './acl.js';
 
   const resource = poll<{ enabled: boolean; acls: Acl[] }>(() => '/api/acls');
+  const are_opposite = (a: Acl, b: Acl) => a.permission !== b.permission && acl_command('remove', a) === acl_command('remove', b);
 
   let is_adding = $state(false);
   let form = $state({ permission: 'allow', user: '', type: 'Topic', pattern: '', host: '' });
@@ -81,7 +82,7 @@
     close={() => (removed = null)}
   >
     <p><code>{text_of(acl)}</code> stops applying at once, also to connected clients.</p>
-    {#if resource.value?.acls.some((other) => other.permission !== acl.permission && acl_command('remove', other) === acl_command('remove', acl))}
+    {#if resource.value?.acls.some((other) => are_opposite(other, acl))}
       <p class="warn">The opposite rule exists too. This dialog keeps it, but the command below removes both.</p>
     {/if}
   </ActionDialog>
