@@ -11,20 +11,8 @@ export default ts.config(
   { languageOptions: { globals: { ...globals.browser, ...globals.node } } },
   { files: ['**/*.svelte', '**/*.svelte.ts'], languageOptions: { parserOptions: { parser: ts.parser } } },
   {
-    files: ['**/*.svelte'], // formatting rules; Prettier formats all other files
-    rules: {
-      'max-len': ['error', { code: 160, ignorePattern: ' d=".{40}' }],
-      'no-trailing-spaces': 'error',
-      quotes: ['error', 'single', { avoidEscape: true }],
-      semi: ['error', 'always'],
-      'svelte/html-closing-bracket-spacing': 'error',
-      'svelte/html-quotes': 'error',
-      'svelte/html-self-closing': ['error', { void: 'always', normal: 'ignore', component: 'always', svelte: 'always' }],
-      'svelte/indent': ['error', { indent: 2 }],
-      'svelte/mustache-spacing': 'error',
-      'svelte/no-spaces-around-equal-signs-in-attribute': 'error',
-      'svelte/shorthand-attribute': 'error',
-    },
+    files: ['**/*.svelte'], // Prettier does not wrap comments, the conditions of blocks, or the style sections that it ignores
+    rules: { 'max-len': ['error', { code: 130, ignoreTemplateLiterals: true, ignorePattern: `['"]M\\d.{40}` }] }, // SVG paths
   },
   {
     rules: {

@@ -30,22 +30,34 @@
   const lost = $derived(carried.filter(({ is_lost }) => is_lost).map((one) => one.name));
   const unset = $derived(carried.filter(({ is_null }) => is_null).map((one) => one.name));
   const href = $derived.by(() => {
-    const parameters = [...Object.entries(range_parameters(range)), ...carried.map((one) => [kVariablePrefix + one.name, one.text])];
+    const parameters = [
+      ...Object.entries(range_parameters(range)),
+      ...carried.map((one) => [kVariablePrefix + one.name, one.text]),
+    ];
     const base = href_of('dashboards', name);
-    return base + (base.includes('?') ? '&' : '?') + new URLSearchParams(parameters.filter(([, text]) => text != null) as string[][]).toString();
+    return (
+      base +
+      (base.includes('?') ? '&' : '?') +
+      new URLSearchParams(parameters.filter(([, text]) => text != null) as string[][]).toString()
+    );
   });
 </script>
 
 <span class="link">
   {#if target.value}
     <a class:b={is_button} {href}>{is_button ? 'Open ' : ''}{target.value.options.title || name}</a>
-    {#if unset.length}<span class="note warn">The link does not select this row's {unset.join(', ')}: a variable cannot select NULL.</span>{/if}
+    {#if unset.length}<span class="note warn">
+        The link does not select this row's {unset.join(', ')}: a variable cannot select NULL.
+      </span>{/if}
     {#if lost.length}<span class="note">(resets {lost.join(', ')})</span>{/if}
   {:else}
-    <span class="muted" title={target.error}>{name}{target.error == null ? '' : target.status === 404 ? ' (not found)' : ' (not available)'}</span>
+    <span class="muted" title={target.error}>
+      {name}{target.error == null ? '' : target.status === 404 ? ' (not found)' : ' (not available)'}
+    </span>
   {/if}
 </span>
 
+<!-- prettier-ignore -->
 <style>
   .link { overflow-wrap: anywhere; }
 </style>

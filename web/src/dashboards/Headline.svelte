@@ -6,7 +6,12 @@
   import type { Panel, PanelBodyProps } from './model.js';
   import type { PanelData } from './panel_data.svelte.js';
 
-  let { panel, result, time_zone, select }: { panel: Panel; result: PanelData | null; time_zone: string; select: PanelBodyProps['select'] } = $props();
+  let {
+    panel,
+    result,
+    time_zone,
+    select,
+  }: { panel: Panel; result: PanelData | null; time_zone: string; select: PanelBodyProps['select'] } = $props();
 
   let element = $state<HTMLElement>();
 </script>
@@ -21,14 +26,14 @@
       rows={result?.rows ?? []}
       {time_zone}
       {select}
-      headline
-    />
+      headline />
     {#if result?.error}<p class="bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>{/if}
     <Warning text={result?.warnings.join('\n')} />
   </div>
   <PanelMenu {panel} {result} {time_zone} {element} />
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .headline { display: flex; grid-column: 1; align-items: flex-end; justify-content: space-between; gap: var(--s2); }
   @media (max-width: 760px) { .headline { grid-column: 1 / -1; } }

@@ -23,7 +23,9 @@
   const list = poll<{ dashboards: Entry[] }>(() => '/api/dashboards');
   const dashboards = $derived(list.value?.dashboards);
   let filter = $state('');
-  const shown = $derived(dashboards?.filter(({ name, title }) => `${name} ${title ?? ''}`.toLowerCase().includes(filter.trim().toLowerCase())) ?? []);
+  const shown = $derived(
+    dashboards?.filter(({ name, title }) => `${name} ${title ?? ''}`.toLowerCase().includes(filter.trim().toLowerCase())) ?? [],
+  );
 </script>
 
 <div class="head">
@@ -40,7 +42,11 @@
 
 <ResourceError resource={list} what="The dashboards" />
 {#if dashboards?.length}
-  {#if dashboards.length >= kFilterFrom || filter}<input type="search" aria-label="Filter dashboards" placeholder="Filter" bind:value={filter} />{/if}
+  {#if dashboards.length >= kFilterFrom || filter}<input
+      type="search"
+      aria-label="Filter dashboards"
+      placeholder="Filter"
+      bind:value={filter} />{/if}
   <table class="t dashboards">
     <thead><tr><th>Dashboard</th><th>Name</th><th class="opt">Unit</th><th class="n">Panels</th></tr></thead>
     <tbody>
@@ -56,11 +62,23 @@
 {:else if dashboards && login.creates}
   <div class="blank">
     <ol>
-      <li><p><a href="{href_of('topics')}?upload">Upload a CSV file</a>. Its rows become the records of a topic, which you can then chart.</p></li>
-      <li><p>Or <a href={href_of('topics')}>open a topic</a> and select <strong>Chart this</strong>. You choose a field, and Weir writes the SQL.</p></li>
+      <li>
+        <p>
+          <a href="{href_of('topics')}?upload">Upload a CSV file</a>. Its rows become the records of a topic, which you can then
+          chart.
+        </p>
+      </li>
+      <li>
+        <p>
+          Or <a href={href_of('topics')}>open a topic</a> and select <strong>Chart this</strong>. You choose a field, and Weir
+          writes the SQL.
+        </p>
+      </li>
       <li>
         <div>
-          <p>Or <a href="{href_of('sql')}#{encodeURIComponent(kExample)}">write a dashboard in SQL</a>. This one needs no data:</p>
+          <p>
+            Or <a href="{href_of('sql')}#{encodeURIComponent(kExample)}">write a dashboard in SQL</a>. This one needs no data:
+          </p>
           <Code text={kExample} label="An example dashboard" />
         </div>
       </li>
@@ -68,6 +86,7 @@
   </div>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   input { margin-bottom: var(--s3); }
   table { max-width: 880px; table-layout: fixed; }

@@ -8,7 +8,9 @@
 
   const kComponents = import.meta.glob<Component<PanelBodyProps>>('./kinds/*Panel.svelte', { eager: true, import: 'default' });
   const { component, time_component } = $derived(kKindSpecs[props.kind]);
-  const Renderer = $derived(kComponents[`./kinds/${time_component && has_time_axis(props.columns) ? time_component : component}.svelte`]!);
+  const Renderer = $derived(
+    kComponents[`./kinds/${time_component && has_time_axis(props.columns) ? time_component : component}.svelte`]!,
+  );
 </script>
 
 <div class="body">
@@ -19,6 +21,7 @@
   {/if}
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .body { position: relative; display: flex; flex-direction: column; height: 100%; container-type: inline-size; }
   :global([data-selectable]) { cursor: pointer; outline-offset: -2px; }

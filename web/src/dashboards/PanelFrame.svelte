@@ -35,8 +35,12 @@
   const id = $props.id();
   let element = $state<HTMLElement>();
 
-  const firings = $derived(panel.kind === 'firings' ? live.rows(firings_panel(panel.options))?.map(firing_of).map(firing_cells) : null);
-  const result = $derived(firings ? { columns: kFiringColumns, rows: firings, updated: live.lost ?? live.now, warnings: [], error: null } : queried);
+  const firings = $derived(
+    panel.kind === 'firings' ? live.rows(firings_panel(panel.options))?.map(firing_of).map(firing_cells) : null,
+  );
+  const result = $derived(
+    firings ? { columns: kFiringColumns, rows: firings, updated: live.lost ?? live.now, warnings: [], error: null } : queried,
+  );
   const columns = $derived(result?.columns ?? []);
   const rows = $derived(result?.rows ?? []);
   const annotations = $derived(alerts?.length ? annotations_of(alerts, columns, rows, time_zone) : undefined);
@@ -64,25 +68,40 @@
         {@render tools()}
       {:else}
         {#if panel.kind === 'firings'}<a class="note" href={href_of('alerts')} data-no-picture>All alerts</a>{/if}
-        {#if result?.updated}<span class="age note" class:bad={live.lost != null} data-no-picture>{seconds(now - result.updated)} old</span>{/if}
+        {#if result?.updated}<span class="age note" class:bad={live.lost != null} data-no-picture>
+            {seconds(now - result.updated)} old
+          </span>{/if}
         <PanelMenu {panel} {result} {time_zone} {element} {create_alert} />
       {/if}
     </div>
   </header>
   <div class="content">
     {#if result?.error}
-      <Scroller label="Error of {panel.title}"><p class="error bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p></Scroller>
+      <Scroller label="Error of {panel.title}">
+        <p class="error bad" role="alert"><strong>The query failed.</strong> {result.error.split('\n')[0]}</p>
+      </Scroller>
     {:else if panel.sql && !result}
       <p class="muted">{live.lost == null ? 'Loading…' : 'Waiting for the connection…'}</p>
     {:else if !rows.length && axis && panel.sql && choose && panel.kind !== 'text' && panel.kind !== 'table'}
       <p class="muted">No rows in this time range. <button class="l" onclick={() => choose('all')}>Show all time</button></p>
     {:else}
-      <PanelBody kind={panel.kind} title={panel.title} options={panel.options} {columns} {rows} {annotations} {time_zone} range={axis} zoom={choose} {select} />
+      <PanelBody
+        kind={panel.kind}
+        title={panel.title}
+        options={panel.options}
+        {columns}
+        {rows}
+        {annotations}
+        {time_zone}
+        range={axis}
+        zoom={choose}
+        {select} />
     {/if}
   </div>
   {#if warning && !is_low}{@render warnings()}{/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .panel { display: flex; flex-direction: column; height: 100%; }
   .panel > header { flex: none; gap: var(--s2); }

@@ -12,15 +12,21 @@
 <div class="panels" use:styled={{ '--row-height': `${kRowHeight}px` }}>
   {#each panels as panel, i (i)}
     {@const { width, height } = size_of(panel)}
-    <div class="cell" class:small={width <= kSmall && panel.kind === 'number'} use:styled={{ '--width': width, '--height': height }}>
+    <div
+      class="cell"
+      class:small={width <= kSmall && panel.kind === 'number'}
+      use:styled={{ '--width': width, '--height': height }}>
       {@render cell(panel, i)}
     </div>
   {/each}
 </div>
 
+<!-- prettier-ignore -->
 <style>
-  .panels { display: grid; grid-template-columns: repeat(12, minmax(0, 1fr)); grid-auto-rows: var(--row-height); column-gap: var(--s6); }
-  .cell { position: relative; grid-column: span var(--width); grid-row: span var(--height); min-width: 0; padding-bottom: var(--s4); }
+  .panels { display: grid; grid-template-columns: repeat(12, minmax(0, 1fr)); grid-auto-rows: var(--row-height);
+    column-gap: var(--s6); }
+  .cell { position: relative; grid-column: span var(--width); grid-row: span var(--height); min-width: 0;
+    padding-bottom: var(--s4); }
   @media (max-width: 860px) {
     .panels { grid-template-columns: repeat(2, minmax(0, 1fr)); column-gap: var(--s4); }
     .cell { grid-column: span 2; }

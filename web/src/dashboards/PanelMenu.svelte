@@ -29,7 +29,12 @@
   let shown = $state<'SQL' | 'Rows' | null>(null);
 
   const rows = $derived(result ? rows_in_zone(result.columns, result.rows, time_zone) : []);
-  const file = $derived(panel.title.replace(/[^\p{L}\p{N}]+/gu, '-').replace(/^-|-$/g, '').toLowerCase() || 'panel');
+  const file = $derived(
+    panel.title
+      .replace(/[^\p{L}\p{N}]+/gu, '-')
+      .replace(/^-|-$/g, '')
+      .toLowerCase() || 'panel',
+  );
 
   const close = () => {
     menu.open = false;
@@ -47,7 +52,10 @@
   const modal = (dialog: HTMLDialogElement) => dialog.showModal();
 </script>
 
-<svelte:document onpointerdown={close_outside} onfocusin={close_outside} onkeydown={({ key }) => key === 'Escape' && menu.open && close()} />
+<svelte:document
+  onpointerdown={close_outside}
+  onfocusin={close_outside}
+  onkeydown={({ key }) => key === 'Escape' && menu.open && close()} />
 
 <details bind:this={menu} data-no-picture>
   <summary aria-label="Menu of {panel.title}">
@@ -82,14 +90,17 @@
   </dialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   details { position: relative; flex: none; }
-  summary { display: grid; place-items: center; width: 24px; height: 24px; color: var(--muted); list-style: none; cursor: pointer; }
+  summary { display: grid; place-items: center; width: 24px; height: 24px; color: var(--muted); list-style: none;
+    cursor: pointer; }
   summary::-webkit-details-marker { display: none; }
   summary:hover, [open] summary { background: var(--hover); color: var(--ink); }
   .items { position: absolute; top: 26px; right: 0; z-index: 5; display: grid; }
   .items { border: 1px solid var(--edge); border-radius: var(--r2); background: var(--sheet); }
-  .items button { min-height: var(--tap); padding: 0 var(--s3); border: 0; background: none; text-align: left; white-space: nowrap; cursor: pointer; }
+  .items button { min-height: var(--tap); padding: 0 var(--s3); border: 0; background: none; text-align: left;
+    white-space: nowrap; cursor: pointer; }
   .items button:hover { background: var(--hover); }
   dialog { width: min(880px, calc(100vw - 32px)); background: var(--bg); font-size: var(--t2); }
   form { gap: var(--s3); margin-bottom: var(--s3); }

@@ -50,7 +50,9 @@
     <h2>Custom range</h2>
     <Field label="From"><input type="datetime-local" step="1" required bind:value={from} /></Field>
     <Field label="To"><input type="datetime-local" step="1" required bind:value={to} /></Field>
-    <p class="note" class:bad={entered.from >= entered.to}>The start must be before the end. Times are in the time zone {zone}.</p>
+    <p class="note" class:bad={entered.from >= entered.to}>
+      The start must be before the end. Times are in the time zone {zone}.
+    </p>
     <div class="row">
       <button type="button" class="b push" onclick={() => dialog.close()}>Cancel</button>
       <button type="submit" class="b main" disabled={!(entered.from < entered.to)}>Apply</button>
@@ -58,9 +60,11 @@
   </form>
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
   select { max-width: 100%; }
   dialog { max-width: min(360px, calc(100vw - 32px)); }
   form { display: grid; gap: var(--s3); }
-  input { height: var(--tap); padding: 0 var(--s2); border: 1px solid var(--edge); border-radius: var(--r1); background: var(--sheet); }
+  input { height: var(--tap); padding: 0 var(--s2); border: 1px solid var(--edge); border-radius: var(--r1);
+    background: var(--sheet); }
 </style>

@@ -69,11 +69,20 @@
       if (!dialog || failure) return;
     }
     const { topic, total, columns } = source!;
-    save(`${topic}-records${rows.length < total ? `-newest-${rows.length}-of-${total}` : ''}.csv`, 'text/csv', to_csv(columns, rows));
+    save(
+      `${topic}-records${rows.length < total ? `-newest-${rows.length}-of-${total}` : ''}.csv`,
+      'text/csv',
+      to_csv(columns, rows),
+    );
   };
   const href_of = ([partition, offset]: Cell[], index: number) =>
     index === kOffsetColumn
-      ? base_path + url_of(source!.topic, { ...kDefaultSearch, partition: partition!, start: 'offset', at: offset! }, `${partition}:${offset}`)
+      ? base_path +
+        url_of(
+          source!.topic,
+          { ...kDefaultSearch, partition: partition!, start: 'offset', at: offset! },
+          `${partition}:${offset}`,
+        )
       : null;
 </script>
 
@@ -92,13 +101,16 @@
     {#if is_loading}<p class="muted">Searching for the records…</p>{/if}
     {#if failure}
       <p class="warn">
-        {#if kUntraceable.includes(failure.sqlstate ?? '')}The records of this {subject} cannot be determined:{:else}The records could not be read:{/if}
+        {#if kUntraceable.includes(failure.sqlstate ?? '')}The records of this {subject} cannot be determined:{:else}The records
+          could not be read:{/if}
         {failure.status ? failure.error.split('\n')[0] : 'Weir did not respond.'}
       </p>
     {/if}
     {#if found}
       {@const { rows: matches, is_equal, value } = found.recomputed}
-      {#if matches > 1}<p class="warn">This row cannot be told apart from {plural(matches - 1, 'other')}. The records of all of them are listed.</p>{/if}
+      {#if matches > 1}<p class="warn">
+          This row cannot be told apart from {plural(matches - 1, 'other')}. The records of all of them are listed.
+        </p>{/if}
       {#if !is_equal}
         <p class="warn">
           {#if value !== undefined}The records now give <b>{value ?? 'null'}</b>, not {cells[column!] ?? 'null'}.
@@ -115,25 +127,33 @@
     {#if found.sources.length > 1}
       <div class="row" role="group" aria-label="Sources">
         {#each found.sources as { topic, total }, i (i)}
-          <button class="b" class:main={i === chosen} aria-pressed={i === chosen} onclick={() => (chosen = i)}>{topic} ({count(total)})</button>
+          <button class="b" class:main={i === chosen} aria-pressed={i === chosen} onclick={() => (chosen = i)}>
+            {topic} ({count(total)})
+          </button>
         {/each}
       </div>
     {/if}
     <div class="row">
       <p class="total">
-        <b>{plural(source.total, 'record')}</b> in <code>{source.topic}</code>{#if source.uses > source.total}, used {count(source.uses)} times{/if}.
+        <b>{plural(source.total, 'record')}</b> in <code>{source.topic}</code>{#if source.uses > source.total}, used {count(
+            source.uses,
+          )} times{/if}.
         {#if rows.length < source.total}<span class="warn">Only the newest {count(rows.length)} are listed.</span>{/if}
       </p>
       {#if rows.length}
-        <button class="b push" disabled={is_loading} onclick={save_csv}>Save {source.total > kSavedMax ? `the newest ${count(kSavedMax)} ` : ''}as CSV</button>
+        <button class="b push" disabled={is_loading} onclick={save_csv}>
+          Save {source.total > kSavedMax ? `the newest ${count(kSavedMax)} ` : ''}as CSV
+        </button>
       {/if}
     </div>
     {#if rows.length}{#key source}<div><Grid columns={source.columns} {rows} count={rows.length} {href_of} /></div>{/key}{/if}
   {/if}
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
-  dialog { width: min(1120px, calc(100vw - 32px)); max-height: 92vh; margin-top: 4vh; background: var(--bg); font-size: var(--t2); }
+  dialog { width: min(1120px, calc(100vw - 32px)); max-height: 92vh; margin-top: 4vh; background: var(--bg);
+    font-size: var(--t2); }
   dialog[open] { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); }
   h2 { flex: 1; font-size: var(--t3); }
   h2, .summary, .total { min-width: 0; overflow-wrap: anywhere; }

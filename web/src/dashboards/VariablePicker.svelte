@@ -22,7 +22,9 @@
 <label>
   <span class="muted">{variable.name}</span>
   {#if variable.sql}
-    <select value={current == null ? '' : kPrefix + current} onchange={({ currentTarget: { value } }) => choose(value ? value.slice(kPrefix.length) : null)}>
+    <select
+      value={current == null ? '' : kPrefix + current}
+      onchange={({ currentTarget: { value } }) => choose(value ? value.slice(kPrefix.length) : null)}>
       {#if variable.default == null}<option value="">All</option>{/if}
       {#each values as choice (choice)}<option value={kPrefix + choice}>{choice}</option>{/each}
     </select>
@@ -32,11 +34,11 @@
       size="12"
       value={value ?? ''}
       placeholder={variable.default ?? 'All'}
-      onchange={({ currentTarget }) => choose(currentTarget.value || null)}
-    />
+      onchange={({ currentTarget }) => choose(currentTarget.value || null)} />
   {/if}
 </label>
 
+<!-- prettier-ignore -->
 <style>
   label { display: inline-flex; align-items: center; gap: 6px; font-size: var(--t2); }
   select { max-width: 200px; }

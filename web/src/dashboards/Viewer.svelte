@@ -39,8 +39,18 @@
   const range: Range = $derived(chosen ?? (dashboard?.time_range_ms ? { last: dashboard.time_range_ms } : 'all'));
   const panels = $derived(dashboard?.panels.map((panel, index) => ({ ...panel, index })) ?? []);
   const headlines = $derived(panels.filter(({ kind, options }) => kind === 'text' && flag_option(options, 'headline')));
-  const links = $derived([...new Set(dashboard?.options.links?.split(',').map((one) => one.trim()).filter(Boolean))]);
-  const values = $derived(dashboard?.variables.map((one) => [one.name, selected_values(one, route.query.get(kVariablePrefix + one.name))] as const) ?? []);
+  const links = $derived([
+    ...new Set(
+      dashboard?.options.links
+        ?.split(',')
+        .map((one) => one.trim())
+        .filter(Boolean),
+    ),
+  ]);
+  const values = $derived(
+    dashboard?.variables.map((one) => [one.name, selected_values(one, route.query.get(kVariablePrefix + one.name))] as const) ??
+      [],
+  );
   const href = $derived(href_of('dashboards', name));
 
   // A repeated parameter is rewritten as an array literal, which is what all readers of the URL expect.
@@ -48,15 +58,26 @@
   const repeated = $derived(dashboard?.variables.filter((one) => given(one.name).length > 1) ?? []);
   $effect(() => {
     const list = repeated.find(has_several);
-    if (list) route.set_query({ [kVariablePrefix + list.name]: array_literal(given(list.name).flatMap((text) => selected_values(list, text) ?? [])) });
+    if (list)
+      route.set_query({
+        [kVariablePrefix + list.name]: array_literal(given(list.name).flatMap((text) => selected_values(list, text) ?? [])),
+      });
   });
 
   const shows_annotations = $derived(route.query.get('annotations') !== 'off');
-  const annotated = $derived(panels.filter((panel) => is_annotated(panel) && data.panel(panel.index)?.columns.some(({ role }) => role === 'time')));
-  const firings = poll<{ alerts: AnnotatedAlert[] }>(() => (panels.some(is_annotated) ? annotations_path(name, range, live.now) : null));
-  const related = $derived(firings.value?.alerts.filter((alert) => annotated.some(({ index }) => alert.panels.includes(index))) ?? []);
+  const annotated = $derived(
+    panels.filter((panel) => is_annotated(panel) && data.panel(panel.index)?.columns.some(({ role }) => role === 'time')),
+  );
+  const firings = poll<{ alerts: AnnotatedAlert[] }>(() =>
+    panels.some(is_annotated) ? annotations_path(name, range, live.now) : null,
+  );
+  const related = $derived(
+    firings.value?.alerts.filter((alert) => annotated.some(({ index }) => alert.panels.includes(index))) ?? [],
+  );
   const alerts_of = (index: number) =>
-    shows_annotations && is_annotated(panels[index]!) ? firings.value?.alerts.filter((alert) => alert.panels.includes(index)) : undefined;
+    shows_annotations && is_annotated(panels[index]!)
+      ? firings.value?.alerts.filter((alert) => alert.panels.includes(index))
+      : undefined;
 
   const choose = (next: Range | null) => route.set_query(range_parameters(next), false);
   const create_alert = (index: number) => route.go(alert_path(name, index, route.query));
@@ -90,12 +111,15 @@
           {variable}
           value={route.query.get(kVariablePrefix + variable.name)}
           choices={data.choices(variable.name)}
-          choose={(value) => route.set_query({ [kVariablePrefix + variable.name]: value }, false)}
-        />
+          choose={(value) => route.set_query({ [kVariablePrefix + variable.name]: value }, false)} />
       {/each}
       {#if related.length || !shows_annotations}
         <label class="toggle">
-          <input type="checkbox" bind:checked={() => shows_annotations, (on) => route.set_query({ annotations: on ? null : 'off' }, false)} />Annotations
+          <input
+            type="checkbox"
+            bind:checked={
+              () => shows_annotations, (on) => route.set_query({ annotations: on ? null : 'off' }, false)
+            } />Annotations
         </label>
       {/if}
       <RangePicker {range} zone={time_zone} {choose} />
@@ -119,12 +143,15 @@
   <div class="stop">
     <p role="alert">{data.error}</p>
     <p>
-      {#if route.query.size}<a {href}>Reset the time range and the variables</a> · {/if}<a href={href_of('dashboards')}>Show all dashboards</a>
+      {#if route.query.size}<a {href}>Reset the time range and the variables</a> ·
+      {/if}<a href={href_of('dashboards')}>Show all dashboards</a>
     </p>
   </div>
 {:else if dashboard}
   {#if links.length}
-    <nav class="links" aria-label="Linked dashboards">{#each links as link (link)}<DashboardLink name={link} {range} {values} />{/each}</nav>
+    <nav class="links" aria-label="Linked dashboards">
+      {#each links as link (link)}<DashboardLink name={link} {range} {values} />{/each}
+    </nav>
   {/if}
   <Stopped />
   {#if named_zone && named_zone !== time_zone}
@@ -142,7 +169,9 @@
     <p class="note warn problem">Variable <code>{variable.name}</code> takes one value. Only the first in the URL is used.</p>
   {/each}
   {#if shows_annotations && annotated.length}
-    {#if firings.error && live.lost == null}<p class="note warn problem">The annotations could not be refreshed. {firings.error}</p>{/if}
+    {#if firings.error && live.lost == null}<p class="note warn problem">
+        The annotations could not be refreshed. {firings.error}
+      </p>{/if}
     {#each annotation_notes(related, range !== 'all' && 'last' in range ? live.now - range.last : -Infinity) as note (note)}
       <p class="note warn problem">{note}</p>
     {/each}
@@ -157,19 +186,25 @@
         {range}
         {choose}
         select={select_in(panel.index)}
-        create_alert={() => create_alert(panel.index)}
-      />
+        create_alert={() => create_alert(panel.index)} />
     {/snippet}
   </PanelGrid>
   {#if selected}
     <Lazy
       load={() => import('./SourceRecords.svelte')}
-      props={{ name, selection: { range: chosen, variables }, selected, time_zone, close: () => (selected = null), children: panel_link }}
-    />
+      props={{
+        name,
+        selection: { range: chosen, variables },
+        selected,
+        time_zone,
+        close: () => (selected = null),
+        children: panel_link,
+      }} />
   {/if}
   {#if !panels.length}<p class="muted">This dashboard has no panels yet. Select Edit to add one.</p>{/if}
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .head { grid-template-columns: minmax(0, 1fr) fit-content(65%); }
   .links { display: flex; flex-wrap: wrap; gap: var(--s2) var(--s4); margin-bottom: var(--s3); font-size: var(--t2); }
@@ -177,5 +212,8 @@
   .problem { margin-bottom: var(--s3); }
   h1, .say, .problem { overflow-wrap: anywhere; }
   .controls { display: flex; flex-wrap: wrap; align-items: center; justify-content: flex-end; gap: var(--s2); }
-  @media (max-width: 760px) { h1, .controls { grid-column: 1 / -1; justify-content: flex-start; } .controls { order: 1; margin-top: var(--s2); } }
+  @media (max-width: 760px) {
+    h1, .controls { grid-column: 1 / -1; justify-content: flex-start; }
+    .controls { order: 1; margin-top: var(--s2); }
+  }
 </style>

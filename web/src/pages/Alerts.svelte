@@ -1,5 +1,5 @@
-<!-- The Alerts page: alerts, their firings, and the cause of each. /alerts?alert=NAME selects an alert, /alerts/ID opens one firing,
-     and /alerts/new and /alerts/edit open the form. -->
+<!-- The Alerts page: alerts, their firings, and the cause of each. /alerts?alert=NAME selects an alert, /alerts/ID opens one
+     firing, and /alerts/new and /alerts/edit open the form. -->
 <script lang="ts">
   import { route } from '../lib/route.svelte.js';
   import AlertEditor from './alerts/AlertEditor.svelte';

@@ -1,4 +1,5 @@
-<!-- The list of dashboards at /dashboards, and one of them at /dashboards/NAME. With ?edit, the editor of that or of a new one. -->
+<!-- The list of dashboards at /dashboards, and one of them at /dashboards/NAME. With ?edit, the editor of that or of a new
+     one. -->
 <script lang="ts">
   import List from '../dashboards/List.svelte';
   import Viewer from '../dashboards/Viewer.svelte';

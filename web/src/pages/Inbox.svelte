@@ -28,7 +28,8 @@
 
   $effect(() => live.subscribe(['~alerts']));
   const today = $derived(sent_today(live.rows('~alerts')));
-  const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.smtp_server : undefined); // null if no mail server is configured
+  // null if no mail server is configured
+  const server = $derived(login.sees_node ? live.rows('~about')?.[0]?.smtp_server : undefined);
 
   let first = $state<string | null>(null);
   $effect(() => {
@@ -53,7 +54,8 @@
   <h1>Inbox</h1>
   <p class="say">
     {#if is_empty}No notifications have been sent yet.
-    {:else}<b>{count(today)}</b> {today === 1 ? 'firing was' : 'firings were'} sent today{server === null ? '; e-mails are stored here only.' : '.'}{/if}
+    {:else}<b>{count(today)}</b>
+      {today === 1 ? 'firing was' : 'firings were'} sent today{server === null ? '; e-mails are stored here only.' : '.'}{/if}
   </p>
 </div>
 
@@ -66,14 +68,17 @@
 {:else}
   {#if server === null}
     <p class="hint">
-      No mail server is configured, so these emails were not delivered. Set <code>weir.smtp.url</code> and <code>weir.smtp.from</code> to send them.
+      No mail server is configured, so these emails were not delivered. Set <code>weir.smtp.url</code> and
+      <code>weir.smtp.from</code> to send them.
     </p>
   {/if}
   <div class="duo list" class:opened={route.id}>
     <section class="s" aria-labelledby="i1">
       <header>
         <h2 id="i1">Messages</h2>
-        <select aria-label="Show" bind:value={filter}>{#each Object.keys(kFilters) as name (name)}<option>{name}</option>{/each}</select>
+        <select aria-label="Show" bind:value={filter}>
+          {#each Object.keys(kFilters) as name (name)}<option>{name}</option>{/each}
+        </select>
       </header>
       {#if firings?.length}
         <table class="t mails">
@@ -82,7 +87,10 @@
             {#each firings as firing (firing.id)}
               <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
                 <td class="pad">
-                  <button class="l" aria-current={firing.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
+                  <button
+                    class="l"
+                    aria-current={firing.id === selected || undefined}
+                    onkeydown={(event) => step(event, ids, selected, open)}>
                     {moment(firing.updated_at ?? firing.due, live.now)}
                   </button>
                 </td>
@@ -108,6 +116,7 @@
   </div>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .to { min-width: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
   .mails th:first-child { width: 104px; }

@@ -43,7 +43,11 @@
   <div class="head">
     <h1>Log in</h1>
     <p class="say">
-      {login.logout_message ? sentence_of(login.logout_message) : login.has_ended ? 'Your session has ended.' : 'This node requires authentication.'}
+      {login.logout_message
+        ? sentence_of(login.logout_message)
+        : login.has_ended
+          ? 'Your session has ended.'
+          : 'This node requires authentication.'}
     </p>
   </div>
   {#if sentence}
@@ -58,13 +62,28 @@
     </div>
   {/if}
   <form class="login" onsubmit={log_in}>
-    <label>User <input type="text" bind:this={first} bind:value={user} autocomplete="username" autocapitalize="none" spellcheck="false" required /></label>
-    <label>Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required /></label>
+    <label>
+      User <input
+        type="text"
+        bind:this={first}
+        bind:value={user}
+        autocomplete="username"
+        autocapitalize="none"
+        spellcheck="false"
+        required />
+    </label>
+    <label>
+      Password <input type="password" bind:this={second} bind:value={password} autocomplete="current-password" required />
+    </label>
     <button class="b" class:main={!has_sign_on} disabled={is_busy}>{is_busy ? 'Logging in' : 'Log in'}</button>
   </form>
-  <p class="note">Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code> on the node.</p>
+  <p class="note">
+    Use the same user name and password as for Kafka clients. To set a new password, run <code>weir user add NAME</code>
+    on the node.
+  </p>
 </main>
 
+<!-- prettier-ignore -->
 <style>
   .sign-on { gap: var(--s6); padding-bottom: 0; }
   .stop { overflow-wrap: anywhere; }

@@ -24,7 +24,8 @@
   <p class="say">
     {#if resource.error}The state of the nodes is <span class="warn">unknown</span>.
     {:else if !cluster}Loading the nodes.
-    {:else if up < cluster.nodes.length}<span class="bad">{up} of {cluster.nodes.length}</span> nodes {up === 1 ? 'is' : 'are'} up.
+    {:else if up < cluster.nodes.length}<span class="bad">{up} of {cluster.nodes.length}</span>
+      nodes {up === 1 ? 'is' : 'are'} up.
     {:else}<b>{plural(up, 'node')}</b> {up === 1 ? 'is' : 'are'} up.{/if}
   </p>
 </div>
@@ -32,10 +33,15 @@
 
 {#if cluster}
   <div class="cols">
-    {#if route.id != null && !cluster.nodes.some(({ id }) => String(id) === route.id)}<p class="warn">Node {route.id} does not exist.</p>{/if}
+    {#if route.id != null && !cluster.nodes.some(({ id }) => String(id) === route.id)}<p class="warn">
+        Node {route.id} does not exist.
+      </p>{/if}
     <section class="s"><NodeTable nodes={cluster.nodes} chosen={route.id} /></section>
 
-    <JobTable resource={jobs} title={route.id == null ? 'SQL jobs' : `SQL jobs of node ${route.id}`} is_shown={is_on_chosen_node} />
+    <JobTable
+      resource={jobs}
+      title={route.id == null ? 'SQL jobs' : `SQL jobs of node ${route.id}`}
+      is_shown={is_on_chosen_node} />
 
     <section class="s" aria-labelledby="quorum">
       <header>
@@ -63,15 +69,26 @@
 
     {#if cluster.unhealthy_partitions.length}
       <section class="s" aria-labelledby="unhealthy">
-        <header><h2 id="unhealthy">Offline and under-replicated partitions</h2><span class="muted">{count(cluster.unhealthy_partitions.length)}</span></header>
+        <header>
+          <h2 id="unhealthy">Offline and under-replicated partitions</h2><span class="muted">
+            {count(cluster.unhealthy_partitions.length)}
+          </span>
+        </header>
         <ListTable
           label="Partitions"
           rows={[...cluster.unhealthy_partitions].sort((a, b) => rank(a) - rank(b))}
-          columns={[['Topic', null], ['Partition', 80, true], ['Leader', 100], ['Replicas', 140], ['In sync', 140]]}
-        >
+          columns={[
+            ['Topic', null],
+            ['Partition', 80, true],
+            ['Leader', 100],
+            ['Replicas', 140],
+            ['In sync', 140],
+          ]}>
           {#snippet cells(row)}
             <td class="m"><a href={href_of('topics', row.topic)}>{row.topic}</a></td><td class="n">{row.partition}</td>
-            <td class:bad={row.leader == null}>{row.leader ?? 'offline'}</td><td>{row.replicas.join(', ')}</td><td>{row.isr.join(', ')}</td>
+            <td class:bad={row.leader == null}>{row.leader ?? 'offline'}</td><td>{row.replicas.join(', ')}</td><td>
+              {row.isr.join(', ')}
+            </td>
           {/snippet}
         </ListTable>
       </section>
@@ -85,8 +102,12 @@
         <ListTable
           label="Reassignments in progress"
           rows={cluster.reassignments}
-          columns={[['Topic', null], ['Partition', 80, true], ['Target replicas', 140], ['Copying to', 140]]}
-        >
+          columns={[
+            ['Topic', null],
+            ['Partition', 80, true],
+            ['Target replicas', 140],
+            ['Copying to', 140],
+          ]}>
           {#snippet cells(row)}
             <td class="m"><a href={href_of('topics', row.topic)}>{row.topic}</a></td><td class="n">{row.partition}</td>
             <td>{row.target.join(', ')}</td><td>{row.adding.join(', ') || '-'}</td>

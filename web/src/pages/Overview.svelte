@@ -23,7 +23,12 @@
   import Connectors from './overview/Connectors.svelte';
   import Consumers from './overview/Consumers.svelte';
 
-  const [kAbout, kTopics, kGroups, kAlerts] = ['~about', '~topics;order=-rate;order=name', '~groups;order=-lag_ms;order=-lag', '~alerts'];
+  const [kAbout, kTopics, kGroups, kAlerts] = [
+    '~about',
+    '~topics;order=-rate;order=name',
+    '~groups;order=-lag_ms;order=-lag',
+    '~alerts',
+  ];
   $effect(() => live.subscribe([kAbout, kTopics, kGroups, kObjects, kAlerts]));
 
   const node = $derived(live.rows(kAbout)?.[0]);
@@ -35,7 +40,9 @@
   const issues = $derived(issues_of({ health: health.value, objects, alerts: live.rows(kAlerts) ?? [] }));
   const problems = $derived(issues.filter(({ is_unknown }) => !is_unknown));
   const kHealthAgeMax = 30_000; // ms
-  const is_stale = $derived(live.lost != null || health.error != null || live.now - (health.received ?? live.now) > kHealthAgeMax);
+  const is_stale = $derived(
+    live.lost != null || health.error != null || live.now - (health.received ?? live.now) > kHealthAgeMax,
+  );
   const is_loaded = $derived(health.value != null && live.rows(kObjects) != null && live.rows(kAlerts) != null);
   const is_complete = $derived(is_loaded && !is_stale && problems.length === issues.length && !live.panel_errors.length);
   const is_cluster = $derived((health.value?.nodes.length ?? 0) > 1);
@@ -47,7 +54,8 @@
   <p class="say">
     {#if is_stale}The current state of the cluster is <span class="warn">unknown</span>.
     {:else if problems.length}
-      <span class={problems[0]!.tone}>{plural(problems.length, 'issue')}</span> {problems.length === 1 ? 'needs' : 'need'} attention.
+      <span class={problems[0]!.tone}>{plural(problems.length, 'issue')}</span>
+      {problems.length === 1 ? 'needs' : 'need'} attention.
     {:else if is_empty && !login.creates}You do not have access to any topics or views.
     {:else if is_empty}The cluster has no topics yet.
     {:else if is_complete && health.value?.acknowledged.length}No new issues.
@@ -62,7 +70,9 @@
 
 {#if is_empty && !login.creates}
   <div class="blank">
-    <p>Ask an administrator for permissions. For example, this command grants read access to all topics with the prefix orders:</p>
+    <p>
+      Ask an administrator for permissions. For example, this command grants read access to all topics with the prefix orders:
+    </p>
     <Command text="weir acl allow {login.user} read topic 'orders.*'" />
   </div>
 {:else if is_empty}
@@ -97,7 +107,9 @@
     </div>
 
     <Lazy load={() => import('../parts/History.svelte')} props={{}} />
-    {#if health.value?.mirrors}<Lazy load={() => import('./overview/Mirrors.svelte')} props={{ mirrors: health.value.mirrors }} />{/if}
+    {#if health.value?.mirrors}<Lazy
+        load={() => import('./overview/Mirrors.svelte')}
+        props={{ mirrors: health.value.mirrors }} />{/if}
     <Connectors {objects} />
     <Objects {objects} />
     {#if health.value}

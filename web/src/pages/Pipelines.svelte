@@ -58,7 +58,8 @@
         {plural(states.length, 'object')}.
         {#if problems.length}
           <span class={problems.some(({ tone }) => tone === 'bad') ? 'bad' : 'warn'}>
-            {count(problems.length)} {problems.length === 1 ? 'needs' : 'need'} attention.
+            {count(problems.length)}
+            {problems.length === 1 ? 'needs' : 'need'} attention.
           </span>
         {:else}None needs attention.{/if}
       </p>
@@ -93,11 +94,16 @@
   <div class="blank"><p>It may have been dropped, or you may not have the permission to describe it.</p></div>
 {:else if shown.length}
   {#if shown.length <= kGraphMax}<Graph vertices={shown} {selected} {rate_of} />
-  {:else}<p class="note large">The graph is shown for up to {kGraphMax} objects and topics. Select an object to see its upstream and downstream.</p>{/if}
+  {:else}<p class="note large">
+      The graph is shown for up to {kGraphMax} objects and topics. Select an object to see its upstream and downstream.
+    </p>{/if}
   {#if selected?.object}
     {#key selected.id}<Details object={selected.object} rate={rate_of(selected)} />{/key}
   {/if}
-  <JobTable resource={jobs} title={selected ? 'Job' : 'Jobs'} is_shown={(job) => !selected || job.objects.includes(selected.name)} />
+  <JobTable
+    resource={jobs}
+    title={selected ? 'Job' : 'Jobs'}
+    is_shown={(job) => !selected || job.objects.includes(selected.name)} />
   <section class="s">
     <header><h2>{selected ? 'Upstream and downstream' : 'Objects and topics'}</h2></header>
     <List vertices={shown} {rate_of} />
@@ -105,10 +111,14 @@
 {:else if objects}
   <div class="blank">
     <p>This page shows how data flows from connectors, MQTT clients and topics through views to sinks, alerts and dashboards.</p>
-    <p>To start, open a <a href={href_of('topics')}>topic</a> and chart it, or create a source and a view in the <a href={href_of('sql')}>SQL editor</a>.</p>
+    <p>
+      To start, open a <a href={href_of('topics')}>topic</a> and chart it, or create a source and a view in the
+      <a href={href_of('sql')}>SQL editor</a>.
+    </p>
   </div>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .head, .status { overflow-wrap: anywhere; }
   .status { display: grid; gap: var(--s2); margin: calc(-1 * var(--s3)) 0 var(--s5); }

@@ -21,19 +21,26 @@
   <div class="head">
     <h1>Schemas</h1>
     {#if is_missing}<p class="say">This process has no schema registry.</p>
-    {:else if subjects}<p class="say">{subjects.length ? `The schema registry has ${plural(subjects.length, 'subject')}.` : 'No schemas yet.'}</p>
+    {:else if subjects}<p class="say">
+        {subjects.length ? `The schema registry has ${plural(subjects.length, 'subject')}.` : 'No schemas yet.'}
+      </p>
     {:else if resource.error}<p class="say">The schema registry is unavailable.</p>{/if}
   </div>
   {#if is_missing}
     <div class="blank">
       <p>
-        Weir's brokers serve the registry, and <code>weir sql run</code> does not. Beside Apache Kafka, manage schemas in the registry that you run with it.
+        Weir's brokers serve the registry, and <code>weir sql run</code>
+        does not. Beside Apache Kafka, manage schemas in the registry that you run with it.
       </p>
     </div>
   {:else}<ResourceError {resource} what="The subjects" />{/if}
   {#if subjects}
     <Compatibility subject={null} />
-    <FilteredTable label="subjects" items={subjects} text_of={(subject) => subject} empty="Serializers register their schemas at /registry on this address.">
+    <FilteredTable
+      label="subjects"
+      items={subjects}
+      text_of={(subject) => subject}
+      empty="Serializers register their schemas at /registry on this address.">
       {#snippet actions()}<button class="b" onclick={() => (is_registering = true)}>Register schema</button>{/snippet}
       {#snippet head()}<th>Subject</th>{/snippet}
       {#snippet row(subject)}<td class="m"><a href={href_of('schemas', subject)}>{subject}</a></td>{/snippet}

@@ -28,10 +28,17 @@
 
   onMount(() => {
     let gone = false;
-    void import('./sql/editor.js').then(({ edit }) => {
-      if (gone) return;
-      editor = edit(host, session.text, { relations: suggested_relations, columns: columns_of }, { changed: (text) => session.write(text), run });
-    }).catch(() => (has_failed = true));
+    void import('./sql/editor.js')
+      .then(({ edit }) => {
+        if (gone) return;
+        editor = edit(
+          host,
+          session.text,
+          { relations: suggested_relations, columns: columns_of },
+          { changed: (text) => session.write(text), run },
+        );
+      })
+      .catch(() => (has_failed = true));
     return () => {
       gone = true;
       editor?.destroy();
@@ -83,7 +90,9 @@
     </div>
 
     {#if session.awaits_run}
-      <p class="warn" id="held" role="status">The SQL in this link makes changes, so it was not run. Review it, then choose Run.</p>
+      <p class="warn" id="held" role="status">
+        The SQL in this link makes changes, so it was not run. Review it, then choose Run.
+      </p>
     {/if}
     {#if session.error != null}
       <SqlError error={session.error} />
@@ -108,7 +117,11 @@
 
   <aside aria-label="Query history, tables and views">
     <section class="s" aria-labelledby="q1">
-      <header><h2 id="q1">History</h2>{#if session.history.length}<button class="l note" onclick={() => session.clear_history()}>Clear</button>{/if}</header>
+      <header>
+        <h2 id="q1">History</h2>{#if session.history.length}<button class="l note" onclick={() => session.clear_history()}>
+            Clear
+          </button>{/if}
+      </header>
       <ul class="past">
         {#each session.history as text (text)}
           <li><button class="l m" title={text} onclick={() => put(text)}>{text.replace(/\s+/g, ' ').slice(0, 80)}</button></li>
@@ -119,7 +132,11 @@
       <header><h2 id="q2">Tables and views</h2></header>
       <ul class="names">
         {#each relations() as { name, kind } (name)}
-          <li><button class="l m" title="Insert {name}" onclick={() => editor?.insert(name)}>{name}</button><span class="note">{kind}</span></li>
+          <li>
+            <button class="l m" title="Insert {name}" onclick={() => editor?.insert(name)}>{name}</button><span class="note">
+              {kind}
+            </span>
+          </li>
         {:else}<li class="muted">None yet.</li>{/each}
       </ul>
     </section>

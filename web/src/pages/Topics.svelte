@@ -49,7 +49,9 @@
         <button class="b" onclick={() => (is_creating = true)}>Create topic</button>
       </div>
     </div>
-    {#if topics?.length}<p class="say"><b>{count(Math.round(rate))}</b> records per second across {plural(topics.length, 'topic')}.</p>
+    {#if topics?.length}<p class="say">
+        <b>{count(Math.round(rate))}</b> records per second across {plural(topics.length, 'topic')}.
+      </p>
     {:else if topics}<p class="say">{login.creates ? 'No topics yet.' : 'You do not have access to any topics.'}</p>{/if}
   </div>
   {#if uploaded}<UploadResult {uploaded} />{/if}

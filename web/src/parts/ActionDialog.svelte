@@ -1,5 +1,6 @@
 <!-- The dialog of an action: its form, the equivalent command and the error. It is open while it is mounted:
-     {#if is_open}<ActionDialog title="Create topic" verb="Create" {command} {run} close={() => (is_open = false)}>...</ActionDialog>{/if} -->
+     {#if is_open}<ActionDialog title="Create topic" verb="Create" {command} {run}
+       close={() => (is_open = false)}>...</ActionDialog>{/if} -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
   import { announcer } from '../lib/announcer.svelte.js';
@@ -46,12 +47,19 @@
   };
 </script>
 
-<dialog bind:this={dialog} class:wide aria-labelledby="{id}-title" use:on_close={close} oncancel={(event) => is_running && event.preventDefault()}>
+<dialog
+  bind:this={dialog}
+  class:wide
+  aria-labelledby="{id}-title"
+  use:on_close={close}
+  oncancel={(event) => is_running && event.preventDefault()}>
   <form onsubmit={submit}>
     <h2 id="{id}-title">{title}</h2>
     {@render children?.()}
     {#if confirm != null}
-      <Field label="Type {confirm} to confirm"><input type="text" name="confirm" autocomplete="off" spellcheck="false" bind:value={typed} /></Field>
+      <Field label="Type {confirm} to confirm">
+        <input type="text" name="confirm" autocomplete="off" spellcheck="false" bind:value={typed} />
+      </Field>
     {/if}
     <div>
       <p class="row note">
@@ -66,17 +74,21 @@
     {#if error != null}<div use:reveal><SqlError {error} /></div>{/if}
     <div class="row buttons">
       <button type="button" class="b push" disabled={is_running} onclick={() => dialog.close()}>Cancel</button>
-      <button type="submit" class="b" class:main={confirm == null} class:danger={confirm != null} disabled={is_blocked}>{verb}</button>
+      <button type="submit" class="b" class:main={confirm == null} class:danger={confirm != null} disabled={is_blocked}>
+        {verb}
+      </button>
     </div>
   </form>
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
   dialog { margin-top: min(96px, 6vh); max-height: 88vh; }
   dialog.wide { width: min(880px, calc(100vw - 32px)); }
   form { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); overflow-wrap: anywhere; }
   h2 { font-size: var(--t3); }
-  .buttons { position: sticky; bottom: calc(-1 * var(--s4)); margin: calc(-1 * var(--s2)) 0 calc(-1 * var(--s4)); padding: var(--s2) 0 var(--s4); }
+  .buttons { position: sticky; bottom: calc(-1 * var(--s4)); margin: calc(-1 * var(--s2)) 0 calc(-1 * var(--s4));
+    padding: var(--s2) 0 var(--s4); }
   .buttons { background: var(--sheet); }
   .command { max-height: 200px; white-space: pre-wrap; }
 </style>

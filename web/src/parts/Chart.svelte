@@ -70,7 +70,13 @@
       const is_current = i === series.at.length - 1 && until - series.at[i]! <= 60_000;
       if (value == null || !(is_current || (series.value[i - 1] == null && series.value[i + 1] == null))) continue;
       ctx.beginPath();
-      ctx.arc(plot.valToPos(series.at[i]!, 'x', true), plot.valToPos(value, 'y', true), (is_current ? 2.6 : 1.5) * devicePixelRatio, 0, 7);
+      ctx.arc(
+        plot.valToPos(series.at[i]!, 'x', true),
+        plot.valToPos(value, 'y', true),
+        (is_current ? 2.6 : 1.5) * devicePixelRatio,
+        0,
+        7,
+      );
       ctx.fill();
     }
   };
@@ -89,7 +95,10 @@
           x: { time: false, range: () => [until - span, until] },
           y: { range: (_plot, _least, most) => [0, round_above(most)] },
         },
-        series: [{}, { stroke: line('--water'), fill: () => theme.color('--water-2', 0.55), width: 1.5, points: { show: false } }],
+        series: [
+          {},
+          { stroke: line('--water'), fill: () => theme.color('--water-2', 0.55), width: 1.5, points: { show: false } },
+        ],
         axes: [
           {
             size: axis ? 18 : 0,
@@ -99,7 +108,10 @@
             grid: { show: false },
             ticks: { show: axis, size: 4, width: 1, stroke: line('--edge') },
             splits: (plot, _axis, from, to) => (axis ? times_between(from, to, plot.over.clientWidth) : []),
-            values: (plot, times) => times.map((at) => (plot.valToPos(at, 'x') > 18 && plot.valToPos(at, 'x') < plot.over.clientWidth - 14 ? minute(at) : '')),
+            values: (plot, times) =>
+              times.map((at) =>
+                plot.valToPos(at, 'x') > 18 && plot.valToPos(at, 'x') < plot.over.clientWidth - 14 ? minute(at) : '',
+              ),
           },
           {
             side: 1,
@@ -161,7 +173,15 @@
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->
-<div class="plot" role="img" aria-label={label} tabindex="0" onpointermove={point} onpointerleave={leave} onblur={leave} onkeydown={step}>
+<div
+  class="plot"
+  role="img"
+  aria-label={label}
+  tabindex="0"
+  onpointermove={point}
+  onpointerleave={leave}
+  onblur={leave}
+  onkeydown={step}>
   <div class="sheet" bind:this={box}></div>
   <i class="hair" bind:this={hair} hidden={pointed == null}></i>
   <span class="tip" bind:this={tip} hidden={pointed == null}>{pointed == null ? '' : text(pointed)}</span>

@@ -5,4 +5,5 @@
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-<pre class="code" tabindex="0" role="region" aria-label={label}>{#each pieces(text) as piece, i (i)}<span class={piece.kind}>{piece.text}</span>{/each}</pre>
+<pre class="code" tabindex="0" role="region" aria-label={label}
+  >{#each pieces(text) as piece, i (i)}<span class={piece.kind}>{piece.text}</span>{/each}</pre>

@@ -7,7 +7,9 @@
 
   const left = $derived.by(() => {
     const epoch = live.epoch;
-    const at = epoch?.alert_time ? epoch.alert_time + (live.lost == null && epoch.published ? Math.max(0, live.now - epoch.published) : 0) : live.now;
+    const at = epoch?.alert_time
+      ? epoch.alert_time + (live.lost == null && epoch.published ? Math.max(0, live.now - epoch.published) : 0)
+      : live.now;
     return Math.max(0, firing.due - at);
   });
   const share = $derived(Math.min(1, left / Math.max(1, firing.due - firing.triggered_at)));

@@ -11,6 +11,7 @@
   {#if hint}<span class="note">{hint}</span>{/if}
 </label>
 
+<!-- prettier-ignore -->
 <style>
   .field { display: grid; gap: 4px; align-content: start; min-width: 0; font-size: var(--t2); }
   .field > :global(:is(input, select, textarea)) { width: 100%; }

@@ -28,13 +28,19 @@
 {#if found.length}
   <table class="t" aria-label={label}>
     <thead><tr>{@render head()}</tr></thead>
-    <tbody>{#each found.slice(0, limit) as item, i (i)}<tr>{@render row(item)}</tr>{/each}</tbody>
+    <tbody>
+      {#each found.slice(0, limit) as item, i (i)}<tr>{@render row(item)}</tr>{/each}
+    </tbody>
   </table>
   {#if found.length > limit}
-    <p class="row note more">{count(limit)} of {count(found.length)} are shown. <button class="b" onclick={() => (limit += kPage)}>Show more</button></p>
+    <p class="row note more">
+      {count(limit)} of {count(found.length)} are shown.
+      <button class="b" onclick={() => (limit += kPage)}>Show more</button>
+    </p>
   {/if}
 {:else if items.length}<p class="muted more">Nothing matches the filter.</p>{/if}
 
+<!-- prettier-ignore -->
 <style>
   table, .more { margin-top: var(--s3); }
   table :global(td) { white-space: normal; overflow-wrap: anywhere; }

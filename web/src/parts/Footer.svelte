@@ -10,7 +10,9 @@
 </script>
 
 <footer class="foot">
-  {#if node}<span>Weir {node.version} on {node.kafka}{#if started}, up {duration(live.now - started)}{/if}</span>{/if}
+  {#if node}<span>
+      Weir {node.version} on {node.kafka}{#if started}, up {duration(live.now - started)}{/if}
+    </span>{/if}
   <span class="push"></span>
   <button class="l" onclick={keys}>Keyboard shortcuts</button>
 </footer>

@@ -22,6 +22,8 @@
 {:else if age != null}
   <p class="fresh">
     {#if epoch?.lag}<b>Catching up</b>{:else if age > kIdleAfter}<b>Up to date</b>{:else}<b>{duration(age)}</b> old{/if}
-    {#if until}· complete up to <time title={utc(until)}>{label?.(until) ?? (live.now - until < kDay ? time(until, 1) : moment(until, live.now))}</time>{/if}
+    {#if until}· complete up to <time title={utc(until)}>
+        {label?.(until) ?? (live.now - until < kDay ? time(until, 1) : moment(until, live.now))}
+      </time>{/if}
   </p>
 {/if}

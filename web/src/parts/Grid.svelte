@@ -31,12 +31,16 @@
 
 <VirtualTable label="Rows" {count} {widths} {chosen} choose={(index) => (chosen = index)}>
   {#snippet head()}
-    {#each columns as column, i (i)}<th class:n={is_number(column)} title="{column.name}: {column.type}" scope="col">{column.name}</th>{/each}
+    {#each columns as column, i (i)}<th class:n={is_number(column)} title="{column.name}: {column.type}" scope="col">
+        {column.name}
+      </th>{/each}
   {/snippet}
   {#snippet row(index)}
     {#each rows[index]! as cell, i (i)}
       {@const href = href_of?.(rows[index]!, i)}
-      <td class:n={is_number(columns[i]!)} class:muted={cell == null}>{#if href}<a {href}>{cell}</a>{:else}{cell ?? 'null'}{/if}</td>
+      <td class:n={is_number(columns[i]!)} class:muted={cell == null}>
+        {#if href}<a {href}>{cell}</a>{:else}{cell ?? 'null'}{/if}
+      </td>
     {/each}
   {/snippet}
 </VirtualTable>

@@ -14,10 +14,17 @@
   const kInterval = 20_000; // ms
   const kHour = 3_600_000;
   const kRanges = [1, 6, 24]; // hours
-  const kTimeUnits = [[24 * kHour, 'd'], [kHour, 'h'], [60_000, 'min'], [1000, 's']] as const;
+  const kTimeUnits = [
+    [24 * kHour, 'd'],
+    [kHour, 'h'],
+    [60_000, 'min'],
+    [1000, 's'],
+  ] as const;
 
   const id = $props.id();
-  const filter = $derived(group != null ? `?group=${encodeURIComponent(group)}` : topic != null ? `?topic=${encodeURIComponent(topic)}` : '');
+  const filter = $derived(
+    group != null ? `?group=${encodeURIComponent(group)}` : topic != null ? `?topic=${encodeURIComponent(topic)}` : '',
+  );
   const resource = poll<Samples>(() => '/api/history' + filter, kInterval);
   const samples = $derived(resource.value);
   let chosen = $state<number | null>(null);
@@ -42,13 +49,18 @@
       series: { at, value: values.map((value) => (value == null ? null : value / unit)) },
       format,
       partial_count: partial.filter(Boolean).length,
-      summary: peak < 0 ? null : `Last sample ${latest}` + (peak ? `, peak ${text_at(highest)} at ${moment(at[highest]!, all.now)}` : ''),
+      summary:
+        peak < 0
+          ? null
+          : `Last sample ${latest}` + (peak ? `, peak ${text_at(highest)} at ${moment(at[highest]!, all.now)}` : ''),
     };
   };
   const charts = $derived.by(() => {
     if (!samples) return [];
     return [
-      group == null ? chart_of(samples, 'produced_rate', 'Records produced per second') : chart_of(samples, 'consumed_rate', 'Records consumed per second'),
+      group == null
+        ? chart_of(samples, 'produced_rate', 'Records produced per second')
+        : chart_of(samples, 'consumed_rate', 'Records consumed per second'),
       chart_of(samples, 'lag', group == null ? 'Total consumer lag in records' : 'Lag in records'),
       chart_of(samples, 'lag_ms', group == null ? 'Highest lag in time' : 'Lag in time'),
     ];
@@ -59,7 +71,9 @@
   <header>
     <h2 {id}>History</h2>
     <div class="row" role="group" aria-label="Period of the history">
-      {#each kRanges as range (range)}<button class="b" aria-pressed={range === hours} onclick={() => (chosen = range)}>{range} h</button>{/each}
+      {#each kRanges as range (range)}<button class="b" aria-pressed={range === hours} onclick={() => (chosen = range)}>
+          {range} h
+        </button>{/each}
     </div>
   </header>
   <ResourceError {resource} what="The history" />
@@ -71,9 +85,17 @@
           <h3>{title}</h3>
           <p class="note">{summary ?? 'No values in this period.'}</p>
           {#if summary}
-            <Chart {series} {format} span={hours * kHour} until={samples.now} group={id} label="{title} over the last {hours} h. {summary}" />
+            <Chart
+              {series}
+              {format}
+              span={hours * kHour}
+              until={samples.now}
+              group={id}
+              label="{title} over the last {hours} h. {summary}" />
           {/if}
-          {#if partial_count}<p class="note warn">Partial in {plural(partial_count, 'sample')}: the lag of some partitions was unknown.</p>{/if}
+          {#if partial_count}<p class="note warn">
+              Partial in {plural(partial_count, 'sample')}: the lag of some partitions was unknown.
+            </p>{/if}
         </div>
       {/each}
     </div>
@@ -81,8 +103,10 @@
   {/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
-  .measures { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)); gap: var(--s3) var(--s6); margin-bottom: var(--s2); }
+  .measures { display: grid; grid-template-columns: repeat(3, minmax(0, 1fr)); gap: var(--s3) var(--s6);
+    margin-bottom: var(--s2); }
   .measures :global(.plot) { height: 132px; margin-top: var(--s2); }
   h3 { font-size: var(--t2); font-weight: 600; }
   @media (max-width: 900px) { .measures { grid-template-columns: minmax(0, 1fr); } }

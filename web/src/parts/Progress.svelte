@@ -13,7 +13,6 @@
   aria-label={label}
   aria-valuemin="0"
   aria-valuemax="100"
-  aria-valuenow={Math.round(part * 100)}
->
+  aria-valuenow={Math.round(part * 100)}>
   <rect width="1" height="1" fill="var(--line)" /><rect width={part} height="1" fill="var(--water)" />
 </svg>

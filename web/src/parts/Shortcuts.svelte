@@ -22,7 +22,14 @@
   };
   const press = (event: KeyboardEvent) => {
     if (event.key === 'Escape') for (const open of open_sql()) open.open = false;
-    if (!single || event.ctrlKey || event.metaKey || event.altKey || (event.target as Element).closest('input,textarea,select,dialog,.ed')) return;
+    if (
+      !single ||
+      event.ctrlKey ||
+      event.metaKey ||
+      event.altKey ||
+      (event.target as Element).closest('input,textarea,select,dialog,.ed')
+    )
+      return;
     if (Date.now() - prefix < kPrefix) {
       prefix = 0;
       const page = pages.find(({ key }) => key === event.key);
@@ -53,6 +60,9 @@
     <kbd>↑ ↓</kbd><span>Move through a list</span>
     {#each pages as { name, title, key } (name)}<kbd>g {key}</kbd><span>{title}</span>{/each}
   </div>
-  <label class="row"><input type="checkbox" bind:checked={single} onchange={() => store(kSingle, single ? 'on' : 'off')} /> Enable single-key shortcuts</label>
+  <label class="row">
+    <input type="checkbox" bind:checked={single} onchange={() => store(kSingle, single ? 'on' : 'off')} />
+    Enable single-key shortcuts
+  </label>
   <form method="dialog"><button class="b">Close</button></form>
 </dialog>

@@ -14,7 +14,10 @@
   const show = async () => {
     if (!details.open) return;
     const result = await get_json<Objects>('/views');
-    text = 'error' in result ? `-- ${result.error}` : (result.value.objects.find(({ name }) => name === of)?.sql ?? `-- ${of} does not exist`);
+    text =
+      'error' in result
+        ? `-- ${result.error}`
+        : (result.value.objects.find(({ name }) => name === of)?.sql ?? `-- ${of} does not exist`);
   };
 </script>
 

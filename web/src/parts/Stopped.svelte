@@ -9,7 +9,16 @@
 
 {#if epoch?.stopped}
   <div class="stop" role="alert">
-    <p><strong class="bad">Updates stopped{#if epoch.published}&nbsp;at <time>{time(epoch.published)}</time>{/if}.</strong> {epoch.stopped}</p>
-    <p>Stored events are safe. The page catches up automatically once the cause is fixed. <a href="{base_path}/overview">See what else is affected</a></p>
+    <p>
+      <strong class="bad">
+        Updates stopped{#if epoch.published}&nbsp;at <time>{time(epoch.published)}</time>{/if}.
+      </strong>
+      {epoch.stopped}
+    </p>
+    <p>
+      Stored events are safe. The page catches up automatically once the cause is fixed. <a href="{base_path}/overview">
+        See what else is affected
+      </a>
+    </p>
   </div>
 {/if}

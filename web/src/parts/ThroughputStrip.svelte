@@ -47,7 +47,9 @@
     const second = Math.max(1, width / span);
     const x = (at: number) => width - ((live.now - at) / 1000) * second;
     if (most > 0) {
-      const points = surface.map(({ at, depth }) => [x(at), baseline - (depth / most) * max_height] as const).filter(([at]) => at > -second * 2);
+      const points = surface
+        .map(({ at, depth }) => [x(at), baseline - (depth / most) * max_height] as const)
+        .filter(([at]) => at > -second * 2);
       const last = points.at(-1);
       if (!last) return; // the canvas is too narrow
       if (flowing) points.push([width + 2, last[1]]);
@@ -65,7 +67,12 @@
     }
     const open = document.querySelector('.nav [aria-current]')?.getBoundingClientRect();
     const [left, right] = open ? [open.left + 10, open.right - 10] : [-20, -12];
-    const way: [number, number][] = [[left, baseline], [left + 4, baseline + notch], [right - 4, baseline + notch], [right, baseline]];
+    const way: [number, number][] = [
+      [left, baseline],
+      [left + 4, baseline + notch],
+      [right - 4, baseline + notch],
+      [right, baseline],
+    ];
     context.beginPath();
     for (const point of way) context.lineTo(...point);
     context.closePath();

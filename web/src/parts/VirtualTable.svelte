@@ -66,19 +66,27 @@
   bind:this={sheet}
   bind:clientHeight={height}
   onscroll={() => (top = sheet.scrollTop)}
-  onkeydown={press}
->
+  onkeydown={press}>
   <table class="t" aria-rowcount={count + 1} use:sized={[widths.includes(null) ? 'minWidth' : 'width', width]}>
-    <colgroup>{#each widths as width, i (i)}<col width={width ?? undefined} />{/each}</colgroup>
+    <colgroup>
+      {#each widths as width, i (i)}<col width={width ?? undefined} />{/each}
+    </colgroup>
     <thead><tr aria-rowindex="1">{@render head()}</tr></thead>
     <tbody>
       {#if from}<tr aria-hidden="true"><td class="gap" colspan={widths.length} use:sized={['height', from * line]}></td></tr>{/if}
       {#each seen as index (index)}
-        <tr class="pick" class:on={index === chosen} aria-current={index === chosen || undefined} aria-rowindex={index + 2} onclick={() => choose(index)}>
+        <tr
+          class="pick"
+          class:on={index === chosen}
+          aria-current={index === chosen || undefined}
+          aria-rowindex={index + 2}
+          onclick={() => choose(index)}>
           {@render row(index)}
         </tr>
       {/each}
-      {#if to < count}<tr aria-hidden="true"><td class="gap" colspan={widths.length} use:sized={['height', (count - to) * line]}></td></tr>{/if}
+      {#if to < count}<tr aria-hidden="true">
+          <td class="gap" colspan={widths.length} use:sized={['height', (count - to) * line]}></td>
+        </tr>{/if}
     </tbody>
   </table>
 </div>

@@ -1,4 +1,5 @@
-<!-- Adds the query of a result to a dashboard. A query that scans a topic can be stored as a materialized view in the same request. -->
+<!-- Adds the query of a result to a dashboard. A query that scans a topic can be stored as a materialized view in the same
+     request. -->
 <script lang="ts">
   import { onDestroy, untrack } from 'svelte';
   import { run_sql } from '../../lib/api.js';
@@ -73,10 +74,14 @@
 
   const panel_sql = $derived(makes_view ? `SELECT * FROM ${quoted(view)}${view_order ?? ''}` : trim_query(sql));
   const script = $derived(
-    (makes_view ? view_statement(view, embedded(query), '') + '\n' : '') + destination.statement({ kind, title, options: {}, sql: panel_sql }, newest),
+    (makes_view ? view_statement(view, embedded(query), '') + '\n' : '') +
+      destination.statement({ kind, title, options: {}, sql: panel_sql }, newest),
   );
   const run = async () => {
-    const next = { dashboard: destination.name, alert_path: alert_path(destination.name, destination.existing?.panels.length ?? 0) };
+    const next = {
+      dashboard: destination.name,
+      alert_path: alert_path(destination.name, destination.existing?.panels.length ?? 0),
+    };
     const stored = await destination.store(script);
     if ('error' in stored) return stored.error;
     outcome = { ...next, response: stored.value };
@@ -94,8 +99,7 @@
     disabled={!is_inspected || !described.columns || !destination.is_ready}
     {run}
     close={() => outcome || props.close()}
-    wide
-  >
+    wide>
     {#if unusable != null}<p class="bad" role="alert">A panel has one query. Select it in the editor and run it again.</p>{/if}
     <DestinationFields {destination} bind:title {newest} />
     <Field label="Kind">
@@ -105,12 +109,19 @@
     </Field>
     {#if error != null}<p class="bad" role="alert">{error}</p>{/if}
     {#if scan?.error != null}
-      <Warning text="The panel will scan the topic each time it refreshes. Its query cannot be a materialized view: {scan.error}" />
+      <Warning
+        text="The panel will scan the topic each time it refreshes. Its query cannot be a materialized view: {scan.error}" />
     {:else if scan}
-      <label><input type="checkbox" bind:checked={makes_view} /> Create a materialized view, so that the panel does not scan the topic at each refresh</label>
-      {#if view_order == null}<Warning text="A panel on the view is not sorted, because ORDER BY uses an expression that is not a result column." />{/if}
+      <label>
+        <input type="checkbox" bind:checked={makes_view} />
+        Create a materialized view, so that the panel does not scan the topic at each refresh
+      </label>
+      {#if view_order == null}<Warning
+          text="A panel on the view is not sorted, because ORDER BY uses an expression that is not a result column." />{/if}
       {#if makes_view}
-        <Field label="Name of the view"><input type="text" required spellcheck="false" bind:value={() => view, (name) => (typed_view = name)} /></Field>
+        <Field label="Name of the view">
+          <input type="text" required spellcheck="false" bind:value={() => view, (name) => (typed_view = name)} />
+        </Field>
         <Warning text={scan.remarks} />
       {/if}
     {/if}

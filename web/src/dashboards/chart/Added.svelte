@@ -32,6 +32,7 @@
   </div>
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
   dialog { overflow-wrap: anywhere; }
   h2 { font-size: var(--t3); }

@@ -1,4 +1,5 @@
-<!-- The form of "Chart this". One request creates the source, the materialized view and the panel, so all or none of them exist. -->
+<!-- The form of "Chart this". One request creates the source, the materialized view and the panel, so all or none of them
+     exist. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { short } from '../../lib/format.js';
@@ -27,10 +28,14 @@
   const { choice, retention, growth, is_surveyed, warning, newest } = $derived(form.current);
   const read = $derived(form.preview.is_running ? null : form.preview.result);
   const described = new DescribedResult(() =>
-    read && read.error == null ? { kind: kind_of(choice), sql: view_query(input.relation, choice, true), columns: read.columns } : null,
+    read && read.error == null
+      ? { kind: kind_of(choice), sql: view_query(input.relation, choice, true), columns: read.columns }
+      : null,
   );
   const error = $derived(read?.error ?? described.error);
-  const result = $derived(read && (described.columns || error != null) ? { ...read, columns: described.columns ?? [], error } : null);
+  const result = $derived(
+    read && (described.columns || error != null) ? { ...read, columns: described.columns ?? [], error } : null,
+  );
 
   let typed_title = $state<string | null>(null);
   const taken = $derived(new Set([...destination.taken, destination.name]));
@@ -46,7 +51,10 @@
   );
 
   const run = async () => {
-    const next = { dashboard: destination.name, alert_path: alert_path(destination.name, destination.existing?.panels.length ?? 0) };
+    const next = {
+      dashboard: destination.name,
+      alert_path: alert_path(destination.name, destination.existing?.panels.length ?? 0),
+    };
     const stored = await destination.store(sql);
     if ('error' in stored) return stored.error;
     added({ ...next, response: stored.value });
@@ -55,17 +63,27 @@
   const records_read = $derived(is_surveyed ? form.preview.records_read : form.surveying.records_read);
 </script>
 
-<ActionDialog title="Chart {input.topic}" verb="Create chart" command={sql} disabled={!is_surveyed || !destination.is_ready} {run} {close} wide>
+<ActionDialog
+  title="Chart {input.topic}"
+  verb="Create chart"
+  command={sql}
+  disabled={!is_surveyed || !destination.is_ready}
+  {run}
+  {close}
+  wide>
   <ChartFields {form} {input} />
   <section class="preview" aria-label="Preview" aria-busy={!is_surveyed || !result}>
     {#if !result}<p class="muted">Reading the topic…{records_read ? ` ${short(records_read)} records` : ''}</p>
     {:else if result.error != null}<SqlError error={result.error.split('\n')[0]!} />
     {:else}<ResultBody {panel} columns={result.columns} rows={result.rows} {warning} />{/if}
   </section>
-  <p class="note">{growth}{#if !source}{` It reads the existing source ${input.relation}.`}{/if}</p>
+  <p class="note">
+    {growth}{#if !source}{` It reads the existing source ${input.relation}.`}{/if}
+  </p>
   <DestinationFields {destination} bind:title={() => panel.title, (title) => (typed_title = title)} {newest} />
 </ActionDialog>
 
+<!-- prettier-ignore -->
 <style>
   .preview { height: 250px; padding: var(--s3); border: 1px solid var(--line); border-radius: var(--r2); background: var(--bg); }
 </style>

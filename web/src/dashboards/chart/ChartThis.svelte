@@ -35,7 +35,9 @@
   <dialog bind:this={dialog} aria-labelledby="chart-title" use:on_close={close}>
     <h2 id="chart-title">Chart {topic}</h2>
     {#if typeof input === 'string'}<SqlError error={input} />
-    {:else}<p role="status">{input ? 'This topic has no records with fields yet. Produce a record or upload a file first.' : 'Reading the fields…'}</p>{/if}
+    {:else}<p role="status">
+        {input ? 'This topic has no records with fields yet. Produce a record or upload a file first.' : 'Reading the fields…'}
+      </p>{/if}
     <div class="row">
       <button class="b push" onclick={() => dialog?.close()}>Close</button>
       {#if input}<button class="b main" onclick={load}>Try again</button>{/if}
@@ -43,6 +45,7 @@
   </dialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   h2 { font-size: var(--t3); overflow-wrap: anywhere; }
   p, .row { margin-top: var(--s3); }

@@ -22,13 +22,19 @@
     </select>
   </Field>
   {#if !destination.chosen}
-    <Field label="Name of the dashboard"><input type="text" spellcheck="false" bind:value={() => destination.name, set_name} /></Field>
+    <Field label="Name of the dashboard">
+      <input type="text" spellcheck="false" bind:value={() => destination.name, set_name} />
+    </Field>
   {/if}
 </div>
 {#if destination.error != null}<p class="bad" role="alert">{destination.error}</p>{/if}
-{#if destination.is_taken}<p class="bad" role="alert">An object named <code>{destination.name}</code> already exists. Enter another name.</p>{/if}
+{#if destination.is_taken}<p class="bad" role="alert">
+    An object named <code>{destination.name}</code> already exists. Enter another name.
+  </p>{/if}
 {#if existing && file_notice(existing)}<p class="note warn">{file_notice(existing)}</p>{/if}
-{#if existing && loses_comments(existing)}<p class="note warn">The comments of the dashboard's statement that are outside its queries will be removed.</p>{/if}
+{#if existing && loses_comments(existing)}<p class="note warn">
+    The comments of the dashboard's statement that are outside its queries will be removed.
+  </p>{/if}
 {#if destination.hides(newest)}
   <label class="warn">
     <input type="checkbox" bind:checked={() => destination.widens_range, set_widens} />
@@ -36,6 +42,7 @@
   </label>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .fields { display: grid; grid-template-columns: repeat(auto-fit, minmax(200px, 1fr)); gap: var(--s3); }
 </style>

@@ -30,11 +30,15 @@
   </p>
 {/if}
 <div class="chart">
-  {#if shown && described.columns}<ResultBody panel={{ kind: shown, title: 'Result', options: {} }} columns={described.columns} {rows} />
+  {#if shown && described.columns}<ResultBody
+      panel={{ kind: shown, title: 'Result', options: {} }}
+      columns={described.columns}
+      {rows} />
   {:else if error != null}<p class="bad" role="alert">{error}</p>
   {:else}<p class="muted">Loading…</p>{/if}
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .chart { height: 360px; margin: var(--s3) 0; }
 </style>

@@ -1,5 +1,5 @@
-<!-- The page that edits the dashboard `name`, or a new one. It reads the stored version once, so that the draft does not change under
-     the user. -->
+<!-- The page that edits the dashboard `name`, or a new one. It reads the stored version once, so that the draft does not change
+     under the user. -->
 <script lang="ts">
   import { href_of } from '../../lib/route.svelte.js';
   import { free_name } from './statement.js';
@@ -20,7 +20,9 @@
 
 {#snippet head(text: string)}
   <div class="head">
-    <h1><a href={href_of('dashboards')}>Dashboards</a> / {#if name == null}New{:else}<code>{name}</code> / Edit{/if}</h1>
+    <h1>
+      <a href={href_of('dashboards')}>Dashboards</a> / {#if name == null}New{:else}<code>{name}</code> / Edit{/if}
+    </h1>
     <p class="say">{text}</p>
   </div>
 {/snippet}

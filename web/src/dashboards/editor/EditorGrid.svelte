@@ -31,14 +31,21 @@
   const previews = new SvelteMap<string, PanelPreview>();
   const statements = $derived(panels.map((panel) => (panel.sql ? preview_statement(draft.current, panel) : '')));
   $effect.pre(() => {
-    for (const statement of statements) if (statement && !previews.has(statement)) previews.set(statement, new PanelPreview(statement, stop.signal));
+    for (const statement of statements)
+      if (statement && !previews.has(statement)) previews.set(statement, new PanelPreview(statement, stop.signal));
   });
 
   const clamp = (value: number, least: number, most: number) => Math.max(least, Math.min(most, value));
   const grown = (panel: Panel, columns: number, rows: number): Panel => {
     const size = size_of(panel);
-    const [width, height] = [clamp(size.width + columns, 1, kGridColumns), clamp(size.height + rows, kOptions.height.min, kMaxHeight)];
-    const changes = { ...(width !== size.width && { width: String(width) }), ...(height !== size.height && { height: String(height) }) };
+    const [width, height] = [
+      clamp(size.width + columns, 1, kGridColumns),
+      clamp(size.height + rows, kOptions.height.min, kMaxHeight),
+    ];
+    const changes = {
+      ...(width !== size.width && { width: String(width) }),
+      ...(height !== size.height && { height: String(height) }),
+    };
     return { ...panel, options: { ...panel.options, ...changes } };
   };
   const focus = async (index: number, control: string) => {
@@ -94,7 +101,11 @@
   };
 </script>
 
-<svelte:window onpointermove={follow} onpointerup={drop} onpointercancel={() => (drag = null)} onkeydown={({ key }) => key === 'Escape' && (drag = null)} />
+<svelte:window
+  onpointermove={follow}
+  onpointerup={drop}
+  onpointercancel={() => (drag = null)}
+  onkeydown={({ key }) => key === 'Escape' && (drag = null)} />
 
 <div bind:this={host}>
   <PanelGrid panels={shown}>
@@ -106,8 +117,7 @@
         mark={mark_of(index)}
         act={(action) => act(index, action)}
         grab={(gesture, event) => grab(index, gesture, event)}
-        step={(gesture, x, y) => step(index, gesture, x, y)}
-      />
+        step={(gesture, x, y) => step(index, gesture, x, y)} />
     {/snippet}
   </PanelGrid>
 </div>

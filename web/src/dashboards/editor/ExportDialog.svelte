@@ -18,11 +18,16 @@
   <div class="row">
     <span class="note" role="status">{outcome}</span>
     <button class="b push" onclick={() => dialog.close()}>Close</button>
-    <button class="b" onclick={async () => (outcome = (await copy(statement)) ? 'Copied' : 'The browser denied access to the clipboard.')}>Copy</button>
+    <button
+      class="b"
+      onclick={async () => (outcome = (await copy(statement)) ? 'Copied' : 'The browser denied access to the clipboard.')}>
+      Copy
+    </button>
     <button class="b main" onclick={() => save(`${name}.sql`, 'application/sql', statement + '\n')}>Download</button>
   </div>
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
   dialog { width: min(880px, calc(100vw - 32px)); margin-top: min(96px, 6vh); }
   h2 { font-size: var(--t3); }

@@ -48,6 +48,7 @@
   </form>
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
   dialog { width: min(1120px, calc(100vw - 32px)); max-height: 92vh; margin-top: 4vh; }
   form { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); }

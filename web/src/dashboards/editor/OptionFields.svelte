@@ -2,7 +2,16 @@
 <script lang="ts">
   import type { Column } from '../../lib/query.js';
   import Field from '../../parts/Field.svelte';
-  import { flag_option, kOptions, kRoleOptions, options_of, size_of, type Kind, type Options, type OptionSpec } from '../model.js';
+  import {
+    flag_option,
+    kOptions,
+    kRoleOptions,
+    options_of,
+    size_of,
+    type Kind,
+    type Options,
+    type OptionSpec,
+  } from '../model.js';
   import { columns_with } from '../values.js';
   import { with_option } from './statement.js';
 
@@ -13,7 +22,9 @@
   const default_of = (name: string): string =>
     name === 'width' || name === 'height'
       ? String(default_size[name])
-      : columns_with(columns, ...(kRoleOptions[name] ?? [])).map((i) => columns[i]!.name).join(', ');
+      : columns_with(columns, ...(kRoleOptions[name] ?? []))
+          .map((i) => columns[i]!.name)
+          .join(', ');
   const set = (name: string, value: string) => (options = with_option(options, name, value));
 </script>
 
@@ -22,7 +33,10 @@
     {@const { type, label, help, min, max } = kOptions[name] as OptionSpec}
     {#if type === 'boolean'}
       <label class="flag">
-        <input type="checkbox" checked={flag_option(options, name)} onchange={(event) => set(name, event.currentTarget.checked ? 'true' : '')} />
+        <input
+          type="checkbox"
+          checked={flag_option(options, name)}
+          onchange={(event) => set(name, event.currentTarget.checked ? 'true' : '')} />
         {label}<span class="note">{help}</span>
       </label>
     {:else}
@@ -37,15 +51,17 @@
             list={type === 'columns' ? id : undefined}
             placeholder={default_of(name) || undefined}
             value={options[name] ?? ''}
-            oninput={(event) => set(name, event.currentTarget.value)}
-          />
+            oninput={(event) => set(name, event.currentTarget.value)} />
         {/if}
       </Field>
     {/if}
   {/each}
-  <datalist {id}>{#each columns as { name }, i (i)}<option value={name}></option>{/each}</datalist>
+  <datalist {id}>
+    {#each columns as { name }, i (i)}<option value={name}></option>{/each}
+  </datalist>
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .options { display: grid; grid-template-columns: repeat(auto-fill, minmax(140px, 1fr)); gap: var(--s3); align-content: start; }
   .flag { font-size: var(--t2); }

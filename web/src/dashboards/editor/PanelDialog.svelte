@@ -62,17 +62,26 @@
   });
   const is_current = $derived(shown?.statement === statement);
 
-  const views = $derived(relations().filter((relation) => relation.kind === 'view').slice(0, kSuggestionsMax));
-  const parameters = $derived([...dashboard.variables.map(({ name }) => quoted(name)), 'time_from', 'time_to'].map((name) => ':' + name));
+  const views = $derived(
+    relations()
+      .filter((relation) => relation.kind === 'view')
+      .slice(0, kSuggestionsMax),
+  );
+  const parameters = $derived(
+    [...dashboard.variables.map(({ name }) => quoted(name)), 'time_from', 'time_to'].map((name) => ':' + name),
+  );
 
   const check = async () => {
     const comma = /[\d.]*\d,\d+/.exec(panel.options.thresholds ?? '')?.[0];
-    if (comma) return `Thresholds: ${comma} is ambiguous. Write ${comma.replace(',', '.')} for one number, or ${comma.replace(',', ', ')} for two.`;
+    if (comma)
+      return `Thresholds: ${comma} is ambiguous. Write ${comma.replace(',', '.')} for one number, or ${comma.replace(',', ', ')} for two.`;
     const error = unusable ?? (await check_definition({ ...dashboard, panels: [panel] }));
     if (error == null) apply(panel);
     return error;
   };
-  const is_changed = $derived(kind !== start.kind || title !== start.title || options !== start.options || sql !== (start.sql ?? ''));
+  const is_changed = $derived(
+    kind !== start.kind || title !== start.title || options !== start.options || sql !== (start.sql ?? ''),
+  );
 </script>
 
 <FormDialog bind:this={dialog} title={original ? 'Edit panel' : 'Add panel'} {is_changed} apply={check} {close}>
@@ -81,7 +90,9 @@
       <div class="naming">
         <Field label="Title"><input type="text" bind:value={title} /></Field>
         <Field label="Kind">
-          <select bind:value={kind}>{#each kKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}</select>
+          <select bind:value={kind}>
+            {#each kKinds as one (one)}<option value={one}>{kKindSpecs[one].label}</option>{/each}
+          </select>
         </Field>
       </div>
       {#if spec.query !== 'none'}
@@ -90,7 +101,9 @@
         {#if !sql.trim() && views.length}
           <p class="row note">
             Start with a view:
-            {#each views as { name } (name)}<button type="button" class="l m" onclick={() => (sql = `SELECT * FROM ${name}`)}>{name}</button>{/each}
+            {#each views as { name } (name)}<button type="button" class="l m" onclick={() => (sql = `SELECT * FROM ${name}`)}>
+                {name}
+              </button>{/each}
           </p>
         {/if}
       {/if}
@@ -101,17 +114,24 @@
       {:else if !has_query}<ResultBody {panel} />
       {:else if shown?.error != null}<SqlError error={shown.error} skip={1} />
       {:else if shown?.result}
-        <ResultBody {panel} time_zone={shown.time_zone} columns={shown.result.columns} rows={shown.result.rows} warning={shown.result.warnings.join('\n')} />
+        <ResultBody
+          {panel}
+          time_zone={shown.time_zone}
+          columns={shown.result.columns}
+          rows={shown.result.rows}
+          warning={shown.result.warnings.join('\n')} />
       {:else}<p class="muted">Running the query…</p>{/if}
     </section>
   </div>
 </FormDialog>
 
+<!-- prettier-ignore -->
 <style>
   .halves { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: var(--s5); align-items: start; }
   .stack { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); }
   .naming { display: grid; grid-template-columns: minmax(0, 1fr) 140px; gap: var(--s3); }
-  .preview { position: sticky; top: 0; height: 380px; padding: var(--s3); border: 1px solid var(--line); border-radius: var(--r2); background: var(--bg); }
+  .preview { position: sticky; top: 0; height: 380px; padding: var(--s3); border: 1px solid var(--line);
+    border-radius: var(--r2); background: var(--bg); }
   @media (max-width: 860px) {
     .halves { grid-template-columns: minmax(0, 1fr); }
     .preview { position: static; height: 280px; }

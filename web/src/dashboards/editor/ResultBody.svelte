@@ -18,11 +18,18 @@
 
 <div class="result">
   <div class="drawing">
-    <PanelBody kind={panel.kind} title={panel.title || 'Preview'} options={panel.options} {columns} {rows} time_zone={display_zone(time_zone)} />
+    <PanelBody
+      kind={panel.kind}
+      title={panel.title || 'Preview'}
+      options={panel.options}
+      {columns}
+      {rows}
+      time_zone={display_zone(time_zone)} />
   </div>
   <Warning text={warning} />
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .result { display: flex; flex-direction: column; gap: var(--s1); height: 100%; overflow-wrap: anywhere; }
   .drawing { flex: 1; min-height: 0; }

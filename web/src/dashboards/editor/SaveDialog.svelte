@@ -1,4 +1,5 @@
-<!-- Stores the draft. A new dashboard gets its name here. A version that another user stored meanwhile is replaced only on request. -->
+<!-- Stores the draft. A new dashboard gets its name here. A version that another user stored meanwhile is replaced only on
+     request. -->
 <script lang="ts">
   import { untrack } from 'svelte';
   import { error_of, run_sql } from '../../lib/api.js';
@@ -31,7 +32,14 @@
   };
 </script>
 
-<ActionDialog title="Save dashboard" verb={stored && !replaces ? 'Save a copy' : 'Save'} command={statement} disabled={!name} {run} {close} wide>
+<ActionDialog
+  title="Save dashboard"
+  verb={stored && !replaces ? 'Save a copy' : 'Save'}
+  command={statement}
+  disabled={!name}
+  {run}
+  {close}
+  wide>
   <Field label="Name" hint={stored ? 'With another name, a copy is saved.' : 'The name appears in the URL and in SQL.'}>
     <input type="text" required spellcheck="false" bind:value={name} />
   </Field>

@@ -20,8 +20,10 @@
   let variables = $state(start.variables.map((variable) => ({ ...variable })));
 
   const settings: Settings = $derived({
-    options: Object.entries({ title, time_range: time_range.trim(), time_zone: time_zone.trim(), links: links.trim() })
-      .reduce((options, [name, value]) => with_option(options, name, value), start.options),
+    options: Object.entries({ title, time_range: time_range.trim(), time_zone: time_zone.trim(), links: links.trim() }).reduce(
+      (options, [name, value]) => with_option(options, name, value),
+      start.options,
+    ),
     variables: variables.map(({ name, type, default: value, sql }) => ({
       name,
       type: type?.trim() || null,
@@ -52,39 +54,65 @@
 <FormDialog title="Settings and variables" {is_changed} apply={check} {close}>
   <div class="fields">
     <Field label="Title" hint="Shown instead of the name."><input type="text" bind:value={title} /></Field>
-    <Field label="Default time range" hint="For example: 30 minutes, 7 days. Empty means all time."><input type="text" bind:value={time_range} /></Field>
-    <Field label="Time zone" hint="Of the queries and the times shown. If empty, queries run in UTC and times are shown in the browser's zone.">
+    <Field label="Default time range" hint="For example: 30 minutes, 7 days. Empty means all time.">
+      <input type="text" bind:value={time_range} />
+    </Field>
+    <Field
+      label="Time zone"
+      hint="Of the queries and the times shown. If empty, queries run in UTC and times are shown in the browser's zone.">
       <input type="text" list="dashboard-zones" spellcheck="false" bind:value={time_zone} />
     </Field>
-    <Field label="Links" hint="The names of other dashboards, separated by commas."><input type="text" spellcheck="false" bind:value={links} /></Field>
-    <datalist id="dashboard-zones">{#each ['UTC', ...Intl.supportedValuesOf('timeZone')] as zone, i (i)}<option value={zone}></option>{/each}</datalist>
+    <Field label="Links" hint="The names of other dashboards, separated by commas.">
+      <input type="text" spellcheck="false" bind:value={links} />
+    </Field>
+    <datalist id="dashboard-zones">
+      {#each ['UTC', ...Intl.supportedValuesOf('timeZone')] as zone, i (i)}<option value={zone}></option>{/each}
+    </datalist>
   </div>
   <p class="note">
-    A variable is a filter that viewers can set. A panel reads the variable <code>room</code> as in <code>WHERE :room IS NULL OR room = :room</code>.
+    A variable is a filter that viewers can set. A panel reads the variable <code>room</code> as in
+    <code>WHERE :room IS NULL OR room = :room</code>.
   </p>
   {#each variables as variable, i (variable)}
     <fieldset>
       <legend>Variable {i + 1}</legend>
       <div class="fields">
         <Field label="Name"><input type="text" required spellcheck="false" bind:value={variable.name} /></Field>
-        <Field label="Type" hint="Optional, such as integer."><input type="text" spellcheck="false" bind:value={variable.type} /></Field>
+        <Field label="Type" hint="Optional, such as integer.">
+          <input type="text" spellcheck="false" bind:value={variable.type} />
+        </Field>
         <Field label="Default value" hint="Empty means NULL.">
           <input type="text" bind:value={() => variable.default ?? '', (text) => (variable.default = text || null)} />
         </Field>
       </div>
-      <label><input type="checkbox" bind:checked={() => has_several(variable), (allows) => allow_several(variable, allows)} /> Several values</label>
-      {#if has_several(variable)}<p class="note">Read it as in <code>WHERE :{variable.name} IS NULL OR {variable.name} = ANY(:{variable.name})</code>.</p>{/if}
+      <label>
+        <input type="checkbox" bind:checked={() => has_several(variable), (allows) => allow_several(variable, allows)} />
+        Several values
+      </label>
+      {#if has_several(variable)}<p class="note">
+          Read it as in <code>WHERE :{variable.name} IS NULL OR {variable.name} = ANY(:{variable.name})</code>.
+        </p>{/if}
       <Field label="Query for the choices" hint="Optional, such as SELECT DISTINCT room FROM latest.">
         <textarea rows="2" spellcheck="false" bind:value={variable.sql}></textarea>
       </Field>
-      <p><button type="button" class="b" aria-label="Remove variable {i + 1}" onclick={() => variables.splice(i, 1)}>Remove</button></p>
+      <p>
+        <button type="button" class="b" aria-label="Remove variable {i + 1}" onclick={() => variables.splice(i, 1)}>
+          Remove
+        </button>
+      </p>
     </fieldset>
   {/each}
-  <p><button type="button" class="b" onclick={() => variables.push({ name: '', type: null, default: null, sql: null })}>Add variable</button></p>
+  <p>
+    <button type="button" class="b" onclick={() => variables.push({ name: '', type: null, default: null, sql: null })}>
+      Add variable
+    </button>
+  </p>
 </FormDialog>
 
+<!-- prettier-ignore -->
 <style>
   .fields { display: grid; grid-template-columns: repeat(auto-fit, minmax(180px, 1fr)); gap: var(--s3); }
-  fieldset { display: grid; gap: var(--s2); min-width: 0; margin: 0; padding: var(--s3); border: 1px solid var(--line); border-radius: var(--r2); }
+  fieldset { display: grid; gap: var(--s2); min-width: 0; margin: 0; padding: var(--s3); border: 1px solid var(--line);
+    border-radius: var(--r2); }
   legend { font-size: var(--t2); font-weight: 600; }
 </style>

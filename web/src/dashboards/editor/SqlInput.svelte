@@ -7,7 +7,11 @@
   import { columns_of, kTopicNames, relations } from '../../pages/sql/relations.js';
   import LoadFailed from '../../parts/LoadFailed.svelte';
 
-  let { value = $bindable(), error_range, submit }: { value: string; error_range: [number, number] | null; submit: () => void } = $props();
+  let {
+    value = $bindable(),
+    error_range,
+    submit,
+  }: { value: string; error_range: [number, number] | null; submit: () => void } = $props();
 
   $effect(() => live.subscribe([kObjects, kTopicNames]));
 
@@ -16,9 +20,12 @@
   let has_failed = $state(false);
   onMount(() => {
     let is_mounted = true;
-    void import('../../pages/sql/editor.js').then(({ edit }) => {
-      if (is_mounted) editor = edit(host, value, { relations, columns: columns_of }, { changed: (text) => (value = text), run: submit });
-    }).catch(() => (has_failed = true));
+    void import('../../pages/sql/editor.js')
+      .then(({ edit }) => {
+        if (is_mounted)
+          editor = edit(host, value, { relations, columns: columns_of }, { changed: (text) => (value = text), run: submit });
+      })
+      .catch(() => (has_failed = true));
     return () => {
       is_mounted = false;
       editor?.destroy();

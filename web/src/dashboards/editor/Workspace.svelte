@@ -38,7 +38,8 @@
     route.go(path_of('dashboards', shown), true);
   };
 
-  const put_panel = (index: number, panel: Panel) => draft.change({ panels: [...panels.slice(0, index), panel, ...panels.slice(index + 1)] });
+  const put_panel = (index: number, panel: Panel) =>
+    draft.change({ panels: [...panels.slice(0, index), panel, ...panels.slice(index + 1)] });
 
   const drop_statement = $derived(`DROP DASHBOARD ${quoted(name)}`);
   const drop = async () => {
@@ -61,13 +62,17 @@
 <svelte:window onkeydown={press} onbeforeunload={(event) => has_unsaved() && event.preventDefault()} />
 
 <div class="head">
-  <h1><a href={href_of('dashboards')}>Dashboards</a> / {#if stored}<code>{name}</code> / Edit{:else}New{/if}</h1>
+  <h1>
+    <a href={href_of('dashboards')}>Dashboards</a> / {#if stored}<code>{name}</code> / Edit{:else}New{/if}
+  </h1>
   <p class="say">{draft.current.options.title || (stored ? name : 'New dashboard')}</p>
   <p class="fresh">{plural(panels.length, 'panel')}, {draft.is_changed ? 'unsaved changes' : 'no changes'}</p>
 </div>
 
 {#if stored && file_notice(stored)}<p class="notice warn">{file_notice(stored)}</p>{/if}
-{#if stored && loses_comments(stored)}<p class="notice warn">Saving removes the comments of the statement that are outside its queries.</p>{/if}
+{#if stored && loses_comments(stored)}<p class="notice warn">
+    Saving removes the comments of the statement that are outside its queries.
+  </p>{/if}
 
 <div class="row toolbar">
   <button class="b" onclick={() => (dialog = panels.length)}>Add panel</button>
@@ -81,7 +86,9 @@
 </div>
 
 {#if panels.length}
-  <p class="note notice" id="editor-help">Drag a panel's title to move it, and its corner to resize it. Both also respond to the arrow keys.</p>
+  <p class="note notice" id="editor-help">
+    Drag a panel's title to move it, and its corner to resize it. Both also respond to the arrow keys.
+  </p>
   <EditorGrid {draft} edit={(index) => (dialog = index)} />
 {:else}
   <div class="blank">
@@ -101,10 +108,13 @@
   <SaveDialog definition={draft.current} {stored} saved={finish} {close} />
 {:else if dialog === 'delete'}
   <ActionDialog title="Delete dashboard" verb="Delete" confirm={name} command={sql_command(drop_statement)} run={drop} {close}>
-    <p>The views that it reads are kept.{#if stored?.unit}{` The next load of ${stored.unit} creates the dashboard again.`}{/if}</p>
+    <p>
+      The views that it reads are kept.{#if stored?.unit}{` The next load of ${stored.unit} creates the dashboard again.`}{/if}
+    </p>
   </ActionDialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .toolbar { position: sticky; top: 0; z-index: 4; margin-bottom: var(--s2); padding: var(--s2) 0; background: var(--bg); }
   .notice { margin-bottom: var(--s3); }

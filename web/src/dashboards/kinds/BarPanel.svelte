@@ -34,18 +34,27 @@
       const origin = members.length > 1 ? points[i]?.origin : null; // otherwise the whole bar is selected
       return [{ color, origin, from, to: from + Math.abs(value), text: `${name}: ${format_number(points[i]?.figure, format)}` }];
     });
-    if (members.length > 1) return { segments, above, below, name: 'Total', figure: segments.length ? above + below : null, origin: null };
+    if (members.length > 1)
+      return { segments, above, below, name: 'Total', figure: segments.length ? above + below : null, origin: null };
     return { segments, above, below, name: members[0]!.name, figure: null, origin: null, ...members[0]!.points[i] };
   };
-  const groups = $derived(data.x.map((_, i) => (flag_option(options, 'stacked') ? [bar_of(series, i)] : series.map((one) => bar_of([one], i)))));
+  const groups = $derived(
+    data.x.map((_, i) => (flag_option(options, 'stacked') ? [bar_of(series, i)] : series.map((one) => bar_of([one], i)))),
+  );
   const scale = $derived.by(() => {
     const ends = [0, ...thresholds.map(({ value }) => value), ...groups.flat().flatMap(({ above, below }) => [above, below])];
     const [least, most] = extent_of(ends.filter((end) => !is_log || end > 0));
     const [min, max] = [number_option(options, 'min'), number_option(options, 'max')];
     return is_log ? log_scale(least, most, 1, min, max) : { min: min ?? least, max: max ?? most };
   });
-  const share = (value: number): number => (scale.max > scale.min ? Math.min(1, Math.max(0, share_of(value, scale, is_log))) * 100 : 0);
-  const first = $derived(groups.flat().flatMap((bar) => [bar, ...bar.segments]).find(({ origin }) => origin)?.origin);
+  const share = (value: number): number =>
+    scale.max > scale.min ? Math.min(1, Math.max(0, share_of(value, scale, is_log))) * 100 : 0;
+  const first = $derived(
+    groups
+      .flat()
+      .flatMap((bar) => [bar, ...bar.segments])
+      .find(({ origin }) => origin)?.origin,
+  );
 </script>
 
 <Scroller label={title}>
@@ -55,15 +64,24 @@
         <li>
           <span class="label" title={data.labels[i]}>{data.labels[i]}</span>
           {#each bars as bar, n (n)}
-            <span class="track" title={bar.origin && `${data.labels[i]}, ${bar.name}`} {...selectable(select, bar.origin, bar.origin === first)}>
+            <span
+              class="track"
+              title={bar.origin && `${data.labels[i]}, ${bar.name}`}
+              {...selectable(select, bar.origin, bar.origin === first)}>
               {#each bar.segments as { color, origin, from, to, text }, k (k)}
                 <i
                   title={origin || bar.origin ? text : `${text}. ${kSumHint}`}
                   {...selectable(select, origin, origin === first)}
-                  use:styled={{ left: `${share(from)}%`, width: `calc(${share(to) - share(from)}% - 1px)`, background: css_color(color) }}
-                ></i>
+                  use:styled={{
+                    left: `${share(from)}%`,
+                    width: `calc(${share(to) - share(from)}% - 1px)`,
+                    background: css_color(color),
+                  }}></i>
               {/each}
-              {#each thresholds as threshold, k (k)}<b class={tone_of(threshold)} use:styled={{ left: `${share(threshold.value)}%` }}></b>{/each}
+              {#each thresholds as threshold, k (k)}<b
+                  class={tone_of(threshold)}
+                  use:styled={{ left: `${share(threshold.value)}%` }}></b
+                >{/each}
               {#if scale.min < 0}<b class="muted" use:styled={{ left: `${share(0)}%` }}></b>{/if}
             </span>
             <span class="value">
@@ -82,8 +100,10 @@
 {#if is_log}<p class="note">Log scale from {format_number(scale.min, format)}</p>{/if}
 <Notes {data} />
 
+<!-- prettier-ignore -->
 <style>
-  .bars { display: grid; grid-template-columns: fit-content(35%) minmax(0, 1fr) fit-content(40%); column-gap: var(--s3); font-size: var(--t2); }
+  .bars { display: grid; grid-template-columns: fit-content(35%) minmax(0, 1fr) fit-content(40%); column-gap: var(--s3);
+    font-size: var(--t2); }
   li { display: grid; grid-column: 1 / -1; grid-template-columns: subgrid; align-items: center; padding: 2px 0; }
   .label, .value { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
   .value { position: relative; text-align: right; }

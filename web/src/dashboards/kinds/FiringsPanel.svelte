@@ -42,7 +42,9 @@
             {#if firing.state === 'waiting'}
               <Countdown {firing} />
             {:else}
-              <Icon name={icon} {tone} /><span class="status">{text}{firing.updated_at ? ` · ${seconds(live.now - firing.updated_at)} ago` : ''}</span>
+              <Icon name={icon} {tone} /><span class="status">
+                {text}{firing.updated_at ? ` · ${seconds(live.now - firing.updated_at)} ago` : ''}
+              </span>
             {/if}
             <a href="{base_path}/alerts/{encodeURIComponent(firing.id)}" aria-label="Show me why: {heading}">Show me why</a>
           </p>
@@ -56,6 +58,7 @@
   {/if}
 </Scroller>
 
+<!-- prettier-ignore -->
 <style>
   li { padding: 7px 0 8px; border-top: 1px solid var(--line); font-size: var(--t2); }
   li:first-child { padding-top: 0; border-top: 0; }

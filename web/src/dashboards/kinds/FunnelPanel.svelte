@@ -17,7 +17,9 @@
 
   const data = $derived(to_series(...unpivot(columns, rows), null, true, time_zone));
   const steps = $derived(
-    data.x.slice(0, kMaxSteps).map((x) => ({ name: label_at(data, x), value: value_at(data.series[0]!, x), point: point_at(data.series[0]!, x) })),
+    data.x
+      .slice(0, kMaxSteps)
+      .map((x) => ({ name: label_at(data, x), value: value_at(data.series[0]!, x), point: point_at(data.series[0]!, x) })),
   );
   const format = $derived(format_of(options));
   const bed = $derived(height - 2); // px: the baseline
@@ -50,7 +52,9 @@
 </script>
 
 {#if steps.length}
-  <p class="conversion" class:inset={drawing.is_shallow}><span class="fig live">{format_share(steps.at(-1)!.value, steps[0]!.value)}</span> conversion</p>
+  <p class="conversion" class:inset={drawing.is_shallow}>
+    <span class="fig live">{format_share(steps.at(-1)!.value, steps[0]!.value)}</span> conversion
+  </p>
   <div class="pools" bind:clientWidth={width} bind:clientHeight={height}>
     <svg {width} {height} aria-hidden="true">
       <path d={drawing.water} fill="var(--water-2)" />
@@ -60,7 +64,14 @@
       {#each steps as { point }, i (i)}
         {@const { onclick } = selectable(select, point?.origin, false)}
         {#if onclick}
-          <rect x={(i * width) / steps.length} width={width / steps.length} {height} fill="transparent" cursor="pointer" role="presentation" {onclick} />
+          <rect
+            x={(i * width) / steps.length}
+            width={width / steps.length}
+            {height}
+            fill="transparent"
+            cursor="pointer"
+            role="presentation"
+            {onclick} />
         {/if}
       {/each}
     </svg>
@@ -69,11 +80,9 @@
     {#each steps as { name, value, point }, i (i)}
       <li>
         <h3 title={name}>{name}</h3>
-        <p
-          class="fig"
-          title="{name}: {format_number(point?.figure, format)}"
-          {...selectable(select, point?.origin, !i)}
-        >{format_number(point?.figure, format, true)}</p>
+        <p class="fig" title="{name}: {format_number(point?.figure, format)}" {...selectable(select, point?.origin, !i)}>
+          {format_number(point?.figure, format, true)}
+        </p>
         <p class="note">{i ? `${format_share(value, steps[i - 1]!.value)} of previous` : format_share(value, value)}</p>
       </li>
     {/each}
@@ -83,6 +92,7 @@
 {#if data.series.length > 1}<p class="note warn">Only the series {data.series[0]!.name} is drawn.</p>{/if}
 <Notes {data} />
 
+<!-- prettier-ignore -->
 <style>
   .pools { position: relative; flex: 1; min-height: 24px; }
   svg { position: absolute; }

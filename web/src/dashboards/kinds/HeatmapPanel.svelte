@@ -22,5 +22,11 @@
   });
 </script>
 
-{#if data.series.length}<Plot label={title} draw={(surface) => draw_heatmap(surface, heatmap)} {zoom} {select} {annotations} {time_zone} />{/if}
+{#if data.series.length}<Plot
+    label={title}
+    draw={(surface) => draw_heatmap(surface, heatmap)}
+    {zoom}
+    {select}
+    {annotations}
+    {time_zone} />{/if}
 <Notes {data} {zoom} />

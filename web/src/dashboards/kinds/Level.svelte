@@ -10,9 +10,13 @@
 
 {#if threshold}
   {@const text = threshold_text(threshold, format)}
-  <span class="level {tone_of(threshold)}" title={text}><Icon name={tone_of(threshold)} /><span class:sr={brief}>{text}</span></span>
+  <span class="level {tone_of(threshold)}" title={text}>
+    <Icon name={tone_of(threshold)} /><span class:sr={brief}>{text}</span>
+  </span>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
-  .level { position: relative; display: inline-flex; align-items: center; gap: var(--s1); font-size: var(--t1); vertical-align: middle; }
+  .level { position: relative; display: inline-flex; align-items: center; gap: var(--s1); font-size: var(--t1);
+    vertical-align: middle; }
 </style>

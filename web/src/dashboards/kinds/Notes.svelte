@@ -10,7 +10,9 @@
 {#if data.outside}
   {@const { from, to, is_later } = data.outside}
   <p class="muted">
-    No rows in this time range. {is_later ? 'The rows after it' : 'The rows'} are from {label_at(data, from)}{to > from ? ` to ${label_at(data, to)}` : ''}.
+    No rows in this time range. {is_later ? 'The rows after it' : 'The rows'} are from {label_at(data, from)}{to > from
+      ? ` to ${label_at(data, to)}`
+      : ''}.
     {#if zoom}
       <button class="l" onclick={() => zoom({ from: from - 1000, to: to + 1000 })}>Show them</button> ·
       <button class="l" onclick={() => zoom('all')}>Show all time</button>

@@ -1,5 +1,5 @@
-<!-- A single figure. With a time column, it is the latest value, shown with its change and a sparkline. With a second numeric column,
-     the change is from that value. Several labelled rows or series give one figure each. -->
+<!-- A single figure. With a time column, it is the latest value, shown with its change and a sparkline. With a second numeric
+     column, the change is from that value. Several labelled rows or series give one figure each. -->
 <script lang="ts">
   import { format_number, format_share } from '../figures.js';
   import { parse_thresholds, type PanelBodyProps } from '../model.js';
@@ -8,7 +8,17 @@
   import { extent_of, label_at, to_series, value_extent, type Point, type Series } from '../series.js';
   import { styled } from '../styled.js';
   import { name_text } from '../times.js';
-  import { columns_with, exceeded, figure_in, format_cell, format_of, has_time_axis, is_numeric, number_in, tone_of } from '../values.js';
+  import {
+    columns_with,
+    exceeded,
+    figure_in,
+    format_cell,
+    format_of,
+    has_time_axis,
+    is_numeric,
+    number_in,
+    tone_of,
+  } from '../values.js';
   import Level from './Level.svelte';
   import Notes from './Notes.svelte';
   import Scroller from './Scroller.svelte';
@@ -26,16 +36,27 @@
   const thresholds = $derived(parse_thresholds(options.thresholds) ?? []);
   const values = $derived(columns_with(columns, 'value'));
   const data = $derived(has_time_axis(columns) ? to_series(columns, rows, range, false, time_zone) : null);
-  const format = $derived(format_of(options, data ? value_extent(data) : extent_of(rows.map((row) => number_in(row[values[0] ?? -1])))));
+  const format = $derived(
+    format_of(options, data ? value_extent(data) : extent_of(rows.map((row) => number_in(row[values[0] ?? -1])))),
+  );
 
   const of_series = ({ name, x, y, points }: Series): Figure => {
     const [least, most] = extent_of(y);
     const first = y.findIndex((value) => value != null);
     const { figure, origin } = points.at(-1)!;
-    const point = (i: number) => `${((x[i]! - x[0]!) / (x.at(-1)! - x[0]!)) * 100} ${most > least ? ((most - y[i]!) / (most - least)) * 90 + 5 : 50}`;
+    const point = (i: number) =>
+      `${((x[i]! - x[0]!) / (x.at(-1)! - x[0]!)) * 100} ${most > least ? ((most - y[i]!) / (most - least)) * 90 + 5 : 50}`;
     const trend = x.length > 1 ? y.map((own, i) => (own == null ? '' : (y[i - 1] == null ? 'M' : 'L') + point(i))).join('') : '';
     const before = first >= 0 && first < y.length - 1 ? points[first]!.figure : null;
-    return { name, figure, origin, text: format_number(figure, format), before, since: `since ${label_at(data!, x[first] ?? 0)}`, trend };
+    return {
+      name,
+      figure,
+      origin,
+      text: format_number(figure, format),
+      before,
+      since: `since ${label_at(data!, x[first] ?? 0)}`,
+      trend,
+    };
   };
   const of_row = (row: (string | null)[], main: number): Figure => {
     const [other = -1] = columns_with(columns, 'previous');
@@ -70,8 +91,7 @@
               class="fig {threshold ? tone_of(threshold) : ''}"
               use:styled={{ '--length': text.length || 1 }}
               title={origin?.row[origin.column!]}
-              {...selectable(select, origin, !i)}
-            >{text}</span>
+              {...selectable(select, origin, !i)}>{text}</span>
             <Level {threshold} {format} />
           </p>
           {#if change}<p class="note" class:brief={trend} title="{change} {since}">{change} {since}</p>{/if}
@@ -89,8 +109,10 @@
 </Scroller>
 {#if data}<Notes {data} {zoom} />{/if}
 
+<!-- prettier-ignore -->
 <style>
-  .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 132px), 1fr)); gap: var(--s2) var(--s4); min-height: 100%; }
+  .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(100%, 132px), 1fr)); gap: var(--s2) var(--s4);
+    min-height: 100%; }
   li { display: flex; flex-direction: column; min-width: 0; container-type: inline-size; }
   h3 { overflow: hidden; font-weight: 400; text-overflow: ellipsis; white-space: nowrap; }
   .figure { display: flex; flex-wrap: wrap; align-items: center; gap: 0 var(--s2); }

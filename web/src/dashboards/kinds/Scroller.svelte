@@ -1,4 +1,5 @@
-<!-- A region that scrolls, also by keyboard. Its content renders the first `count` items, and more as the end comes into view. -->
+<!-- A region that scrolls, also by keyboard. Its content renders the first `count` items, and more as the end comes into
+     view. -->
 <script lang="ts">
   import type { Snippet } from 'svelte';
 
@@ -16,6 +17,7 @@
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
 <div class="scroller" tabindex="0" role="group" aria-label={label} onscroll={scrolled}>{@render children(count)}</div>
 
+<!-- prettier-ignore -->
 <style>
   .scroller { position: relative; flex: 1; min-height: 0; overflow: auto; }
 </style>

@@ -24,7 +24,9 @@
   const data = $derived(on_scale(read, is_log));
   const separate = $derived(flag_option(options, 'separate'));
   const stacked = $derived(flag_option(options, 'stacked') && !separate);
-  const all = $derived(with_styles(stacked ? aligned(data.series, data.x) : data.series, separate ? null : title, options.colors));
+  const all = $derived(
+    with_styles(stacked ? aligned(data.series, data.x) : data.series, separate ? null : title, options.colors),
+  );
   const chart: SeriesChart = $derived({
     data,
     series: all.some(({ name }) => name === only) ? all.filter(({ name }) => name === only) : all,
@@ -69,18 +71,19 @@
           {annotations}
           {time_zone}
           has_markers={i === 0}
-          bind:cursor
-        />
+          bind:cursor />
       </div>
     {/each}
   </div>
-  {#if all.length > lanes.length}<p class="note warn">Only {lanes.length} of {all.length} series are drawn with separate axes.</p>{/if}
+  {#if all.length > lanes.length}<p class="note warn">Only {lanes.length} of {all.length} series are drawn with separate axes.</p
+    >{/if}
 {:else if all.length}
   <Plot label={title} draw={(surface) => draw_series(surface, chart)} {zoom} {select} {annotations} {time_zone} />
   {#if all.length > 1}<Legend series={all} filled={kind === 'bar' || stacked} bind:only />{/if}
 {/if}
 <Notes {data} {zoom} />
 
+<!-- prettier-ignore -->
 <style>
   .lanes { display: flex; flex: 1; flex-direction: column; gap: var(--s2); min-height: 0; overflow-y: auto; }
   .lanes:empty { display: none; }

@@ -6,7 +6,8 @@
   import { time_text } from '../times.js';
 
   // `annotations` are in the order of their start.
-  let { annotations, px, width, zone }: { annotations: Annotation[]; px: (at: number) => number; width: number; zone: string } = $props();
+  let { annotations, px, width, zone }: { annotations: Annotation[]; px: (at: number) => number; width: number; zone: string } =
+    $props();
 
   const kSize = 24; // px
 
@@ -30,22 +31,26 @@
   const close_outside = ({ target }: Event) => element?.contains(target as Node) || (opened = null);
 </script>
 
-<svelte:document onpointerdown={close_outside} onfocusin={close_outside} onkeydown={({ key }) => key === 'Escape' && (opened = null)} />
+<svelte:document
+  onpointerdown={close_outside}
+  onfocusin={close_outside}
+  onkeydown={({ key }) => key === 'Escape' && (opened = null)} />
 
 <div class="annotations" bind:this={element}>
   {#each markers as { left, members }, i (i)}
     {@const last = members.at(-1)!}
     {@const is_open = members.some(({ href }) => href === opened)}
     {#if members.length === 1}
-      <a class="marker" href={last.href} title={text_of(last)} aria-label={text_of(last)} use:styled={{ left: `${left}px` }}><Icon name="bad" /></a>
+      <a class="marker" href={last.href} title={text_of(last)} aria-label={text_of(last)} use:styled={{ left: `${left}px` }}>
+        <Icon name="bad" />
+      </a>
     {:else}
       <button
         class="marker"
         aria-label="{members.length} annotations"
         aria-expanded={is_open}
         onclick={() => (opened = is_open ? null : last.href)}
-        use:styled={{ left: `${left}px` }}
-      >
+        use:styled={{ left: `${left}px` }}>
         {members.length}
       </button>
       {#if is_open}
@@ -57,9 +62,11 @@
   {/each}
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .annotations { position: relative; flex: none; order: -1; height: 24px; font-size: var(--t1); }
-  .marker { position: absolute; display: grid; place-items: center; width: 24px; height: 24px; padding: 0; border: 0; background: none; }
+  .marker { position: absolute; display: grid; place-items: center; width: 24px; height: 24px; padding: 0; border: 0;
+    background: none; }
   .marker { color: var(--bad); font-size: inherit; font-weight: 700; cursor: pointer; }
   .marker:hover, [aria-expanded='true'] { background: var(--hover); }
   ul { position: absolute; top: 24px; z-index: 4; max-width: 100%; max-height: 168px; overflow-y: auto; }

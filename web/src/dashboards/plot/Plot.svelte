@@ -1,5 +1,5 @@
-<!-- A chart on a canvas. The pointer and the arrow keys move a cursor that reads out the values. A drag, or Shift with the arrow keys
-     and then Enter, selects a time range. A click, a second tap or Enter selects the value at the cursor. -->
+<!-- A chart on a canvas. The pointer and the arrow keys move a cursor that reads out the values. A drag, or Shift with the arrow
+     keys and then Enter, selects a time range. A click, a second tap or Enter selects the value at the cursor. -->
 <script lang="ts">
   import { announcer } from '../../lib/announcer.svelte.js';
   import { fit } from '../../lib/canvas.js';
@@ -18,7 +18,16 @@
     has_markers?: boolean; // the links of the annotations
     cursor?: number | null; // px; charts above each other share it
   }
-  let { label, draw, zoom, select, annotations = [], time_zone = browser_zone, has_markers = true, cursor = $bindable(null) }: Props = $props();
+  let {
+    label,
+    draw,
+    zoom,
+    select,
+    annotations = [],
+    time_zone = browser_zone,
+    has_markers = true,
+    cursor = $bindable(null),
+  }: Props = $props();
 
   const kMinDrag = 8; // px
 
@@ -31,8 +40,11 @@
   let is_click = false; // whether releasing the pointer selects a value
 
   const annotations_in = ({ axis: { time_at, span } }: Drawing): Annotation[] =>
-    time_at ? annotations.filter(({ from, to }) => from <= span.to && (to ?? Infinity) >= span.from).sort((a, b) => a.from - b.from) : [];
-  const px_in = ({ axis, box }: Drawing, at: number): number => Math.round(Math.max(box.left, Math.min(box.right - 1, axis.px(at))));
+    time_at
+      ? annotations.filter(({ from, to }) => from <= span.to && (to ?? Infinity) >= span.from).sort((a, b) => a.from - b.from)
+      : [];
+  const px_in = ({ axis, box }: Drawing, at: number): number =>
+    Math.round(Math.max(box.left, Math.min(box.right - 1, axis.px(at))));
   // All periods are one path, so that those that overlap do not hide the values.
   const annotate = ({ context }: Surface, drawn: Drawing) => {
     const [starts, periods] = [new Path2D(), new Path2D()];
@@ -57,7 +69,9 @@
   const stop = $derived(drawing && cursor != null ? nearest(drawing.stops, cursor) : -1);
   const lane = $derived(Math.min(chosen_lane, (drawing?.lanes ?? 1) - 1));
   const reading = $derived(
-    drawing && stop >= 0 && lane >= 0 ? { ...drawing.describe(stop, lane), x: drawing.stops[stop]!, y: drawing.y_of(stop, lane) } : null,
+    drawing && stop >= 0 && lane >= 0
+      ? { ...drawing.describe(stop, lane), x: drawing.stops[stop]!, y: drawing.y_of(stop, lane) }
+      : null,
   );
   const origin = $derived(select && drawing && reading ? drawing.origin_of(stop, lane) : null);
   const marked = $derived(drawing && has_markers ? annotations_in(drawing) : []);
@@ -78,7 +92,8 @@
     // A first tap only shows the values. A finger is too wide to hit the same point of a dense chart again, so it stays chosen.
     const before = { cursor, stop, lane };
     point(event);
-    const is_near = before.cursor != null && cursor != null && (stop === before.stop || Math.abs(cursor - before.cursor) <= 2 * kMinDrag);
+    const is_near =
+      before.cursor != null && cursor != null && (stop === before.stop || Math.abs(cursor - before.cursor) <= 2 * kMinDrag);
     is_click = event.pointerType !== 'touch' || (is_near && lane === before.lane);
     if (is_click && event.pointerType === 'touch') cursor = before.cursor;
     if (event.button || event.pointerType === 'touch' || !zoom || !drawing?.axis.time_at) return;
@@ -131,14 +146,16 @@
     onpointerleave={(event) => event.pointerType === 'touch' || leave()}
     onclick={() => is_click && choose()}
     onblur={leave}
-    onkeydown={key}
-  >
+    onkeydown={key}>
     <canvas bind:this={canvas}></canvas>
     {#if drawing && anchor != null && cursor != null}
       <i
         class="selection"
-        use:styled={{ left: `${Math.min(anchor, cursor)}px`, width: `${Math.abs(anchor - cursor)}px`, height: `${drawing.box.bottom}px` }}
-      ></i>
+        use:styled={{
+          left: `${Math.min(anchor, cursor)}px`,
+          width: `${Math.abs(anchor - cursor)}px`,
+          height: `${drawing.box.bottom}px`,
+        }}></i>
     {/if}
     {#if drawing && reading}
       {@const flipped = reading.x > width / 2}
@@ -147,11 +164,12 @@
       <div
         class="reading"
         data-no-picture
-        use:styled={{ left: flipped ? 'auto' : `${reading.x + 8}px`, right: flipped ? `${width - reading.x + 8}px` : 'auto' }}
-      >
+        use:styled={{ left: flipped ? 'auto' : `${reading.x + 8}px`, right: flipped ? `${width - reading.x + 8}px` : 'auto' }}>
         <p>{reading.heading}</p>
         {#each reading.lines as { text, swatch }, i (i)}
-          <p class:current={i === reading.current}>{#if swatch}<Swatch {...swatch} />{/if}{text}</p>
+          <p class:current={i === reading.current}>
+            {#if swatch}<Swatch {...swatch} />{/if}{text}
+          </p>
         {/each}
       </div>
     {/if}
@@ -159,6 +177,7 @@
   {#if drawing && marked.length}<Markers annotations={marked} px={(at) => px_in(drawing!, at)} {width} zone={time_zone} />{/if}
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .frame { display: flex; flex: 1; flex-direction: column; min-height: 48px; min-width: 0; }
   .chart { position: relative; flex: 1; touch-action: pan-y; user-select: none; cursor: crosshair; }

@@ -6,9 +6,15 @@
 </script>
 
 <svg width="20" height="10" aria-hidden="true">
-  <path d="M0 5H20" fill="none" stroke={css_color(of.color)} stroke-width={filled ? 10 : 3} stroke-dasharray={filled ? undefined : of.dash.join(' ')} />
+  <path
+    d="M0 5H20"
+    fill="none"
+    stroke={css_color(of.color)}
+    stroke-width={filled ? 10 : 3}
+    stroke-dasharray={filled ? undefined : of.dash.join(' ')} />
 </svg>
 
+<!-- prettier-ignore -->
 <style>
   svg { flex: none; }
 </style>

@@ -72,7 +72,9 @@
 {#each alert?.silences ?? [] as { where, until, user, comment }, i (i)}
   <p class="row name">
     <span>
-      Silenced until {moment(until, live.now)}{where && where !== 'true' ? ` where ${where}` : ''}{user ? ` by ${user}` : ''}{comment ? `: ${comment}` : ''}
+      Silenced until {moment(until, live.now)}{where && where !== 'true' ? ` where ${where}` : ''}{user
+        ? ` by ${user}`
+        : ''}{comment ? `: ${comment}` : ''}
     </span>
     {#if where}<button class="l" onclick={() => unsilence(where)}>Unsilence</button>{/if}
   </p>
@@ -88,18 +90,22 @@
     command={sql_command(statement)}
     confirm={action === 'Delete' ? name : null}
     {run}
-    close={() => (action = null)}
-  >
+    close={() => (action = null)}>
     <p>{kActions[action]}</p>
     {#if action === 'Silence'}
-      <Field label="Duration" hint="Such as 30 minutes or 2 days."><input type="text" required bind:value={silence.length} /></Field>
-      <Field label="Only where column" hint="Leave empty to silence all firings."><input type="text" spellcheck="false" bind:value={silence.column} /></Field>
+      <Field label="Duration" hint="Such as 30 minutes or 2 days.">
+        <input type="text" required bind:value={silence.length} />
+      </Field>
+      <Field label="Only where column" hint="Leave empty to silence all firings.">
+        <input type="text" spellcheck="false" bind:value={silence.column} />
+      </Field>
       {#if silence.column}<Field label="Equals"><input type="text" spellcheck="false" bind:value={silence.value} /></Field>{/if}
       <Field label="Comment"><input type="text" bind:value={silence.comment} /></Field>
     {/if}
   </ActionDialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .name { min-width: 0; margin-right: var(--s2); font-size: var(--t2); overflow-wrap: anywhere; }
 </style>

@@ -21,7 +21,9 @@
 
 <div class="head">
   <h1><a href={href_of('alerts')}>Alerts</a></h1>
-  <p class="say">{#if name == null}New alert{:else}Edit <code>{name}</code>{/if}</p>
+  <p class="say">
+    {#if name == null}New alert{:else}Edit <code>{name}</code>{/if}
+  </p>
 </div>
 
 <ResourceError resource={alerts} what="The alert" />
@@ -31,9 +33,13 @@
   {#key query}<AlertForm initial={new_definition(query)} />{/key}
 {:else if stored?.definition}
   {#if stored.unit}
-    <p class="hint">This alert was loaded from the file <code>{stored.unit}</code>. Copy the statement into that file to keep the change there.</p>
+    <p class="hint">
+      This alert was loaded from the file <code>{stored.unit}</code>. Copy the statement into that file to keep the change there.
+    </p>
   {/if}
   {#key stored}<AlertForm initial={stored.definition} stored={name} version={stored.version} />{/key}
 {:else if alerts.value}
-  <p class="blank">{stored ? 'You are not permitted to see or change the definition of this alert.' : 'This alert does not exist.'}</p>
+  <p class="blank">
+    {stored ? 'You are not permitted to see or change the definition of this alert.' : 'This alert does not exist.'}
+  </p>
 {/if}

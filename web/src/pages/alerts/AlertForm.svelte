@@ -35,7 +35,12 @@
   }
   let { initial, stored = null, version, panel }: Props = $props();
 
-  const kModes = { threshold: 'A value crosses a threshold', absence: 'Events stop arriving', lag: 'A consumer group lags', sql: 'A SQL query returns a row' };
+  const kModes = {
+    threshold: 'A value crosses a threshold',
+    absence: 'Events stop arriving',
+    lag: 'A consumer group lags',
+    sql: 'A SQL query returns a row',
+  };
   const kDescribeDelay = 300; // ms after the last change of the query
 
   let alert = $state(untrack(() => structuredClone(initial)));
@@ -51,7 +56,9 @@
   const modes = $derived(Object.entries(kModes).filter(([value]) => !panel || value !== 'lag'));
   const clauses = $derived(clauses_of(alert));
   const sql_name = $derived(quoted((stored ?? name.trim()) || 'new_alert'));
-  const statement = $derived(`CREATE ${stored == null || replacement.recreates ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`);
+  const statement = $derived(
+    `CREATE ${stored == null || replacement.recreates ? '' : 'OR REPLACE '}ALERT ${sql_name} ${clauses};`,
+  );
   const incomplete = $derived.by(() => {
     if (!alert.query.trim()) return 'Complete the condition.';
     const invalid = query_error(alert.query);
@@ -112,14 +119,20 @@
     <section class="s" aria-labelledby="form-condition">
       <header><h2 id="form-condition">Condition</h2></header>
       <div class="fields">
-        <Field label="Name"><input type="text" required pattern=".*\S.*" spellcheck="false" readonly={stored != null} bind:value={name} /></Field>
+        <Field label="Name">
+          <input type="text" required pattern=".*\S.*" spellcheck="false" readonly={stored != null} bind:value={name} />
+        </Field>
         <Field label="Fire when">
-          <select bind:value={() => mode, set_mode}>{#each modes as [value, label] (value)}<option {value}>{label}</option>{/each}</select>
+          <select bind:value={() => mode, set_mode}>
+            {#each modes as [value, label] (value)}<option {value}>{label}</option>{/each}
+          </select>
         </Field>
       </div>
       {#if panel}<PanelFields {mode} {panel} change={use} />{:else}<ConditionFields {mode} change={use} />{/if}
       {#if mode === 'sql'}
-        <Field label="Query" hint="The alert fires for each new row."><textarea rows="6" spellcheck="false" bind:value={alert.query}></textarea></Field>
+        <Field label="Query" hint="The alert fires for each new row.">
+          <textarea rows="6" spellcheck="false" bind:value={alert.query}></textarea>
+        </Field>
       {/if}
     </section>
     <section class="s" aria-labelledby="form-receivers">
@@ -132,7 +145,11 @@
       <div class="row">
         <span class="note">Add</span>
         {#each Object.entries(kPresets) as [label, preset] (label)}
-          <button type="button" class="b" aria-label="Add {label}" onclick={() => alert.notifications.push(structuredClone(preset))}>{label}</button>
+          <button
+            type="button"
+            class="b"
+            aria-label="Add {label}"
+            onclick={() => alert.notifications.push(structuredClone(preset))}>{label}</button>
         {/each}
       </div>
       <p class="note">Placeholders: {[...columns, 'alert.title', 'alert.text'].map((column) => `{{${column}}}`).join(' ')}</p>
@@ -143,8 +160,14 @@
     {#if error != null}<SqlError {error} />{/if}
     <EditConflict {replacement} />
     <div class="row">
-      <button type="submit" class="b main" disabled={incomplete != null || is_saving}>{stored == null ? 'Create alert' : 'Save alert'}</button>
-      <button type="button" class="b" disabled={incomplete != null || !alert.notifications.length} onclick={() => (is_testing = true)}>Send test</button>
+      <button type="submit" class="b main" disabled={incomplete != null || is_saving}>
+        {stored == null ? 'Create alert' : 'Save alert'}
+      </button>
+      <button
+        type="button"
+        class="b"
+        disabled={incomplete != null || !alert.notifications.length}
+        onclick={() => (is_testing = true)}>Send test</button>
       <a class="b" href={href_of('alerts') + (stored == null ? '' : '?alert=' + encodeURIComponent(stored))}>Cancel</a>
       {#if incomplete}<span class="note">{incomplete}</span>{/if}
     </div>
@@ -153,16 +176,23 @@
   <div class="preview">
     <section class="s" aria-labelledby="form-statement">
       <header><h2 id="form-statement">Statement</h2></header>
-      {#if alert.query.trim()}<Code text={statement} label="SQL of the alert" />{:else}<p class="note">It appears once the condition is complete.</p>{/if}
+      {#if alert.query.trim()}<Code text={statement} label="SQL of the alert" />{:else}<p class="note">
+          It appears once the condition is complete.
+        </p>{/if}
     </section>
     <Backtest name={stored ?? name.trim()} zone={zone_of(alert)} {clauses} {starts_now} disabled={incomplete != null} />
   </div>
 </div>
-{#if is_testing}<TestDialog alert="{sql_name} {clauses}" done={(results) => (tested = results)} close={() => (is_testing = false)} />{/if}
+{#if is_testing}<TestDialog
+    alert="{sql_name} {clauses}"
+    done={(results) => (tested = results)}
+    close={() => (is_testing = false)} />{/if}
 
+<!-- prettier-ignore -->
 <style>
   .alert-form { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: var(--s5) var(--s6); align-items: start; }
-  form, .preview, form :global(section) { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3); overflow-wrap: anywhere; }
+  form, .preview, form :global(section) { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s3);
+    overflow-wrap: anywhere; }
   form, .preview { gap: var(--s4); }
   form :global(section > header) { margin: 0; }
   form :global(.fields) { display: grid; grid-template-columns: repeat(auto-fit, minmax(160px, 1fr)); gap: var(--s3); }

@@ -37,8 +37,13 @@
 
   // The alert in the URL; otherwise the alert of the firing in the URL, or the first alert.
   const named = $derived(route.query.get('alert'));
-  const opened = poll<{ alert: string }>(() => (route.id && named == null ? '/api/firings/' + encodeURIComponent(route.id) : null), Infinity);
-  const rule = $derived(named ?? opened.value?.alert ?? (rules?.[0] && (!route.id || opened.error) ? String(rules[0].name) : null));
+  const opened = poll<{ alert: string }>(
+    () => (route.id && named == null ? '/api/firings/' + encodeURIComponent(route.id) : null),
+    Infinity,
+  );
+  const rule = $derived(
+    named ?? opened.value?.alert ?? (rules?.[0] && (!route.id || opened.error) ? String(rules[0].name) : null),
+  );
   const exists = $derived(rules?.some(({ name }) => name === rule));
 
   let shown_state = $state('');
@@ -48,7 +53,8 @@
   // If the URL names no firing, select the newest one that is no longer waiting, and keep it selected as new ones arrive.
   let first = $state<string | null>(null);
   $effect(() => {
-    if (!firings?.some(({ id }) => id === first)) first = (firings?.find(({ state }) => state !== 'waiting') ?? firings?.[0])?.id ?? null;
+    if (!firings?.some(({ id }) => id === first))
+      first = (firings?.find(({ state }) => state !== 'waiting') ?? firings?.[0])?.id ?? null;
   });
   const selected = $derived(route.id ?? first);
 </script>
@@ -63,7 +69,8 @@
       <p class="say">
         <span class:bad={active.firing.length}>{active.headline}</span>
         {#if delivery_error}
-          <span class="bad">{plural(Math.max(1, pending), 'notification is pending', 'notifications are pending')}.</span> Weir retries automatically.
+          <span class="bad">{plural(Math.max(1, pending), 'notification is pending', 'notifications are pending')}.</span>
+          Weir retries automatically.
         {:else if failed}
           <span class="bad">{plural(failed, 'notification')} failed.</span>
         {/if}
@@ -75,7 +82,10 @@
 
 {#if rules && !rules.length}
   <div class="blank">
-    <p>An alert sends an e-mail or calls a webhook when a value crosses a threshold, when events stop, or when any query returns a new row.</p>
+    <p>
+      An alert sends an e-mail or calls a webhook when a value crosses a threshold, when events stop, or when any query returns a
+      new row.
+    </p>
     <p class="muted">Before you save one, a backtest shows what it would have sent for the records that you already have.</p>
   </div>
 {:else if rules}
@@ -88,15 +98,19 @@
     </div>
   {/if}
   <div class="al" class:stale={live.epoch?.stopped}>
-    {#if lists_active}<FiringNow {active} {definition_of} />{:else}<p class="note"><a href={href_of('alerts')}>Show what is firing now</a></p>{/if}
-    <p class="note">{plural(today ?? 0, 'firing was', 'firings were')} sent today.{failed || delivery_error ? '' : ' No delivery failures.'}</p>
+    {#if lists_active}<FiringNow {active} {definition_of} />{:else}<p class="note">
+        <a href={href_of('alerts')}>Show what is firing now</a>
+      </p>{/if}
+    <p class="note">
+      {plural(today ?? 0, 'firing was', 'firings were')} sent today.{failed || delivery_error ? '' : ' No delivery failures.'}
+    </p>
     <Rules {rules} selected={exists ? rule : null} choose={(name) => route.go(alert_path(name), true)} />
     {#if rule != null && exists}
       {#key rule}<AlertActions name={rule} {alerts} />{/key}
       {#if firings?.[0]?.state === 'missed'}
         <p class="hint">
-          The latest firings were not sent, because their events are more than an hour old. The alert sends for new events. A backtest shows
-          what the old ones would have sent.
+          The latest firings were not sent, because their events are more than an hour old. The alert sends for new events. A
+          backtest shows what the old ones would have sent.
         </p>
       {/if}
       <ResourceError resource={list.resource} what="The firings" />
@@ -104,12 +118,21 @@
       <p class="muted">The alert <code>{rule}</code> does not exist.</p>
     {/if}
     <div class="duo list" class:opened={route.id}>
-      {#if rule != null && exists}<Firings {list} alert={rule} definition={definition_of(rule)} {selected} bind:filter={shown_state} />{/if}
-      {#if selected}<FiringDetails id={selected} definition={definition_of(rule)} now={firings?.find(({ id }) => id === selected)} />{/if}
+      {#if rule != null && exists}<Firings
+          {list}
+          alert={rule}
+          definition={definition_of(rule)}
+          {selected}
+          bind:filter={shown_state} />{/if}
+      {#if selected}<FiringDetails
+          id={selected}
+          definition={definition_of(rule)}
+          now={firings?.find(({ id }) => id === selected)} />{/if}
     </div>
   </div>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .al { grid-template-columns: minmax(0, 1fr); gap: var(--s4); }
   .hint { margin: 0; }

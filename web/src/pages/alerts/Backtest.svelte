@@ -36,27 +36,50 @@
   const kRowsMax = 10_000;
   const kPage = 20;
   const kLateMax = 3_600_000; // ms; an older firing is missed
-  const kPeriods = { '': 'All retained records', '1 hour': 'Last hour', '1 day': 'Last day', '7 days': 'Last week', '30 days': 'Last 30 days' };
+  const kPeriods = {
+    '': 'All retained records',
+    '1 hour': 'Last hour',
+    '1 day': 'Last day',
+    '7 days': 'Last week',
+    '30 days': 'Last 30 days',
+  };
 
   let period = $state('');
   let is_by_timestamp = $state(false);
   let running = $state.raw<AbortController | null>(null);
   let read = $state(0);
   let shown = $state(kPage);
-  let result = $state.raw<{ statement: string; columns: Column[]; rows: Cell[][]; warning: string | null; error: string | null }>();
+  let result = $state.raw<{
+    statement: string;
+    columns: Column[];
+    rows: Cell[][];
+    warning: string | null;
+    error: string | null;
+  }>();
 
   const since = $derived(period && `SINCE now() - INTERVAL '${period}'`);
   const order = $derived(is_by_timestamp && 'ORDER BY _timestamp');
-  const statement = $derived(['BACKTEST ALERT', name && quoted(name), since, order, `LIMIT ${kRowsMax}`, clauses].filter(Boolean).join(' '));
+  const statement = $derived(
+    ['BACKTEST ALERT', name && quoted(name), since, order, `LIMIT ${kRowsMax}`, clauses].filter(Boolean).join(' '),
+  );
   const totals = $derived(result?.rows[0] && !result.error ? (JSON.parse(result.rows[0][4]!) as Totals) : null);
   const time_of = (text: Cell | undefined): number => Date.parse((text ?? '').replace(' ', 'T').replace(/([+-]\d\d)$/, '$1:00'));
   const entries = $derived(
     (result?.rows.slice(1) ?? []).map(([time, kind, outcome, key, row, recipient, subject]) => ({
-      time: time_of(time), kind, outcome, key, row, recipient, subject,
+      time: time_of(time),
+      kind,
+      outcome,
+      key,
+      row,
+      recipient,
+      subject,
     })),
   );
   const sent = $derived(
-    totals && [totals.emails && plural(totals.emails, 'e-mail'), totals.webhooks && plural(totals.webhooks, 'webhook request')].filter(Boolean),
+    totals &&
+      [totals.emails && plural(totals.emails, 'e-mail'), totals.webhooks && plural(totals.webhooks, 'webhook request')].filter(
+        Boolean,
+      ),
   );
 
   const start = async () => {
@@ -92,20 +115,26 @@
     <span class="note">{running ? `${plural(read, 'record')} read` : 'Replays the records and sends nothing.'}</span>
   </div>
   {#if totals?.order_by || is_by_timestamp}
-    <label class="row note"><input type="checkbox" bind:checked={is_by_timestamp} />Use the times at which the records were written</label>
+    <label class="row note">
+      <input type="checkbox" bind:checked={is_by_timestamp} />Use the times at which the records were written
+    </label>
   {/if}
-  {#if result && result.statement !== statement}<p class="note warn">The alert or the period has changed since this result.</p>{/if}
+  {#if result && result.statement !== statement}<p class="note warn">The alert or the period has changed since this result.</p
+    >{/if}
   {#if result?.error}
     <SqlError error={result.error} />
   {:else if result && totals}
     {@const [from, to] = [time_of(totals.since), time_of(totals.until)]}
     <p class="because" role="status">
       <b>{sent?.join(' and ') || 'No messages'}</b> would have been sent between
-      <time title={utc(from)}>{moment_in(from, zone, live.now)}</time> and <time title={utc(to)}>{moment_in(to, zone, live.now)}</time> ({zone}).
+      <time title={utc(from)}>{moment_in(from, zone, live.now)}</time> and
+      <time title={utc(to)}>{moment_in(to, zone, live.now)}</time>
+      ({zone}).
     </p>
     <p class="note">
       {plural(totals.firings, 'firing')} in {plural(totals.records, 'record')}.
-      {#if totals.order_by}The records were loaded in bulk, so they are replayed by the times in <code>{totals.order_by}</code>.{/if}
+      {#if totals.order_by}The records were loaded in bulk, so they are replayed by the times in <code>{totals.order_by}</code
+        >.{/if}
       {#if totals.cancelled}{count(totals.cancelled)} more ended during the delay.{/if}
       {#if totals.suppressed}{count(totals.suppressed)} exceeded the hourly limit.{/if}
       {#if totals.failed}<span class="bad">{plural(totals.failed, 'message')} would have been invalid.</span>{/if}
@@ -113,7 +142,8 @@
     <Warning text={result.warning} />
     {#if clauses && !starts_now && !totals.order_by && totals.firings && time_of(totals.last_event) < live.now - kLateMax}
       <p class="note warn">
-        These records are more than an hour old. The saved alert lists their firings as missed and does not send them; it sends for new records.
+        These records are more than an hour old. The saved alert lists their firings as missed and does not send them; it sends
+        for new records.
       </p>
     {/if}
     {#if entries.length}
@@ -138,12 +168,16 @@
           <button type="button" class="b" onclick={() => (shown += 5 * kPage)}>Show more</button>
           <span class="note">{count(shown)} of {count(entries.length)} rows</span>
         {/if}
-        <button type="button" class="l push" onclick={() => save('backtest.csv', 'text/csv', to_csv(result!.columns, result!.rows))}>Save as CSV</button>
+        <button
+          type="button"
+          class="l push"
+          onclick={() => save('backtest.csv', 'text/csv', to_csv(result!.columns, result!.rows))}>Save as CSV</button>
       </div>
     {/if}
   {/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .backtest { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s2); align-content: start; }
   header, .because { margin: 0; }

@@ -4,7 +4,13 @@
   import { live } from '../../live/live.svelte.js';
   import { moment_in } from './alert_times.js';
 
-  let { times, from, to, zone, is_truncated }: { times: number[]; from: number; to: number; zone: string; is_truncated: boolean } = $props();
+  let {
+    times,
+    from,
+    to,
+    zone,
+    is_truncated,
+  }: { times: number[]; from: number; to: number; zone: string; is_truncated: boolean } = $props();
 
   const kBars = 60;
   const kHeight = 48;
@@ -16,7 +22,9 @@
     return counts;
   });
   const peak = $derived(Math.max(...bars));
-  const description = $derived(`up to ${count(peak)} per ${duration(span / kBars)}${is_truncated ? '; the gray part is not listed' : ''}`);
+  const description = $derived(
+    `up to ${count(peak)} per ${duration(span / kBars)}${is_truncated ? '; the gray part is not listed' : ''}`,
+  );
 </script>
 
 <figure>
@@ -32,6 +40,7 @@
   </figcaption>
 </figure>
 
+<!-- prettier-ignore -->
 <style>
   svg { width: 100%; height: 48px; border-bottom: 1px solid var(--plate); }
   figcaption { display: flex; justify-content: space-between; gap: var(--s3); margin-top: 4px; }

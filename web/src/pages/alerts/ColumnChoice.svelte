@@ -2,7 +2,8 @@
 <script lang="ts">
   let { label, columns, chosen = $bindable() }: { label: string; columns: string[]; chosen: string[] } = $props();
 
-  const toggle = (name: string) => (chosen = chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name]);
+  const toggle = (name: string) =>
+    (chosen = chosen.includes(name) ? chosen.filter((other) => other !== name) : [...chosen, name]);
 </script>
 
 <div class="row" role="group" aria-label={label}>

@@ -15,7 +15,17 @@
   $effect(() => live.subscribe([kObjects, kTopicNames]));
   const choices = $derived(relations().filter(({ kind }) => kind !== 'dashboard'));
   const chosen: Condition = $state({
-    relation: '', column: '', comparison: '>', value: '', key: [], time: '', window: '', series: [], is_latest: false, minutes: 10, group: '',
+    relation: '',
+    column: '',
+    comparison: '>',
+    value: '',
+    key: [],
+    time: '',
+    window: '',
+    series: [],
+    is_latest: false,
+    minutes: 10,
+    group: '',
   });
   let columns = $state.raw<Column[] | null>([]); // null while they are loaded
   const has_records = $derived(columns?.some(({ name }) => name === '_offset') ?? false);
@@ -38,8 +48,14 @@
     const view_key = row_key.length < found.length ? row_key : []; // a view without a key is identified by all its columns
     chosen.window = found.find((one) => (is_time(one) || one.type === 'date') && view_key.includes(one.name))?.name ?? '';
     chosen.series = view_key.filter((name) => name !== chosen.window && !/^window_(start|end)$/.test(name));
-    chosen.column = (own.find((one) => is_number(one) && !view_key.includes(one.name)) ?? own.find(is_number) ?? own[0])?.name ?? '';
-    chosen.key = view_key.length ? chosen.series : own.filter(({ type }) => type === 'text').slice(0, 1).map(({ name }) => name);
+    chosen.column =
+      (own.find((one) => is_number(one) && !view_key.includes(one.name)) ?? own.find(is_number) ?? own[0])?.name ?? '';
+    chosen.key = view_key.length
+      ? chosen.series
+      : own
+          .filter(({ type }) => type === 'text')
+          .slice(0, 1)
+          .map(({ name }) => name);
     // The event time of a topic is the timestamp of its records.
     chosen.time = relation.startsWith('topics.') ? '_timestamp' : (found.find(is_time)?.name ?? '');
     chosen.is_latest = false;
@@ -59,7 +75,9 @@
 
 {#if mode === 'lag'}
   <div class="fields">
-    <Field label="Consumer group" hint="Leave empty for every group."><input type="text" spellcheck="false" bind:value={chosen.group} /></Field>
+    <Field label="Consumer group" hint="Leave empty for every group.">
+      <input type="text" spellcheck="false" bind:value={chosen.group} />
+    </Field>
     <Field label="Minutes of lag" hint="The age of the oldest record that is not consumed.">
       <input type="number" min="0" step="any" bind:value={chosen.minutes} />
     </Field>

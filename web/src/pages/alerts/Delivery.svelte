@@ -46,7 +46,9 @@
       {:else if firing.state === 'unknown'}<Icon name="warn" tone="warn" />{:else}<Icon name="bad" tone="bad" />{/if}
       <span>{firing.updated_at ? time(firing.updated_at, 1) : ''}</span>
       <span>
-        {#if firing.state === 'sent'}{taken}{:else if firing.state === 'pending'}{firing.error ? 'retrying automatically.' : 'sending.'}
+        {#if firing.state === 'sent'}{taken}{:else if firing.state === 'pending'}{firing.error
+            ? 'retrying automatically.'
+            : 'sending.'}
         {:else if firing.state === 'unknown'}delivery unknown; ask the receiver.
         {:else if firing.state === 'missed'}not sent, because it was more than an hour overdue.{:else}permanently rejected.{/if}
         {#if firing.messages.length}<a class="nb" href="{base_path}/inbox/{encodeURIComponent(firing.id)}">{link}</a>{/if}

@@ -24,9 +24,12 @@
   $effect(() => {
     void moved;
     const requested = id;
-    void get_json<Row & { records: Evidence['records']; messages: Evidence['messages'] }>('/api/firings/' + encodeURIComponent(requested)).then((got) => {
+    void get_json<Row & { records: Evidence['records']; messages: Evidence['messages'] }>(
+      '/api/firings/' + encodeURIComponent(requested),
+    ).then((got) => {
       if (requested !== id) return;
-      const value = 'value' in got ? { ...firing_of(got.value), records: got.value.records ?? [], messages: got.value.messages ?? [] } : null;
+      const value =
+        'value' in got ? { ...firing_of(got.value), records: got.value.records ?? [], messages: got.value.messages ?? [] } : null;
       result = { id: requested, result: value ? { value } : (got as ApiError) };
     });
   });
@@ -51,7 +54,11 @@
 <section class="s why" aria-labelledby="a3">
   {#if shown}
     {@const title = title_of(shown, definition?.key)}
-    <header><h2 id="a3">{shown.kind === 'firing' ? `Why ${title}?` : title}</h2><span class="muted">{details_of(shown, definition?.key)}</span></header>
+    <header>
+      <h2 id="a3">{shown.kind === 'firing' ? `Why ${title}?` : title}</h2><span class="muted">
+        {details_of(shown, definition?.key)}
+      </span>
+    </header>
     {#if shown.kind === 'firing'}
       <p class="because"><b>{cause}{within}</b>{shown.records.length ? ` led to a row that${then}` : then}</p>
       {@const reason = (now ?? shown).waiting_reason}

@@ -10,14 +10,16 @@
   import { with_zone, zone_of } from './alert_times.js';
   import type { Definition } from './definition.js';
 
-  let { active, definition_of }: { active: ActiveFirings; definition_of: (name: string) => Definition | null | undefined } = $props();
+  let { active, definition_of }: { active: ActiveFirings; definition_of: (name: string) => Definition | null | undefined } =
+    $props();
 
   // The details are further down the page, and appear after the navigation.
   const reveal = () => requestAnimationFrame(() => document.querySelector('.duo')?.scrollIntoView());
   const age = (since: number) => (live.now - since < 10_000 ? seconds : duration)(live.now - since);
   // Only an alert from a panel is known to compare the latest point.
   const is_future = ({ name }: ActiveAlert, { row }: Period) =>
-    definition_of(name)?.options.history === 'skip' && Object.values(row).some((cell) => (time_in(String(cell)) ?? 0) > live.now + kDay);
+    definition_of(name)?.options.history === 'skip' &&
+    Object.values(row).some((cell) => (time_in(String(cell)) ?? 0) > live.now + kDay);
 </script>
 
 {#snippet row(alert: ActiveAlert, period: Period, status: 'firing' | 'in its delay' | 'in its cooldown' | 'fired')}
@@ -29,12 +31,17 @@
       {#if alert.state !== 'up to date'}<div class="note">last known</div>{/if}
     </td>
     <td class="subject">
-      <a href={period_href(alert, period)} onclick={reveal}>{[alert.name, cells_text(alert, shown, true)].filter(Boolean).join(': ')}</a>
+      <a href={period_href(alert, period)} onclick={reveal}>
+        {[alert.name, cells_text(alert, shown, true)].filter(Boolean).join(': ')}
+      </a>
       <span class="muted">{cells_text(alert, shown, false)}</span>
-      {#if is_future(alert, period)}<div class="note warn">This row is dated in the future, so older points may not resolve it.</div>{/if}
+      {#if is_future(alert, period)}<div class="note warn">
+          This row is dated in the future, so older points may not resolve it.
+        </div>{/if}
     </td>
     <td class="since">
-      {#if period.since == null}unknown{:else}<time>{moment(period.since, live.now)}</time> <span class="muted">{age(period.since)} ago</span>{/if}
+      {#if period.since == null}unknown{:else}<time>{moment(period.since, live.now)}</time>
+        <span class="muted">{age(period.since)} ago</span>{/if}
     </td>
   </tr>
 {/snippet}
@@ -59,7 +66,9 @@
         <Icon name="warn" tone="warn" />
         <span>
           <a href={period_href(alert)}>{alert.name}</a>
-          {alert.state === 'up to date' ? `has a warning: ${alert.warnings.join('; ')}` : `is ${alert.state}${alert.reason ? `: ${alert.reason}` : '.'}`}
+          {alert.state === 'up to date'
+            ? `has a warning: ${alert.warnings.join('; ')}`
+            : `is ${alert.state}${alert.reason ? `: ${alert.reason}` : '.'}`}
         </span>
       </p>
     {/each}
@@ -69,8 +78,11 @@
         <tbody>
           {#each active.firing as alert (alert.name)}
             {#each alert.firings as period, i (period.id ?? i)}{@render row(alert, period, 'firing')}{/each}
-            {@render rest(alert, alert.count - alert.firings.length,
-              alert.since == null ? 'firing' : `firing, the oldest since ${moment(alert.since, live.now)}`)}
+            {@render rest(
+              alert,
+              alert.count - alert.firings.length,
+              alert.since == null ? 'firing' : `firing, the oldest since ${moment(alert.since, live.now)}`,
+            )}
           {/each}
           {#each active.recent as alert (alert.name)}{@render row(alert, alert.last_event!, 'fired')}{/each}
           {#each active.waiting as alert (alert.name)}
@@ -85,10 +97,12 @@
   </section>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .firing-now .subject { width: 100%; padding-block: var(--s1); white-space: normal; overflow-wrap: anywhere; }
   .subject a, time { margin-right: var(--s2); }
-  .problem { display: flex; align-items: baseline; gap: var(--s2); margin-bottom: var(--s2); font-size: var(--t2); overflow-wrap: anywhere; }
+  .problem { display: flex; align-items: baseline; gap: var(--s2); margin-bottom: var(--s2); font-size: var(--t2);
+    overflow-wrap: anywhere; }
   a { text-decoration: underline; }
   @media (max-width: 760px) { .muted { display: block; } .firing-now .since { min-width: 96px; white-space: normal; } }
 </style>

@@ -21,7 +21,19 @@
   }
   let { list, alert, definition, selected, filter = $bindable() }: Props = $props();
 
-  const kStates = ['sent', 'pending', 'failed', 'unknown', 'waiting', 'cancelled', 'missed', 'silenced', 'queued', 'grouped', 'suppressed'];
+  const kStates = [
+    'sent',
+    'pending',
+    'failed',
+    'unknown',
+    'waiting',
+    'cancelled',
+    'missed',
+    'silenced',
+    'queued',
+    'grouped',
+    'suppressed',
+  ];
   const firings = $derived(list.firings?.map((firing) => with_zone(firing, zone_of(definition))));
   const input = new FiringList(() => ({ alert, kind: 'input' }));
   const open = (id: string) => route.go(`${path_of('alerts', id)}?alert=${encodeURIComponent(alert)}`, true);
@@ -48,12 +60,17 @@
           {@const end = status_of(firing, has_mail_server())}
           <tr class="pick" class:on={firing.id === selected} onclick={() => choose(firing.id)}>
             <td class="pad">
-              <button class="l" aria-current={firing.id === selected || undefined} onkeydown={(event) => step(event, ids, selected, open)}>
+              <button
+                class="l"
+                aria-current={firing.id === selected || undefined}
+                onkeydown={(event) => step(event, ids, selected, open)}>
                 {moment(firing.triggered_at, live.now)}
               </button>
             </td>
             <td class="subject" title={details_of(firing, definition?.key)}>{title_of(firing, definition?.key)}</td>
-            <td title={firing.waiting_reason}><span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span></td>
+            <td title={firing.waiting_reason}>
+              <span class="out {end.tone}"><Icon name={end.icon} tone={end.tone} />{end.text}</span>
+            </td>
           </tr>
         {/each}
       </tbody>
@@ -61,12 +78,15 @@
   {:else if firings && (filter || list.has_newer)}
     <p class="muted">No firings match.</p>
   {:else if firings}
-    <p class="muted">This alert has not fired yet. When its query returns a new row, the firing appears here with the records that caused it.</p>
+    <p class="muted">
+      This alert has not fired yet. When its query returns a new row, the firing appears here with the records that caused it.
+    </p>
   {/if}
   <Pager {list} />
   {#if input.firings?.[0]}<p class="note">Not evaluated yet: {input.firings[0].waiting_reason}.</p>{/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .subject { width: 100%; max-width: 0; }
   .note { margin-top: var(--s2); }

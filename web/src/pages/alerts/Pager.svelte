@@ -12,6 +12,7 @@
   </p>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .pager { margin-top: var(--s3); }
 </style>

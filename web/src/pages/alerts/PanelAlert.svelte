@@ -29,14 +29,18 @@
     const bindings = dashboard.variables
       .filter(({ name }) => uses_variable(sql, name))
       .map((one) => ({ name: one.name, type: one.type, value: bound_value(one, query.get(kVariablePrefix + one.name)) }));
-    const last = range === 'all' ? null : !range ? dashboard.time_range_ms || null : 'last' in range ? range.last : range.to - range.from;
+    const last =
+      range === 'all' ? null : !range ? dashboard.time_range_ms || null : 'last' in range ? range.last : range.to - range.from;
     const is_range_fixed = range != null && range !== 'all' && 'from' in range;
     const named_zone = dashboard.options.time_zone;
     const time_zone = named_zone ?? browser_zone;
     const initial = new_definition('', time_zone);
     initial.options.history = 'skip';
     if (named_zone && named_zone !== 'UTC') initial.options.query_time_zone = named_zone;
-    form = { initial, panel: { ...panel, sql, columns: result.columns, rows: result.rows, bindings, last, is_range_fixed, time_zone } };
+    form = {
+      initial,
+      panel: { ...panel, sql, columns: result.columns, rows: result.rows, bindings, last, is_range_fixed, time_zone },
+    };
   });
 </script>
 

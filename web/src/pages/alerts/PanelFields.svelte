@@ -66,7 +66,9 @@
     </Field>
   {/if}
   {#if point !== 'any'}
-    <Field label="Minutes of NULL values" hint="Also fires if rows keep arriving, but none has had a value for this long. Leave it empty to ignore them.">
+    <Field
+      label="Minutes of NULL values"
+      hint="Also fires if rows keep arriving, but none has had a value for this long. Leave it empty to ignore them.">
       <input type="number" min="0" step="any" bind:value={choice.null_minutes} />
     </Field>
   {/if}
@@ -87,8 +89,11 @@
     <p class="note warn" role="status">{result}</p>
   {:else}
     <p class="note">
-      Watches the panel <b>{panel.title}</b>{series.length || !choice.column ? `, once for each ${result.key?.join(' and ')}` : ''}.
+      Watches the panel <b>{panel.title}</b>{series.length || !choice.column
+        ? `, once for each ${result.key?.join(' and ')}`
+        : ''}.
     </p>
-    {#each panel.bindings as { name, value } (name)}<p class="note">Variable <code>{name}</code> is {value ?? 'not set'}.</p>{/each}
+    {#each panel.bindings as { name, value } (name)}<p class="note">Variable <code>{name}</code> is {value ?? 'not set'}.</p
+      >{/each}
   {/if}
 {/if}

@@ -34,7 +34,8 @@
     else delete notification.arguments[name];
   };
   const set_routing_key = (key: string) => {
-    for (const [name, value] of Object.entries(notification.arguments)) set(name, value.replace(kRoutingKey, key.replace(/[^\w-]/g, '')));
+    for (const [name, value] of Object.entries(notification.arguments))
+      set(name, value.replace(kRoutingKey, key.replace(/[^\w-]/g, '')));
   };
   const add_header = () => {
     notification.arguments['header_' + header.trim().toLowerCase().replaceAll('-', '_')] ??= '';
@@ -46,29 +47,44 @@
   {@const value = notification.arguments[name] ?? ''}
   <Field label={kLabels[name] ?? `Header ${name.slice('header_'.length).replaceAll('_', '-')}`}>
     {#if /body|html/.test(name)}
-      <textarea rows="3" spellcheck="false" placeholder={kDefaults[name]} {value} oninput={(event) => set(name, event.currentTarget.value)}></textarea>
+      <textarea
+        rows="3"
+        spellcheck="false"
+        placeholder={kDefaults[name]}
+        {value}
+        oninput={(event) => set(name, event.currentTarget.value)}></textarea>
     {:else}
-      <input type="text" spellcheck="false" placeholder={kDefaults[name]} {value} oninput={(event) => set(name, event.currentTarget.value)} />
+      <input
+        type="text"
+        spellcheck="false"
+        placeholder={kDefaults[name]}
+        {value}
+        oninput={(event) => set(name, event.currentTarget.value)} />
     {/if}
   </Field>
-  {#if name.startsWith('header_')}<p><button type="button" class="l" onclick={() => delete notification.arguments[name]}>Remove header</button></p>{/if}
+  {#if name.startsWith('header_')}<p>
+      <button type="button" class="l" onclick={() => delete notification.arguments[name]}>Remove header</button>
+    </p>{/if}
 {/snippet}
 
 <div class="receiver" role="group" aria-label={preset}>
-  <div class="row"><h3>{preset}</h3><button type="button" class="l push" aria-label="Remove {preset}" onclick={remove}>Remove</button></div>
+  <div class="row">
+    <h3>{preset}</h3><button type="button" class="l push" aria-label="Remove {preset}" onclick={remove}>Remove</button>
+  </div>
   {#if preset === 'PagerDuty'}
     <Field label="Integration key" hint="Of an Events API v2 integration.">
       <input
         type="text"
         spellcheck="false"
         value={kRoutingKey.exec(notification.arguments.body ?? '')?.[0]}
-        oninput={(event) => set_routing_key(event.currentTarget.value)}
-      />
+        oninput={(event) => set_routing_key(event.currentTarget.value)} />
     </Field>
   {/if}
   {#each main as name (name)}{@render argument(name)}{/each}
   <Field label="If delivery is in doubt" hint="After a crash or a lost response, the receiver may already have the message.">
-    <select value={notification.arguments.on_doubt === 'skip' ? 'skip' : ''} onchange={(event) => set('on_doubt', event.currentTarget.value)}>
+    <select
+      value={notification.arguments.on_doubt === 'skip' ? 'skip' : ''}
+      onchange={(event) => set('on_doubt', event.currentTarget.value)}>
       <option value="">Send it again, with the same ID</option>
       <option value="skip">Do not send it again</option>
     </select>
@@ -87,6 +103,7 @@
   </details>
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .receiver, .more { display: grid; grid-template-columns: minmax(0, 1fr); gap: var(--s2); margin: 0; }
   .receiver { padding: var(--s2) var(--s3) var(--s3); border: 1px solid var(--line); border-radius: var(--r2); }

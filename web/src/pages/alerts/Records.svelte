@@ -38,7 +38,8 @@
         <tr>
           <td class="w" colspan="4">
             <p class="note">{record.topic}, partition {record.partition}, offset {count(record.offset)}</p>
-            <pre class="code">{typeof record.value === 'string' ? record.value : (record.error ?? JSON.stringify(record.value, null, 2))}</pre>
+            <pre class="code"
+              >{typeof record.value === 'string' ? record.value : (record.error ?? JSON.stringify(record.value, null, 2))}</pre>
           </td>
         </tr>
       {/if}

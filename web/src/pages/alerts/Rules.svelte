@@ -18,9 +18,15 @@
 </script>
 
 <section class="s rules" aria-labelledby="a1">
-  <header><h2 id="a1">Rules</h2>{#if selected}<Sql of={selected} />{/if}</header>
+  <header>
+    <h2 id="a1">Rules</h2>{#if selected}<Sql of={selected} />{/if}
+  </header>
   <table class="t">
-    <thead><tr><th class="pad">Name</th><th class="opt">Fires when</th><th class="opt">Action</th><th class="n">Today</th><th>State</th></tr></thead>
+    <thead>
+      <tr>
+        <th class="pad">Name</th><th class="opt">Fires when</th><th class="opt">Action</th><th class="n">Today</th><th>State</th>
+      </tr>
+    </thead>
     <tbody>
       {#each rules as rule (rule.name)}
         {@const name = String(rule.name)}

@@ -11,7 +11,12 @@
   const run = async () => {
     const result = await run_sql(statement);
     if ('error' in result) return result.error;
-    const rows = (result.value.results[0]?.rows ?? []) as [channel: string, recipient: string, state: string, detail: string | null][];
+    const rows = (result.value.results[0]?.rows ?? []) as [
+      channel: string,
+      recipient: string,
+      state: string,
+      detail: string | null,
+    ][];
     done(rows.map(([, recipient, state, detail]) => ({ recipient, state, detail })));
     return null;
   };

@@ -16,6 +16,7 @@
   {#if results.length}<p><a href={href_of('inbox')} target="_blank">Open the Inbox</a></p>{/if}
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .results { font-size: var(--t2); overflow-wrap: anywhere; }
 </style>

@@ -14,4 +14,6 @@
 <Field label="Time zone" hint="For the times in messages, such as Europe/Berlin.">
   <input type="text" list={id} placeholder="UTC" spellcheck="false" bind:value={() => options.time_zone ?? '', set} />
 </Field>
-<datalist {id}>{#each Intl.supportedValuesOf('timeZone') as zone (zone)}<option value={zone}></option>{/each}</datalist>
+<datalist {id}>
+  {#each Intl.supportedValuesOf('timeZone') as zone (zone)}<option value={zone}></option>{/each}
+</datalist>

@@ -10,9 +10,19 @@
   const kMarks = 50;
   let width = $state(0);
 
-  const marks = $derived(firing.records.map(({ time: at }) => at).filter((at) => at != null).slice(-kMarks));
+  const marks = $derived(
+    firing.records
+      .map(({ time: at }) => at)
+      .filter((at) => at != null)
+      .slice(-kMarks),
+  );
   const first = $derived(Math.min(firing.triggered_at, ...marks));
-  const end = $derived(Math.max(firing.triggered_at, firing.state === 'cancelled' && firing.updated_at ? Math.min(firing.updated_at, firing.due) : firing.due));
+  const end = $derived(
+    Math.max(
+      firing.triggered_at,
+      firing.state === 'cancelled' && firing.updated_at ? Math.min(firing.updated_at, firing.due) : firing.due,
+    ),
+  );
   const margin = $derived(Math.max(1, end - first) * 0.04);
   const x = $derived((at: number) => ((at - first + margin) / (end - first + 2 * margin)) * width);
   const crowded = $derived(marks.length > 12);

@@ -10,14 +10,23 @@
 <section class="s" aria-labelledby="form-timing">
   <header><h2 id="form-timing">Timing</h2></header>
   {#if has_key}
-    <ColumnChoice label="Key (default: the key of the query)" {columns} bind:chosen={() => alert.key ?? [], (names) => (alert.key = names)} />
+    <ColumnChoice
+      label="Key (default: the key of the query)"
+      {columns}
+      bind:chosen={() => alert.key ?? [], (names) => (alert.key = names)} />
   {/if}
   <div class="fields">
-    <Field label="Delay" hint="How long the condition must hold, such as 5 minutes."><input type="text" bind:value={alert.delay} /></Field>
-    <Field label="Cooldown" hint="The minimum time between two firings of one key."><input type="text" bind:value={alert.cooldown} /></Field>
+    <Field label="Delay" hint="How long the condition must hold, such as 5 minutes.">
+      <input type="text" bind:value={alert.delay} />
+    </Field>
+    <Field label="Cooldown" hint="The minimum time between two firings of one key.">
+      <input type="text" bind:value={alert.cooldown} />
+    </Field>
   </div>
   <div class="fields">
-    <Field label="Group for" hint="Collects firings into one message, such as 30 seconds."><input type="text" bind:value={alert.group_wait} /></Field>
+    <Field label="Group for" hint="Collects firings into one message, such as 30 seconds.">
+      <input type="text" bind:value={alert.group_wait} />
+    </Field>
     <Field label="Messages per hour" hint="Further firings are counted in one summary.">
       <input type="number" min="1" step="1" placeholder="No limit" bind:value={alert.limit_per_hour} />
     </Field>

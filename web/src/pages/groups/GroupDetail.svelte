@@ -28,7 +28,9 @@
   const close = () => (dialog = null);
   const member_name = (member: Group['members'][number] | undefined) => (member ? member.instance || member.id : '-');
   const assignment = ({ assigned }: Group['members'][number]) =>
-    assigned.map((one, index) => (assigned[index - 1]?.topic === one.topic ? one.partition : `${one.topic} ${one.partition}`)).join(', ');
+    assigned
+      .map((one, index) => (assigned[index - 1]?.topic === one.topic ? one.partition : `${one.topic} ${one.partition}`))
+      .join(', ');
   const remove = async () => {
     const error = error_of(await send_json('DELETE', group_path(name) + (topic && `/offsets/${encodeURIComponent(topic)}`)));
     if (error == null && !topic) route.go(path_of('groups'));
@@ -59,7 +61,8 @@
   <div class="cols">
     <div class="row">
       <p class="muted">
-        {[`${group.type} group`, group.state, group.assignor && `assignor ${group.assignor}`].filter(Boolean).join(' · ')} · coordinator
+        {[`${group.type} group`, group.state, group.assignor && `assignor ${group.assignor}`].filter(Boolean).join(' · ')}
+        · coordinator
         <a href={href_of('nodes', group.coordinator)}>node {group.coordinator}</a>
       </p>
       <button class="b push" onclick={() => (dialog = 'reset')}>Reset offsets</button>
@@ -67,11 +70,15 @@
     </div>
     {#if group.error}<p class="warn">A part of the group could not be read: {group.error}</p>{/if}
     {#if group.lag && group.lag_ms == null}
-      <p class="warn">The lag in time is unknown: the first unread record has no timestamp, has one in the future, or could not be read.</p>
+      <p class="warn">
+        The lag in time is unknown: the first unread record has no timestamp, has one in the future, or could not be read.
+      </p>
     {/if}
     {#if uncommitted}
       <p class="warn">The lag omits {plural(uncommitted, 'assigned partition')} with records but no committed offset.</p>
-    {:else if group.lag && is_caught_up}<p class="muted">Its lag consists only of transaction markers, aborted records or compacted offsets.</p>{/if}
+    {:else if group.lag && is_caught_up}<p class="muted">
+        Its lag consists only of transaction markers, aborted records or compacted offsets.
+      </p>{/if}
 
     <History group={name} />
 
@@ -89,8 +96,7 @@
             ['Committed', 130, true],
             ['End', 130, true],
             ['Member', null],
-          ]}
-        >
+          ]}>
           {#snippet cells(row)}
             <td class="m"><a href={href_of('topics', row.topic)}>{row.topic}</a></td><td class="n">{row.partition}</td>
             <td class="n">{count(row.lag)} <Gauge part={row.lag} of={most} /></td><td class="n">{lag_time(row.lag_ms)}</td>
@@ -104,9 +110,19 @@
     <section class="s" aria-labelledby="members">
       <header><h2 id="members">Members</h2></header>
       {#if group.members.length}
-        <ListTable label="Assignments" rows={group.members} columns={[['Member', null], ['Client', 160], ['Host', 140], ['Partitions', null]]}>
+        <ListTable
+          label="Assignments"
+          rows={group.members}
+          columns={[
+            ['Member', null],
+            ['Client', 160],
+            ['Host', 140],
+            ['Partitions', null],
+          ]}>
           {#snippet cells(member)}
-            <td class="m" title={member.id}>{member_name(member)}</td><td class="m">{member.client}</td><td class="m">{member.host}</td>
+            <td class="m" title={member.id}>{member_name(member)}</td><td class="m">{member.client}</td><td class="m">
+              {member.host}
+            </td>
             <td title={assignment(member)}>{assignment(member) || 'none'}</td>
           {/snippet}
         </ListTable>
@@ -128,6 +144,7 @@
   {/if}
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   h1 { overflow-wrap: anywhere; }
 </style>

@@ -18,7 +18,9 @@
   const late = $derived(all.filter(({ lag_ms }) => (lag_ms ?? 0) >= kLate).length);
   const shown = $derived.by(() => {
     const [text, key] = [filter.trim().toLowerCase(), order];
-    const found = all.filter((one) => [one.name, one.type, one.state, ...one.topics].some((word) => word.toLowerCase().includes(text)));
+    const found = all.filter((one) =>
+      [one.name, one.type, one.state, ...one.topics].some((word) => word.toLowerCase().includes(text)),
+    );
     return key === 'name' ? found : found.sort((a, b) => (b[key] ?? -1) - (a[key] ?? -1));
   });
 </script>
@@ -42,7 +44,9 @@
     <p class="row filters">
       <input type="search" aria-label="Filter" placeholder="Filter" bind:value={filter} />
       <select aria-label="Order" bind:value={order}>
-        <option value="name">By name</option><option value="lag">By lag in records</option><option value="lag_ms">By lag in time</option>
+        <option value="name">By name</option><option value="lag">By lag in records</option><option value="lag_ms">
+          By lag in time
+        </option>
       </select>
     </p>
     <ListTable
@@ -56,12 +60,13 @@
         ['State', 160],
         ['Members', 70, true],
         ['Topics', null],
-      ]}
-    >
+      ]}>
       {#snippet cells(group)}
         <td class="m"><a href={href_of('groups', group.name)}>{group.name || '""'}</a></td>
         <td class="n">{group_lag(group.lag, group.uncommitted_partitions)}</td>
-        <td class="n" class:warn={(group.lag_ms ?? 0) >= kLate}>{group_lag(group.lag_ms, group.uncommitted_partitions, lag_time)}</td>
+        <td class="n" class:warn={(group.lag_ms ?? 0) >= kLate}>
+          {group_lag(group.lag_ms, group.uncommitted_partitions, lag_time)}
+        </td>
         <td>{group.type}</td><td class:warn={group.error}>{group.error ?? group.state}</td>
         <td class="n">{count(group.member_count)}</td><td class="m">{group.topics.join(', ')}</td>
       {/snippet}
@@ -75,6 +80,7 @@
   </div>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .filters { margin-bottom: var(--s3); }
 </style>

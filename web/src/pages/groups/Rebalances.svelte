@@ -15,8 +15,8 @@
   <header><h2 id="rebalances">Rebalances</h2></header>
   {#if history.error && history.status === 404}
     <p class="muted">
-      Only the group's coordinator, node {group.coordinator}, knows why it rebalanced. Open this page in the console of that node. Apache
-      Kafka brokers do not report it.
+      Only the group's coordinator, node {group.coordinator}, knows why it rebalanced. Open this page in the console of that node.
+      Apache Kafka brokers do not report it.
     </p>
   {:else if history.error}<p class="warn">Unknown: {history.error}</p>
   {:else if history.value}
@@ -32,6 +32,7 @@
   {/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   li { padding: var(--s1) 0; font-size: var(--t2); overflow-wrap: anywhere; }
 </style>

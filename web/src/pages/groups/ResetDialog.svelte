@@ -32,7 +32,10 @@
   const command = $derived(reset_command(group, target, indexes.length ? `${topic}:${indexes.join(',')}` : topic));
 
   $effect(() => {
-    const [url, body] = [`${path}/reset-preview`, { to, value, topic: topic || undefined, partitions: indexes.length ? indexes : undefined }];
+    const [url, body] = [
+      `${path}/reset-preview`,
+      { to, value, topic: topic || undefined, partitions: indexes.length ? indexes : undefined },
+    ];
     plan = problem = null;
     if (!is_complete) return;
     let is_current = true;
@@ -56,7 +59,15 @@
   };
 </script>
 
-<ActionDialog title="Reset offsets" verb="Reset" {command} {run} {close} confirm={group.name} disabled={!plan || group.members.length > 0} wide>
+<ActionDialog
+  title="Reset offsets"
+  verb="Reset"
+  {command}
+  {run}
+  {close}
+  confirm={group.name}
+  disabled={!plan || group.members.length > 0}
+  wide>
   {#if group.members.length}<p class="warn">The group is in use. Stop its members before you reset its offsets.</p>{/if}
   <Field label="Reset to">
     <select bind:value={to}>
@@ -65,21 +76,37 @@
       <option value="shift">The committed offset plus a number</option>
     </select>
   </Field>
-  {#if to === 'time'}<Field label="Time" hint="In your time zone."><input type="datetime-local" step="1" bind:value={time} /></Field>
+  {#if to === 'time'}<Field label="Time" hint="In your time zone.">
+      <input type="datetime-local" step="1" bind:value={time} />
+    </Field>
   {:else if to === 'offset'}<Field label="Offset"><input type="text" bind:value={number} /></Field>
-  {:else if to === 'shift'}<Field label="Records" hint="A negative number reads records again."><input type="text" bind:value={number} /></Field>{/if}
+  {:else if to === 'shift'}<Field label="Records" hint="A negative number reads records again.">
+      <input type="text" bind:value={number} />
+    </Field>{/if}
   <Field label="Topic">
     <select bind:value={topic}>
       <option value="">All topics of the group</option>
       {#each group.topics as name (name)}<option value={name}>{name}</option>{/each}
     </select>
   </Field>
-  {#if topic}<Field label="Partitions" hint="For example 0, 2. Leave empty for all."><input type="text" bind:value={partitions} /></Field>{/if}
+  {#if topic}<Field label="Partitions" hint="For example 0, 2. Leave empty for all.">
+      <input type="text" bind:value={partitions} />
+    </Field>{/if}
   {#if problem}<p class="bad" role="alert">{problem}</p>
   {:else if plan}
-    <ListTable label="Preview" rows={plan} columns={[['Partition', 130], ['Committed', 95, true], ['New offset', 95, true], ['New lag', null, true]]}>
+    <ListTable
+      label="Preview"
+      rows={plan}
+      columns={[
+        ['Partition', 130],
+        ['Committed', 95, true],
+        ['New offset', 95, true],
+        ['New lag', null, true],
+      ]}>
       {#snippet cells(row)}
-        <td class="m" title="{row.topic}-{row.partition}">{row.topic}-{row.partition}</td><td class="n">{offset_text(row.committed)}</td>
+        <td class="m" title="{row.topic}-{row.partition}">{row.topic}-{row.partition}</td><td class="n">
+          {offset_text(row.committed)}
+        </td>
         <td class="n">{offset_text(row.offset)}</td><td class="n">{count(row.lag)}</td>
       {/snippet}
     </ListTable>

@@ -30,11 +30,13 @@
   <pre class="body" tabindex="0" role="region" aria-label={label}>{html && view === 'Source' ? html : message.body}</pre>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .views { margin-top: var(--s3); }
   /* E-mails are written for a light background. */
   .formatted {
     max-width: 640px; margin-top: var(--s4); padding: var(--s4); overflow: auto; contain: content;
-    color-scheme: light; background: Canvas; color: CanvasText; border: 1px solid; border-color: GrayText; border-radius: var(--r2);
+    color-scheme: light; background: Canvas; color: CanvasText; border: 1px solid; border-color: GrayText;
+    border-radius: var(--r2);
   }
 </style>

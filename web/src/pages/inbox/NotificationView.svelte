@@ -27,7 +27,9 @@
 <section class="s letter" aria-labelledby="i2">
   {#if firing}
     <header>
-      <h2 id="i2">{messages[0]?.subject || firing.alert}</h2><a class="note" href="{base_path}/alerts/{encodeURIComponent(firing.id)}">Show me why</a>
+      <h2 id="i2">{messages[0]?.subject || firing.alert}</h2><a
+        class="note"
+        href="{base_path}/alerts/{encodeURIComponent(firing.id)}">Show me why</a>
     </header>
     {#each messages as message, i (i)}
       <dl class="kv">
@@ -52,6 +54,7 @@
   {/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .kv:not(:first-of-type) { margin-top: var(--s5); }
 </style>

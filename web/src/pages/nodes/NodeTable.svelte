@@ -9,7 +9,9 @@
 
   const kLowDisk = 0.1; // the free fraction at which `weir doctor` warns
   const roles = (node: ClusterNode) =>
-    [node.broker && 'broker', node.active_controller ? 'active controller' : node.voter && 'controller'].filter(Boolean).join(', ');
+    [node.broker && 'broker', node.active_controller ? 'active controller' : node.voter && 'controller']
+      .filter(Boolean)
+      .join(', ');
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->

@@ -16,7 +16,8 @@
 <ActionDialog title="{verb} finding" {verb} command="{curl(path)} -X {method}" run={() => health.change(method, path)} {close}>
   <p>The {finding.what}.</p>
   <p class="muted">
-    {#if is_open}This applies to all users and to <code>weir doctor</code>, until another record is omitted. Query results keep their warnings.
+    {#if is_open}This applies to all users and to <code>weir doctor</code>, until another record is omitted. Query results keep
+      their warnings.
     {:else}The finding needs attention again, for all users.{/if}
   </p>
 </ActionDialog>

@@ -20,7 +20,8 @@
     <table class="t connectors">
       <thead>
         <tr>
-          <th>Name</th><th class="opt">Kind</th><th class="n opt">Records</th><th class="n">Lag</th><th class="n">Dead letters</th><th>State</th>
+          <th>Name</th><th class="opt">Kind</th><th class="n opt">Records</th><th class="n">Lag</th><th class="n">Dead letters</th
+          ><th>State</th>
         </tr>
       </thead>
       <tbody>

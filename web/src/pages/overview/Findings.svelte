@@ -24,18 +24,25 @@
     {#if at != null}<Icon name="tick" />{:else if is_unknown}<Icon name="wait" />{:else}<Icon name={tone} {tone} />{/if}
     <div>
       <p><strong>{problem}</strong></p>
-      {#if at != null}<p>Acknowledged{finding?.acknowledged_by ? ` by ${finding.acknowledged_by}` : ''} at {moment(at, live.now)}</p>
-      {:else}<p>{remedy}{finding?.acknowledgeable && !finding.id ? '. Acknowledging requires ALTER_CONFIGS on the cluster.' : ''}</p>{/if}
+      {#if at != null}<p>
+          Acknowledged{finding?.acknowledged_by ? ` by ${finding.acknowledged_by}` : ''} at {moment(at, live.now)}
+        </p>
+      {:else}<p>
+          {remedy}{finding?.acknowledgeable && !finding.id ? '. Acknowledging requires ALTER_CONFIGS on the cluster.' : ''}
+        </p>{/if}
       {#if warnings.length > 1}
         <details>
           <summary>The warning of each object</summary>
-          <ul>{#each warnings as warning, i (i)}<li>{warning}</li>{/each}</ul>
+          <ul>
+            {#each warnings as warning, i (i)}<li>{warning}</li>{/each}
+          </ul>
         </details>
       {/if}
     </div>
     <div class="buttons">
       {#if link}<a class="b" href={base_path + link.to}>{link.text}</a>{/if}
-      {#if finding?.id}<button class="b" onclick={() => (selected = finding)}>{at == null ? 'Acknowledge' : 'Reopen'}</button>{/if}
+      {#if finding?.id}<button class="b" onclick={() => (selected = finding)}>{at == null ? 'Acknowledge' : 'Reopen'}</button
+        >{/if}
     </div>
   </div>
 {/snippet}
@@ -46,20 +53,26 @@
     {@render row(issue)}
   {:else}
     <p class="muted">
-      {#if is_complete}No {acknowledged.length ? 'new issues' : 'issues'}. Nodes, disks, replication, groups, views, connectors and alerts were checked.
+      {#if is_complete}No {acknowledged.length ? 'new issues' : 'issues'}. Nodes, disks, replication, groups, views, connectors
+        and alerts were checked.
       {:else}The checks have no current result.{/if}
     </p>
   {/each}
-  {#if !shows_all && issues.length > kShown}<button class="l" onclick={() => (shows_all = true)}>Show all {count(issues.length)}</button>{/if}
+  {#if !shows_all && issues.length > kShown}<button class="l" onclick={() => (shows_all = true)}>
+      Show all {count(issues.length)}
+    </button>{/if}
   {#if acknowledged.length}
     <details class="acknowledged">
       <summary>{plural(acknowledged.length, 'acknowledged finding')}</summary>
       {#each acknowledged as finding, index (index)}{@render row(of_finding(finding))}{/each}
     </details>
   {/if}
-  {#if selected}<Lazy load={() => import('./Acknowledge.svelte')} props={{ finding: selected, health, close: () => (selected = null) }} />{/if}
+  {#if selected}<Lazy
+      load={() => import('./Acknowledge.svelte')}
+      props={{ finding: selected, health, close: () => (selected = null) }} />{/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .ask p, li { overflow-wrap: anywhere; }
   summary, li { color: var(--muted); font-size: var(--t2); padding: var(--s1) 0; }

@@ -28,7 +28,9 @@
   <table class="t">
     <thead><tr><th>Topic</th><th class="n">Records/s{is_cluster ? ' on all nodes' : ''}</th></tr></thead>
     <tbody>
-      {#each topics.slice(0, kShown) as topic (topic.name)}<tr><td class="m">{topic.name}</td><td class="n">{count(topic.rate)}</td></tr>{/each}
+      {#each topics.slice(0, kShown) as topic (topic.name)}<tr>
+          <td class="m">{topic.name}</td><td class="n">{count(topic.rate)}</td>
+        </tr>{/each}
     </tbody>
   </table>
 </section>

@@ -5,7 +5,8 @@
   import { href_of } from '../../lib/route.svelte.js';
 
   let { mirrors }: { mirrors: Mirror[] } = $props();
-  const lag_text = ({ state, lag }: Pick<Mirror, 'state' | 'lag'>) => (state === 'promoted' ? '-' : lag == null ? 'unknown' : count(lag));
+  const lag_text = ({ state, lag }: Pick<Mirror, 'state' | 'lag'>) =>
+    state === 'promoted' ? '-' : lag == null ? 'unknown' : count(lag);
   const lag_suffix = (mirror: Mirror) => (mirror.state === 'promoted' ? '' : `, lag ${lag_text(mirror)}`);
 </script>
 
@@ -24,7 +25,11 @@
           <thead><tr><th>Topic</th><th>State</th><th class="n">Lag</th></tr></thead>
           <tbody>
             {#each mirror.topics as one (one.topic)}
-              <tr><td class="m"><a href={href_of('topics', one.topic)}>{one.topic}</a></td><td>{one.state}</td><td class="n">{lag_text(one)}</td></tr>
+              <tr>
+                <td class="m"><a href={href_of('topics', one.topic)}>{one.topic}</a></td><td>{one.state}</td><td class="n">
+                  {lag_text(one)}
+                </td>
+              </tr>
             {/each}
           </tbody>
         </table>
@@ -32,7 +37,9 @@
       {#if mirror.warnings.length}
         <details>
           <summary>{plural(mirror.warnings.length, 'warning')}</summary>
-          <ul>{#each mirror.warnings as warning, i (i)}<li>{warning}</li>{/each}</ul>
+          <ul>
+            {#each mirror.warnings as warning, i (i)}<li>{warning}</li>{/each}
+          </ul>
         </details>
       {/if}
       {#if mirror.skipped.length}
@@ -49,6 +56,7 @@
   {/each}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .mirror { overflow-wrap: anywhere; padding: var(--s2) 0; }
   summary, li { font-size: var(--t2); padding: var(--s1) 0; }

@@ -15,7 +15,13 @@
   <header><h2 id="h6">SQL objects</h2></header>
   {#if objects.length}
     <table class="t objects">
-      <thead><tr><th>Name</th><th class="opt">Kind</th><th class="n">Rows</th><th>State</th><th class="n"><span class="sr">SQL</span></th></tr></thead>
+      <thead>
+        <tr>
+          <th>Name</th><th class="opt">Kind</th><th class="n">Rows</th><th>State</th><th class="n">
+            <span class="sr">SQL</span>
+          </th>
+        </tr>
+      </thead>
       <tbody>
         {#each objects as object (object.name)}
           <tr>
@@ -33,7 +39,8 @@
   {:else}
     <p class="muted">
       No objects yet.
-      {#if login.creates}Open a <a href={href_of('topics')}>topic</a> to chart it, or create a view in <a href={href_of('sql')}>SQL</a>.{/if}
+      {#if login.creates}Open a <a href={href_of('topics')}>topic</a> to chart it, or create a view in
+        <a href={href_of('sql')}>SQL</a>.{/if}
     </p>
   {/if}
 </section>

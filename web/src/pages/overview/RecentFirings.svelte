@@ -16,8 +16,12 @@
     <ol id="feed">
       {#each firings as firing (firing.id)}
         <li>
-          <time>{minute(firing.triggered_at)}</time><span><a
-            href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(firing, has_mail_server()).text}</span>
+          <time>{minute(firing.triggered_at)}</time><span>
+            <a href="{base_path}/alerts/{encodeURIComponent(firing.id)}">{title_of(firing)}</a>: {status_of(
+              firing,
+              has_mail_server(),
+            ).text}
+          </span>
         </li>
       {/each}
     </ol>

@@ -4,7 +4,8 @@
   import { login } from '../../lib/login.svelte.js';
   import type { Row } from '../../live/panels.js';
 
-  let { topics, is_cluster, disk }: { topics: Row[]; is_cluster: boolean; disk: { used: number | null; total: number } } = $props();
+  let { topics, is_cluster, disk }: { topics: Row[]; is_cluster: boolean; disk: { used: number | null; total: number } } =
+    $props();
 
   const kShown = 4;
   const largest = $derived([...topics].sort((a, b) => (number_of(b.bytes) ?? 0) - (number_of(a.bytes) ?? 0)).slice(0, kShown));
@@ -27,7 +28,9 @@
         <path d="M12 {high}V{level}H{width - 12}V{high}Z" fill="var(--water-2)" />
         <path d="M12 {level}H{width - 12}" stroke="var(--water)" stroke-width="1.6" />
         <path d="M0 8H12V{high}H{width - 12}V8H{width}" fill="none" stroke="var(--plate)" stroke-width="1.5" />
-        <text x={width / 2} y={level > 50 ? level - 8 : level + 18} text-anchor="middle">{percent(disk.used, disk.total)} full</text>
+        <text x={width / 2} y={level > 50 ? level - 8 : level + 18} text-anchor="middle">
+          {percent(disk.used, disk.total)} full
+        </text>
       </svg>
     </div>
   {/if}

@@ -14,13 +14,18 @@
   let verb = $state<'Pause' | 'Resume' | 'Drop' | null>(null);
   let cascades = $state(false);
   const status = $derived(state_of(object));
-  const is_source_table = (one: SqlObject) => one.kind === 'source' && objects.some(({ name, kind }) => kind === 'source' && one.inputs.includes(name));
+  const is_source_table = (one: SqlObject) =>
+    one.kind === 'source' && objects.some(({ name, kind }) => kind === 'source' && one.inputs.includes(name));
   // Indexes and the tables of a source are parts of their object, and need no CASCADE.
   const dependents = $derived(
-    dependents_of(object.name, objects).filter((name) => objects.some((one) => one.name === name && one.kind !== 'index' && !is_source_table(one))),
+    dependents_of(object.name, objects).filter((name) =>
+      objects.some((one) => one.name === name && one.kind !== 'index' && !is_source_table(one)),
+    ),
   );
   const target = $derived(`${object.kind.toUpperCase()} ${quoted(object.name)}`);
-  const sql = $derived(verb === 'Drop' ? `DROP ${target}${cascades ? ' CASCADE' : ''}` : `ALTER ${target} ${verb?.toUpperCase()}`);
+  const sql = $derived(
+    verb === 'Drop' ? `DROP ${target}${cascades ? ' CASCADE' : ''}` : `ALTER ${target} ${verb?.toUpperCase()}`,
+  );
 
   const run = async () => {
     const [is_drop, reload] = [verb === 'Drop', refresh];
@@ -39,7 +44,8 @@
 <div class="row">
   {#if can_pause(object)}
     {#if status.text !== 'paused'}<button class="b" onclick={() => (verb = 'Pause')}>Pause</button>{/if}
-    {#if status.text === 'paused' || status.tone === 'bad'}<button class="b main" onclick={() => (verb = 'Resume')}>Resume</button>{/if}
+    {#if status.text === 'paused' || status.tone === 'bad'}<button class="b main" onclick={() => (verb = 'Resume')}>Resume</button
+      >{/if}
   {/if}
   {#if !is_source_table(object)}<button class="b" onclick={() => (verb = 'Drop')}>Drop</button>{/if}
 </div>
@@ -52,16 +58,20 @@
     {run}
     {close}
     confirm={verb === 'Drop' ? object.name : null}
-    disabled={verb === 'Drop' && dependents.length > 0 && !cascades}
-  >
+    disabled={verb === 'Drop' && dependents.length > 0 && !cascades}>
     {#if verb === 'Pause'}
-      <p>It keeps its state and its position, also across restarts. Objects that read it receive no new rows until it is resumed.</p>
+      <p>
+        It keeps its state and its position, also across restarts. Objects that read it receive no new rows until it is resumed.
+      </p>
     {:else if verb === 'Resume'}
       <p>It continues from its last stored position.</p>
     {:else}
       <p>Its definition and its state are deleted. This cannot be undone.</p>
       {#if dependents.length}
-        <label><input type="checkbox" bind:checked={cascades} /> Also drop {plural(dependents.length, 'dependent object')}: {dependents.join(', ')}</label>
+        <label>
+          <input type="checkbox" bind:checked={cascades} />
+          Also drop {plural(dependents.length, 'dependent object')}: {dependents.join(', ')}
+        </label>
       {/if}
     {/if}
   </ActionDialog>

@@ -60,13 +60,16 @@
       <li>
         <p>{letter.error}</p>
         <p class="m">{letter.value ?? 'null'}</p>
-        <p class="note">{[letter.time == null ? '' : moment(letter.time, live.now), letter.origin].filter(Boolean).join(' · ')}</p>
+        <p class="note">
+          {[letter.time == null ? '' : moment(letter.time, live.now), letter.origin].filter(Boolean).join(' · ')}
+        </p>
       </li>
     {/each}
   </ul>
   {#if letters?.length === kShown}<p class="note">These are the newest {kShown}.</p>{/if}
 </section>
 
+<!-- prettier-ignore -->
 <style>
   .letters { font-size: var(--t2); overflow-wrap: anywhere; }
   li { padding-bottom: var(--s2); }

@@ -17,7 +17,10 @@
       ['Input rate', can_pause(object) || object.topic != null ? rate_text(rate) : null],
       ['Lag', can_pause(object) ? lag_text(object) : null],
       ['Rows', object.kind === 'materialized view' ? count(object.memory_bytes == null ? null : object.rows) : null],
-      ['Unsent', object.kind === 'sink' || object.kind === 'alert' ? count(object.memory_bytes == null ? null : object.unsent) : null],
+      [
+        'Unsent',
+        object.kind === 'sink' || object.kind === 'alert' ? count(object.memory_bytes == null ? null : object.unsent) : null,
+      ],
       ['Memory', has_job(object) ? bytes(object.memory_bytes) : null],
       ['Spilled to disk', object.spilled_bytes ? bytes(object.spilled_bytes) : null],
       ['Connector', object.connector?.name],
@@ -37,7 +40,11 @@
     if (explain == null) return;
     let is_current = true;
     void run_sql(explain).then((result) => {
-      if (is_current) plan = 'error' in result ? { text: result.error, is_error: true } : { text: result.value.results[0]?.text ?? '', is_error: false };
+      if (is_current)
+        plan =
+          'error' in result
+            ? { text: result.error, is_error: true }
+            : { text: result.value.results[0]?.text ?? '', is_error: false };
     });
     return () => (is_current = false);
   });
@@ -75,8 +82,10 @@
   </div>
 </div>
 
+<!-- prettier-ignore -->
 <style>
-  .details { display: grid; grid-template-columns: minmax(0, 2fr) minmax(0, 3fr); gap: var(--s5) var(--s6); align-items: start; margin-bottom: var(--s5); }
+  .details { display: grid; grid-template-columns: minmax(0, 2fr) minmax(0, 3fr); gap: var(--s5) var(--s6); align-items: start;
+    margin-bottom: var(--s5); }
   .cols { grid-template-columns: minmax(0, 1fr); }
   header a { font-size: var(--t2); overflow-wrap: anywhere; }
   .details :global(.code) { max-height: 360px; overflow: auto; white-space: pre-wrap; }

@@ -11,7 +11,9 @@
   const [kGapMin, kGapMax] = [40, 160]; // px between layers
   let available = $state(0);
   const layout = $derived(layout_of(vertices));
-  const gap = $derived(Math.min(kGapMax, Math.max(kGapMin, (available - layout.layers * kLabel) / Math.max(1, layout.layers - 1))));
+  const gap = $derived(
+    Math.min(kGapMax, Math.max(kGapMin, (available - layout.layers * kLabel) / Math.max(1, layout.layers - 1))),
+  );
   const left_of = (layer: number) => Math.floor(layer * (kLabel + gap));
   const width = $derived(left_of(layout.layers - 1) + kLabel);
 
@@ -25,16 +27,26 @@
       .join('');
 
   const stroke_of = ({ from, to }: Edge): number => {
-    const rate = to.kind === 'topic' || to.inputs.length === 1 ? rate_of(to) : from.kind === 'materialized view' ? 0 : rate_of(from);
+    const rate =
+      to.kind === 'topic' || to.inputs.length === 1 ? rate_of(to) : from.kind === 'materialized view' ? 0 : rate_of(from);
     return Math.min(10, 1.5 + 2 * Math.log10(1 + (rate ?? 0)));
   };
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-<div class="scroll graph" bind:clientWidth={available} role="region" tabindex="0" aria-label="Lineage graph; the table below has the same content">
+<div
+  class="scroll graph"
+  bind:clientWidth={available}
+  role="region"
+  tabindex="0"
+  aria-label="Lineage graph; the table below has the same content">
   <svg {width} height={layout.height}>
     {#each layout.edges as edge, i (i)}
-      <path d={path_of(edge)} stroke-width={stroke_of(edge)} class:on={edge.from === selected || edge.to === selected} class:back={edge.is_reversed} />
+      <path
+        d={path_of(edge)}
+        stroke-width={stroke_of(edge)}
+        class:on={edge.from === selected || edge.to === selected}
+        class:back={edge.is_reversed} />
     {/each}
     {#each layout.slots as { vertex: placed, layer, y } (placed?.id)}
       {@const vertex = placed!}
@@ -46,7 +58,9 @@
           {#snippet label()}
             {@const letters = [...vertex.name]}
             {#if letters.length > kNameMax}
-              <span class="name long"><span>{letters.slice(0, -kNameEnd).join('')}</span>{letters.slice(-kNameEnd).join('')}</span>
+              <span class="name long">
+                <span>{letters.slice(0, -kNameEnd).join('')}</span>{letters.slice(-kNameEnd).join('')}
+              </span>
             {:else}<span class="name">{vertex.name}</span>{/if}
             <span class="note">
               {vertex.kind.replace('materialized', 'mat.')}{#if state?.tone},
@@ -61,6 +75,7 @@
   </svg>
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .graph { margin-bottom: var(--s5); }
   path { fill: none; stroke: var(--edge); opacity: 0.45; }

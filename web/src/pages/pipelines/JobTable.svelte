@@ -34,16 +34,23 @@
       {#snippet row(job)}
         <td class="w">
           <span class="name">{job_title(job)}</span>
-          {#each job.objects.slice(0, kObjectsShown) as name, i (i)}<a class="m name" href={href_of('pipelines', name)}>{name}</a>{/each}
-          {#if job.objects.length > kObjectsShown}<span class="note">and {count(job.objects.length - kObjectsShown)} more</span>{/if}
+          {#each job.objects.slice(0, kObjectsShown) as name, i (i)}<a class="m name" href={href_of('pipelines', name)}>{name}</a
+            >{/each}
+          {#if job.objects.length > kObjectsShown}<span class="note">and {count(job.objects.length - kObjectsShown)} more</span
+            >{/if}
           {#if job.reason}<div class="note">{job.reason}</div>{/if}
         </td>
         <td class="figure {job_tone(job)}">{job.state}</td>
         <td class="figure">{job.owner == null ? '-' : member_title(job.owner)}</td>
-        <td class="figure opt" class:warn={job.wants_standby && !job.standbys.length}>{job.standbys.map(member_title).join(', ') || 'none'}</td>
+        <td class="figure opt" class:warn={job.wants_standby && !job.standbys.length}>
+          {job.standbys.map(member_title).join(', ') || 'none'}
+        </td>
         <td class="n figure opt">{count(job.lag_records)}</td>
         <td class="n figure opt">{count(job.standby_lag_records)}</td>
-        <td class="figure">{#if job.objects.length}<button class="b" aria-label="Move {job_title(job)}" onclick={() => (moved = job)}>Move</button>{/if}</td>
+        <td class="figure">
+          {#if job.objects.length}<button class="b" aria-label="Move {job_title(job)}" onclick={() => (moved = job)}>Move</button
+            >{/if}
+        </td>
       {/snippet}
     </FilteredTable>
   </section>
@@ -51,6 +58,7 @@
 
 {#if moved}<MoveJob job={moved} jobs={all} refresh={() => resource.refresh()} close={() => (moved = null)} />{/if}
 
+<!-- prettier-ignore -->
 <style>
   .jobs { margin-bottom: var(--s5); min-width: 0; }
   :global(.cols) > .jobs { margin-bottom: 0; }

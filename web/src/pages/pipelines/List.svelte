@@ -24,7 +24,9 @@
       <td class="w">
         <svelte:element this={href ? 'a' : 'span'} class="m name" {href}>{vertex.name}</svelte:element>
         <span class="note">
-          {vertex.kind}{#if vertex.inputs.length}, from {vertex.inputs.map(({ name, kind }) => (kind === 'topic' ? `topic ${name}` : name)).join(', ')}{/if}
+          {vertex.kind}{#if vertex.inputs.length}, from {vertex.inputs
+              .map(({ name, kind }) => (kind === 'topic' ? `topic ${name}` : name))
+              .join(', ')}{/if}
         </span>
       </td>
       <td class="figure {state?.tone}">{state?.text}</td>
@@ -35,6 +37,7 @@
   </FilteredTable>
 </div>
 
+<!-- prettier-ignore -->
 <style>
   .name { display: inline-block; min-width: 24px; line-height: 24px; margin-right: var(--s2); }
   .lineage :global(table td.figure) { white-space: nowrap; }

@@ -15,7 +15,9 @@
   const busy = $derived(jobs.flatMap(({ owner, standbys }) => (owner == null ? standbys : [owner, ...standbys])));
   // The members of `weir sql run --group` are not brokers, so only those that have a job are known.
   const nodes = poll<Nodes>(() => (busy.every(is_number) ? '/api/nodes' : null), Infinity);
-  const brokers = $derived((nodes.value?.nodes ?? []).filter(({ broker, state }) => broker && state === 'up').map(({ id }) => String(id)));
+  const brokers = $derived(
+    (nodes.value?.nodes ?? []).filter(({ broker, state }) => broker && state === 'up').map(({ id }) => String(id)),
+  );
   const members = $derived([...new Set([...job.standbys, ...brokers, ...busy])].filter((member) => member !== job.owner));
 
   let chosen = $state<string | null>(null);
@@ -38,7 +40,8 @@
   <p>The job keeps running until the destination has its state. Jobs that are connected to it by views move with it.</p>
   <Field label="Destination" hint="The job returns to a chosen node whenever that node is available.">
     <select bind:value={() => member, (value) => (chosen = value)}>
-      {#each members as one (one)}<option value={one}>{member_title(one)}{job.standbys.includes(one) ? ' (standby)' : ''}</option>{/each}
+      {#each members as one (one)}<option value={one}>{member_title(one)}{job.standbys.includes(one) ? ' (standby)' : ''}</option
+        >{/each}
       <option value="">Any node{job.preferred_owner == null ? '' : ` (forget ${member_title(job.preferred_owner)})`}</option>
     </select>
   </Field>

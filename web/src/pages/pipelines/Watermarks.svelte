@@ -9,7 +9,9 @@
   const holder = ({ idle, partition, held_back_ms }: SourceWatermark): string => {
     if (idle) return 'All partitions are idle.';
     if (partition == null) return '';
-    return held_back_ms < 1000 ? `Set by partition ${partition}.` : `Partition ${partition} holds it back by ${duration(held_back_ms)}.`;
+    return held_back_ms < 1000
+      ? `Set by partition ${partition}.`
+      : `Partition ${partition} holds it back by ${duration(held_back_ms)}.`;
   };
 </script>
 
@@ -19,7 +21,9 @@
     {#each watermarks as one (one.source)}
       <dt>{one.source}</dt>
       <dd>
-        {#if one.watermark_ms == null}none yet{:else}<span title={utc(one.watermark_ms)}>{moment(one.watermark_ms, live.now)}</span>{/if}
+        {#if one.watermark_ms == null}none yet{:else}<span title={utc(one.watermark_ms)}>
+            {moment(one.watermark_ms, live.now)}
+          </span>{/if}
         <p class="note">{holder(one)}</p>
       </dd>
     {/each}

@@ -24,12 +24,15 @@
 
   let is_open = $state(false);
   let chosen = $state(''); // empty for the global level
-  const request: ['PUT' | 'DELETE', string, unknown?] = $derived(chosen ? ['PUT', path, { compatibility: chosen }] : ['DELETE', path]);
+  const request: ['PUT' | 'DELETE', string, unknown?] = $derived(
+    chosen ? ['PUT', path, { compatibility: chosen }] : ['DELETE', path],
+  );
 </script>
 
 {#if level}
   <p class="level">
-    {subject == null ? 'Global compatibility' : 'Compatibility'} level: <strong>{level}</strong>. <span class="muted">{kLevels[level]}</span>
+    {subject == null ? 'Global compatibility' : 'Compatibility'} level: <strong>{level}</strong>.
+    <span class="muted">{kLevels[level]}</span>
     <button class="l" onclick={() => ([is_open, chosen] = [true, level])}>Change the level</button>
   </p>
 {:else}<ResourceError {resource} what="The compatibility level" />{/if}
@@ -40,18 +43,21 @@
     verb="Change"
     command={registry_command(...request)}
     run={() => resource.change(...request)}
-    close={() => (is_open = false)}
-  >
+    close={() => (is_open = false)}>
     <Field label="Level" hint={kLevels[chosen]}>
       <select bind:value={chosen}>
         {#each Object.keys(kLevels) as name (name)}<option>{name}</option>{/each}
         {#if subject != null}<option value="">Use the global level</option>{/if}
       </select>
     </Field>
-    <p>The level applies to new versions{subject == null ? ' of subjects without their own level' : ''}. Existing versions are not checked again.</p>
+    <p>
+      The level applies to new versions{subject == null ? ' of subjects without their own level' : ''}. Existing versions are not
+      checked again.
+    </p>
   </ActionDialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .level { margin-bottom: var(--s4); font-size: var(--t2); }
 </style>

@@ -25,7 +25,12 @@
     const asked = command;
     const target = path.replace('/registry', '/registry/compatibility') + '?verbose=true';
     const result = await send_json<{ is_compatible: boolean; messages?: string[] }>('POST', target, body);
-    const problems = 'error' in result ? [result.error] : result.value.is_compatible ? [] : ['The schema is not compatible.', ...(result.value.messages ?? [])];
+    const problems =
+      'error' in result
+        ? [result.error]
+        : result.value.is_compatible
+          ? []
+          : ['The schema is not compatible.', ...(result.value.messages ?? [])];
     checked = { command: asked, problems };
   };
   const run = async () => {
@@ -40,10 +45,14 @@
 
 <ActionDialog title={start ? 'Register a new version' : 'Register schema'} verb="Register" wide {command} {run} {close}>
   {#if !start}
-    <Field label="Subject" hint="Serializers use TOPIC-value and TOPIC-key."><input type="text" required spellcheck="false" bind:value={subject} /></Field>
+    <Field label="Subject" hint="Serializers use TOPIC-value and TOPIC-key.">
+      <input type="text" required spellcheck="false" bind:value={subject} />
+    </Field>
   {/if}
   <Field label="Format">
-    <select bind:value={type}>{#each Object.entries(kSchemaTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
+    <select bind:value={type}>
+      {#each Object.entries(kSchemaTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}
+    </select>
   </Field>
   <Field label="Schema"><textarea rows="12" required spellcheck="false" bind:value={schema}></textarea></Field>
   {#each references as reference, i (i)}
@@ -56,13 +65,18 @@
   {/each}
   <div class="row">
     <button type="button" class="b" disabled={!subject || !schema} onclick={check}>Check compatibility</button>
-    <button type="button" class="b" onclick={() => (references = [...references, { name: '', subject: '', version: 1 }])}>Add reference</button>
+    <button type="button" class="b" onclick={() => (references = [...references, { name: '', subject: '', version: 1 }])}>
+      Add reference
+    </button>
   </div>
   {#if checked?.command === command}
-    <div role="status">{#each checked.problems as problem, i (i)}<p class="bad">{problem}</p>{:else}<p>The schema is compatible.</p>{/each}</div>
+    <div role="status">
+      {#each checked.problems as problem, i (i)}<p class="bad">{problem}</p>{:else}<p>The schema is compatible.</p>{/each}
+    </div>
   {/if}
 </ActionDialog>
 
+<!-- prettier-ignore -->
 <style>
   .reference { align-items: end; }
 </style>

@@ -25,7 +25,10 @@
 
   // The references are part of the comparison, because two versions can differ in nothing else.
   const compared_text = (version: Version) =>
-    [formatted(version), ...(version.references ?? []).map((to) => `reference ${to.name}: ${to.subject}, version ${to.version}`)].join('\n');
+    [
+      formatted(version),
+      ...(version.references ?? []).map((to) => `reference ${to.name}: ${to.subject}, version ${to.version}`),
+    ].join('\n');
   const lines = $derived(shown.value && other.value ? diff_lines(compared_text(other.value), compared_text(shown.value)) : null);
   const marked = (mark: string) => lines?.filter((line) => line.mark === mark).length ?? 0;
 
@@ -62,7 +65,9 @@
       </select>
     </Field>
     <button class="b push" disabled={!shown.value} onclick={() => (is_registering = true)}>New version</button>
-    <button class="b" onclick={() => (deleted = { what: `version ${number}`, path: `${path}/versions/${number}` })}>Delete version</button>
+    <button class="b" onclick={() => (deleted = { what: `version ${number}`, path: `${path}/versions/${number}` })}>
+      Delete version
+    </button>
     <button class="b" onclick={() => (deleted = { what: 'subject', path })}>Delete subject</button>
   </div>
   <ResourceError resource={shown} what="The version" />
@@ -77,18 +82,23 @@
   </p>
   {#each version.references ?? [] as to, i (i)}
     <p class="about">
-      Reference <code>{to.name}</code>: <a href="{href_of('schemas', to.subject)}?version={to.version}">{to.subject}, version {to.version}</a>
+      Reference <code>{to.name}</code>:
+      <a href="{href_of('schemas', to.subject)}?version={to.version}">{to.subject}, version {to.version}</a>
     </p>
   {/each}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
-  <pre class="code" tabindex="0" role="region" aria-label="Schema">{#if lines}{@render differences(lines)}{:else}{formatted(version)}{/if}</pre>
+  <pre class="code" tabindex="0" role="region" aria-label="Schema"
+    >{#if lines}{@render differences(lines)}{:else}{formatted(version)}{/if}</pre>
 {/if}
 
 {#snippet differences(all: NonNullable<typeof lines>)}
   {#each all as { mark, text }, i (i)}<span class:added={mark === '+'} class:bad={mark === '-'}>{mark} {text + '\n'}</span>{/each}
 {/snippet}
 
-{#if is_registering}<Register base={shown.value ?? undefined} done={() => list.refresh()} close={() => (is_registering = false)} />{/if}
+{#if is_registering}<Register
+    base={shown.value ?? undefined}
+    done={() => list.refresh()}
+    close={() => (is_registering = false)} />{/if}
 {#if deleted}
   {@const target = deleted.path}
   <ActionDialog
@@ -97,12 +107,15 @@
     confirm={subject}
     command={registry_command('DELETE', target)}
     run={() => remove(target)}
-    close={() => (deleted = null)}
-  >
-    <p>Deleted versions are no longer listed or used in compatibility checks. Their schema IDs remain valid, so existing records can still be decoded.</p>
+    close={() => (deleted = null)}>
+    <p>
+      Deleted versions are no longer listed or used in compatibility checks. Their schema IDs remain valid, so existing records
+      can still be decoded.
+    </p>
   </ActionDialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .head, .about { overflow-wrap: anywhere; }
   .controls { align-items: end; margin-bottom: var(--s4); }

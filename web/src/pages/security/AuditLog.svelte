@@ -21,7 +21,12 @@
     count?: number;
   }
 
-  const kPeriods = [['', 'All retained entries'], ['1', 'The last hour'], ['24', 'The last day'], ['168', 'The last week']]; // hours
+  const kPeriods = [
+    ['', 'All retained entries'],
+    ['1', 'The last hour'],
+    ['24', 'The last day'],
+    ['168', 'The last week'],
+  ]; // hours
   const parameter = (name: string) => route.query.get(name) ?? '';
   const resource = poll<{ enabled: boolean; entries: Entry[]; before: string | null }>(() => {
     const hours = Number(parameter('hours'));
@@ -31,13 +36,24 @@
   }, Infinity);
 
   const form = $derived.by(() => {
-    const fields = $state({ user: parameter('user'), search: parameter('search'), hours: parameter('hours'), failed: !!parameter('failed') });
+    const fields = $state({
+      user: parameter('user'),
+      search: parameter('search'),
+      hours: parameter('hours'),
+      failed: !!parameter('failed'),
+    });
     return fields;
   });
   const search = (event: SubmitEvent) => {
     event.preventDefault();
     const before = location.search;
-    route.set_query({ user: form.user || null, search: form.search || null, hours: form.hours || null, failed: form.failed ? 'true' : null, before: null });
+    route.set_query({
+      user: form.user || null,
+      search: form.search || null,
+      hours: form.hours || null,
+      failed: form.failed ? 'true' : null,
+      before: null,
+    });
     if (location.search === before) void resource.refresh();
   };
   const when = (text?: string) => (text ? `${new Date(text).toLocaleDateString('en-GB')} ${time(Date.parse(text))}` : '-');
@@ -58,8 +74,14 @@
 {:else}
   <form class="row" onsubmit={search}>
     <Field label="User"><input type="text" spellcheck="false" bind:value={form.user} /></Field>
-    <Field label="Text"><input type="search" data-filter placeholder="Action, resource, address" bind:value={form.search} /></Field>
-    <Field label="Period"><select bind:value={form.hours}>{#each kPeriods as [value, title] (value)}<option {value}>{title}</option>{/each}</select></Field>
+    <Field label="Text">
+      <input type="search" data-filter placeholder="Action, resource, address" bind:value={form.search} />
+    </Field>
+    <Field label="Period">
+      <select bind:value={form.hours}>
+        {#each kPeriods as [value, title] (value)}<option {value}>{title}</option>{/each}
+      </select>
+    </Field>
     <label class="failed"><input type="checkbox" bind:checked={form.failed} /> Only denied and failed</label>
     <button class="b main">Search</button>
   </form>
@@ -77,7 +99,10 @@
                 {entry.action} <span class="m">{entry.resource}</span>
                 <span class="muted">{entry.details} {entry.count ? `${entry.count} times` : ''}</span>
               </td>
-              <td class="w" class:what={(entry.outcome?.length ?? 0) > 12} class:bad={entry.outcome !== 'done' && entry.outcome !== 'asked'}>
+              <td
+                class="w"
+                class:what={(entry.outcome?.length ?? 0) > 12}
+                class:bad={entry.outcome !== 'done' && entry.outcome !== 'asked'}>
                 {kOutcomes[entry.outcome ?? ''] ?? entry.outcome}
               </td>
             </tr>
@@ -93,6 +118,7 @@
   {/if}
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   form { align-items: end; margin-bottom: var(--s4); }
   .failed { display: flex; align-items: center; gap: var(--s1); min-height: var(--tap); font-size: var(--t2); }

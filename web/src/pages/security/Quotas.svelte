@@ -28,9 +28,14 @@
   };
 
   const resource = poll<{ quotas: Entry[] }>(() => '/api/quotas');
-  const entity_text = (entity: Entity) => Object.entries(entity).map(([type, name]) => `${kTypes[type]?.title ?? type} ${name ?? '(default)'}`).join(', ');
+  const entity_text = (entity: Entity) =>
+    Object.entries(entity)
+      .map(([type, name]) => `${kTypes[type]?.title ?? type} ${name ?? '(default)'}`)
+      .join(', ');
   const entity_flags = (entity: Entity) =>
-    Object.entries(entity).flatMap(([type, name]) => (name == null ? [`--any-${kTypes[type]?.flag}`] : [`--${kTypes[type]?.flag}`, name]));
+    Object.entries(entity).flatMap(([type, name]) =>
+      name == null ? [`--any-${kTypes[type]?.flag}`] : [`--${kTypes[type]?.flag}`, name],
+    );
   const quota_text = ([name, limit]: [string, number]) =>
     `${kQuotas[name]?.title ?? name}: ${name.endsWith('byte_rate') ? bytes(limit) + ' per second' : `${limit} ${kQuotas[name]?.unit ?? ''}`}`;
 
@@ -42,21 +47,31 @@
     form = { kind: 'user', names: {}, limits: { ...entry?.quotas } };
   };
   const close = () => (dialog = null);
-  const entity = $derived(selected?.entity ?? Object.fromEntries(form.kind.split(' ').map((type) => [type, form.names[type] || null])));
+  const entity = $derived(
+    selected?.entity ?? Object.fromEntries(form.kind.split(' ').map((type) => [type, form.names[type] || null])),
+  );
   const names = $derived(Object.keys(kQuotas).filter((name) => 'ip' in entity === (name === 'connection_creation_rate')));
   const kept = $derived(names.filter((name) => form.limits[name] != null));
   const cleared = $derived(Object.keys(selected?.quotas ?? {}).filter((name) => dialog === 'delete' || !kept.includes(name)));
   const delete_command = $derived(weir_command('quota', 'delete', ...entity_flags(entity)));
-  const set_command = $derived(weir_command('quota', 'set', ...entity_flags(entity), ...kept.flatMap((name) => [kQuotas[name]!.flag, form.limits[name]!])));
+  const set_command = $derived(
+    weir_command('quota', 'set', ...entity_flags(entity), ...kept.flatMap((name) => [kQuotas[name]!.flag, form.limits[name]!])),
+  );
   const run = () => {
-    const quotas = Object.fromEntries([...kept, ...cleared].map((name) => [name, cleared.includes(name) ? null : form.limits[name]]));
+    const quotas = Object.fromEntries(
+      [...kept, ...cleared].map((name) => [name, cleared.includes(name) ? null : form.limits[name]]),
+    );
     return resource.change('PATCH', '/api/quotas', { entity, quotas });
   };
 </script>
 
 <ResourceError {resource} what="The quotas" />
 {#if resource.value}
-  <FilteredTable label="quotas" items={resource.value.quotas} text_of={(entry) => entity_text(entry.entity)} empty="No quotas are set.">
+  <FilteredTable
+    label="quotas"
+    items={resource.value.quotas}
+    text_of={(entry) => entity_text(entry.entity)}
+    empty="No quotas are set.">
     {#snippet actions()}<button class="b" onclick={() => open('set')}>Set quota</button>{/snippet}
     {#snippet head()}<th>Applies to</th><th>Limits per broker</th><th class="n">Actions</th>{/snippet}
     {#snippet row(entry)}
@@ -70,7 +85,13 @@
 {/if}
 
 {#if dialog === 'set'}
-  <ActionDialog title="Set quota" verb="Set" disabled={!kept.length} command={(cleared.length ? delete_command + ' &&\n' : '') + set_command} {run} {close}>
+  <ActionDialog
+    title="Set quota"
+    verb="Set"
+    disabled={!kept.length}
+    command={(cleared.length ? delete_command + ' &&\n' : '') + set_command}
+    {run}
+    {close}>
     {#if selected}<p>{entity_text(entity)}</p>
     {:else}
       <Field label="Applies to">
@@ -86,11 +107,19 @@
       {/each}
     {/if}
     {#each names as name (name)}
-      <Field label="{kQuotas[name]!.title} ({kQuotas[name]!.unit})"><input type="number" min="0" step="any" bind:value={form.limits[name]} /></Field>
+      <Field label="{kQuotas[name]!.title} ({kQuotas[name]!.unit})">
+        <input type="number" min="0" step="any" bind:value={form.limits[name]} />
+      </Field>
     {/each}
   </ActionDialog>
 {:else if dialog === 'delete'}
-  <ActionDialog title="Delete quotas" verb="Delete" confirm={Object.values(entity).find(Boolean) ?? 'default'} command={delete_command} {run} {close}>
+  <ActionDialog
+    title="Delete quotas"
+    verb="Delete"
+    confirm={Object.values(entity).find(Boolean) ?? 'default'}
+    command={delete_command}
+    {run}
+    {close}>
     <p>All quotas of {entity_text(entity)} are deleted. A less specific quota applies instead, if one exists.</p>
   </ActionDialog>
 {/if}

@@ -46,7 +46,9 @@
 
   const text = () => (form === 'CSV' ? to_csv : to_json)(result!.columns, result!.rows);
   const to_clipboard = async () => {
-    announcer.text = (await copy(text())) ? `${plural(rows, 'row')} copied as ${form}` : 'The browser denied access to the clipboard';
+    announcer.text = (await copy(text()))
+      ? `${plural(rows, 'row')} copied as ${form}`
+      : 'The browser denied access to the clipboard';
   };
   const to_file = () => {
     const type = form === 'CSV' ? 'text/csv' : 'application/json';
@@ -66,20 +68,24 @@
           aria-selected={tab === name}
           tabindex={tab === name ? 0 : -1}
           onclick={() => open(name)}
-          onkeydown={press}
-        >
+          onkeydown={press}>
           {kTitles[name]}
         </button>
       {/each}
     </div>
     {#if with_rows.length > 1}
-      <select aria-label="Result" value={chosen ?? with_rows.length - 1} onchange={(event) => (chosen = Number(event.currentTarget.value))}>
+      <select
+        aria-label="Result"
+        value={chosen ?? with_rows.length - 1}
+        onchange={(event) => (chosen = Number(event.currentTarget.value))}>
         {#each with_rows as one, i (i)}<option value={i}>Result {i + 1}: {plural(one.rows.length, 'row')}</option>{/each}
       </select>
     {/if}
     <p class="muted" id="ostat">
       {#if session.running}
-        {#if result}<b>{plural(rows, 'row')}</b> so far{:else}Running{/if}{#if session.progress?.read}, {short(session.progress.read)}
+        {#if result}<b>{plural(rows, 'row')}</b> so far{:else}Running{/if}{#if session.progress?.read}, {short(
+            session.progress.read,
+          )}
           {#if total}of {short(total)}{/if} records read{/if}
       {:else if session.error == null && session.took != null}
         {#if result}<b>{plural(rows, 'row')}</b> in {duration(session.took)}{/if}{#if session.stopped}.
@@ -115,10 +121,17 @@
     {#if tab === 'chart' && result && !session.running}
       <Lazy
         load={() => import('../../dashboards/chart/ResultChart.svelte')}
-        props={{ sql: session.executed, columns: result.columns, rows: result.rows, kind, choose: (next: Kind) => (kind = next) }}
-      />
+        props={{
+          sql: session.executed,
+          columns: result.columns,
+          rows: result.rows,
+          kind,
+          choose: (next: Kind) => (kind = next),
+        }} />
       <Warning text={result.end?.warning} />
-    {:else}<p class="muted">{session.running ? 'The chart is drawn when the query has ended.' : 'Run a query that returns rows.'}</p>{/if}
+    {:else}<p class="muted">
+        {session.running ? 'The chart is drawn when the query has ended.' : 'Run a query that returns rows.'}
+      </p>{/if}
   </div>
   <div role="tabpanel" id="p-plan" aria-labelledby="t-plan" hidden={tab !== 'plan'}>
     {#if session.plan}
@@ -131,6 +144,5 @@
 {#if is_adding && result}
   <Lazy
     load={() => import('../../dashboards/chart/AddToDashboard.svelte')}
-    props={{ sql: session.executed, columns: result.columns, rows: result.rows, kind, close: () => (is_adding = false) }}
-  />
+    props={{ sql: session.executed, columns: result.columns, rows: result.rows, kind, close: () => (is_adding = false) }} />
 {/if}

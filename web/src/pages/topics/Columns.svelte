@@ -21,16 +21,31 @@
 </script>
 
 <form class="row columns" onsubmit={add}>
-  <input type="text" aria-label="Field for a column" placeholder="Field" list={id} required spellcheck="false" autocapitalize="off" bind:value={typed} />
-  <datalist {id}>{#each suggestions as path (path)}<option value={path}></option>{/each}</datalist>
+  <input
+    type="text"
+    aria-label="Field for a column"
+    placeholder="Field"
+    list={id}
+    required
+    spellcheck="false"
+    autocapitalize="off"
+    bind:value={typed} />
+  <datalist {id}>
+    {#each suggestions as path (path)}<option value={path}></option>{/each}
+  </datalist>
   <button class="b">Add column</button>
   {#each columns as name (name)}
-    <button class="b m" type="button" aria-label="Remove column {name}" onclick={() => change(columns.filter((one) => one !== name))}>
+    <button
+      class="b m"
+      type="button"
+      aria-label="Remove column {name}"
+      onclick={() => change(columns.filter((one) => one !== name))}>
       <span class="name">{name}</span><span aria-hidden="true">&times;</span>
     </button>
   {/each}
 </form>
 
+<!-- prettier-ignore -->
 <style>
   .columns { margin-top: var(--s2); font-size: var(--t2); }
   input { width: 180px; }

@@ -40,7 +40,9 @@
   let resets = $state(false);
   const edit = (option: Option) => ([edited, value, resets] = [option, option.value ?? '', false]);
   // A broker option such as log.retention.hours has another unit, so its value cannot be compared.
-  const result = $derived(!resets ? value : /\.(hours|minutes)$/.test(edited?.default?.name ?? '') ? null : (edited?.default?.value ?? null));
+  const result = $derived(
+    !resets ? value : /\.(hours|minutes)$/.test(edited?.default?.name ?? '') ? null : (edited?.default?.value ?? null),
+  );
   const is_destructive = $derived(edited != null && deletes_records(edited.name, edited.value, result));
 </script>
 
@@ -53,7 +55,9 @@
       {#each options as option (option.name)}
         <tr class:own={is_set(option)}>
           <td class="w"><button class="l m" onclick={() => edit(option)}>{option.name}</button></td>
-          <td class="w"><span class="m">{option.value ?? '-'}</span> <span class="muted nb">{readable(option.name, option.value)}</span></td>
+          <td class="w">
+            <span class="m">{option.value ?? '-'}</span> <span class="muted nb">{readable(option.name, option.value)}</span>
+          </td>
           <td class="opt" class:muted={!is_set(option)}>{option.source}</td>
           <td class="opt w m muted">{default_of(option)}</td>
         </tr>
@@ -68,18 +72,24 @@
     title="Change {option.name}"
     verb="Apply"
     confirm={is_destructive ? name : null}
-    command={named_command(['topic', 'alter'], name, ...(resets ? ['--reset', option.name] : ['--config', `${option.name}=${value}`]))}
+    command={named_command(
+      ['topic', 'alter'],
+      name,
+      ...(resets ? ['--reset', option.name] : ['--config', `${option.name}=${value}`]),
+    )}
     run={() => resource.change('PATCH', path, { config: { [option.name]: resets ? null : value } })}
-    close={() => (edited = null)}
-  >
+    close={() => (edited = null)}>
     {#if option.description}<p class="muted">{option.description}</p>{/if}
-    <Field label="Value" hint={resets ? '' : readable(option.name, value)}><input type="text" disabled={resets} spellcheck="false" bind:value /></Field>
+    <Field label="Value" hint={resets ? '' : readable(option.name, value)}>
+      <input type="text" disabled={resets} spellcheck="false" bind:value />
+    </Field>
     {#if is_set(option)}<label class="row"><input type="checkbox" bind:checked={resets} /> Reset to the default</label>{/if}
     <p class="note">Source: {option.source}. Default: {default_of(option)}</p>
     {#if is_destructive}<p class="warn">This change can delete existing records permanently.</p>{/if}
   </ActionDialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   table { margin-top: var(--s3); }
   td.w { overflow-wrap: anywhere; padding-block: 2px; }

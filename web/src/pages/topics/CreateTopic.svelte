@@ -31,10 +31,19 @@
   };
 </script>
 
-<ActionDialog title="Create topic" verb="Create" command={named_command(['topic', 'create'], name || 'NAME', ...flags)} {run} {close}>
-  <Field label="Name" hint={kTopicHint}><input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={name} /></Field>
+<ActionDialog
+  title="Create topic"
+  verb="Create"
+  command={named_command(['topic', 'create'], name || 'NAME', ...flags)}
+  {run}
+  {close}>
+  <Field label="Name" hint={kTopicHint}>
+    <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={name} />
+  </Field>
   <Field label="Partitions"><input type="number" min="1" placeholder="The broker's default" bind:value={partitions} /></Field>
-  <Field label="Replication factor"><input type="number" min="1" placeholder="The broker's default" bind:value={replicas} /></Field>
+  <Field label="Replication factor">
+    <input type="number" min="1" placeholder="The broker's default" bind:value={replicas} />
+  </Field>
   <Field label="Configuration" hint="One NAME=VALUE per line.">
     <textarea rows="2" placeholder="retention.ms=86400000" spellcheck="false" bind:value={options}></textarea>
   </Field>

@@ -17,9 +17,19 @@
   let offset = $state('');
   let partition = $state<number | null>(null);
   const ms = $derived(Date.parse(moment));
-  const before = $derived({ time: Number.isNaN(ms) ? 'TIME' : new Date(ms).toISOString(), offset: offset || 'OFFSET', all: 'end' }[kind]);
+  const before = $derived(
+    { time: Number.isNaN(ms) ? 'TIME' : new Date(ms).toISOString(), offset: offset || 'OFFSET', all: 'end' }[kind],
+  );
   const query = $derived({ time: `before_time=${ms}`, offset: `before_offset=${offset}`, all: 'all=true' }[kind]);
-  const command = $derived(named_command(['topic', 'delete-records'], name, '--before', before, ...(partition == null ? [] : ['--partition', partition])));
+  const command = $derived(
+    named_command(
+      ['topic', 'delete-records'],
+      name,
+      '--before',
+      before,
+      ...(partition == null ? [] : ['--partition', partition]),
+    ),
+  );
 </script>
 
 <ActionDialog
@@ -28,17 +38,24 @@
   confirm={name}
   {command}
   run={() => send(query + (partition == null ? '' : `&partition=${partition}`))}
-  {close}
->
+  {close}>
   <p>The records are deleted permanently, even if a consumer has not read them. Views keep the rows that they have computed.</p>
   <Field label="Records">
     <select bind:value={kind}>
-      <option value="time">Before a time</option><option value="offset">Before an offset</option><option value="all">All records</option>
+      <option value="time">Before a time</option><option value="offset">Before an offset</option><option value="all">
+        All records
+      </option>
     </select>
   </Field>
-  {#if kind === 'time'}<Field label="Time" hint="In your time zone."><input type="datetime-local" step="1" required bind:value={moment} /></Field>
+  {#if kind === 'time'}<Field label="Time" hint="In your time zone.">
+      <input type="datetime-local" step="1" required bind:value={moment} />
+    </Field>
   {:else if kind === 'offset'}
-    <Field label="Offset" hint="The first offset to keep."><input type="text" inputmode="numeric" pattern="[0-9]+" required bind:value={offset} /></Field>
+    <Field label="Offset" hint="The first offset to keep.">
+      <input type="text" inputmode="numeric" pattern="[0-9]+" required bind:value={offset} />
+    </Field>
   {/if}
-  <Field label="Partition"><input type="number" min="0" max={partitions - 1} placeholder="All partitions" bind:value={partition} /></Field>
+  <Field label="Partition">
+    <input type="number" min="0" max={partitions - 1} placeholder="All partitions" bind:value={partition} />
+  </Field>
 </ActionDialog>

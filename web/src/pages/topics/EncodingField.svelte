@@ -22,6 +22,8 @@
     </select>
   </Field>
   {#if index < 0}<p class="note warn">Consumers that expect the schema cannot read this {part}.</p>{/if}
-  {#if example != null}<p class="note"><button type="button" class="l" onclick={() => (text = example ?? '')}>Insert a recent {part}</button></p>{/if}
+  {#if example != null}<p class="note">
+      <button type="button" class="l" onclick={() => (text = example ?? '')}>Insert a recent {part}</button>
+    </p>{/if}
 {/if}
 {#if encodings.error}<p class="note warn">The {part} may need a schema that could not be loaded ({encodings.error}).</p>{/if}

@@ -11,7 +11,12 @@
   }
   let { params, partitions, submit, follow, following }: Props = $props();
 
-  const names: [Start, string][] = [['newest', 'Newest first'], ['oldest', 'Oldest first'], ['offset', 'From an offset'], ['time', 'From a time']];
+  const names: [Start, string][] = [
+    ['newest', 'Newest first'],
+    ['oldest', 'Oldest first'],
+    ['offset', 'From an offset'],
+    ['time', 'From a time'],
+  ];
 
   let text = $state('');
   let where = $state('');
@@ -38,10 +43,23 @@
 </script>
 
 <form class="ask-log" onsubmit={send}>
-  <input type="search" class="text" aria-label="Text to find" placeholder="Text in key, value or headers" spellcheck="false" bind:value={text} />
+  <input
+    type="search"
+    class="text"
+    aria-label="Text to find"
+    placeholder="Text in key, value or headers"
+    spellcheck="false"
+    bind:value={text} />
   <label class="where">
     <span class="sr">Show records where</span><span class="m muted" aria-hidden="true">where</span>
-    <input type="text" data-filter bind:value={where} placeholder="status = 'ok' AND value > 10" spellcheck="false" autocomplete="off" autocapitalize="off" />
+    <input
+      type="text"
+      data-filter
+      bind:value={where}
+      placeholder="status = 'ok' AND value > 10"
+      spellcheck="false"
+      autocomplete="off"
+      autocapitalize="off" />
   </label>
   <select aria-label="Partition" bind:value={partition}>
     <option value="">All partitions</option>
@@ -50,12 +68,20 @@
   <select aria-label="Start at" bind:value={start}>
     {#each names as [value, name] (value)}<option {value}>{name}</option>{/each}
   </select>
-  {#if start === 'offset'}<input type="text" class="m at" aria-label="Offset" inputmode="numeric" pattern="[0-9]+" required bind:value={offset} />{/if}
+  {#if start === 'offset'}<input
+      type="text"
+      class="m at"
+      aria-label="Offset"
+      inputmode="numeric"
+      pattern="[0-9]+"
+      required
+      bind:value={offset} />{/if}
   {#if start === 'time'}<input type="datetime-local" class="at" aria-label="Time" step="1" required bind:value={moment} />{/if}
   <button class="b main">Search</button>
   <button class="b" type="button" aria-pressed={following} onclick={follow}>Follow</button>
 </form>
 
+<!-- prettier-ignore -->
 <style>
   input.text { flex: 0 1 240px; height: calc(var(--tap) + 6px); font-size: var(--t2); }
   @media (max-width: 760px) { input.text { flex: 1 1 100%; } }

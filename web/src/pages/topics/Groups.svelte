@@ -23,8 +23,7 @@
     label="groups"
     items={groups}
     text_of={(group) => group.name}
-    empty="No group that you may see has members or committed offsets in this topic."
-  >
+    empty="No group that you may see has members or committed offsets in this topic.">
     {#snippet head()}<th>Group</th><th>State</th><th class="n">Lag in this topic</th>{/snippet}
     {#snippet row(group)}
       <td class="m"><a href={href_of('groups', group.name)}>{group.name}</a></td><td>{group.state}</td>

@@ -48,13 +48,20 @@
   <div class="row summary">
     <p>{plural(partitions.length, 'partition')}.</p>
     {#if degraded.length}
-      <label class="row warn"><input type="checkbox" bind:checked={only_degraded} /> Show only the {degraded.length} offline or under-replicated</label>
+      <label class="row warn">
+        <input type="checkbox" bind:checked={only_degraded} /> Show only the {degraded.length} offline or under-replicated
+      </label>
     {/if}
     <button class="b push" onclick={open_add}>Add partitions</button>
     <button class="b" onclick={() => (dialog = 'delete')}>Delete records</button>
   </div>
   <Warning text={resource.value.warning} />
-  <VirtualTable label="Partitions" count={shown.length} widths={[80, 80, 130, null, 150, 150, ...sizes.map(() => 100)]} {chosen} choose={(at) => (chosen = at)}>
+  <VirtualTable
+    label="Partitions"
+    count={shown.length}
+    widths={[80, 80, 130, null, 150, 150, ...sizes.map(() => 100)]}
+    {chosen}
+    choose={(at) => (chosen = at)}>
     {#snippet head()}
       {#each ['Partition', 'Leader', 'Replicas', 'ISR'] as title (title)}<th scope="col">{title}</th>{/each}
       {#each ['Start offset', 'End offset', ...sizes] as title (title)}<th class="n" scope="col">{title}</th>{/each}
@@ -62,7 +69,10 @@
     {#snippet row(at)}
       {@const one = shown[at]!}
       <td>{one.partition}</td><td class:bad={one.leader == null}>{one.leader ?? 'offline'}</td><td>{one.replicas.join(', ')}</td>
-      <td>{one.isr.join(', ')} {#if one.isr.length < one.replicas.length}<span class="warn">under-replicated</span>{/if}</td>
+      <td>
+        {one.isr.join(', ')}
+        {#if one.isr.length < one.replicas.length}<span class="warn">under-replicated</span>{/if}
+      </td>
       <td class="n">{offset_text(one.first)}</td><td class="n">{offset_text(one.next)}</td><td class="n">{bytes(one.bytes)}</td>
       {#if is_tiered}<td class="n" class:bad={one.tier_error} title={one.tier_error}>{bytes(one.tiered_bytes)}</td>{/if}
     {/snippet}
@@ -76,18 +86,24 @@
     confirm={name}
     command={named_command(['topic', 'alter'], name, '--partitions', total ?? 'N')}
     run={() => resource.change('POST', path, { count: total })}
-    {close}
-  >
-    <Field label="Total number of partitions"><input type="number" required min={partitions.length + 1} bind:value={total} /></Field>
+    {close}>
+    <Field label="Total number of partitions">
+      <input type="number" required min={partitions.length + 1} bind:value={total} />
+    </Field>
     <p>
-      Most keys will map to a different partition. Existing records do not move, so the records of a key are no longer ordered across this
-      change, and compaction keeps the key's old record. Partitions cannot be removed.
+      Most keys will map to a different partition. Existing records do not move, so the records of a key are no longer ordered
+      across this change, and compaction keeps the key's old record. Partitions cannot be removed.
     </p>
   </ActionDialog>
 {:else if dialog === 'delete'}
-  <DeleteRecords {name} partitions={partitions.length} send={(query) => resource.change('DELETE', `${topic_path(name)}/records?${query}`)} {close} />
+  <DeleteRecords
+    {name}
+    partitions={partitions.length}
+    send={(query) => resource.change('DELETE', `${topic_path(name)}/records?${query}`)}
+    {close} />
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .summary { margin-bottom: var(--s3); }
 </style>

@@ -29,7 +29,10 @@
   const has_schema = $derived(key_encoding != null || value_encoding != null);
 
   const encode = async (): Promise<ApiResult<object>> => {
-    const [first, second] = await Promise.all([envelope_field('key', texts.key, key_encoding), envelope_field('value', texts.value, value_encoding)]);
+    const [first, second] = await Promise.all([
+      envelope_field('key', texts.key, key_encoding),
+      envelope_field('value', texts.value, value_encoding),
+    ]);
     if ('error' in first) return first;
     return 'error' in second ? second : { value: { ...first.value, ...second.value } };
   };
@@ -49,7 +52,9 @@
       clearTimeout(timer);
     };
   });
-  const produce = $derived(named_command(['produce'], name, '--input', 'json', ...(partition == null ? [] : ['--partition', partition])));
+  const produce = $derived(
+    named_command(['produce'], name, '--input', 'json', ...(partition == null ? [] : ['--partition', partition])),
+  );
   const command = $derived.by(() => {
     const data = has_schema ? encoded : texts;
     if (!data) return '# The command appears when the record matches its schema.';
@@ -61,22 +66,36 @@
     if (Object.keys(header_field.headers ?? {}).length < headers.length) return 'Each header name can be used only once here.';
     const data = await encode();
     if ('error' in data) return data.error;
-    const error = error_of(await send_json('POST', `/topics/${encodeURIComponent(name)}?envelope=true`, { ...data.value, ...header_field, partition }));
+    const error = error_of(
+      await send_json('POST', `/topics/${encodeURIComponent(name)}?envelope=true`, { ...data.value, ...header_field, partition }),
+    );
     if (error == null) done();
     return error;
   };
 </script>
 
 <ActionDialog title="Produce a record" verb="Produce" {command} disabled={!encodings} {run} {close}>
-  <Field label="Key" hint="{key_encoding ? 'JSON; a string needs double quotes. ' : ''}Leave it empty for a record without a key.">
+  <Field
+    label="Key"
+    hint="{key_encoding ? 'JSON; a string needs double quotes. ' : ''}Leave it empty for a record without a key.">
     <input type="text" required={is_tombstone} spellcheck="false" bind:value={key} />
   </Field>
   {#if encodings}<EncodingField part="key" encodings={encodings.key} bind:index={chosen.key} bind:text={key} />{/if}
-  <Field label="Value" hint={value_encoding ? 'JSON, which is encoded with the schema.' : 'JSON or any other text. It is stored as typed.'}>
+  <Field
+    label="Value"
+    hint={value_encoding ? 'JSON, which is encoded with the schema.' : 'JSON or any other text. It is stored as typed.'}>
     <textarea rows="5" disabled={is_tombstone} spellcheck="false" bind:value></textarea>
   </Field>
-  {#if encodings && !is_tombstone}<EncodingField part="value" encodings={encodings.value} bind:index={chosen.value} bind:text={value} />{/if}
-  <label class="row"><input type="checkbox" bind:checked={is_tombstone} /> Tombstone: deletes the key from a compacted topic</label>
-  <Field label="Headers" hint="One NAME=VALUE per line."><textarea rows="2" spellcheck="false" bind:value={header_lines}></textarea></Field>
+  {#if encodings && !is_tombstone}<EncodingField
+      part="value"
+      encodings={encodings.value}
+      bind:index={chosen.value}
+      bind:text={value} />{/if}
+  <label class="row">
+    <input type="checkbox" bind:checked={is_tombstone} /> Tombstone: deletes the key from a compacted topic
+  </label>
+  <Field label="Headers" hint="One NAME=VALUE per line.">
+    <textarea rows="2" spellcheck="false" bind:value={header_lines}></textarea>
+  </Field>
   <Field label="Partition"><input type="number" min="0" placeholder="Chosen by the key" bind:value={partition} /></Field>
 </ActionDialog>

@@ -26,7 +26,8 @@
       const part = Math.floor((((time ?? 0) - over.since) / span) * over.records.length);
       if (part >= 0 && part < found.length) ++found[part]!;
     }
-    const is_seen = (part: number) => search.reached == null || over.since + (part * span) / over.records.length >= search.reached;
+    const is_seen = (part: number) =>
+      search.reached == null || over.since + (part * span) / over.records.length >= search.reached;
     const finds = has_filter(search.params);
     const bars = (color: string, height: (part: number) => number) => {
       context.fillStyle = theme.color(color);
@@ -38,7 +39,8 @@
     if (finds) bars('--water', (part) => (found[part] ? Math.max(2, tall(Math.min(found[part], over.records[part]!))) : 0));
     context.fillStyle = theme.color('--plate');
     context.fillRect(0, high, width, 1);
-    if (search.reached != null && search.reached > over.since) context.fillRect(((search.reached - over.since) / span) * width, 0, 1.5, high);
+    if (search.reached != null && search.reached > over.since)
+      context.fillRect(((search.reached - over.since) / span) * width, 0, 1.5, high);
     context.fillStyle = theme.color('--muted');
     context.font = `12px ${getComputedStyle(document.body).fontFamily}`;
     context.textBaseline = 'top';
@@ -48,9 +50,17 @@
       const [date, today] = [new Date(at), new Date()];
       if (Number.isNaN(date.getTime())) break;
       const has_year = date.getFullYear() !== today.getFullYear();
-      const day = date.toLocaleDateString('en-GB', { day: 'numeric', month: 'short', ...(has_year ? { year: 'numeric' } : { weekday: 'short' }) });
+      const day = date.toLocaleDateString('en-GB', {
+        day: 'numeric',
+        month: 'short',
+        ...(has_year ? { year: 'numeric' } : { weekday: 'short' }),
+      });
       const has_day = span > kDay || date.toDateString() !== today.toDateString();
-      context.fillText(span > labels * kDay ? day : has_day ? `${day} ${minute(at)}` : minute(at), (width * i) / labels, high + 5);
+      context.fillText(
+        span > labels * kDay ? day : has_day ? `${day} ${minute(at)}` : minute(at),
+        (width * i) / labels,
+        high + 5,
+      );
     }
   };
   $effect(() => {

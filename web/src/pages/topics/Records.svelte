@@ -55,7 +55,14 @@
   const has_marks = $derived(search.found.some((message) => message.transaction && message.transaction !== 'committed'));
   let width = $state(0); // of the window
   const is_narrow = $derived(width <= 760);
-  const widths = $derived([has_dates ? 172 : 108, ...(is_narrow ? [] : [128]), ...(has_marks ? [84] : []), 112, ...columns.map(() => 120), null]);
+  const widths = $derived([
+    has_dates ? 172 : 108,
+    ...(is_narrow ? [] : [128]),
+    ...(has_marks ? [84] : []),
+    112,
+    ...columns.map(() => 120),
+    null,
+  ]);
 
   // New records appear automatically until one is selected, which pauses the list.
   $effect(() => {
@@ -83,7 +90,9 @@
   const looked_at = $derived.by(() => {
     if (search.more) return `${short(search.done)} of ${short(Math.max(search.total, search.done))} records`;
     const { start } = search.params;
-    return start === 'offset' || start === 'time' ? `${plural(search.done, 'record')} from that ${start}` : `all ${plural(search.done, 'record')}`;
+    return start === 'offset' || start === 'time'
+      ? `${plural(search.done, 'record')} from that ${start}`
+      : `all ${plural(search.done, 'record')}`;
   });
   const finds = $derived(has_filter(search.params));
 </script>
@@ -91,7 +100,10 @@
 <svelte:window bind:innerWidth={width} />
 
 <Form params={search.params} partitions={number_of(now?.partitions) ?? 0} {submit} {follow} following={search.following} />
-<Columns {columns} records={search.found} change={(names) => route.go(url_of(name, { ...search.params, columns: names }, in_url ?? ''))} />
+<Columns
+  {columns}
+  records={search.found}
+  change={(names) => route.go(url_of(name, { ...search.params, columns: names }, in_url ?? ''))} />
 
 {#if problem != null}
   <SqlError error={problem} skip={1} />
@@ -111,10 +123,14 @@
       <b>{count(search.found.length)}</b> found in {duration(search.took)}.
       {#if search.found.length >= kRecordsMax}That is the limit of the list, and more records may match.{/if}
     {:else if finds}
-      <b>{count(search.found.length + search.dropped)}</b> found in {looked_at}{#if !search.running}, in {duration(search.took)}{/if}.
+      <b>{count(search.found.length + search.dropped)}</b> found in {looked_at}{#if !search.running}, in {duration(
+          search.took,
+        )}{/if}.
       {#if search.more && !search.running}The search is paused, and more records may match.{/if}
     {:else}
-      <b>{count(search.found.length)}</b> of {plural(search.total, 'record')}, {search.params.start === 'newest' ? 'newest' : 'oldest'} first.
+      <b>{count(search.found.length)}</b> of {plural(search.total, 'record')}, {search.params.start === 'newest'
+        ? 'newest'
+        : 'oldest'} first.
     {/if}
     {#if search.is_query}This condition needs a SQL query, which sees only committed records that fit the topic's columns.{/if}
     {#if search.dropped}The list is limited to {count(kRecordsMax)} records; {count(search.dropped)} were removed from it.{/if}
@@ -127,7 +143,9 @@
     {@const first = search.first_skipped}
     <p class="skipped warn" role="status">
       {plural(search.skipped, 'record')} could not be checked. The first is
-      <button class="l" onclick={() => route.go(url_of(name, search.params, place_of(first)), true)}>{first.partition} : {count(first.offset)}</button>
+      <button class="l" onclick={() => route.go(url_of(name, search.params, place_of(first)), true)}>
+        {first.partition} : {count(first.offset)}
+      </button>
       ({first.reason}).
     </p>
   {/if}
@@ -139,7 +157,9 @@
   <div class="duo" class:opened={in_url}>
     <section aria-label="Records found">
       {#if search.following && search.waiting.length}
-        <button class="b newer" onclick={() => search.show_waiting()}>Show {plural(search.waiting.length, 'newer record')}</button>
+        <button class="b newer" onclick={() => search.show_waiting()}>
+          Show {plural(search.waiting.length, 'newer record')}
+        </button>
       {/if}
       <VirtualTable label="Records" count={search.found.length} {widths} chosen={index} {choose} end={older}>
         {#snippet head()}
@@ -157,7 +177,9 @@
             {@const field = message.fields?.[i]}
             <td class="m" class:muted={field == null} title={field}>{field ?? 'null'}</td>
           {/each}
-          <td class="m" class:muted={message.value == null}>{message.value?.slice(0, 300) ?? message.error ?? 'null (a tombstone)'}</td>
+          <td class="m" class:muted={message.value == null}>
+            {message.value?.slice(0, 300) ?? message.error ?? 'null (a tombstone)'}
+          </td>
         {/snippet}
       </VirtualTable>
     </section>
@@ -165,6 +187,7 @@
   </div>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .skipped { font-size: var(--t2); overflow-wrap: anywhere; }
 </style>

@@ -41,12 +41,16 @@
 
 <div class="head">
   <h1><a href={href_of('topics')}>Topics</a> / <code>{name}</code></h1>
-  {#if now && number_of(now.records)}<p class="say"><b>{count(now.rate)}</b> records per second, {short(now.records)} retained{sizes}.</p>
+  {#if now && number_of(now.records)}<p class="say">
+      <b>{count(now.rate)}</b> records per second, {short(now.records)} retained{sizes}.
+    </p>
   {:else}<p class="say">Topic <code>{name}</code></p>{/if}
   <div class="actions">
     <button class="b main" onclick={() => route.set_query({ chart: '' })}>Chart this</button>
     <button class="b" onclick={() => (dialog = 'produce')}>Produce a record</button>
-    <a class="b" href="{href_of('sql')}#{encodeURIComponent(editable_sql_of(name, parse_search_params(route.rest)))}">Open in SQL</a>
+    <a class="b" href="{href_of('sql')}#{encodeURIComponent(editable_sql_of(name, parse_search_params(route.rest)))}">
+      Open in SQL
+    </a>
     <button class="b" onclick={() => (dialog = 'delete')}>Delete topic</button>
   </div>
 </div>
@@ -60,15 +64,27 @@
 {:else}<Records {name} {now} {revision} />{/if}
 
 {#if route.query.has('chart')}
-  <Lazy load={() => import('../../dashboards/chart/ChartThis.svelte')} props={{ topic: name, close: () => route.set_query({ chart: null }) }} />
+  <Lazy
+    load={() => import('../../dashboards/chart/ChartThis.svelte')}
+    props={{ topic: name, close: () => route.set_query({ chart: null }) }} />
 {/if}
 {#if dialog === 'produce'}<Produce {name} done={() => ++revision} {close} />{/if}
 {#if dialog === 'delete'}
-  <ActionDialog title="Delete topic" verb="Delete" confirm={name} command={named_command(['topic', 'delete'], name)} run={remove} {close}>
-    <p>All records of <code>{name}</code> are deleted permanently. Consumers, views and alerts that read it receive no more records.</p>
+  <ActionDialog
+    title="Delete topic"
+    verb="Delete"
+    confirm={name}
+    command={named_command(['topic', 'delete'], name)}
+    run={remove}
+    {close}>
+    <p>
+      All records of <code>{name}</code>
+      are deleted permanently. Consumers, views and alerts that read it receive no more records.
+    </p>
   </ActionDialog>
 {/if}
 
+<!-- prettier-ignore -->
 <style>
   .head { margin-bottom: var(--s3); overflow-wrap: anywhere; }
   .actions { display: flex; flex-wrap: wrap; gap: var(--s2); grid-area: 1 / 2 / 3; align-self: start; }

@@ -40,7 +40,9 @@
   <p class="note warn">Only the first {count(kTopicsMax)} topics are listed. <code>weir topic list</code> shows all of them.</p>
 {/if}
 {#if failing[0]}
-  <p class="note warn">Tiered storage fails for {plural(failing.length, 'topic')}. <code>{failing[0].name}</code>: {failing[0].tier_error}</p>
+  <p class="note warn">
+    Tiered storage fails for {plural(failing.length, 'topic')}. <code>{failing[0].name}</code>: {failing[0].tier_error}
+  </p>
 {/if}
 <VirtualTable label="Topics" count={shown.length} {widths} {chosen} choose={(at) => (chosen = at)}>
   {#snippet head()}
@@ -58,12 +60,14 @@
     <td class="n">{count(topic.records)}</td>
     {#if is_wide}
       <td class="n">{count(topic.rate)}</td><td class="n">{bytes(topic.bytes)}</td>
-      {#if has_tiered}<td class="n" class:bad={topic.tier_error}>{topic.storage === 'tiered' ? bytes(topic.tiered_bytes) : ''}</td>{/if}
+      {#if has_tiered}<td class="n" class:bad={topic.tier_error}>{topic.storage === 'tiered' ? bytes(topic.tiered_bytes) : ''}</td
+        >{/if}
       <td class="muted">{retention(topic)}</td>
     {/if}
   {/snippet}
 </VirtualTable>
 
+<!-- prettier-ignore -->
 <style>
   .filters { margin-bottom: var(--s3); }
 </style>

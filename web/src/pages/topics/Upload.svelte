@@ -35,8 +35,12 @@
   let sending = $state.raw<{ bytes: number; stop: AbortController } | null>(null);
   const exists = $derived(name === known || (name !== discarded && !!topics?.some((topic) => topic.name === name)));
   const is_csv = $derived(type.startsWith('text/'));
-  const options = $derived(is_csv ? parse_pairs(option_lines) : type === 'application/json' ? [['records', records || 'auto']] : []);
-  const query = $derived([...(key ? [['key', key]] : []), ...(options ?? [])].map((pair) => pair.map(encodeURIComponent).join('=')).join('&'));
+  const options = $derived(
+    is_csv ? parse_pairs(option_lines) : type === 'application/json' ? [['records', records || 'auto']] : [],
+  );
+  const query = $derived(
+    [...(key ? [['key', key]] : []), ...(options ?? [])].map((pair) => pair.map(encodeURIComponent).join('=')).join('&'),
+  );
   const path = $derived(`/topics/${encodeURIComponent(name || 'NAME')}${query && '?' + query}`);
   // One partition keeps the rows in the order of the file.
   const command = $derived(
@@ -81,31 +85,51 @@
 
 <ActionDialog title="Upload a file" verb={missing?.length ? 'Upload anyway' : 'Upload'} disabled={!file} {command} {run} {close}>
   <div class="drop">
-    <Field label="File" hint={file ? `${file.name}, ${bytes(file.size)}` : 'Choose or drop a CSV, TSV, JSON, GeoJSON or NDJSON file. Each row is a record.'}>
-      <input type="file" accept=".csv,.tsv,.tab,.txt,.json,.geojson,.ndjson,.jsonl" onchange={(event) => (file = event.currentTarget.files?.[0] ?? file)} />
+    <Field
+      label="File"
+      hint={file
+        ? `${file.name}, ${bytes(file.size)}`
+        : 'Choose or drop a CSV, TSV, JSON, GeoJSON or NDJSON file. Each row is a record.'}>
+      <input
+        type="file"
+        accept=".csv,.tsv,.tab,.txt,.json,.geojson,.ndjson,.jsonl"
+        onchange={(event) => (file = event.currentTarget.files?.[0] ?? file)} />
     </Field>
   </div>
   <Field label="Topic" hint={exists && !sending ? 'This topic exists. The records are appended to it.' : kTopicHint}>
-    <input type="text" required pattern={kTopicPattern} spellcheck="false" bind:value={() => name, (text) => (typed_name = text)} />
+    <input
+      type="text"
+      required
+      pattern={kTopicPattern}
+      spellcheck="false"
+      bind:value={() => name, (text) => (typed_name = text)} />
   </Field>
   {#if missing?.length}
     <p class="note warn" role="alert">
-      The file lacks fields that the topic's recent records have: <b>{missing.join(', ')}</b>. Charts and alerts get no values for them. If a column
-      was renamed, restore its name.
+      The file lacks fields that the topic's recent records have: <b>{missing.join(', ')}</b>. Charts and alerts get no values for
+      them. If a column was renamed, restore its name.
     </p>
   {:else if !missing && !sending}
     <p class="note">The file's fields could not be compared with the topic's records.</p>
   {/if}
   <Field label="Format" hint={is_csv ? 'The delimiter, the encoding and the column types are detected.' : ''}>
-    <select bind:value={type}>{#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}</select>
+    <select bind:value={type}>
+      {#each Object.entries(kFileTypes) as [value, title] (value)}<option {value}>{title}</option>{/each}
+    </select>
   </Field>
-  <Field label="Key field" hint="Optional: the column whose value becomes the record's key."><input type="text" spellcheck="false" bind:value={key} /></Field>
+  <Field label="Key field" hint="Optional: the column whose value becomes the record's key.">
+    <input type="text" spellcheck="false" bind:value={key} />
+  </Field>
   {#if is_csv}
-    <Field label="CSV options" hint="Optional, one NAME=VALUE per line: delimiter, decimal, date-order, encoding, skip-lines, columns, text-columns.">
+    <Field
+      label="CSV options"
+      hint="Optional, one NAME=VALUE per line: delimiter, decimal, date-order, encoding, skip-lines, columns, text-columns.">
       <textarea rows="1" spellcheck="false" bind:value={option_lines}></textarea>
     </Field>
   {:else if type === 'application/json'}
-    <Field label="Records field" hint="Optional: the array that has the records, such as data.items. A document's only array of objects is detected.">
+    <Field
+      label="Records field"
+      hint="Optional: the array that has the records, such as data.items. A document's only array of objects is detected.">
       <input type="text" spellcheck="false" bind:value={records} />
     </Field>
   {/if}
@@ -113,12 +137,14 @@
     <div>
       <Progress done={sending.bytes} total={file.size} label="Upload" />
       <p class="row note">
-        {bytes(sending.bytes)} of {bytes(file.size)} sent <button type="button" class="l push" onclick={() => sending?.stop.abort()}>Stop</button>
+        {bytes(sending.bytes)} of {bytes(file.size)} sent
+        <button type="button" class="l push" onclick={() => sending?.stop.abort()}>Stop</button>
       </p>
     </div>
   {/if}
 </ActionDialog>
 
+<!-- prettier-ignore -->
 <style>
   .drop { padding: var(--s4); border: 1px dashed var(--edge); border-radius: var(--r2); }
 </style>

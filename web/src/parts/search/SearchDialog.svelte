@@ -11,7 +11,11 @@
 
   const kShown = 50;
   const kListMax = 10_000; // the most rows that a live list has
-  const kLists = { topics: `~topics;limit=${kListMax}`, groups: `~groups;limit=${kListMax}`, objects: `~objects;limit=${kListMax}` };
+  const kLists = {
+    topics: `~topics;limit=${kListMax}`,
+    groups: `~groups;limit=${kListMax}`,
+    objects: `~objects;limit=${kListMax}`,
+  };
 
   $effect(() => live.subscribe(Object.values(kLists)));
   const nodes = poll<{ nodes: { id: number; host?: string | null }[] }>(() => '/api/nodes', Infinity);
@@ -21,21 +25,38 @@
   const listed = (kind: string, page: PageName, names: unknown[] = []): Entry[] =>
     names.map((name) => ({ kind, name: String(name), path: path_of(page, String(name)) }));
   const object_entry = (kind: string, name: string): Entry => {
-    const path = kind === 'alert' ? `/alerts?alert=${encodeURIComponent(name)}` : path_of(kind === 'dashboard' ? 'dashboards' : 'pipelines', name);
+    const path =
+      kind === 'alert'
+        ? `/alerts?alert=${encodeURIComponent(name)}`
+        : path_of(kind === 'dashboard' ? 'dashboards' : 'pipelines', name);
     return { kind: kind[0]!.toUpperCase() + kind.slice(1), name, path };
   };
   const entries = $derived<Entry[]>([
     ...pages.map(({ name, title }) => ({ kind: 'Page', name: title, path: path_of(name) })),
     ...(live.rows(kLists.objects) ?? []).map(({ kind, name }) => object_entry(String(kind), String(name))),
-    ...listed('Topic', 'topics', live.rows(kLists.topics)?.map(({ name }) => name)),
-    ...listed('Group', 'groups', live.rows(kLists.groups)?.map(({ name }) => name)),
-    ...(nodes.value?.nodes ?? []).map(({ id, host }) => ({ kind: 'Node', name: `${id} ${host ?? ''}`.trim(), path: path_of('nodes', id) })),
+    ...listed(
+      'Topic',
+      'topics',
+      live.rows(kLists.topics)?.map(({ name }) => name),
+    ),
+    ...listed(
+      'Group',
+      'groups',
+      live.rows(kLists.groups)?.map(({ name }) => name),
+    ),
+    ...(nodes.value?.nodes ?? []).map(({ id, host }) => ({
+      kind: 'Node',
+      name: `${id} ${host ?? ''}`.trim(),
+      path: path_of('nodes', id),
+    })),
     ...listed('Subject', 'schemas', subjects.value ?? []),
     ...(users.value?.users ?? []).map(({ name }) => ({ kind: 'User', name, path: path_of('security', 'users') })),
   ]);
   // A list that is forbidden or does not exist has nothing that this user could open.
   const missing = $derived([
-    ...Object.entries(kLists).filter(([, list]) => (live.rows(list)?.length ?? kListMax) >= kListMax).map(([name]) => name),
+    ...Object.entries(kLists)
+      .filter(([, list]) => (live.rows(list)?.length ?? kListMax) >= kListMax)
+      .map(([name]) => name),
     ...Object.entries({ nodes, subjects, users })
       .filter(([, { value, error, status }]) => value == null && (error == null || status === 0 || status > 501))
       .map(([name]) => name),
@@ -64,7 +85,12 @@
   };
 </script>
 
-<dialog bind:this={dialog} class="search" aria-label="Search" use:on_close={close} onclick={({ target }) => target === dialog && dialog.close()}>
+<dialog
+  bind:this={dialog}
+  class="search"
+  aria-label="Search"
+  use:on_close={close}
+  onclick={({ target }) => target === dialog && dialog.close()}>
   <input
     type="text"
     role="combobox"
@@ -77,8 +103,7 @@
     spellcheck="false"
     bind:value={text}
     oninput={() => (selected = 0)}
-    onkeydown={press}
-  />
+    onkeydown={press} />
   <ul id="search-results" role="listbox" aria-label="Results" hidden={!shown.length}>
     {#each shown as entry, i (entry.kind + ' ' + entry.name)}
       <!-- svelte-ignore a11y_click_events_have_key_events -->
@@ -93,11 +118,13 @@
   </p>
 </dialog>
 
+<!-- prettier-ignore -->
 <style>
   .search { padding: 0; }
   input { width: calc(100% - 2 * var(--s3)); margin: var(--s3); }
   ul { max-height: 50vh; overflow-y: auto; font-size: var(--t2); }
-  li { display: flex; align-items: center; gap: var(--s3); min-height: max(28px, var(--tap)); padding: 0 var(--s3); cursor: pointer; }
+  li { display: flex; align-items: center; gap: var(--s3); min-height: max(28px, var(--tap)); padding: 0 var(--s3);
+    cursor: pointer; }
   li:hover { background: var(--hover); }
   li[aria-selected='true'] { background: var(--water-2); }
   .name { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
