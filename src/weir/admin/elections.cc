@@ -87,7 +87,8 @@ Task<Result<std::vector<LeaderlessPartition>>> read_leaderless_partitions(client
     for (ReplicaLog& replica : found[i].replicas) {
       const auto row = rows.find({found[i].key, replica.broker});
       if (row == rows.end()) continue;
-      if (row->second.error_code == ErrorCode::kTopicAuthorizationFailed) co_return fail(row->second.error_code);
+      if (row->second.error_code == ErrorCode::kTopicAuthorizationFailed)
+        co_return fail(Error(row->second.error_code).about(ErrorResource::kTopic, found[i].key.topic));
       apply_log_end(replica, row->second, epochs[i]);
     }
   }

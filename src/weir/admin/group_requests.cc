@@ -15,23 +15,25 @@ namespace {
 
 // Returns the first error in a response or in one of its parts.
 template <typename Part>
-Result<void> group_outcome(const Part& part) {
+Result<void> group_outcome(const Part& part, std::string_view topic_name = {}) {
   if constexpr (requires { part.error_code; }) {
-    if (part.error_code != ErrorCode::kNone)
-      return fail(part.error_code, part.error_message.value_or(std::string(name_of(part.error_code))));
+    if (part.error_code != ErrorCode::kNone) {
+      const Error error(part.error_code, part.error_message.value_or(std::string(name_of(part.error_code))));
+      return fail(error.about(ErrorResource::kTopic, topic_name));
+    }
   }
   if constexpr (requires { part.groups; }) {
     if (part.groups.size() != 1) return fail(ErrorCode::kMalformedFrame, "the response does not match the requested groups");
     return group_outcome(part.groups.front());
   } else if constexpr (requires { part.responses; }) {
-    for (const auto& topic : part.responses) WEIR_CHECK(group_outcome(topic));
+    for (const auto& topic : part.responses) WEIR_CHECK(group_outcome(topic, topic.topic_name));
   } else if constexpr (requires { part.topics; }) {
-    for (const auto& topic : part.topics) WEIR_CHECK(group_outcome(topic));
+    for (const auto& topic : part.topics) WEIR_CHECK(group_outcome(topic, topic.topic_name));
   } else if constexpr (requires { part.partitions; }) {
     for (const auto& row : part.partitions) {
       // The start offsets in a deleted topic remain for a while.
       constexpr bool kIsRead = requires { row.start_offset; };
-      if (!kIsRead || row.error_code != ErrorCode::kUnknownTopicOrPartition) WEIR_CHECK(group_outcome(row));
+      if (!kIsRead || row.error_code != ErrorCode::kUnknownTopicOrPartition) WEIR_CHECK(group_outcome(row, topic_name));
     }
   }
   return {};
@@ -46,7 +48,8 @@ ErrorCode group_outcome_code(const Response& response) {
 template <typename Request, typename Response = Request::Response>
 Task<Result<Response>> call_group(client::Cluster* cluster, std::string name, Request request, client::Patience patience) {
   auto response = co_await client::call_coordinator(*cluster, name, std::move(request), &group_outcome_code<Response>, patience);
-  if (response) WEIR_CO_CHECK(group_outcome(*response));
+  const Result<void> outcome = response ? group_outcome(*response) : Result<void>();
+  if (!outcome) co_return fail(outcome.error().about(ErrorResource::kGroup, name));
   co_return response;
 }
 

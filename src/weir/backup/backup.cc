@@ -152,7 +152,7 @@ class Backup {
     auto warnings = co_await back_up_sql(&context_, args_.sql_group, args_.dir, &manifest_);
     if (!warnings && warnings.error().code() == ErrorCode::kCancelled) co_return fail(warnings.error());
     if (!warnings) {
-      co_return fail(warnings.error().code(), fmt::format("cannot back up the SQL objects: {}\nuse --no-sql to back up only the topics", warnings.error().message()));
+      co_return fail(warnings.error().with_message(fmt::format("cannot back up the SQL objects: {}\nuse --no-sql to back up only the topics", warnings.error().message())));
     }
     warnings_.insert(warnings_.end(), warnings->begin(), warnings->end());
     constexpr std::string_view kCatalogSuffix = "-catalog";

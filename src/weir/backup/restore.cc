@@ -197,7 +197,7 @@ class Restore {
     if (error.code() == ErrorCode::kCancelled) return error;
     std::string message = error.message().empty() ? error.describe() : error.message();
     message.insert(std::min(message.find('\n'), message.size()), "; nothing was changed");
-    return Error(error.code(), std::move(message));
+    return error.with_message(std::move(message));
   }
 
   std::string how_to_continue(std::string_view mode) const {
@@ -275,7 +275,8 @@ class Restore {
     while (self->next_job_ < end && !self->error_ && !self->context_.stop.stop_requested()) {
       Job& job = self->jobs_[self->next_job_++];
       const Result<void> done = co_await self->restore_partition(&job);
-      if (!done && !self->error_) self->error_ = done.error().within(fmt::format("{}-{}", job.topic->name, job.partition->index));
+      if (done || self->error_) continue;
+      self->error_ = done.error().within(fmt::format("{}-{}", job.topic->name, job.partition->index)).about(ErrorResource::kTopic, job.topic->name);
     }
   }
 

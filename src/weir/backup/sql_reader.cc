@@ -100,9 +100,10 @@ class SqlReader {
     if (!topic) co_return fail(topic.error());
     WEIR_CO_TRY(const Offset end, co_await open_log({names_.catalog(), (*topic)->id}));
     for (std::optional<chain::Frame> last;;) {
-      WEIR_CO_TRY(std::optional<chain::Frame> frame, co_await log_->read_until(end, context_.patience()));
-      if (!frame) co_return last ? engine::parse_catalog(as_text(last->body.view())) : engine::CatalogState();
-      last = std::move(frame);
+      Result<std::optional<chain::Frame>> frame = co_await log_->read_until(end, context_.patience());
+      if (!frame) co_return fail(frame.error().about(ErrorResource::kTopic, names_.catalog()));
+      if (!*frame) co_return last ? engine::parse_catalog(as_text(last->body.view())) : engine::CatalogState();
+      last = std::move(*frame);
     }
   }
 

@@ -89,9 +89,9 @@ Task<Result<void>> SqlRestore::prepare() {
   if (planned || planned.error().code() == ErrorCode::kCancelled) co_return planned;
   const bool needs_super_user = planned.error().code() == ErrorCode::kTopicAuthorizationFailed && manifest_.sql->group.empty();
   // No ACL grants this, so the command must not suggest one.
-  co_return fail(needs_super_user ? ErrorCode::kPermissionDenied : planned.error().code(),
-                 fmt::format("cannot restore the SQL objects: {}; nothing was changed\nuse --no-sql to restore only the topics",
-                             needs_super_user ? "only a super user may do that" : planned.error().message()));
+  const Error cause = needs_super_user ? Error(ErrorCode::kPermissionDenied, "only a super user may do that") : planned.error();
+  co_return fail(cause.with_message(fmt::format(
+      "cannot restore the SQL objects: {}; nothing was changed\nuse --no-sql to restore only the topics", cause.message())));
 }
 
 Task<Result<void>> SqlRestore::plan() {
@@ -152,7 +152,9 @@ Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
   for (const auto& [id, origin] : plan_.origins) {
     if (!manifest_.sql->log_bytes.contains(origin)) continue;
     const Result<void> restored = co_await restore_job(id, origin);
-    if (!restored) co_return fail(restored.error().within(fmt::format("the state of SQL job {}", origin)));
+    if (restored) continue;
+    co_return fail(
+        restored.error().within(fmt::format("the state of SQL job {}", origin)).about(ErrorResource::kTopic, names.job(id)));
   }
   for (const engine::ObjectEntry& entry : plan_.catalog.objects.objects) {
     if (!has_renumbered_source_ || !may_use_offsets(entry.sql)) continue;
@@ -262,11 +264,15 @@ Task<Result<void>> SqlRestore::translate_sinks(uint64_t id, JobState* state) {
 
 Task<Result<void>> SqlRestore::store_catalog() {
   chain::LogTopic topic{.name = engine::TopicNames(manifest_.sql->group).catalog()};
-  WEIR_CO_TRY(topic.id, co_await chain::create_log_topic(&context_.cluster, topic.name, context_.patience()));
+  const auto created = co_await chain::create_log_topic(&context_.cluster, topic.name, context_.patience());
+  if (!created) co_return fail(created.error().about(ErrorResource::kTopic, topic.name));
+  topic.id = *created;
   chain::TopicLog log(context_.cluster, topic);
   const Result<void> stored = co_await append_restored_catalog(&log, &plan_.catalog, context_.patience());
   co_await log.close();
-  if (stored || stored.error().code() != ErrorCode::kProducerFenced) co_return stored;
+  if (stored) co_return stored;
+  if (stored.error().code() != ErrorCode::kProducerFenced)
+    co_return fail(stored.error().about(ErrorResource::kTopic, topic.name));
   co_return fail(ErrorCode::kAlreadyExists, "SQL objects were changed during the restore");
 }
 

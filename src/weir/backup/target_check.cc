@@ -69,7 +69,8 @@ class TargetCheck {
       requested_ = requested_configs(topic, {requested.begin(), requested.end()});
       const Result<void> planned = co_await plan_topic(&topic);
       if (!planned && planned.error().code() == ErrorCode::kPermissionDenied) co_return fail(planned.error());
-      if (!planned) co_return fail(planned.error().within(fmt::format("topic \"{}\"", topic.name)));
+      if (!planned)
+        co_return fail(planned.error().within(fmt::format("topic \"{}\"", topic.name)).about(ErrorResource::kTopic, topic.name));
     }
     for (const BackupGroup& group : input_.manifest.groups) WEIR_CO_CHECK(co_await check_group(&group));
     WEIR_CO_CHECK(co_await check_disk_space());
@@ -394,7 +395,7 @@ Task<Result<void>> replace_overrides(ClientContext* context, std::string topic, 
   request.validate_only = validate_only;
   auto& resource = request.resources.emplace_back();
   resource.resource_type = static_cast<int8_t>(client::ResourceType::kTopic);
-  resource.resource_name = std::move(topic);
+  resource.resource_name = topic;
   for (const auto& [name, value] : overrides)
     resource.configs.push_back({.name = name, .config_operation = kSet, .value = value});
   for (const auto& [name, value] : previous) {
@@ -403,7 +404,8 @@ Task<Result<void>> replace_overrides(ClientContext* context, std::string topic, 
   WEIR_CO_TRY(const auto response, co_await context->cluster.call_any(std::move(request), context->patience()));
   if (response.responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the request");
   const auto& result = response.responses.front();
-  if (result.error_code != ErrorCode::kNone) co_return fail(response_error(result.error_code, result.error_message));
+  if (result.error_code != ErrorCode::kNone)
+    co_return fail(response_error(result.error_code, result.error_message).about(ErrorResource::kTopic, topic));
   co_return Result<void>();
 }
 

@@ -117,7 +117,7 @@ Task<void> BenchMember::run(BenchMember* self, runtime::StopToken stop) {
     const Result<void> joined = co_await self->join_and_sync();
     const auto again = joined ? co_await self->beat_until_rebalance() : fail(joined.error());
     if (!again && again.error().code() != ErrorCode::kCancelled && !self->board_.error) {
-      self->board_.error = again.error();
+      self->board_.error = again.error().about(ErrorResource::kGroup, self->board_.group);
       self->board_.news.notify_all();
     }
     stays = again && *again && !stop.stop_requested();

@@ -56,6 +56,7 @@ class Load {
     Result<void> done = co_await run_on_topic(writes, reads);
     co_await end_all();
     co_await drop_bench_topic(context_, args_, bench_);
+    if (!done) co_return fail(done.error().about(ErrorResource::kTopic, bench_.topic->name));
     co_return done;
   }
 

@@ -3,8 +3,6 @@
 
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "weir/cli/consume_group.h"
 #include "weir/cli/consume_output.h"
 #include "weir/cli/record_format.h"
@@ -28,9 +26,7 @@ Task<Result<void>> print_shared(ClientContext& context, const ConsumeArgs& args,
   StallReport stalls;
   for (;;) {
     const auto found = co_await consumer.poll({Deadline::at(executor.now() + kSharePollMax), context.stop});
-    if (!found && found.error().code() == ErrorCode::kGroupAuthorizationFailed)
-      co_return fail(found.error().within(fmt::format("group \"{}\"", *args.share_group)));
-    if (!found) co_return fail(found.error());
+    if (!found) co_return fail(found.error().about(ErrorResource::kTopic, args.topic));
     const MonoTime now = executor.now();
     stalls.update(consumer, now);
     if (!*found) {

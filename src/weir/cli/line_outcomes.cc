@@ -79,7 +79,7 @@ std::string LineOutcomes::stored_summary() const {
 std::optional<Error> LineOutcomes::first_failure() const {
   if (!error_) return std::nullopt;
   const std::string reason = error_->message().empty() ? std::string(name_of(error_->code())) : error_->message();
-  return Error(error_->code(), fmt::format("{}: {}\n{}", range_text(rejected_), reason, stored_summary()));
+  return error_->with_message(fmt::format("{}: {}\n{}", range_text(rejected_), reason, stored_summary()));
 }
 
 Error LineOutcomes::unknown_commit_error(LinePosition first, uint64_t records) const {

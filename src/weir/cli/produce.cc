@@ -167,8 +167,8 @@ class LineProducer {
     if (!read && read.error().code() != ErrorCode::kCancelled) outcomes_.on_failed(lines_.place(), read.error());
     if (!read) outcomes_.on_input_abandoned();
     if (const std::optional<Error> refusal = outcomes_.first_failure()) {
-      const bool lacks_right = refusal->code() == ErrorCode::kTopicAuthorizationFailed || refusal->code() == ErrorCode::kClusterAuthorizationFailed;
-      co_return fail(lacks_right ? refusal->within(fmt::format("topic \"{}\"", args_.topic)) : *refusal);
+      const Error error = refusal->about(ErrorResource::kTopic, args_.topic);
+      co_return fail(error.about(ErrorResource::kTransactionalId, args_.transactional_id.value_or("")));
     }
     if (unknown > 0) {
       co_return fail(ErrorCode::kDeadlineExceeded, fmt::format("interrupted: of {} records read, {} may not have been stored", sent_, unknown));

@@ -21,8 +21,11 @@ constexpr int32_t kChangeTimeoutMs = 30'000;
 constexpr int8_t kSetOperation = 0;
 constexpr int8_t kDeleteOperation = 1;
 
-std::unexpected<Error> said(ErrorCode code, const std::optional<std::string>& message) {
-  return message && !message->empty() ? fail(code, *message) : fail(code);
+std::unexpected<Error> said(ErrorCode code, const std::optional<std::string>& message, std::string_view name,
+                            ResourceType type = ResourceType::kTopic) {
+  const Error error(code, message.value_or(""));
+  if (type == ResourceType::kTopic) return fail(error.about(ErrorResource::kTopic, name));
+  return fail(type == ResourceType::kGroup ? error.about(ErrorResource::kGroup, name) : error);
 }
 
 // ListOffsets can wait for tiered storage, which must not delay the other requests on the shared connection. It waits there only
@@ -76,8 +79,8 @@ Task<Result<CreatedTopic>> Admin::create_topic(NewTopic topic, bool validate_onl
       cluster_.forget(topic.name);
       co_return CreatedTopic{topic.name, made.topic_id, made.num_partitions, made.replication_factor};
     }
-    if (reaction_to(made.error_code) == Reaction::kFail) co_return said(made.error_code, made.error_message);
-    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, said(made.error_code, made.error_message).error(), patience));
+    if (reaction_to(made.error_code) == Reaction::kFail) co_return said(made.error_code, made.error_message, topic.name);
+    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, said(made.error_code, made.error_message, topic.name).error(), patience));
   }
 }
 
@@ -104,8 +107,8 @@ Task<Result<void>> Admin::delete_topic(std::string name, Patience patience) {
       cluster_.forget(name);
       co_return Result<void>();
     }
-    if (is_unknown || reaction_to(gone.error_code) == Reaction::kFail) co_return said(gone.error_code, gone.error_message);
-    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, said(gone.error_code, gone.error_message).error(), patience));
+    if (is_unknown || reaction_to(gone.error_code) == Reaction::kFail) co_return said(gone.error_code, gone.error_message, name);
+    WEIR_CO_CHECK(co_await cluster_.back_off(attempt, said(gone.error_code, gone.error_message, name).error(), patience));
   }
 }
 
@@ -120,7 +123,7 @@ Task<Result<void>> Admin::create_partitions(std::string topic, int32_t count, Pa
   if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested topics");
   cluster_.forget(topic);
   const auto& made = answer.results.front();
-  if (made.error_code != ErrorCode::kNone) co_return said(made.error_code, made.error_message);
+  if (made.error_code != ErrorCode::kNone) co_return said(made.error_code, made.error_message, topic);
   co_return Result<void>();
 }
 
@@ -147,7 +150,7 @@ Task<Result<std::vector<ConfigEntry>>> Admin::describe_configs(Resource resource
   WEIR_CO_TRY(auto answer, co_await connection->call(std::move(request), cluster_.one_attempt(patience)));
   if (answer.results.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested resources");
   auto& found = answer.results.front();
-  if (found.error_code != ErrorCode::kNone) co_return said(found.error_code, found.error_message);
+  if (found.error_code != ErrorCode::kNone) co_return said(found.error_code, found.error_message, resource.name, resource.type);
   std::vector<ConfigEntry> entries;
   for (auto& one : found.configs) {
     entries.push_back({std::move(one.name), std::move(one.value), one.read_only, one.is_sensitive, static_cast<ConfigSource>(one.config_source),
@@ -170,7 +173,7 @@ Task<Result<void>> Admin::alter_configs(Resource resource, std::vector<ConfigCha
   WEIR_CO_TRY(const auto answer, co_await connection->call(std::move(request), cluster_.one_attempt(patience)));
   if (answer.responses.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested resources");
   const auto& done = answer.responses.front();
-  if (done.error_code != ErrorCode::kNone) co_return said(done.error_code, done.error_message);
+  if (done.error_code != ErrorCode::kNone) co_return said(done.error_code, done.error_message, resource.name, resource.type);
   co_return Result<void>();
 }
 
@@ -217,7 +220,7 @@ Task<Result<void>> Admin::ask_leaders(const std::string& name, std::set<Partitio
       }
     }
     if (left.empty()) break;
-    if (reaction_to(last.code()) == Reaction::kFail) co_return fail(last);
+    if (reaction_to(last.code()) == Reaction::kFail) co_return fail(last.about(ErrorResource::kTopic, name));
     cluster_.forget(name);
     WEIR_CO_CHECK(co_await cluster_.back_off(attempt, last, patience));
   }

@@ -28,7 +28,7 @@ ErrorCode code_of_offset_deletion(const protocol::OffsetDeleteResponse& answer) 
 
 std::unexpected<Error> group_error(std::string_view group, ErrorCode code) {
   if (code == ErrorCode::kGroupIdNotFound) return fail(code, fmt::format("group \"{}\" does not exist", group));
-  return fail(code, fmt::format("group \"{}\": {}", group, name_of(code)));
+  return fail(Error(code, fmt::format("group \"{}\": {}", group, name_of(code))).about(ErrorResource::kGroup, group));
 }
 
 // Kafka puts a slash before addresses.
@@ -150,7 +150,8 @@ Task<Result<void>> GroupAdmin::remove_offsets(std::string group, PartitionSet pa
   for (const auto& topic : answer.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code == ErrorCode::kNone) continue;
-      co_return fail(row.error_code, fmt::format("{}-{}: cannot delete the committed offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
+      const Error error(row.error_code, fmt::format("{}-{}: cannot delete the committed offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
+      co_return fail(error.about(ErrorResource::kTopic, topic.name));
     }
   }
   co_return Result<void>();

@@ -48,6 +48,11 @@ Result<void> follow(const record::Record& record, ProducerId producer, std::set<
   return {};
 }
 
+std::unexpected<Error> transactional_id_error(std::string_view id, ErrorCode code) {
+  return fail(
+      Error(code, fmt::format("transactional id \"{}\": {}", id, name_of(code))).about(ErrorResource::kTransactionalId, id));
+}
+
 }  // namespace
 
 Task<Result<std::vector<ListedTransaction>>> TransactionAdmin::list(std::optional<ProducerId> producer, Patience patience) {
@@ -81,9 +86,7 @@ Task<Result<TransactionDescription>> TransactionAdmin::describe(std::string id, 
   if (response.transaction_states.size() != 1)
     co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested transactional ids");
   const auto& found = response.transaction_states.front();
-  if (found.error_code != ErrorCode::kNone) {
-    co_return fail(found.error_code, fmt::format("transactional id \"{}\": {}", id, name_of(found.error_code)));
-  }
+  if (found.error_code != ErrorCode::kNone) co_return transactional_id_error(id, found.error_code);
   TransactionDescription description{
       .id = id,
       .state = found.transaction_state,
@@ -107,7 +110,7 @@ Task<Result<void>> TransactionAdmin::fence(const TransactionDescription& transac
   request.transaction_timeout_ms = static_cast<int32_t>(transaction.timeout / 1ms);
   WEIR_CO_TRY(const auto response, co_await coordinator.call(std::move(request), &code_of_fencing, patience));
   if (response.error_code == ErrorCode::kNone) co_return Result<void>();
-  co_return fail(response.error_code, fmt::format("transactional id \"{}\": {}", transaction.id, name_of(response.error_code)));
+  co_return transactional_id_error(transaction.id, response.error_code);
 }
 
 Task<Result<ConnectionPtr>> TransactionAdmin::leader_of(const PartitionKey& partition, Patience patience) {
@@ -149,7 +152,7 @@ Task<Result<std::vector<OpenTransaction>>> TransactionAdmin::open_transactions(P
     } else {
       last = leader.error();
     }
-    if (reaction_to(last.code()) == Reaction::kFail) co_return fail(last);
+    if (reaction_to(last.code()) == Reaction::kFail) co_return fail(last.about(ErrorResource::kTopic, partition.topic));
     cluster_.forget(partition.topic);
     WEIR_CO_CHECK(co_await cluster_.back_off(attempt, last, patience));
   }

@@ -93,7 +93,7 @@ Task<Result<std::optional<ConsumedBatch>>> Consumer::poll(Patience patience) {
       if (at == places_.end()) at = places_.begin();
       Place& place = *at->second;
       if (place.error) {
-        Error error = std::move(*place.error);
+        Error error = place.error->about(ErrorResource::kTopic, place.key.topic);
         place.error.reset();
         place.rests = true;
         failed_ = place.key;

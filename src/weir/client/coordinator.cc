@@ -19,18 +19,20 @@ constexpr int16_t kFetchVersionMax = 9;
 
 std::unexpected<Error> refusal(std::string_view name, ErrorCode code, const std::optional<std::string>& message,
                                Coordinated what = Coordinated::kGroup) {
-  if (message && !message->empty()) return fail(code, *message);
+  const ErrorResource resource = what == Coordinated::kGroup ? ErrorResource::kGroup : ErrorResource::kTransactionalId;
+  if (message && !message->empty()) return fail(Error(code, *message).about(resource, name));
   const std::string_view kind = what == Coordinated::kGroup ? "group" : "transactional id";
-  return fail(code, fmt::format("the coordinator of {} \"{}\": {}", kind, name, name_of(code)));
+  return fail(Error(code, fmt::format("the coordinator of {} \"{}\": {}", kind, name, name_of(code))).about(resource, name));
 }
 
 template <typename Topics>
-Result<CommittedOffsets> positions_in(const Topics& topics) {
+Result<CommittedOffsets> positions_in(std::string_view group, const Topics& topics) {
   CommittedOffsets found;
   for (const auto& topic : topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code != ErrorCode::kNone && row.error_code != ErrorCode::kUnknownTopicOrPartition) {
-        return fail(row.error_code, fmt::format("{}-{}: cannot fetch the committed offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
+        const Error error(row.error_code, fmt::format("{}-{}: cannot fetch the committed offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
+        return fail(error.about(ErrorResource::kTopic, topic.name).about(ErrorResource::kGroup, group));
       }
       if (row.committed_offset < Offset(0)) continue;
       found[{topic.name, row.partition_index}] = {row.committed_offset, row.committed_leader_epoch, row.metadata.value_or("")};
@@ -86,7 +88,8 @@ Task<Result<void>> commit_offsets(ConnectionPtr coordinator, Committer who, Comm
   for (const auto& topic : answer.topics) {
     for (const auto& row : topic.partitions) {
       if (row.error_code == ErrorCode::kNone) continue;
-      co_return fail(row.error_code, fmt::format("{}-{}: cannot commit the offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
+      const Error error(row.error_code, fmt::format("{}-{}: cannot commit the offset: {}", topic.name, row.partition_index, name_of(row.error_code)));
+      co_return fail(error.about(ErrorResource::kTopic, topic.name).about(ErrorResource::kGroup, who.group));
     }
   }
   co_return Result<void>();
@@ -110,11 +113,11 @@ Task<Result<CommittedOffsets>> fetch_offsets(ConnectionPtr coordinator, std::str
   WEIR_CO_TRY(const auto answer, co_await coordinator->call(std::move(request), patience, kFetchVersionMax));
   if (version < kManyGroupsVersion) {
     if (answer.error_code != ErrorCode::kNone) co_return refusal(group, answer.error_code, std::nullopt);
-    co_return positions_in(answer.topics);
+    co_return positions_in(group, answer.topics);
   }
   if (answer.groups.size() != 1) co_return fail(ErrorCode::kMalformedFrame, "the response does not match the requested groups");
   if (answer.groups.front().error_code != ErrorCode::kNone) co_return refusal(group, answer.groups.front().error_code, std::nullopt);
-  co_return positions_in(answer.groups.front().topics);
+  co_return positions_in(group, answer.groups.front().topics);
 }
 
 }  // namespace weir::client

@@ -97,7 +97,7 @@ Task<Result<std::optional<ConsumedBatch>>> GroupConsumer::poll(Patience patience
       co_await run_callback();
       continue;
     }
-    if (member_.failure()) co_return fail(*member_.failure());
+    if (member_.failure()) co_return fail(member_.failure()->about(ErrorResource::kGroup, options_.group));
     if (!errors_.empty()) {
       Error error = std::move(errors_.front());
       errors_.pop_front();

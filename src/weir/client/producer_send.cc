@@ -304,7 +304,8 @@ void Producer::settle_failure(const Sent& sent, ErrorCode code, std::string mess
   const auto fail_for_good = [&] {
     if (batch->base_sequence >= 0) queue.gap = true;
     const std::string what = message.empty() ? reason_of(code) : message;
-    finish(queue, batch, fail(code, fmt::format("{}-{}: {}", queue.topic->name, queue.index, what)));
+    const Error error(code, fmt::format("{}-{}: {}", queue.topic->name, queue.index, what));
+    finish(queue, batch, fail(error.about(ErrorResource::kTopic, queue.topic->name)));
   };
   if (code == ErrorCode::kOutOfOrderSequenceNumber) {
     // Behind a gap, or behind a batch that came back, this is how the broker must answer. For the oldest batch it means that

@@ -57,7 +57,9 @@ Task<Result<int32_t>> ShareConsumer::heartbeat(int32_t epoch, Patience patience)
       cluster_, options_.group, std::move(request),
       [](const protocol::ShareGroupHeartbeatResponse& one) { return one.error_code; }, patience);
   if (!response) co_return fail(response.error());
-  if (response->error_code != ErrorCode::kNone) co_return fail(response->error_code, response->error_message.value_or(""));
+  if (response->error_code != ErrorCode::kNone)
+    co_return fail(
+        Error(response->error_code, response->error_message.value_or("")).about(ErrorResource::kGroup, options_.group));
   member_epoch_ = response->member_epoch;
   if (response->assignment) {
     assigned_.clear();

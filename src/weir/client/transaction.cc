@@ -69,7 +69,9 @@ Error transaction_error(const std::string& id, ErrorCode code) {
                         "transactional id \"{}\": the coordinator has already ended the transaction; it may have timed out", id)};
     case ErrorCode::kInvalidTransactionTimeout:
       return {code, "the transaction timeout exceeds the broker's transaction.max.timeout.ms"};
-    default: return {code, fmt::format("transactional id \"{}\": {}", id, name_of(code))};
+    default:
+      return Error(code, fmt::format("transactional id \"{}\": {}", id, name_of(code)))
+          .about(ErrorResource::kTransactionalId, id);
   }
 }
 

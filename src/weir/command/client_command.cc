@@ -16,7 +16,7 @@ namespace weir::command {
 Task<Error> explain_topic_error(ClientContext& context, std::string name, Error error) {
   if (error.code() != ErrorCode::kUnknownTopicOrPartition) {
     const std::string what = error.message().empty() ? std::string(name_of(error.code())) : error.message();
-    co_return Error(error.code(), fmt::format("topic \"{}\": {}", name, what));
+    co_return error.with_message(fmt::format("topic \"{}\": {}", name, what)).about(ErrorResource::kTopic, name);
   }
   std::string sentence = fmt::format("topic \"{}\" does not exist on {}", name, context.bootstrap);
   if (name.find_first_of("*?[,") != std::string::npos) {

@@ -57,29 +57,19 @@ constexpr RequiredOperations kRequiredOperations[] = {
 struct DeniedResource {
   std::string_view type;  // as spelled for `weir acl`
   std::string_view RequiredOperations::* operation;
+  std::optional<ErrorResource> kind = {};  // the cluster has no name
 };
+constexpr DeniedResource kDeniedTopic{"topic", &RequiredOperations::topic, ErrorResource::kTopic};
 
 std::optional<DeniedResource> denied_resource(ErrorCode code) {
   switch (code) {
-    case ErrorCode::kTopicAuthorizationFailed: return DeniedResource{"topic", &RequiredOperations::topic};
-    case ErrorCode::kGroupAuthorizationFailed: return DeniedResource{"group", &RequiredOperations::group};
+    case ErrorCode::kTopicAuthorizationFailed: return kDeniedTopic;
+    case ErrorCode::kGroupAuthorizationFailed: return DeniedResource{"group", &RequiredOperations::group, ErrorResource::kGroup};
     case ErrorCode::kTransactionalIdAuthorizationFailed:
-      return DeniedResource{"transactional-id", &RequiredOperations::transaction};
+      return DeniedResource{"transactional-id", &RequiredOperations::transaction, ErrorResource::kTransactionalId};
     case ErrorCode::kClusterAuthorizationFailed: return DeniedResource{"cluster", &RequiredOperations::cluster};
     default: return std::nullopt;
   }
-}
-
-// Extracts "orders" from `topic "orders": ...` or `orders-0: ...`.
-std::string resource_name_in(std::string_view message) {
-  const size_t quote = message.find('"');
-  const size_t end = quote == std::string_view::npos ? quote : message.find('"', quote + 1);
-  if (end != std::string_view::npos) return std::string(message.substr(quote + 1, end - quote - 1));
-  const std::string_view partition = message.substr(0, std::min(message.find(": "), message.size()));
-  const size_t dash = partition.rfind('-');
-  const bool is_partition = dash != std::string_view::npos && dash > 0 && dash + 1 < partition.size() &&
-                            partition.find_first_not_of("0123456789", dash + 1) == std::string_view::npos;
-  return is_partition ? std::string(partition.substr(0, dash)) : "";
 }
 
 }  // namespace
@@ -98,13 +88,12 @@ std::optional<std::string> explain_missing_permission(std::string_view command, 
   const auto found = std::ranges::find(kRequiredOperations, command, &RequiredOperations::command);
   const RequiredOperations required = found == std::end(kRequiredOperations) ? RequiredOperations{} : *found;
   // A user who cannot write to any topic is denied a producer ID, which is reported as a cluster authorization error.
-  if (resource->type == "cluster" && required.cluster.empty() && !required.topic.empty())
-    resource = DeniedResource{"topic", &RequiredOperations::topic};
+  if (!resource->kind && required.cluster.empty() && !required.topic.empty()) resource = kDeniedTopic;
   const std::string_view operation = (required.*(resource->operation)).empty() ? "describe" : required.*(resource->operation);
   const std::string& message = error.message();
   const size_t line = std::min(message.find('\n'), message.size());
-  const bool has_name = resource->type != "cluster";
-  const std::string name = has_name ? resource_name_in(std::string_view(message).substr(0, line)) : "";
+  const bool has_name = resource->kind.has_value();
+  const std::string_view name = has_name ? error.resource(*resource->kind) : "";
   const std::string what = !has_name      ? "the cluster"
                            : name.empty() ? fmt::format("a required {}", resource->type)
                                           : fmt::format("{} \"{}\"", resource->type, name);

@@ -213,8 +213,8 @@ Task<Result<void>> run_moves(ClientContext& context, Moves moves) {
   else
     removed = co_await apply_throttle(uninterrupted, std::move(scope), 0);
   if (!removed) {
-    const Error error(removed.error().code(),
-                      removed.error().message() + "\nthe throttle may still be set; the next run of this command removes it");
+    const Error error = removed.error().with_message(removed.error().message() +
+                                                     "\nthe throttle may still be set; the next run of this command removes it");
     if (moved) co_return fail(error);
     command::report(error);
   } else if (!moved && has_started) {
