@@ -23,6 +23,8 @@ if start host.log --host "$name" --data-dir secure --override "weir.state.dir=ke
   says "acl list" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
   says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
   says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"
+  # shellcheck source=tests/cli/denied_resources.sh
+  . "$here/denied_resources.sh"
   stop_node KILL
   if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
     says "the owner can connect after a crash" 0 alice -- "$weir" user list "${owner[@]}"
