@@ -3,7 +3,7 @@ mkdir keys
 echo "another's" | tee keys/ca.pem keys/server.pem >keys/owner.sock
 # Weir takes this for a host name, and the C library resolves it to 127.0.0.1. The machine's own name may need a network.
 name=0x7f000001
-if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys"; then
+if start host.log --host "$name" --data-dir secure --override "weir.state.dir=keys" --override group.initial.rebalance.delay.ms=0; then
   owner=(--data-dir keys)
   "$weir" user add alice --read 'orders*' --write orders "${owner[@]}" >alice.properties 2>out || failed "a user"
   alice=(--command-config alice.properties)
