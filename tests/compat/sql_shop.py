@@ -3,6 +3,8 @@
 import contextlib
 import json
 
+from support.server import PSQL
+
 RELATIONS = {"sales", "per_customer", "every_type"}
 SETUP = """
 CREATE SOURCE sales (id bigint, customer text, price numeric(12,2), paid boolean, at timestamptz)
@@ -79,7 +81,7 @@ def door(t):
 
 def psql(t, *words, **options):
     host, port = door(t)
-    return t.run(["psql", "-X", "-h", host, "-p", port, "-U", "me", "-d", "weir", *words], **options)
+    return t.run([PSQL, "-X", "-h", host, "-p", port, "-U", "me", "-d", "weir", *words], **options)
 
 
 @contextlib.contextmanager

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from .mail import MailServer
 from .ports import free_ports, is_listening
-from .server import PORTS_PER_NODE, Server, serve_command, weir_program
+from .server import PORTS_PER_NODE, PSQL, Server, serve_command, weir_program
 from .waiting import WAIT_SECONDS, Failure, eventually
 
 # WEIR_LONG=1 selects more rounds and further scenarios. Define those under `if IS_LONG:`, because a skip fails in CI.
@@ -162,7 +162,7 @@ class Node(Server):
 
     def psql_command(self, *options):
         address = ["-h", "127.0.0.1", "-p", str(self.port + 3)]
-        return ["psql", "-XAt", "-v", "ON_ERROR_STOP=1", *address, "-U", "me", "weir", *options]
+        return [PSQL, "-XAt", "-v", "ON_ERROR_STOP=1", *address, "-U", "me", "weir", *options]
 
     def psql(self, *statements):
         """Runs the statements in one session. Returns the completed process, whose stderr has the warnings and errors."""

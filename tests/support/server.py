@@ -11,6 +11,8 @@ from .waiting import WAIT_SECONDS, Failure, eventually
 ROOT = Path(__file__).resolve().parents[2]
 LOG_TAIL_CHARACTERS = 3000
 PORTS_PER_NODE = 4  # clients, controller, HTTP, PostgreSQL
+# Debian's /usr/bin/psql is a Perl script, which takes five times the CPU time of the program that it starts.
+PSQL = str(max(Path("/usr/lib/postgresql").glob("*/bin/psql"), key=lambda path: float(path.parts[-3]), default="psql"))
 
 
 def weir_program():
