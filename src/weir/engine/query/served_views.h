@@ -12,6 +12,7 @@
 #include <string>
 
 #include "weir/engine/direct_read.h"
+#include "weir/engine/job/deployment_reads.h"
 #include "weir/engine/prepared_queries.h"
 #include "weir/engine/status/object_warnings.h"
 #include "weir/engine/table/table_caches.h"
