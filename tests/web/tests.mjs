@@ -36,7 +36,8 @@ const kGroups = [
 
 for (const file of readdirSync(new URL('.', import.meta.url)).filter((name) => name.endsWith('.mjs'))) {
   const has_tests = /^(describe|test)\(/m.test(readFileSync(new URL(file, import.meta.url), 'utf8'));
-  if (has_tests && !kGroups.flat().includes(file.replace('.mjs', ''))) throw new Error(`no slice runs ${file}: add it to kGroups`);
+  if (has_tests && !kGroups.flat().includes(file.replace('.mjs', '')))
+    throw new Error(`no slice runs ${file}: add it to kGroups`);
 }
 
 // Assigns the longest remaining group to the shortest slice.
