@@ -121,6 +121,7 @@ weir_add_test(story_kafka full story SLOTS 3 COMMAND ${here}/story/run --smoke -
 weir_add_test(long_story full story ${long} COMMAND ${here}/story/run --without-kafka)
 weir_add_test(long_story_kafka full story ${long} COMMAND ${here}/story/run --with-kafka)
 weir_add_test(long_nexmark full nexmark ${long} COMMAND ${here}/bench/nexmark/run --check)
+weir_add_test(alerting_rules full monitoring COMMAND ${here}/monitoring/rules)
 weir_add_test(broker_demo full demo SLOTS 3 COMMAND ${here}/demo/run)
 add_subdirectory(scale)
 weir_add_test(soak full soak SLOTS 3 COMMAND ${here}/soak/run --smoke --no-skips)
