@@ -1,6 +1,6 @@
 """A backup with SQL objects that release 0.3.0 wrote."""
 
-from archive_case import ArchiveCase
+from released.common.archive_case import ArchiveCase
 
 
 class Backup(ArchiveCase):

@@ -1,6 +1,6 @@
 """The data directories of three nodes of release 0.3.0, after kill -9 of all of them."""
 
-from archive_case import ArchiveCase
+from released.common.archive_case import ArchiveCase
 
 
 class ThreeNodes(ArchiveCase):

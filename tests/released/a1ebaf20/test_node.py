@@ -1,6 +1,6 @@
 """The data directory of a single node of release 0.3.0, after kill -9."""
 
-from archive_case import ArchiveCase
+from released.common.archive_case import ArchiveCase
 
 
 class SingleNode(ArchiveCase):

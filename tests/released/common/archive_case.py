@@ -5,9 +5,9 @@ import lzma
 import os
 import subprocess
 
-from deployment import HERE, Deployment
-from results import expect
-from rounds import CONNECTOR_TOPICS, JOURNALED_VALUES, SOURCE_TOPICS, play, time_of
+from released.a1ebaf20.rounds import CONNECTOR_TOPICS, JOURNALED_VALUES, SOURCE_TOPICS, play, time_of
+from released.common.deployment import HERE, Deployment
+from released.common.results import expect
 from support.cluster import ClusterTest, retry
 
 

@@ -11,13 +11,13 @@ import threading
 import time
 from pathlib import Path
 
-from database import Database
+from released.common.database import Database
 from support.cluster import Cluster, ClusterNode
 from support.node import NO_COMPACTION, temporary_directory
 from support.ports import free_ports
 from support.waiting import Failure
 
-HERE = Path(__file__).resolve().parent
+HERE = Path(__file__).resolve().parents[1] / "a1ebaf20"
 FIRST_STORED_PORT = 19000  # the client and controller ports of three nodes, PostgreSQL, and the webhook receiver
 NODES_MAX = 3
 UNCONFIGURED_STATUS = 97
@@ -93,7 +93,7 @@ class Deployment(Cluster):
 
     def preload(self):
         library = self.work / "preload.so"
-        subprocess.run(["clang-19", "-shared", "-fPIC", "-o", library, HERE / "preload.c"], check=True)
+        subprocess.run(["clang-19", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("preload.c")], check=True)
         variables = {"LD_PRELOAD": str(library)}
         probe = subprocess.run([self[0].weir, "--version"], env=self[0].environment | variables, capture_output=True)
         if probe.returncode != UNCONFIGURED_STATUS:

@@ -2,7 +2,7 @@
 
 import json
 
-from lake_table import lake_rows
+from released.common.lake_table import lake_rows
 from support.waiting import Failure, eventually
 
 QUERIES = {
