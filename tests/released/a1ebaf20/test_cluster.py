@@ -1,15 +1,15 @@
 """The data directories of three nodes of release 0.3.0, after kill -9 of all of them."""
 
-from released.common.archive_case import ArchiveCase
+from release import ReleaseCase
 
 
-class ThreeNodes(ArchiveCase):
+class ThreeNodes(ReleaseCase):
     def test_opens_and_continues(self):
         """Property: all replicas return to the ISR, and all results are those of an uninterrupted run.
 
         Fails if the metadata log, the journals, the shared catalog or the topic of a job is read differently.
         """
-        self.unpack("cluster", 3).start().wait_for_replicas()
+        self.open("cluster", 3).start().wait_for_replicas()
         self.check_journal()
         self.check_stored_results()
         self.check_round(2)

@@ -10,10 +10,6 @@ import subprocess
 from support.postgres import Postgres
 
 SYSTEM_IDENTIFIER = 7_000_000_000_000_000_030
-SCHEMA = (
-    "CREATE TABLE orders (id bigint PRIMARY KEY, country text, total numeric(10,2))",
-    "CREATE PUBLICATION shop FOR TABLE orders WITH (publish_via_partition_root = true)",
-)
 
 
 def prefix_checksums(data):
@@ -27,6 +23,8 @@ def prefix_checksums(data):
 
 
 class Database(Postgres):
+    """A subclass defines create_tables(), change(round_), and `slots`, the names of the sources' replication slots."""
+
     def __init__(self, directory):
         super().__init__(directory, ["autovacuum=off", "max_prepared_transactions=1", "max_slot_wal_keep_size=1GB"])
 
@@ -34,7 +32,7 @@ class Database(Postgres):
         self.set_system_identifier()
         self.call("pg_resetwal", "-o", "20000", "-x", "2000", "-l", "000000010000000000000010", self.data)
         self.start()
-        self.query(*SCHEMA)
+        self.create_tables()
 
     def set_system_identifier(self):
         """pg_control begins with the identifier. The offset of its checksum depends on the version."""
@@ -48,13 +46,6 @@ class Database(Postgres):
     def skip_wal_segments(self, count):
         self.query(*["SELECT pg_current_xact_id()", "SELECT pg_switch_wal()"] * count)
 
-    def change(self, round_):
-        self.query(
-            f"UPDATE orders SET total = total + 1.25, country = 'c' || (id + {round_}) % 3 WHERE id % 2 = 0;"
-            f"DELETE FROM orders WHERE id % 10 = {round_};"
-            f"INSERT INTO orders SELECT n, 'c' || n % 3, n * 1.5 FROM generate_series({round_}0, {round_}5) AS n"
-        )
-
     def hold_slot(self):
         """Keeps the slot's restart_lsn in the first WAL segment, and continues in the third."""
         self.query("BEGIN", "SELECT pg_current_xact_id()", "PREPARE TRANSACTION 'hold'")
@@ -66,9 +57,9 @@ class Database(Postgres):
 
     def restore(self, sink_tables):
         """The slot begins in the second segment and still has round 1, which the source skips only if it knows its position."""
-        self.query(sink_tables)
         self.change(0)
+        self.query(sink_tables)
         self.skip_wal_segments(1)
-        self.query("SELECT pg_create_logical_replication_slot('shop', 'pgoutput')")
+        self.query(*(f"SELECT pg_create_logical_replication_slot('{slot}', 'pgoutput')" for slot in self.slots))
         self.change(1)
         self.skip_wal_segments(2)

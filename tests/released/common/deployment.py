@@ -3,6 +3,7 @@
 import contextlib
 import http.server
 import json
+import lzma
 import os
 import signal
 import struct
@@ -11,14 +12,14 @@ import threading
 import time
 from pathlib import Path
 
-from released.common.database import Database
-from support.cluster import Cluster, ClusterNode
+from support.cluster import Cluster, ClusterNode, Member
 from support.node import NO_COMPACTION, temporary_directory
 from support.ports import free_ports
 from support.waiting import Failure
 
-HERE = Path(__file__).resolve().parents[1] / "a1ebaf20"
-FIRST_STORED_PORT = 19000  # the client and controller ports of three nodes, PostgreSQL, and the webhook receiver
+# The client and controller ports of three nodes, PostgreSQL, the webhook receiver, and the two ports of the source of a mirror.
+FIRST_STORED_PORT = 19000
+MIRROR_SOURCE_STORED_PORT = 19008
 NODES_MAX = 3
 UNCONFIGURED_STATUS = 97
 OPTIONS = (
@@ -43,12 +44,9 @@ class WebhookSession(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class RelocatedNode(ClusterNode):
+class RelocatedMember(Member):
     def __init__(self, deployment, name):
         super().__init__(deployment, name)
-        self.stored_port = FIRST_STORED_PORT + 2 * (int(name) - 1)
-        self.mqtt_port = free_ports(1)
-        self.overrides.append(f"weir.mqtt.listener=127.0.0.1:{self.mqtt_port}")
         self.popen_options["cwd"] = deployment.work
 
     @property
@@ -62,20 +60,44 @@ class RelocatedNode(ClusterNode):
         return words
 
 
+class RelocatedNode(RelocatedMember, ClusterNode):
+    def __init__(self, deployment, name):
+        super().__init__(deployment, name)
+        self.stored_port = FIRST_STORED_PORT + 2 * (int(name) - 1)
+        self.mqtt_port = free_ports(1)
+        self.overrides.append(f"weir.mqtt.listener=127.0.0.1:{self.mqtt_port}")
+
+
+class MirrorSource(RelocatedMember):
+    """A single node that is a cluster of its own."""
+
+    stored_port = MIRROR_SOURCE_STORED_PORT
+
+    def __init__(self, deployment):
+        super().__init__(deployment, "mirror-source")
+        self.overrides = list(OPTIONS)
+
+
 class Deployment(Cluster):
-    """A context manager. The database is running, and the nodes have not been started."""
+    """A context manager. The database is running, and the nodes have not been started.
+
+    Each release has a subclass. It defines the `folder` of its archives, `database_class`, the `queries` of results.py by name,
+    and play(round_), which sends the input of a round.
+    """
 
     member_class = RelocatedNode
+    options = ()
 
     def __init__(self, node_count, weir=None):
-        super().__init__(OPTIONS, weir)
+        super().__init__((*OPTIONS, *self.options), weir)
+        self.mirror_source = MirrorSource(self)
         for _ in range(node_count):
             self.add()
         self.earlier_messages = []
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            self.database = Database(stack.enter_context(temporary_directory()))
+            self.database = self.database_class(stack.enter_context(temporary_directory()))
             stack.callback(self.database.stop, signal.SIGQUIT)
             self.database.create()
             self.webhook = stack.enter_context(http.server.ThreadingHTTPServer(("127.0.0.1", free_ports(1)), WebhookSession))
@@ -89,6 +111,7 @@ class Deployment(Cluster):
 
     def __exit__(self, *error):
         with self.resources:
+            self.mirror_source.stop(signal.SIGKILL)
             super().__exit__(*error)
 
     def preload(self):
@@ -100,14 +123,23 @@ class Deployment(Cluster):
             raise Failure(f"{self[0].weir} does not load {library}, and would use ports that are not reserved: {probe.stderr}")
         firsts = [node.port for node in self.members] + [free_ports(2) for _ in range(NODES_MAX - len(self.members))]
         ports = [*(first + i for first in firsts for i in (0, 1)), self.database.port, self.webhook.server_port]
+        ports += [self.mirror_source.port, self.mirror_source.port + 1]
         variables |= {"FIXTURE_CLOCK": str(self.work / "clock"), "FIXTURE_PORTS": " ".join(map(str, ports))}
-        for node in self.members:
+        for node in [*self.members, self.mirror_source]:
             node.environment |= variables
             node.server_environment |= variables
 
     def set_clock(self, moment):
         """The wall clock of all nodes and commands continues from `moment`."""
         os.pwrite(self.clock.fileno(), struct.pack("q", int(moment.timestamp() - time.time()) + 1), 0)
+
+    def readers(self, subject):
+        """Functions that read further kinds of results."""
+        return {}
+
+    def expected_results(self):
+        """By round."""
+        return json.loads(lzma.decompress((self.folder / "expected.json.xz").read_bytes()))
 
     def messages(self):
         mails = [f"{mail['To']} {mail['Subject']}" for mail in self.mail.messages]

@@ -45,13 +45,15 @@ def integer(stream, size):
     return int.from_bytes(stream.read(size), "little", signed=True)
 
 
-def column_values(data, metadata):
+def column_values(data, metadata, is_required):
     kind, count, offset = metadata[1], metadata[5], metadata[9]
     stream = io.BytesIO(data[offset:])
     header = thrift(stream)
     page = io.BytesIO(decompress(stream.read(header[3]), header[2]))
-    levels = io.BytesIO(page.read(integer(page, 4)))
-    is_bit_packed, bits = varint(levels) & 1, int.from_bytes(levels.read(), "little")
+    is_bit_packed, bits = False, 1
+    if not is_required:
+        levels = io.BytesIO(page.read(integer(page, 4)))
+        is_bit_packed, bits = varint(levels) & 1, int.from_bytes(levels.read(), "little")
     for row in range(count):
         if not bits >> (row if is_bit_packed else 0) & 1:
             yield None
@@ -60,25 +62,38 @@ def column_values(data, metadata):
 
 
 def parquet_rows(data):
+    """Each row is a dict by column name."""
     footer = thrift(io.BytesIO(data[-8 - int.from_bytes(data[-8:-4], "little") :]))
+    fields = footer[2][1:]
     for row_group in footer[4]:
-        yield from zip(*(column_values(data, chunk[3]) for chunk in row_group[1]), strict=True)
+        columns = (column_values(data, chunk[3], field[3] == 0) for field, chunk in zip(fields, row_group[1], strict=True))
+        for values in zip(*columns, strict=True):
+            yield {field[4].decode(): value for field, value in zip(fields, values, strict=True)}
 
 
 def lake_rows(work, name):
-    """The rows (id, n) of a table. A log of changes is reduced to its current rows."""
+    """The rows of a table, with the columns of their files. A log of changes by `id` is reduced to its current rows."""
 
-    def referenced(data, suffix):
-        return [(work / path).read_bytes() for path in re.findall(rf"{STORED_PREFIX}([\w/-]+\.{suffix})", data.decode("latin1"))]
+    def content(url):
+        return (work / url.removeprefix(STORED_PREFIX)).read_bytes()
+
+    def referenced(url, suffix):
+        return re.findall(rf"{STORED_PREFIX}[\w/-]+\.{suffix}", content(url).decode("latin1"))
 
     folder = work / "lake" / name / "metadata"
     table = json.loads((folder / f"v{int((folder / 'version-hint.text').read_text())}.metadata.json").read_text())
     (snapshot,) = (one for one in table["snapshots"] if one["snapshot-id"] == table["current-snapshot-id"])
-    manifests = referenced((work / snapshot["manifest-list"].removeprefix(STORED_PREFIX)).read_bytes(), "avro")
-    rows = [row for manifest in manifests for data in referenced(manifest, "parquet") for row in parquet_rows(data)]
-    if all(len(row) == 2 for row in rows):
-        return rows
-    rows.sort(key=lambda row: row[-1])
-    assert [row[-1] for row in rows] == list(range(1, len(rows) + 1)), f"_seq has gaps or duplicates: {rows}"
-    latest = {id_: (n, operation) for id_, n, operation, _ in rows}
-    return [(id_, n) for id_, (n, operation) in latest.items() if operation != "delete"]
+    stored, deleted = [], set()
+    for manifest in referenced(snapshot["manifest-list"], "avro"):
+        found = [(url, i, row) for url in referenced(manifest, "parquet") for i, row in enumerate(parquet_rows(content(url)))]
+        positions = {(row["file_path"], row["pos"]) for _, _, row in found if "file_path" in row}
+        deleted |= positions
+        if not positions:  # a manifest of position deletes can also name their data files
+            stored += found
+    rows = [row for url, i, row in stored if (url, i) not in deleted]
+    if not any("_op" in row for row in rows):
+        return [list(row.values()) for row in rows]
+    rows.sort(key=lambda row: row["_seq"])
+    assert [row["_seq"] for row in rows] == list(range(1, len(rows) + 1)), f"_seq has gaps or duplicates: {rows}"
+    latest = {row["id"]: row for row in rows}
+    return [list(row.values())[:-2] for row in latest.values() if row["_op"] != "delete"]

@@ -14,7 +14,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { kFirstPort = 19000, kPortCount = 8, kUnconfiguredStatus = 97 };
+enum { kFirstPort = 19000, kPortCount = 10, kUnconfiguredStatus = 97 };
 static const char kLake[] = "/proc/self/cwd/lake";
 
 static const volatile int64_t* clock_shift;

@@ -5,17 +5,6 @@ import json
 from released.common.lake_table import lake_rows
 from support.waiting import Failure, eventually
 
-QUERIES = {
-    "index": "SELECT id FROM latest WHERE k = 1",
-    "comments": "SELECT description FROM pg_description WHERE objoid = 'items'::regclass",
-    # After a restart, a view with a ttl on its keys may count too many late rows (docs/sql-streaming.md).
-    "issues": "SELECT name, skipped_records, late_rows, failed_rows FROM weir.views"
-    " WHERE skipped_records + late_rows + failed_rows > 0 AND name NOT IN ('expiring_groups', 'expiring_top')",
-    "stopped": "SELECT name FROM weir.views WHERE state IN ('paused', 'stopped')",
-    "spilled": "SELECT name FROM weir.views WHERE spilled_bytes > 0",
-    "connectors": "SELECT name, state FROM weir.connectors",
-}
-
 
 def fields(entries, *names):
     return [[entry.get(name) for name in names] for entry in entries]
@@ -26,7 +15,7 @@ def read(deployment, name):
     kind, _, subject = name.partition(" ")
     readers = {
         "rows": lambda: node.rows(subject),
-        "query": lambda: node.sql(QUERIES[subject])["rows"],
+        "query": lambda: node.sql(deployment.queries[subject])["rows"],
         "topic": lambda: node.sink_rows(subject),
         "postgres": lambda: deployment.database.query(f"SELECT * FROM mart.{subject}"),
         "lake": lambda: lake_rows(deployment.work, subject),
@@ -35,7 +24,7 @@ def read(deployment, name):
         "objects": lambda: fields(node.objects().values(), "name", "kind", "unit"),
         "dashboard": lambda: fields(node.request(f"/api/dashboards/{subject}")["panels"], "kind", "title", "sql"),
         "schemas": lambda: fields(node.request("/registry/schemas"), "subject", "version", "id", "schema", "references"),
-    }
+    } | deployment.readers(subject)
     return sorted(one if isinstance(one, str) else json.dumps(one, ensure_ascii=False) for one in readers[kind]())
 
 
