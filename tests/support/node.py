@@ -40,6 +40,7 @@ class Node(Server):
     """
 
     default_overrides = (*NO_RETENTION, NO_COMPACTION)
+    command_timeout_seconds = None
 
     def __init__(self, weir, work, overrides=(), environment=None, mail=None):
         """Does not start the node. weir=None means $WEIR. Each override is "option=value". `mail` is a shared MailServer."""
@@ -122,7 +123,12 @@ class Node(Server):
     def run(self, *words):
         address = ["--url", self.url] if words[0] == "sql" else ["--bootstrap-server", self.bootstrap]
         done = subprocess.run(
-            [self.weir, *words, *address], stdin=subprocess.DEVNULL, capture_output=True, text=True, env=self.environment
+            [self.weir, *words, *address],
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            env=self.environment,
+            timeout=self.command_timeout_seconds,
         )
         if done.returncode != 0:
             raise Failure(f"weir {' '.join(map(str, words))}: {done.stderr.strip()}")

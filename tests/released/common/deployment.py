@@ -15,7 +15,7 @@ from pathlib import Path
 from support.cluster import Cluster, ClusterNode, Member
 from support.node import NO_COMPACTION, temporary_directory
 from support.ports import free_ports
-from support.waiting import Failure
+from support.waiting import WAIT_SECONDS, Failure
 
 # The client and controller ports of three nodes, PostgreSQL, the webhook receiver, and the two ports of the source of a mirror.
 FIRST_STORED_PORT = 19000
@@ -45,6 +45,8 @@ class WebhookSession(http.server.BaseHTTPRequestHandler):
 
 
 class RelocatedMember(Member):
+    command_timeout_seconds = WAIT_SECONDS  # `weir consume` waits forever for a tiered object that cannot be read
+
     def __init__(self, deployment, name):
         super().__init__(deployment, name)
         self.popen_options["cwd"] = deployment.work
