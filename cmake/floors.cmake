@@ -20,6 +20,14 @@ function(weir_add_module module floors)
   list(FILTER fuzzers INCLUDE REGEX "_fuzz\\.cc$")
   list(FILTER benches INCLUDE REGEX "_bench\\.cc$")
 
+  set(modules ${module})
+  foreach(floor ${floors})
+    get_property(below GLOBAL PROPERTY WEIR_MODULES_OF_${floor})
+    list(APPEND modules ${below})
+  endforeach()
+  list(REMOVE_DUPLICATES modules)
+  set_property(GLOBAL PROPERTY WEIR_MODULES_OF_${module} ${modules})
+
   list(TRANSFORM floors PREPEND weir_)
   list(APPEND sources ${WEIR_GENERATED_${module}})
   if(sources)
@@ -38,7 +46,8 @@ function(weir_add_module module floors)
 
   if(tests)
     weir_add_test_program(weir_${module}_test ${tests})
-    target_link_libraries(weir_${module}_test PRIVATE weir_${module} ${WEIR_TEST_LIBRARIES_${module}} weir_test_paths
+    weir_link_module(weir_${module}_test ${module})
+    target_link_libraries(weir_${module}_test PRIVATE ${WEIR_TEST_LIBRARIES_${module}} weir_test_paths
       GTest::gmock GTest::gtest_main Threads::Threads)
     weir_add_test(${module} quick unit COMMAND weir_${module}_test ${WEIR_TEST_ARGUMENTS_${module}})
   endif()

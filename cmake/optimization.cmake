@@ -77,10 +77,16 @@ function(weir_split_by_level module sources_name)
   set(${sources_name} ${remaining} $<TARGET_OBJECTS:${target}> PARENT_SCOPE)
 endfunction()
 
-# The linker keeps the first copy of each inline function and template instance, so the fastest copies must come first.
-function(weir_link_optimized_first program)
+# Links the program with a module and its dependencies. The linker keeps the first copy of each inline function and template
+# instance, so the fastest copies must come first. Otherwise the libraries would call the unoptimized copies of a test.
+function(weir_link_module program module)
   get_property(profiled GLOBAL PROPERTY WEIR_OBJECTS_PROFILED)
   get_property(fast GLOBAL PROPERTY WEIR_OBJECTS-O2)
   get_property(small GLOBAL PROPERTY WEIR_OBJECTS-Oz)
-  target_sources(${program} PRIVATE ${profiled} ${fast} ${small})
+  get_property(modules GLOBAL PROPERTY WEIR_MODULES_OF_${module})
+  list(JOIN modules | modules)
+  set(objects ${profiled} ${fast} ${small})
+  list(FILTER objects INCLUDE REGEX ":weir_(${modules})(_optimized)?>$")
+  target_sources(${program} PRIVATE ${objects})
+  target_link_libraries(${program} PRIVATE weir_${module})
 endfunction()

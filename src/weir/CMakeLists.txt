@@ -84,8 +84,7 @@ set_source_files_properties(node/version.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSIO
 file(GLOB WEIR_MAIN CONFIGURE_DEPENDS cli/main.cc)
 if(WEIR_MAIN)
   add_executable(weir ${WEIR_MAIN})
-  target_link_libraries(weir PRIVATE weir_cli)
-  weir_link_optimized_first(weir)
+  weir_link_module(weir cli)
   weir_add_training(weir)
   # Dropping unused code and grouping the static initializers reduces the pages that a start touches.
   target_link_options(weir PRIVATE LINKER:--gc-sections $<$<BOOL:${LLD}>:LINKER:-z,keep-text-section-prefix>)

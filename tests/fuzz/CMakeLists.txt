@@ -12,7 +12,7 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/fuzzers.inc CONTENT "${rows}" 
 add_executable(weir_fuzz_replay replay.cc ${fuzzers})
 target_compile_options(weir_fuzz_replay PRIVATE -O0)
 target_include_directories(weir_fuzz_replay PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(weir_fuzz_replay PRIVATE weir_node)
+weir_link_module(weir_fuzz_replay node)
 if(WEIR_FUZZ)  # the modules are built for libFuzzer there; only packing and unpacking are wanted
   target_link_options(weir_fuzz_replay PRIVATE -fsanitize=fuzzer-no-link)
 else()

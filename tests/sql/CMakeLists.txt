@@ -1,8 +1,8 @@
 # Comparisons with a real PostgreSQL 15, which each test starts for itself. Without PostgreSQL they fail.
 weir_add_test_program(weir_evaluate evaluate.cc)
-target_link_libraries(weir_evaluate PRIVATE weir_columnar)
+weir_link_module(weir_evaluate columnar)
 weir_add_test_program(weir_answer answer.cc)
-target_link_libraries(weir_answer PRIVATE weir_engine)
+weir_link_module(weir_answer engine)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 weir_add_test(sql_differences ci sql SLOTS 3 COMMAND ${here}/run $<TARGET_FILE:weir_evaluate>)
 weir_add_test(sql_scripts_compare ci sql SLOTS 3 COMMAND ${here}/compare)

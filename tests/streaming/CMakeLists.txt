@@ -1,7 +1,7 @@
 # Incremental views: scripts in one process, and Python tests of the real program. See README.md.
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 weir_add_test_program(weir_replay ${sources})
-target_link_libraries(weir_replay PRIVATE weir_sql)
+weir_link_module(weir_replay sql)
 
 file(GLOB scripts CONFIGURE_DEPENDS scripts/*.test)
 weir_add_test(streaming_scripts quick streaming COMMAND weir_replay ${scripts})
