@@ -4,6 +4,7 @@
 #include "weir/backup/existing_topics.h"
 #include "weir/backup/run.h"
 #include "weir/backup/verify.h"
+#include "weir/base/rounds_test.h"
 #include "weir/client/consumer.h"
 #include "weir/client/producer.h"
 #include "weir/node/node_run_test.h"
@@ -161,7 +162,7 @@ TEST(BackupSim, restores_over_broken_connections) {
 // Property: a restore of whose batches some are refused for a moment brings back every record, once and in order. Fails when a
 // batch is stored behind one that was refused.
 TEST(BackupSim, restores_while_batches_are_refused) {
-  for (uint64_t seed = 1; seed <= 20; ++seed) {
+  for (uint64_t seed = 1; seed <= rounds(20); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
     BackupWorld one(seed);
     ASSERT_TRUE(one.begin()) << one.run.why();

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/rounds_test.h"
 #include "weir/raft/quorum_model_test.h"
 
 namespace weir::raft {
@@ -176,15 +177,16 @@ int seed_that_finds(PlantedBugs planted) {
 TEST(QuorumSchedules, preserve_committed_records) {
   size_t leaders = 0;
   size_t committed = 0;
-  for (int seed = 1; seed <= kSeeds; ++seed) {
-    Schedule schedule(static_cast<uint64_t>(seed), {});
+  const uint64_t seeds = rounds(kSeeds);
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    Schedule schedule(seed, {});
     ASSERT_EQ(schedule.run(), "") << "seed " << seed;
     leaders += schedule.model().checker().leaders();
     committed += schedule.model().checker().committed_batches();
   }
   // The schedules are useful only if they contain many elections and commits.
-  EXPECT_GT(leaders, 4u * kSeeds);
-  EXPECT_GT(committed, 50u * kSeeds);
+  EXPECT_GT(leaders, 4 * seeds);
+  EXPECT_GT(committed, 50 * seeds);
 }
 
 // Property: the schedules detect the removal of each of these rules. Fails if 500 seeds miss one. quorum_rules_test.cc covers the
