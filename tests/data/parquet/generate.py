@@ -1,4 +1,4 @@
-"""Writes the files of this folder for src/weir/lake/parquet/parquet_reader_test.cc, with pyarrow and Apache Iceberg's Java library.
+"""Writes this folder's files for src/weir/lake/parquet/parquet_reader_test.cc, with pyarrow and Apache Iceberg's Java library.
 
 PYTHONPATH=tests python3 tests/data/parquet/generate.py
 """
