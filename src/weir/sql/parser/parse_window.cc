@@ -22,7 +22,7 @@ Result<std::optional<int64_t>> parse_frame_bound(TokenStream& in, bool is_begin)
   const auto rows = parse_integer<int64_t>(in.peek().text);
   if (in.peek().kind != TokenKind::kNumber || !rows) return in.unexpected("UNBOUNDED, CURRENT ROW or a number of rows");
   in.take();
-  if (in.take_words("following")) return std::optional(*rows);
+  if (in.take_words("following")) return rows;
   if (!in.take_words("preceding")) return in.unexpected("PRECEDING or FOLLOWING");
   return std::optional(-*rows);
 }
