@@ -36,6 +36,12 @@ std::optional<int64_t> parse_cut_integer(std::string_view text, int64_t min = 0)
   return parse_integer<int64_t>(text, {.min = min, .max = kCutIntegerMax});
 }
 
+std::string packed_warnings(const TableCut& table) {
+  std::string text = table.warning;
+  for (const VersionWarning& one : table.version_warnings) text += kVersionWarningMark + one.columns.text + ' ' + one.text;
+  return text;
+}
+
 std::optional<TableCut> parse_table_cut(std::string_view text) {
   TableCut table;
   table.topic = take_cut_part(text, ' ');
@@ -96,19 +102,13 @@ bool TableCut::is_complete(const columnar::Field& column) const {
   return has_all_rows && (complete_columns.contains(column) || is_among(source_schema({})->fields, column));
 }
 
-std::string TableCut::warnings_text() const {
-  std::string text = warning;
-  for (const VersionWarning& one : version_warnings) text += kVersionWarningMark + one.columns.text + ' ' + one.text;
-  return text;
-}
-
 std::string cut_text(const Cut& cut) {
   std::string text = fmt::format("{} {} {}", cut.number, cut.marked, cut.time);
   for (const TableCut& table : cut.tables) {
     text += fmt::format(";{} {} ", table.topic, table.topic_id);
     for (size_t i = 0; i < table.ends.size(); ++i) text += fmt::format("{}{}", i == 0 ? "" : ",", table.ends[i].value());
     text += fmt::format(" {:d} {} {}", table.has_all_rows, table.complete_columns.text,
-                        codec::percent_encoded(table.warnings_text()));
+                        codec::percent_encoded(packed_warnings(table)));
   }
   return text;
 }

@@ -48,8 +48,6 @@ struct TableCut {
 
   // Whether every row has its value of this column, in this type. The hidden columns of a source are complete with the rows.
   bool is_complete(const columnar::Field& column) const;
-  // All of its warnings, as a checkpoint has them.
-  std::string warnings_text() const;
   friend bool operator==(const TableCut&, const TableCut&) = default;
 };
 

@@ -63,8 +63,8 @@ std::optional<InputWarning> CutTracker::obstacle_in(const Cut& cut) const {
     for (const TopicSubscription::Source& source : context_.feed.decodings(table.topic)) {
       const SourceDefinition& definition = *source.definition;
       if (definition.checkpoint_topic.empty()) continue;
-      if (found != nullptr && !found->has_all_rows && !found->warnings_text().empty())
-        return InputWarning{"depends on a table that has stopped", found->warnings_text()};
+      if (found != nullptr && !found->has_all_rows && !found->warning.empty())
+        return InputWarning{"depends on a table that has stopped", found->warning};
       if (found == nullptr || !found->has_all_rows)
         return InputWarning{"depends on a table whose snapshot is not complete", definition.name};
       for (const size_t column : source.columns) {
