@@ -1,6 +1,7 @@
 // Accessibility, page weight and the content security policy.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { check_page } from './check_page.mjs';
 import { text, texts, until } from './fixture.mjs';
 import { open_shop } from './shop.mjs';
@@ -13,6 +14,20 @@ const kPages = {
   'shop-sql': '/sql#SELECT%20*%20FROM%20views_per_user',
   'shop-dashboard': '/dashboards/shop',
   'shop-alerts': '/alerts',
+};
+
+const kBusyPage = 1000; // ms; longer than a shortcut may take
+
+// Presses "g" and the letter of a page in quick succession, however slow the machine is. The page gets the letter `delay` ms later.
+const go_to = async (page, letter, delay = 0) => {
+  const wire = await page.createCDPSession();
+  const timestamp = Date.now() / 1000;
+  const press = async (key) => {
+    for (const type of ['keyDown', 'keyUp']) await wire.send('Input.dispatchKeyEvent', { type, key, timestamp });
+  };
+  await press('g');
+  await sleep(delay);
+  await press(letter);
 };
 
 describe('access', () => {
@@ -51,10 +66,10 @@ describe('access', () => {
     assert.doesNotMatch(policy, /unsafe|\*|https?:/);
   });
 
-  // Fails if a page requires a mouse, or the focus is not visible.
+  // Fails if a page requires a mouse, a busy page loses a shortcut, or the focus is not visible.
   test('works with the keyboard alone', async () => {
     const page = await fixture.page('/overview');
-    await page.keyboard.type('ga');
+    await go_to(page, 'a', kBusyPage);
     await until(
       page,
       () => location.pathname === '/alerts' && document.querySelector('.duo [aria-current]'),
@@ -80,7 +95,7 @@ describe('access', () => {
       'it is shown',
       `Why user_id ${row.user_id}`,
     );
-    await page.keyboard.type('gd');
+    await go_to(page, 'd');
     await until(page, () => document.querySelector('.dashboards a'), 'g d opens the dashboards');
     await page.focus('.dashboards a');
     await page.keyboard.press('Enter');

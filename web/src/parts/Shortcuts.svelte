@@ -12,7 +12,7 @@
 
   let dialog: HTMLDialogElement;
   let single = $state(stored(kSingle) !== 'off');
-  let prefix = 0;
+  let prefix = -Infinity; // when "g" was pressed; a busy page handles a key much later than that
 
   export const show = () => dialog.showModal();
 
@@ -30,12 +30,12 @@
       (event.target as Element).closest('input,textarea,select,dialog,.ed')
     )
       return;
-    if (Date.now() - prefix < kPrefix) {
-      prefix = 0;
+    if (event.timeStamp - prefix < kPrefix) {
+      prefix = -Infinity;
       const page = pages.find(({ key }) => key === event.key);
       if (page) return route.go('/' + page.name);
     }
-    if (event.key === 'g') prefix = Date.now();
+    if (event.key === 'g') prefix = event.timeStamp;
     else if (event.key === 'p') {
       live.pause(!live.paused);
       announcer.text = live.paused ? 'Live updates paused' : 'Live updates resumed';
