@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { check_page, click, in_editor, shows } from './check_page.mjs';
-import { until } from './fixture.mjs';
+import { element, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 import { eventually } from './waiting.mjs';
 
@@ -67,10 +67,12 @@ describe('faults', () => {
       ['/dashboards?edit', open_panel],
     ]) {
       for (const arrives of [true, false]) {
-        const page = await fixture.page(path);
-        await page.setRequestInterception(true);
+        const page = await fixture.tab();
         let download;
         page.on('request', (request) => (/\/editor-[^/]*\.js$/.test(request.url()) ? (download = request) : request.continue()));
+        await page.setRequestInterception(true); // before the first request, because one that is under way could be lost
+        await page.goto(fixture.url + path);
+        await element(page, 'main .say');
         await show_editor(page);
         await eventually(() => download, 'the editor is requested');
         await download[arrives ? 'continue' : 'abort']();

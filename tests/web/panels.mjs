@@ -3,11 +3,14 @@ import { element, until } from './fixture.mjs';
 
 export const panel = (title) => `.panel:has(h2[title="${title}"])`;
 
-// Waits until the text of a panel matches.
+// Waits until the text of a panel matches. It omits the warning about a slow query, which any panel can have on a busy machine.
 export const panel_shows = (page, title, pattern) =>
   until(
     page,
-    (selector, source) => new RegExp(source).test(document.querySelector(selector).innerText.replace(/\s+/g, ' ')),
+    (selector, source) => {
+      const text = document.querySelector(selector).innerText.replace(/updated only every .*?(materialized view|its time)/, '');
+      return new RegExp(source).test(text.replace(/\s+/g, ' '));
+    },
     `${title} shows ${pattern}`,
     panel(title),
     pattern.source,
