@@ -95,12 +95,15 @@ class AlertFailoverTest(ClusterTest):
         subjects = (int(mail["Subject"]) for mail in list(self.mail.messages) if recipient in mail["To"])
         return collections.Counter(n for n in subjects if n in self.burst)
 
+    def wait_for_webhooks(self):
+        self.eventually(lambda: {body["row"]["n"] for body in self.receiver.bodies()}, set(range(self.fired)))
+
     def settle(self):
         """Waits for the outcomes of the burst, checks what holds after any fault, and returns the rows that are unknown."""
         self.expect(lambda: sum(state in ("sent", "unknown") for state in self.states().values()), BURST)
         unknown = {n for n, state in retry(self.states).items() if state == "unknown"}
         self.eventually(lambda: set(self.received("resend")), set(self.burst))
-        self.eventually(lambda: {body["row"]["n"] for body in self.receiver.bodies()}, set(range(self.fired)))
+        self.wait_for_webhooks()
         self.assertLessEqual(max(self.received("skip").values()), 1)
         self.assertEqual(set(self.received("skip")) | unknown, set(self.burst))
         self.assertLessEqual(len(unknown) + self.received("resend").total() - BURST, IN_DOUBT_MAX)
@@ -122,7 +125,7 @@ class AlertFailoverTest(ClusterTest):
         logged = len(owner.log)
         released = self.fire_and_hold("stored", IN_DOUBT_MAX)
         # E-mails that await their responses delay neither each other, nor the webhooks, nor the flushes that precede those.
-        self.eventually(lambda: {body["row"]["n"] for body in self.receiver.bodies()}, set(range(self.fired)))
+        self.wait_for_webhooks()
         self.assertNotIn("the mail server is unavailable", owner.log[logged:])
         retry(lambda: self.received("skip") and self.received("resend"))
         owner.kill()
@@ -154,6 +157,7 @@ class AlertFailoverTest(ClusterTest):
 
         self.cluster.wait_for_replicas()
         released = self.fire_and_hold("recipient", IN_DOUBT_MAX)
+        self.wait_for_webhooks()  # a pause between the check of ownership and the write would repeat one
         stale = self.cluster.owner("ordered")
         stale.pause()
         lease_end = time.monotonic() + OWNERSHIP_LEASE_SECONDS  # the takeover can be faster
