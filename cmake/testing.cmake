@@ -92,13 +92,14 @@ function(weir_add_python_tests prefix tier suite)
 endfunction()
 
 # weir_add_test_program(<target> <source>...)
-# Optimizing test code takes longer than it saves; the libraries under test keep their levels. Under sanitizers, unoptimized tests
-# run too slowly.
+# Optimizing test code takes longer than it saves; the libraries under test keep their levels. The reports of sanitizers need the
+# line tables.
 function(weir_add_test_program target)
   add_executable(${target} ${ARGN})
   weir_compile_in_batches(${target})
+  target_compile_options(${target} PRIVATE -O0)
   if(NOT WEIR_SANITIZE)
-    target_compile_options(${target} PRIVATE -O0 -g0)
+    target_compile_options(${target} PRIVATE -g0)
   endif()
 endfunction()
 
