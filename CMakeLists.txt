@@ -37,8 +37,9 @@ endif()
 if(WEIR_PLANTED_BUG)
   add_compile_definitions(WEIR_PLANTED_${WEIR_PLANTED_BUG})
 endif()
+# The compiler appends its CPU time to a file, which tools/dev/compile_times.py sums by module.
+set(CMAKE_CXX_COMPILER_LAUNCHER env CC_PRINT_PROC_STAT=1 CC_PRINT_PROC_STAT_FILE=${CMAKE_BINARY_DIR}/compile-times.csv)
 # With jemalloc and huge pages, the compiler takes less time.
-set(CMAKE_CXX_COMPILER_LAUNCHER env)
 find_library(JEMALLOC_SHARED NAMES libjemalloc.so.2 HINTS /usr/lib/${CMAKE_HOST_SYSTEM_PROCESSOR}-linux-gnu NO_CMAKE_FIND_ROOT_PATH)
 if(JEMALLOC_SHARED)
   list(APPEND CMAKE_CXX_COMPILER_LAUNCHER LD_PRELOAD=${JEMALLOC_SHARED} MALLOC_CONF=thp:always,metadata_thp:always)
