@@ -110,6 +110,7 @@ def power_cut_of_changes(context):
             thread.start()
         wanted = len(made) + chance.randint(30, 130)
         eventually(lambda wanted=wanted: len(made) >= wanted, what="topics are created")
+        broker.process.kill()  # first, because ext4 can report success for a sync that the cut interrupts
         disk.cut_power()
         broker.kill()
         for thread in threads:

@@ -46,6 +46,7 @@ class SmallDisk(NumberedTest):
                 producer.produce(TOPIC, value_of(number, RECORD_BYTES), on_delivery=lambda error, _: errors.append(error))
             goal = first + draw.randrange(RECORDS_PER_ROUND)
             eventually(lambda goal=goal: producer.poll(0) >= 0 and len(errors) > goal, what="acknowledgements")
+            node.process.kill()  # first, because ext4 can report success for a sync that the cut interrupts
             for disk in draw.sample(disks, 2):
                 disk.cut_power()
             node.stop(signal.SIGKILL)
