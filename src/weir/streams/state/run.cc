@@ -9,6 +9,7 @@
 #include "weir/base/varint.h"
 #include "weir/streams/state/key_hash.h"
 #include "weir/streams/state/key_node.h"
+#include "weir/streams/state/table_entry.h"
 
 namespace weir::streams {
 namespace {
@@ -16,8 +17,14 @@ namespace {
 constexpr size_t kRunWriteBytes = size_t{256} << 10;
 constexpr size_t kBlockTrailerBytes = sizeof(uint16_t) + sizeof(uint32_t);
 constexpr size_t kHashedBlocksNear = 48;
+// The index keeps this much of the run's first key, and this much of the rest of each separator.
+constexpr size_t kRunFirstKeyBytesMax = 4096;
+constexpr size_t kRunSeparatorBytesMax = 64;
+// Each block has an entry in the index, so a block of long rows grows until it has this many rows or bytes.
+constexpr size_t kLongBlockRows = 8;
+constexpr size_t kLongBlockBytes = 4 * Run::kBlockBytes;
 // Blocks that hold a very long row are not cached.
-constexpr size_t kCachedBlockBytesMax = 4 * Run::kBlockBytes;
+constexpr size_t kCachedBlockBytesMax = 2 * kLongBlockBytes;
 
 template <typename Integer>
 void append_to_block(std::string& bytes, Integer value) {
@@ -67,13 +74,23 @@ Run::Run(RunOrder order, std::shared_ptr<SpillSpace> space, size_t rows_max)
       filter_(order == RunOrder::kByHash ? rows_max : 0),
       unwritten_(std::make_unique<Unwritten>()) {}
 
+void Run::begin_block(const RunKey& at) {
+  const Unwritten& out = *unwritten_;
+  if (rows_ == 0 && order_ == RunOrder::kByKey) first_key_ = at.key.substr(0, kRunFirstKeyBytesMax);
+  const std::string_view separator = rows_ > 0 && at.number == out.last_number ? shortest_separator(out.last_key, at.key) : "";
+  const size_t shared = common_prefix_size(first_key_, separator);
+  separators_ += separator.substr(shared, kRunSeparatorBytesMax);
+  index_.push_back({.number = at.number,
+                    .position = file_.size() + out.block_begin,
+                    .separator_end = separators_.size(),
+                    .shared_bytes = shared,
+                    .is_truncated = separator.size() > shared + kRunSeparatorBytesMax});
+}
+
 Result<void> Run::add(const RunRow& row) {
   Unwritten& out = *unwritten_;
   const auto& [number, key] = row.at;
-  if (out.offsets.empty()) {
-    if (rows_ > 0 && number == out.last_number) separators_ += shortest_separator(out.last_key, key);
-    index_.push_back({number, file_.size() + out.block_begin, separators_.size()});
-  }
+  if (out.offsets.empty()) begin_block(row.at);
   out.offsets.push_back(static_cast<uint16_t>(out.bytes.size() - out.block_begin));
   std::array<std::byte, 2 * kVarlongBytesMax> sizes{};
   const std::byte* const end =
@@ -84,7 +101,8 @@ Result<void> Run::add(const RunRow& row) {
   if (order_ == RunOrder::kByHash) filter_.add(number);
   ++rows_;
   if (!row.row) ++tombstones_;
-  if (out.bytes.size() - out.block_begin + out.offsets.size() * sizeof(uint16_t) < kBlockBytes) return {};
+  const size_t block_bytes = out.bytes.size() - out.block_begin + out.offsets.size() * sizeof(uint16_t);
+  if (block_bytes < (out.offsets.size() < kLongBlockRows ? kLongBlockBytes : kBlockBytes)) return {};
   out.last_number = number;
   out.last_key = key;
   end_block();
@@ -116,11 +134,20 @@ Result<void> Run::finish() {
   return {};
 }
 
-size_t Run::blocks_up_to(const RunKey& at) const {
+bool Run::begins_at_or_below(const BlockStart& start, const RunKey& at, RunAccess access) const {
+  const std::string_view shared = std::string_view(first_key_).substr(0, start.shared_bytes);
+  if (!at.key.starts_with(shared)) return shared < at.key;
+  const auto block = static_cast<size_t>(&start - index_.data());
+  const size_t begin = block == 0 ? 0 : index_[block - 1].separator_end;
+  const std::string_view rest = std::string_view(separators_).substr(begin, start.separator_end - begin);
+  const std::string_view rest_of_key = at.key.substr(shared.size());
+  if (start.is_truncated && rest_of_key.starts_with(rest)) return read(block, access)->row(0).at <= at;
+  return rest <= rest_of_key;
+}
+
+size_t Run::blocks_up_to(const RunKey& at, RunAccess access) const {
   const auto is_up_to = [&](const BlockStart& start) {
-    if (start.number != at.number) return start.number < at.number;
-    const size_t begin = &start == index_.data() ? 0 : (&start - 1)->separator_end;
-    return std::string_view(separators_).substr(begin, start.separator_end - begin) <= at.key;
+    return start.number != at.number ? start.number < at.number : begins_at_or_below(start, at, access);
   };
   std::span<const BlockStart> candidates = index_;
   if (order_ == RunOrder::kByHash && index_.size() > 4 * kHashedBlocksNear) {
@@ -154,8 +181,10 @@ std::shared_ptr<const Run::Block> Run::read(size_t block, RunAccess access) cons
 }
 
 size_t Run::memory_bytes() const {
-  const size_t cache_bytes = std::min<uint64_t>(file_.size(), kCachedBlocks * kBlockBytes);
-  return sizeof(Run) + filter_.bytes() + index_.size() * sizeof(BlockStart) + separators_.size() + cache_bytes;
+  const size_t block_bytes = std::min<uint64_t>(file_.size() / std::max<size_t>(index_.size(), 1), kCachedBlockBytesMax);
+  const size_t cache_bytes = std::min(index_.size(), kCachedBlocks) * block_bytes;
+  return sizeof(Run) + filter_.bytes() + index_.size() * sizeof(BlockStart) + first_key_.size() + separators_.size() +
+         cache_bytes;
 }
 
 }  // namespace weir::streams

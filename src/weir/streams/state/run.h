@@ -1,9 +1,11 @@
 // A run: an immutable, sorted file of spilled rows and tombstones, with its sparse index and its filter in memory. Private to
 // streams/state.
 //
-// Format: blocks of about kBlockBytes. It is not stored across restarts, so it may change freely. Integers are big-endian.
+// Format: blocks of at least kBlockBytes. It is not stored across restarts, so it may change freely. Integers are big-endian.
 //   block = row+ offset:uint16+ count:uint16 crc:uint32
 //   row   = key_size:varint (row_size+1:varint | 00) key row        ; 00: a tombstone
+//
+// The index takes a bounded amount of memory for each block, however long the keys are.
 //
 // Errors: reads throw SpillFailure.
 #pragma once
@@ -75,8 +77,8 @@ class Run {
   Result<void> finish();
 
   size_t blocks() const { return index_.size(); }
-  // The number of blocks that begin at or below `at`.
-  size_t blocks_up_to(const RunKey& at) const;
+  // The number of blocks that begin at or below `at`. It reads blocks only if the index has too little of their first keys.
+  size_t blocks_up_to(const RunKey& at, RunAccess access) const;
   std::shared_ptr<const Block> read(size_t block, RunAccess access) const;
   // Only a run by hash has keys in its filter.
   const BloomFilter& filter() const { return filter_; }
@@ -89,11 +91,14 @@ class Run {
 
  private:
   static constexpr size_t kCachedBlocks = 2;
-  // A block has the rows from its separator, a RunKey, up to that of the next block.
+  // A block has the rows from its separator, a RunKey, up to that of the next block. The key of the separator is a prefix of
+  // first_key_, followed by a part of separators_.
   struct BlockStart {
     uint64_t number;
     uint64_t position;
-    size_t separator_end;  // in separators_
+    uint64_t separator_end : 47;  // in separators_
+    uint64_t shared_bytes : 16;   // of first_key_
+    uint64_t is_truncated : 1;    // the separator is longer than those two parts
   };
   struct Unwritten {
     std::string bytes;  // complete blocks, then the rows of the open block
@@ -102,6 +107,8 @@ class Run {
     uint64_t last_number = 0;  // the last key of the previous block
     std::string last_key;
   };
+  void begin_block(const RunKey& at);
+  bool begins_at_or_below(const BlockStart& start, const RunKey& at, RunAccess access) const;
   void end_block();
   Result<void> write_blocks();
 
@@ -109,6 +116,7 @@ class Run {
   SpillFile file_;
   BloomFilter filter_;
   std::vector<BlockStart> index_;
+  std::string first_key_;  // its beginning, in a run by key
   std::string separators_;
   size_t rows_ = 0;
   size_t tombstones_ = 0;

@@ -11,7 +11,7 @@ RunCursor::RunCursor(std::span<const std::shared_ptr<Run>> runs, ScanDirection d
   inputs_.reserve(runs.size());
   for (size_t i = runs.size(); i > 0; --i) {
     const Run& run = *runs[i - 1];
-    const size_t blocks = at ? run.blocks_up_to(*at) : run.blocks();
+    const size_t blocks = at ? run.blocks_up_to(*at, access) : run.blocks();
     if (blocks == 0 && direction == ScanDirection::kDescending) continue;
     Input input{.run = &run, .block = run.read(std::max<size_t>(blocks, 1) - 1, access), .index = 0};
     input.index = at ? input.block->lower_bound(*at) : input.block->rows;

@@ -202,6 +202,39 @@ TEST(Spill, costs_are_bounded) {
   EXPECT_EQ(files.open, 0U);
 }
 
+// Property: a sorted table with long keys takes a small share of their size in memory, and a scan starts at the right row. Fails
+// if the index keeps whole separators, or decides by a part of one.
+TEST(Spill, long_keys_leave_memory) {
+  constexpr size_t kRows = 600;
+  for (const size_t rows_per_prefix : {kRows, size_t{40}, size_t{3}}) {
+    for (const size_t prefix_bytes : {1000, 6000}) {
+      SCOPED_TRACE(fmt::format("{} rows for each prefix of {} bytes", rows_per_prefix, prefix_bytes));
+      const auto key_of = [&](size_t row) {
+        return numbered_key(row / rows_per_prefix) + std::string(prefix_bytes, 'p') + numbered_key(row);
+      };
+      ObservedFiles files;
+      Spiller spiller(files.options());
+      Table table("t", Table::Order::kSorted);
+      for (size_t i = 0; i < kRows; ++i) table.put(key_of(i), std::to_string(i));
+      ASSERT_TRUE(spill_table(spiller, table));
+      EXPECT_LT(table.bytes(), Table("empty", Table::Order::kSorted).bytes() + kRows * prefix_bytes / 10);
+      std::string found;
+      const auto take = [&](std::string_view, std::string_view row) {
+        found = row;
+        return false;
+      };
+      for (size_t i = 1; i < kRows; ++i) {
+        table.scan(key_of(i), take);
+        ASSERT_EQ(found, std::to_string(i));
+        table.scan_back(key_of(i), take);
+        ASSERT_EQ(found, std::to_string(i - 1));
+        table.scan(key_of(i - 1) + "x", take);
+        ASSERT_EQ(found, std::to_string(i));
+      }
+    }
+  }
+}
+
 // Property: the rows that a queue has consumed are not read again by each scan, and their disk space is freed. Fails if scans
 // skip all tombstones one by one, which is quadratic.
 TEST(Spill, a_queue_does_not_reread_its_tombstones) {

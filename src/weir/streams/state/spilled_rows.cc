@@ -131,7 +131,7 @@ bool find_in_runs(const SpilledRows::Runs& by_hash, const RunKey& at, RunAccess 
   for (size_t i = by_hash.size(); i > 0; --i) {
     const Run& run = *by_hash[i - 1];
     if (!run.filter().may_contain(at.number)) continue;
-    const size_t blocks = run.blocks_up_to(at);
+    const size_t blocks = run.blocks_up_to(at, access);
     if (blocks == 0) continue;
     const std::shared_ptr<const Run::Block> block = run.read(blocks - 1, access);
     const size_t index = block->lower_bound(at);
