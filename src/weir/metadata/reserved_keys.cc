@@ -17,12 +17,15 @@ struct ReservedKey {
 
 // The first row that matches applies.
 constexpr ReservedKey kReservedKeys[] = {
-    {kRevokedLoginPrefix, {.is_known = true, .survives_replace = true, .is_hidden_cluster_wide = true}},
-    {kConsoleStatePrefix, {.is_known = true, .survives_replace = true, .is_hidden_cluster_wide = true}},
+    {kRevokedLoginPrefix,
+     {.is_known = true, .needs_cluster_action = true, .survives_replace = true, .is_hidden_cluster_wide = true}},
+    {kConsoleStatePrefix,
+     {.is_known = true, .needs_cluster_action = true, .survives_replace = true, .is_hidden_cluster_wide = true}},
     {kBalanceStatePrefix, {.is_known = true, .survives_replace = true, .is_hidden_on_broker = true, .shows_value = true}},
-    {kSavedValuePrefix, {.is_known = true}},
+    {kSavedValuePrefix, {.is_known = true, .survives_replace = true}},
     {kTierSaveErrorKey, {.is_known = true, .survives_replace = true, .shows_value = true}, /*is_prefix=*/false},
-    {kDeletedTopicPrefix, {.survives_replace = true, .is_hidden_cluster_wide = true, .shows_value = true}},
+    {kDeletedTopicPrefix,
+     {.needs_cluster_action = true, .survives_replace = true, .is_hidden_cluster_wide = true, .shows_value = true}},
     {kTierStatePrefix, {.survives_replace = true, .shows_value = true}},
     {kMirrorStatePrefix,
      {.is_known = true,

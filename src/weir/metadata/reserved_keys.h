@@ -9,6 +9,7 @@ namespace weir::metadata {
 struct KeyRules {
   bool is_known = false;                // passes check_dynamic_key(); no request can set any other reserved key
   bool needs_mirror_command = false;    // the AlterConfigs APIs can neither set nor delete it
+  bool needs_cluster_action = false;    // only nodes write it, so setting or deleting it requires CLUSTER_ACTION
   bool survives_replace = false;        // AlterConfigs, which replaces all options, keeps it
   bool is_hidden_cluster_wide = false;  // DescribeConfigs omits it from the defaults for all brokers
   bool is_hidden_on_broker = false;     // DescribeConfigs omits it from the options of one broker

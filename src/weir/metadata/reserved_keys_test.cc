@@ -30,11 +30,13 @@ std::string reserved_keys_with(bool KeyRules::* rule) {
   return names;
 }
 
-// Property: each rule holds for the same keys as in 0.4.0. Fails if a row changes, or a prefix hides a longer one.
-TEST(ReservedKeys, rules_are_those_of_the_release) {
+// Property: each rule holds for exactly these keys. Fails if a row changes, or a prefix hides a longer one.
+TEST(ReservedKeys, each_rule_has_its_keys) {
   EXPECT_EQ(reserved_keys_with(&KeyRules::is_known), "login console balance saved tier-error mirror");
   EXPECT_EQ(reserved_keys_with(&KeyRules::needs_mirror_command), "mirror");
-  EXPECT_EQ(reserved_keys_with(&KeyRules::survives_replace), "login console balance tier-error tier-deleted tier-other mirror");
+  EXPECT_EQ(reserved_keys_with(&KeyRules::survives_replace),
+            "login console balance saved tier-error tier-deleted tier-other mirror");
+  EXPECT_EQ(reserved_keys_with(&KeyRules::needs_cluster_action), "login console tier-deleted");
   EXPECT_EQ(reserved_keys_with(&KeyRules::is_hidden_cluster_wide), "login console tier-deleted mirror");
   EXPECT_EQ(reserved_keys_with(&KeyRules::is_hidden_on_broker), "balance");
   EXPECT_EQ(reserved_keys_with(&KeyRules::shows_value), "balance tier-error tier-deleted tier-other");

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "weir/metadata/reserved_keys.h"
 #include "weir/protocol/add_raft_voter.h"
 #include "weir/protocol/allocate_producer_ids.h"
 #include "weir/protocol/alter_client_quotas.h"
@@ -72,6 +73,17 @@ bool is_config_type(int8_t type) {
   return std::ranges::find(types, static_cast<metadata::ConfigResourceType>(type)) != types.end();
 }
 
+// Whether the request changes state that only nodes may write, such as the list of revoked logins.
+template <typename Resource>
+bool changes_node_state(const Resource& requested) {
+  if constexpr (requires { requested.configs; }) {
+    const auto is_node_state = [](const auto& config) { return metadata::reserved_key(config.name).needs_cluster_action; };
+    return requested.resource_type == static_cast<int8_t>(metadata::ConfigResourceType::kBroker) &&
+           std::ranges::any_of(requested.configs, is_node_state);
+  }
+  return false;
+}
+
 template <typename Resources, typename Results>
 void remove_denied_configs(const HandlerContext& context, Operation operation, Resources& resources, Results& results) {
   remove_denied(
@@ -81,6 +93,7 @@ void remove_denied_configs(const HandlerContext& context, Operation operation, R
           return context.may(operation == Operation::kAlterConfigs ? Operation::kAlter : Operation::kDescribe,
                              security::kCluster);
         if (is_mirror_resource(requested.resource_type)) return context.may(Operation::kClusterAction, security::kCluster);
+        if (changes_node_state(requested) && !context.may(Operation::kClusterAction, security::kCluster)) return false;
         return !is_config_type(requested.resource_type) ||
                context.may(operation, owner_of(requested.resource_type, requested.resource_name).resource);
       },
