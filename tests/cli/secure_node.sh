@@ -23,6 +23,14 @@ if start host.log --host "$name" --data-dir secure --override "weir.state.dir=ke
   says "acl list" 0 alice "orders*" -- "$weir" acl list "${owner[@]}"
   says "user add --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --expire-tokens "${owner[@]}"
   says "--end-tokens is an alias of --expire-tokens" 0 'username="carol"' -- "$weir" user add carol --end-tokens "${owner[@]}"
+  # A benchmark opens connections of its own, which must authenticate too.
+  "$weir" user add tester --read 'weir-bench*' --write 'weir-bench*' "${owner[@]}" >tester.properties 2>out || failed "a tester"
+  holds "the tester's topics" "$weir" acl allow tester all topic 'weir-bench*' "${owner[@]}"
+  holds "the tester's groups" "$weir" acl allow tester read group 'weir-bench*' "${owner[@]}"
+  tester=(--json --command-config tester.properties)
+  says "bench e2e with SASL" 0 '"lost":0' -- "$weir" bench e2e --count 100 --warm-up 0ms "${tester[@]}"
+  says "bench groups with SASL" 0 '"one joins"' -- "$weir" bench groups --members 2 --heartbeat 100ms "${tester[@]}"
+  says "bench connections with SASL" 0 '"alive_at_end":3' -- "$weir" bench connections 3 --hold 100ms "${tester[@]}"
   # shellcheck source=tests/cli/denied_resources.sh
   . "$here/denied_resources.sh"
   stop_node KILL

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "weir/bench/broker_watch.h"
+#include "weir/bench/own_connection.h"
 #include "weir/bench/summary.h"
 #include "weir/command/amounts.h"
 #include "weir/command/client_command.h"
@@ -67,7 +68,7 @@ Task<void> open_some(ClientContext* context, runtime::TaskGroup* loops, Opening*
   const runtime::Endpoint to = context->cluster.brokers().front().endpoint;
   while (!opening->error && !context->stop.stop_requested() && opening->begun < wanted) {
     ++opening->begun;
-    auto connection = co_await rpc::NetworkConnection::open(context->env, *loops, to, {.client_id = "weir-bench"}, context->patience());
+    auto connection = co_await open_own_connection(*context, *loops, to, context->patience());
     if (connection) opening->open.push_back(std::move(*connection));
     else if (!opening->error) opening->error = connection.error();
   }

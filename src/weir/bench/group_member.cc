@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/bench/own_connection.h"
 #include "weir/client/group/subscription.h"
 #include "weir/protocol/heartbeat.h"
 #include "weir/protocol/join_group.h"
@@ -25,7 +26,7 @@ std::unexpected<Error> refused(std::string_view what, ErrorCode code) { return f
 
 Task<Result<void>> BenchMember::open() {
   WEIR_CO_TRY(connection_,
-              co_await rpc::NetworkConnection::open(context_.env, loops_, coordinator_, {.client_id = "weir-bench"}, context_.patience()));
+              co_await open_own_connection(context_, loops_, coordinator_, context_.patience()));
   co_return Result<void>();
 }
 

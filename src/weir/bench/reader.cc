@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/bench/own_connection.h"
 #include "weir/bench/payload.h"
 #include "weir/record/batches.h"
 #include "weir/record/record.h"
@@ -19,7 +20,7 @@ Task<Result<void>> LoadReader::open() {
   const auto broker = std::ranges::find(brokers, broker_, &client::Broker::id);
   if (broker == brokers.end()) co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("broker {} is not known to the cluster", broker_));
   WEIR_CO_TRY(connection_,
-              co_await rpc::NetworkConnection::open(shared_.context.env, loops_, broker->endpoint, {.client_id = "weir-bench"}, shared_.context.patience()));
+              co_await open_own_connection(shared_.context, loops_, broker->endpoint, shared_.context.patience()));
   co_return Result<void>();
 }
 

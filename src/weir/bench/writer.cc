@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/bench/own_connection.h"
 #include "weir/client/partitioner.h"
 
 namespace weir::bench {
@@ -32,7 +33,7 @@ Task<Result<void>> LoadWriter::open() {
       if (broker == brokers.end()) co_return fail(ErrorCode::kLeaderNotAvailable, fmt::format("partition {} has no leader", partition.index));
       link = std::make_unique<Link>();
       link->broker = partition.leader;
-      WEIR_CO_TRY(link->connection, co_await rpc::NetworkConnection::open(shared_.context.env, loops_, broker->endpoint, {.client_id = "weir-bench"}, patience));
+      WEIR_CO_TRY(link->connection, co_await open_own_connection(shared_.context, loops_, broker->endpoint, patience));
     }
     lanes_.push_back({partition.index, link.get(), {}, false});
   }
