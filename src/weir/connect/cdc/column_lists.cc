@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/assert.h"
 #include "weir/base/is_among.h"
 #include "weir/base/sql_state.h"
 
@@ -139,6 +140,10 @@ Result<void> exclude_columns(const Settings& settings, const ListedTable& listed
   for (const std::string& name : included) {
     if (!listed.is_running && !is_among(names, name)) return unknown_listed_column("columns", {listed.relation, name});
     WEIR_CHECK(check_included_column(listed, table, name));
+  }
+  for (const NumberedColumn& column : known) {
+    const bool is_remembered = find_column(table.excluded, column.number) != nullptr;
+    WEIR_ASSERT(column.name.empty() || !is_excluded(column) || is_remembered, column.number);
   }
   return {};
 }
