@@ -38,12 +38,13 @@ def read(partition, count):
 def roundtrip():
     producer = KafkaProducer(**broker, acks="all", linger_ms=50, compression_type=None if codec == "none" else codec,
                              enable_idempotence=False)
-    for index in range(50):
-        producer.send(topic, f"value {index} ".encode() * 5, f"key {index}".encode(), headers=[("a", b"1"), ("b", b"2"), ("a", b"")],
-                      partition=0)
-    producer.send(topic, None, b"deleted", partition=0)
-    producer.send(topic, b"no key", None, partition=0)
+    headers = [("a", b"1"), ("b", b"2"), ("a", b"")]
+    pending = [producer.send(topic, f"value {index} ".encode() * 5, f"key {index}".encode(), headers=headers, partition=0)
+               for index in range(50)]
+    pending += [producer.send(topic, None, b"deleted", partition=0), producer.send(topic, b"no key", None, partition=0)]
     producer.flush()
+    for one in pending:
+        one.get()  # flush() does not report a rejected record, and read() would wait for it
     producer.close()
     rows, extra = read(0, 52)
     return {"rows": rows, **extra}
