@@ -5,6 +5,7 @@ import re
 import signal
 import subprocess
 
+from cases_groups import coordinator_ready
 from harness import HERE, PEER, ROOT, Skip, case, need_transactions
 
 LIST = os.path.join(HERE, "librdkafka_tests.txt")
@@ -107,6 +108,7 @@ def make(row):
     def body(t):
         if row.transactions:
             need_transactions(t)
+        coordinator_ready(t, "suite")  # some tests take NOT_COORDINATOR from a new broker for a failure
         code, text = run_suite(t, row)
         ran, _ = judge(row, code, text)
         t.note("ran", ran)
