@@ -28,8 +28,7 @@ ALREADY_TOLD |= dict.fromkeys(
 )
 ALREADY_TOLD |= dict.fromkeys(
     ("config.providers", "max.connections.per.ip.overrides", "sasl.enabled.mechanisms", "sasl.jaas.config")
-    + ("sasl.kerberos.kinit.cmd", "sasl.kerberos.min.time.before.relogin", "sasl.kerberos.principal.to.local.rules")
-    + ("sasl.kerberos.service.name", "sasl.kerberos.ticket.renew.jitter", "sasl.kerberos.ticket.renew.window.factor")
+    + ("sasl.kerberos.kinit.cmd", "sasl.kerberos.principal.to.local.rules", "sasl.kerberos.service.name")
     + ("sasl.login.refresh.buffer.seconds", "sasl.login.refresh.min.period.seconds", "sasl.login.refresh.window.factor")
     + ("sasl.login.refresh.window.jitter", "sasl.mechanism.inter.broker.protocol", "ssl.engine.factory.class")
     + ("ssl.keymanager.algorithm", "ssl.protocol", "ssl.provider", "ssl.secure.random.implementation")

@@ -70,6 +70,10 @@ constexpr std::string_view kOnlyTuning[] = {
     "share.coordinator.cached.buffer.max.bytes",
 };
 
+// Dynamic options that only say when to renew a Kerberos ticket, which a Weir broker never has.
+constexpr std::string_view kTicketTimers[] = {"sasl.kerberos.min.time.before.relogin", "sasl.kerberos.ticket.renew.jitter",
+                                              "sasl.kerberos.ticket.renew.window.factor"};
+
 // Tiered storage reads its options from the image, and not through TopicConfig.
 bool is_tier_option(const ConfigOption& option) {
   return option.name.contains("remote.") || option.name.contains("local.retention.") || option.name == "weir.tier.roll.ms";
@@ -103,6 +107,7 @@ ErrorCode audit_change(Cluster& cluster, const ConfigResource& resource, std::st
 // tunes performance. Fails if a row is dynamic although its code reads it at startup, or not at all.
 TEST(DynamicAudit, an_accepted_broker_option_is_applied) {
   std::set<std::string_view> unseen(std::begin(kReadFromTheImage), std::end(kReadFromTheImage));
+  unseen.insert(std::begin(kTicketTimers), std::end(kTicketTimers));
   for (const ConfigOption& option : options_of(ConfigScope::kBroker)) {
     for (const std::string broker : {"1", ""}) {
       Cluster cluster = audited_cluster();
@@ -113,7 +118,8 @@ TEST(DynamicAudit, an_accepted_broker_option_is_applied) {
       if (status_of(option.effect) == ConfigStatus::kRefused) {
         EXPECT_EQ(value, option.default_value) << option.name;
       } else if (status_of(option.effect) == ConfigStatus::kAccepted) {
-        EXPECT_TRUE(may_lack_effect(option) && is_harmless_to_ignore(option)) << option.name;
+        const bool is_ticket_timer = std::ranges::count(kTicketTimers, option.name) > 0;
+        EXPECT_TRUE(is_ticket_timer || (may_lack_effect(option) && is_harmless_to_ignore(option))) << option.name;
       } else if (!is_tier_option(option) && std::ranges::find(kReadFromTheImage, option.name) == std::end(kReadFromTheImage)) {
         EXPECT_FALSE(effective_topic_config(cluster.context().configs(), {}) == before) << option.name;
       }
