@@ -20,11 +20,13 @@ constexpr size_t kHashedBlocksNear = 48;
 // The index keeps this much of the run's first key, and this much of the rest of each separator.
 constexpr size_t kRunFirstKeyBytesMax = 4096;
 constexpr size_t kRunSeparatorBytesMax = 64;
-// Each block has an entry in the index, so a block of long rows grows until it has this many rows or bytes.
+// Each block has an entry in the index, so in a large run a block of long rows grows until it has this many rows or bytes. In a
+// small run, the cache of such blocks would cost more than the index.
+constexpr size_t kSmallRunBlocksMax = 512;
 constexpr size_t kLongBlockRows = 8;
 constexpr size_t kLongBlockBytes = 4 * Run::kBlockBytes;
 // Blocks that hold a very long row are not cached.
-constexpr size_t kCachedBlockBytesMax = 2 * kLongBlockBytes;
+constexpr size_t kCachedBlockBytesMax = kLongBlockBytes + Run::kBlockBytes;
 
 template <typename Integer>
 void append_to_block(std::string& bytes, Integer value) {
@@ -102,7 +104,8 @@ Result<void> Run::add(const RunRow& row) {
   ++rows_;
   if (!row.row) ++tombstones_;
   const size_t block_bytes = out.bytes.size() - out.block_begin + out.offsets.size() * sizeof(uint16_t);
-  if (block_bytes < (out.offsets.size() < kLongBlockRows ? kLongBlockBytes : kBlockBytes)) return {};
+  const bool grows = index_.size() > kSmallRunBlocksMax && out.offsets.size() < kLongBlockRows;
+  if (block_bytes < (grows ? kLongBlockBytes : kBlockBytes)) return {};
   out.last_number = number;
   out.last_key = key;
   end_block();
@@ -181,8 +184,8 @@ std::shared_ptr<const Run::Block> Run::read(size_t block, RunAccess access) cons
 }
 
 size_t Run::memory_bytes() const {
-  const size_t block_bytes = std::min<uint64_t>(file_.size() / std::max<size_t>(index_.size(), 1), kCachedBlockBytesMax);
-  const size_t cache_bytes = std::min(index_.size(), kCachedBlocks) * block_bytes;
+  const size_t block_bytes = index_.size() > kSmallRunBlocksMax ? kLongBlockBytes : kBlockBytes;
+  const size_t cache_bytes = std::min<uint64_t>(file_.size(), kCachedBlocks * block_bytes);
   return sizeof(Run) + filter_.bytes() + index_.size() * sizeof(BlockStart) + first_key_.size() + separators_.size() +
          cache_bytes;
 }
