@@ -60,21 +60,23 @@ class Connection final : public ListHook, private runtime::Timer {
   size_t shard() const { return stream_.shard(); }
 
  private:
+  // The frame of an inlined coroutine becomes a part of its caller's, which an idle connection keeps. Hence the attribute noinline
+  // on those that run only for some requests.
   Task<Result<void>> take_requests();
   Task<Result<void>> read_more();
   Task<Result<size_t>> receive(runtime::Stream& stream, RequestDecoder* decoder);
   static Task<void> release_idle_block(Connection* self);
   bool must_wait_for_room() const;
-  Task<Result<void>> room_to_read();
+  [[gnu::noinline]] Task<Result<void>> room_to_read();
   Task<Result<void>> take_frames();
   Result<Request> read_frame(SharedBytes frame);
-  Task<Result<void>> take_login_message(const SharedBytes& frame);
+  [[gnu::noinline]] Task<Result<void>> take_login_message(const SharedBytes& frame);
   Result<void> check_size(size_t frame_bytes) const;
-  Task<void> hear_out();
+  [[gnu::noinline]] Task<void> hear_out();
   Result<void> name_by_certificate();
   bool is_outside() const { return session_.login != nullptr && !session_.login->is_authenticated(); }
   MonoTime patient_until() const;
-  Task<void> dispatch(Request request);
+  [[gnu::noinline]] Task<void> dispatch(Request request);
   void start_produce(Request&& request);
   static Task<void> process(Connection* self, Request request, Outbox::Place* place);
   static Task<void> write_answers(Connection* self);
@@ -82,7 +84,7 @@ class Connection final : public ListHook, private runtime::Timer {
   void say_closing(const Error& why);
   void on_fire() override;
   bool is_resting() const { return rests_until_ > services_.environment.executor.now(); }
-  Task<void> rest();
+  [[gnu::noinline]] Task<void> rest();
   bool may_take_more() const { return outbox_.places() < kProduceOverlapMax && outbox_.unsent_bytes() < kUnsentBytesMax; }
 
   Services& services_;
