@@ -374,7 +374,7 @@ inline constexpr ConfigOption kBrokerRows[] = {
     {"log.segment.delete.delay.ms", kLong, "60000", at_least(0), kClusterWide,
      kHonoured, "Delay before the files of a deleted segment are removed."},
     {"max.connection.creation.rate", kInt, "2147483647", at_least(0), kClusterWide,
-     kHonoured, "Maximum connection creation rate per second. Bursts of up to ten times this number are allowed; further connections wait up to a second."},
+     kHonoured, "Maximum connection creation rate per second. A burst may use the unused rate of the quota window, by default ten seconds; further connections wait up to a second."},
     {"max.connections", kInt, "2147483647", at_least(0), kClusterWide,
      kHonoured, "Maximum number of connections to this broker; 20,000 if unset."},
     {"max.connections.per.ip", kInt, "2147483647", at_least(0), kClusterWide,

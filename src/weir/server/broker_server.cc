@@ -15,6 +15,7 @@ constexpr size_t kUnauthenticatedShare = 4;  // one of so many connections may b
 BrokerServer::BrokerServer(Services& services)
     : services_(services),
       refusals_(services.environment.log),
+      rate_(services.quotas.window()),
       acceptors_(services.environment.executor),
       connections_(services.environment.executor) {
   services_.metrics.gauge("kafka_server_socketservermetrics_connection_count", "Open connections.", {},

@@ -22,6 +22,13 @@ TEST(ConnectionRate, a_burst_then_the_rate) {
   EXPECT_EQ(rate.admit(now, 5), now + 200ms);
 }
 
+// Property: the burst follows quota.window.num and quota.window.size.seconds. Fails if it is always that of ten seconds.
+TEST(ConnectionRate, the_burst_is_that_of_the_window) {
+  ConnectionRate rate({.samples = 31, .length = 2s});
+  for (int i = 0; i < 60; ++i) ASSERT_EQ(rate.admit(kStart, 1), kStart) << i;
+  EXPECT_EQ(rate.admit(kStart, 1), kStart + 1s);
+}
+
 // Property: listeners that ask at the same time get turns one after the other, and nobody waits longer than a second. Fails when
 // the waits of a crowd add up.
 TEST(ConnectionRate, nobody_waits_long) {

@@ -58,6 +58,8 @@ class ClientQuotas {
   };
   ClientQuotas(const Options& options, MetricRegistry& metrics);
 
+  const WindowConfig& window() const { return options_.clients; }
+
   // Charges the usage of a request and returns the throttle time.
   Duration charge(const metadata::QuotaTable& quotas, const RequestInfo& request, const Usage& use, MonoTime now);
   // The throttle time that earlier usage of the same account imposes on a new request.
