@@ -23,6 +23,7 @@ def spread(cluster, topic, count, **configs):
     new = NewTopic(topic, count, replica_assignment=turns[:count], config=configs)
     admin = AdminClient({"bootstrap.servers": cluster.kafka.address, **load.RECONNECT})
     admin.create_topics([new])[topic].result(WAIT_SECONDS)
+    load.await_leaders(cluster.bootstrap(), topic, count)
 
 
 def spread_coordinators(cluster):

@@ -119,6 +119,7 @@ def beside_secure_kafka(cluster, is_short):
     # The Weir broker forwards this to Kafka's controller.
     here = ["--bootstrap-server", cluster.guest.address, "--command-config", cluster.client]
     tool("TopicCommand", *here, "--create", "--topic", "asked-of-weir", "--replica-assignment", str(theirs))
+    load.await_leaders(cluster.bootstrap(), "numbers", PARTITIONS)
     writing = load.Load(cluster.bootstrap(), "numbers", PARTITIONS)
     writing.start()
     writing.await_progress()

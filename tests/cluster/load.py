@@ -50,11 +50,20 @@ def write(bootstrap, topic, count, partitions=1, first=0):
     assert producer.flush(WAIT_SECONDS) == 0, f"{topic} did not accept {count} records"
 
 
-def end_of(bootstrap, topic):
-    """The next offset of partition 0."""
+def await_leaders(bootstrap, topic, partitions):
+    """Waits until the leaders of a new topic serve requests.
+
+    Apache Kafka can otherwise reject a producer's first batch and append its second one, which loses the first.
+    """
+    for partition in range(partitions):
+        end_of(bootstrap, topic, partition)
+
+
+def end_of(bootstrap, topic, partition=0):
+    """The next offset of a partition."""
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": "reader", **RECONNECT})
     _, end = eventually(
-        lambda: consumer.get_watermark_offsets(TopicPartition(topic, 0), WAIT_SECONDS),
+        lambda: consumer.get_watermark_offsets(TopicPartition(topic, partition), WAIT_SECONDS),
         what=f"the leader of {topic} responds",
         ignoring=KafkaException,
     )
