@@ -135,6 +135,23 @@ TEST_F(TransactionPartition, is_added_by_its_first_batch) {
   EXPECT_EQ(read_committed().aborted_transactions->size(), 1u);
 }
 
+// Property: a marker has the timestamp type of its topic, as in Kafka. Fails if a topic with LogAppendTime has a batch without
+// it.
+TEST_F(TransactionPartition, a_marker_has_the_timestamp_type_of_its_topic) {
+  begin_with_coordinator(1);
+  (void)broker().create_topic("stamped", 1, {{"message.timestamp.type", "LogAppendTime"}});
+  const auto type_of_marker = [&](const std::string& topic) {
+    EXPECT_EQ(end(true, 1, topic), ErrorCode::kNone);
+    Wire wire = broker().connect();
+    const SharedBytes stored = fetched(wire.call(SimBroker::fetch(topic, Offset(0), 0), kByName)).records.joined();
+    const record::BatchView marker = record::BatchView::parse(stored.view()).value();
+    EXPECT_TRUE(marker.is_control() && marker.crc_matches());
+    return marker.timestamp_type();
+  };
+  EXPECT_EQ(type_of_marker("t"), record::TimestampType::kCreateTime);
+  EXPECT_EQ(type_of_marker("stamped"), record::TimestampType::kLogAppendTime);
+}
+
 // Property: the error for a partition that is not in the transaction depends on the client's version (measured with Kafka 4.3.1).
 // Fails if an old client gets an error that it does not know, or a partition is added that its client did not add.
 TEST_F(TransactionPartition, clients_before_version_2_add_it_themselves) {

@@ -59,7 +59,9 @@ Result<WrittenMarker> write_marker(HandlerContext& context, const WriteTxnMarker
     WEIR_TRY(written.offsets, context.services().groups.offsets().end_transaction(index, batch, marker.transaction_version));
     return written;
   }
-  WEIR_TRY(const Bytes bytes, record::build_marker_batch(batch, context.services().codecs));
+  WEIR_TRY(Bytes bytes, record::build_marker_batch(batch, context.services().codecs));
+  if (partition->rules().timestamp_type == record::TimestampType::kLogAppendTime)
+    record::set_log_append_time(bytes, batch.timestamp);
   const storage::AppendInfo info{
       .now = context.wall_ms(), .origin = storage::AppendOrigin::kCoordinator, .transaction_version = marker.transaction_version};
   WEIR_TRY(const storage::AppendResult appended, partition->append(SharedBytes::copy_of(bytes), info, -1));
