@@ -48,8 +48,10 @@ server::ClientQuotas::Options quota_options(const NodeContext& context, const me
   const NodeOptions& options = context.options;
   const metadata::ConfigContext configured{image, options.static_config, options.server.node_id};
   const auto shape = [&](std::string_view samples, std::string_view seconds) {
-    return server::WindowConfig{.samples = static_cast<int32_t>(metadata::effective_broker_number(configured, samples)),
-                                .length = std::chrono::seconds(metadata::effective_broker_number(configured, seconds))};
+    constexpr Duration kWindowMax = std::chrono::years(100);  // a longer window would overflow Duration
+    const Duration length = std::chrono::seconds(metadata::effective_broker_number(configured, seconds));
+    const int64_t count = std::min(metadata::effective_broker_number(configured, samples), kWindowMax / length);
+    return server::WindowConfig{.samples = static_cast<int32_t>(count), .length = length};
   };
   return {.clients = shape("quota.window.num", "quota.window.size.seconds"),
           .mutations = shape("controller.quota.window.num", "controller.quota.window.size.seconds"),
