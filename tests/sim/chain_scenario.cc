@@ -28,6 +28,7 @@ constexpr Duration kChainStorm = 30s;
 constexpr Duration kChainCalmMax = 180s;
 constexpr Duration kCopierAccidentMean = 8s;
 constexpr Duration kCopierDownMax = 3s;
+constexpr Duration kCoordinatorDelayMax = 40ms;
 
 class ChainRun {
  public:
@@ -37,7 +38,10 @@ class ChainRun {
     const coordinator::txn::PlantedBugs planted{.marker_before_prepare = bug == "marker_before_prepare",
                                                 .zombie_epoch = bug == "zombie_epoch",
                                                 .late_end_hits_next = bug == "late_end_hits_next"};
-    broker_ = std::make_unique<BrokerNode>(world_, [planted, bug = std::string(bug)](node::NodeOptions& options) {
+    // Without a delay, no marker can arrive between the verification of a batch and its append.
+    const Duration delay_max = world_.stream("coordinator", "delay").chance(50) ? kCoordinatorDelayMax : 0s;
+    broker_ = std::make_unique<BrokerNode>(world_, [planted, delay_max, bug = std::string(bug)](node::NodeOptions& options) {
+      options.local_peer_delay_max = delay_max;
       options.planted_transactions = planted;
       options.logs.defaults.planted_stable_too_high = bug == "stable_too_high";
       options.logs.defaults.planted_guard_ignored = bug == "append_after_marker";

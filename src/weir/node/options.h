@@ -132,6 +132,7 @@ struct NodeOptions {
   runtime::ChildLauncher* sql_launcher = nullptr;  // starts the SQL process; null: this node has no SQL. Outlives the node
   coordinator::PlantedBugs planted_groups;         // tests of the tests
   coordinator::txn::PlantedBugs planted_transactions;
+  Duration local_peer_delay_max = 0s;    // for the simulator: delays the node's responses to itself, as a network would
   Duration heartbeat_interval = 500ms;   // broker.heartbeat.interval.ms
   Duration drain = 5s;                   // how long a stop waits for requests under way
   Duration first_retention_check = 30s;  // after the start; then every retention_check

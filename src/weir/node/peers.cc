@@ -28,7 +28,8 @@ rpc::Lane lane_of(const protocol::Message& request, uint32_t turn) {
 }  // namespace
 
 NodePeers::NodePeers(NodeContext& context, metadata::MetadataService& metadata)
-    : options_(context.options),
+    : environment_(context.environment),
+      options_(context.options),
       metadata_(metadata),
       pool_(context.named("peers", context.to_brokers),
             rpc::PoolOptions{.connection = {.client_id = "weir-coordinator", .identity = context.options.to_brokers.identity}}) {}
@@ -56,8 +57,11 @@ Task<Result<void>> NodePeers::call_local(rpc::Call call, runtime::StopToken stop
                                  .version = served.last,
                                  .client_id = "weir-coordinator",
                                  .session = &session,
-                                 .stop = std::move(stop)};
-  co_return co_await server::call_directly(*services_, info, call.request, call.answer);
+                                 .stop = stop};
+  WEIR_CO_CHECK(co_await server::call_directly(*services_, info, call.request, call.answer));
+  if (options_.local_peer_delay_max == 0s) co_return Result<void>();
+  const Duration delay = Duration(environment_.random.word() >> 1) % options_.local_peer_delay_max;
+  co_return co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + delay, stop);
 }
 
 }  // namespace weir::node

@@ -33,6 +33,7 @@ class NodePeers final : public coordinator::Peers {
  private:
   Task<Result<void>> call_local(rpc::Call call, runtime::StopToken stop);
 
+  runtime::Environment environment_;
   const NodeOptions& options_;
   metadata::MetadataService& metadata_;
   server::Services* services_ = nullptr;
