@@ -32,6 +32,8 @@ SETTINGS = {
 }
 # To nothing. What cannot be read as one lets real Kafka's timer fail: the member is never answered.
 SUBSCRIPTION = b"\0\0" + b"\0\0\0\0" + b"\xff\xff\xff\xff"
+# A member must sync within this time, but the run first waits for the other broker's response to the join.
+REBALANCE_MS = 1000
 READ_ONLY = {"Metadata", "ListOffsets", "OffsetFetch", "DescribeGroups", "ListGroups", "DescribeConfigs", "DescribeCluster", "Fetch",
              "OffsetForLeaderEpoch", "DescribeTopicPartitions", "DescribeProducers", "DescribeLogDirs", "FindCoordinator",
              "ListConfigResources", "ListPartitionReassignments", "DescribeQuorum", "ApiVersions", "DescribeAcls",
@@ -216,7 +218,7 @@ class World:
             group = f"v0-{self.serial}"
         kind = self.pick("consumer", odd=["", "other"], one_in=15)
         names = self.pick(["range"], ["range", "roundrobin"], odd=[[], ["other"]])
-        return {"GroupId": group, "SessionTimeoutMs": self.pick(1800000, odd=[50, -1, 1800001], one_in=15), "RebalanceTimeoutMs": 100,
+        return {"GroupId": group, "SessionTimeoutMs": self.pick(1800000, odd=[50, -1, 1800001], one_in=15), "RebalanceTimeoutMs": REBALANCE_MS,
                 "MemberId": self.pick("", Symbol("pending", group), self.member(group)), "GroupInstanceId": self.instance(), "ProtocolType": kind,
                 "Protocols": [{"Name": name, "Metadata": SUBSCRIPTION} for name in names], "Reason": self.pick(None, "because")}
 
