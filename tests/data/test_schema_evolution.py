@@ -90,6 +90,7 @@ class History:
         produce(self.node, self.topic, [*records, {"key": self.key.write(latest, deleted), "value": None}])
 
     def differences(self):
+        self.node.query(*(f"REFRESH MATERIALIZED VIEW {query.split()[-1]}" for query, _, _ in self.readers[1::2]))
         done = self.node.psql(*(f"SELECT jsonb_agg(r) FROM ({query}) q" for query, _, _ in self.readers))
         if done.stderr:
             return done.stderr.splitlines()[:1]
