@@ -70,4 +70,4 @@ class RollingUpgradeTest(ClusterTest):
         self.expect(lambda: sorted(int(mail["Subject"]) for mail in cluster.mail.messages), list(range(10, load.count + 1, 10)))
         cluster[0].weir = previous
         cluster[0].launch()
-        retry(lambda: "unsupported file version 3" in cluster[0].log)
+        retry(lambda: "it has version 3, this Weir reads version 1" in cluster[0].log)  # the words of 0.2.0
