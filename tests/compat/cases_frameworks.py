@@ -13,7 +13,7 @@ from cases_ecosystem import Program, properties, read_all
 from cases_groups import commit, committed, coordinator_ready
 from cases_shares import group_tool
 from cases_transactions import visible, visible_batches
-from harness import LONG_MS, PEER, Kafka, case, need_transactions
+from harness import HERE, LONG_MS, PEER, Kafka, case, need_transactions
 from support.ports import free_ports
 from support.waiting import WAIT_SECONDS
 
@@ -152,7 +152,11 @@ def streams_smoke(t, disturb, guarantee="at_least_once", protocol="classic"):
         return properties(t, f"app-{place}", bootstrap__servers=t.bootstrap, state__dir=os.path.join(t.folder, f"{t.side.name}-{t.name}-{place}"),
                           num__stream__threads=2, processing__guarantee=guarantee, group__protocol=protocol, replication__factor=1, acks="all",
                           auto__offset__reset="earliest")
-    with of_set(t, "streams-tests", smoke, config(0), "run") as driver, contextlib.ExitStack() as running:
+    if guarantee == "exactly_once_v2":
+        command = (os.path.join(HERE, "clients", "java", "ExactlyOnceDriver.java"), t.bootstrap)
+    else:
+        command = (smoke, config(0), "run")
+    with of_set(t, "streams-tests", *command) as driver, contextlib.ExitStack() as running:
         def start(place):
             return place, running.enter_context(of_set(t, "streams-tests", smoke, config(place), "process"))
         apps, begin, waiting = [start(0)], time.monotonic(), list(disturb)
