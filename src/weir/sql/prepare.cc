@@ -17,6 +17,7 @@
 #include "weir/sql/session_time_zone.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/system_views.h"
+#include "weir/sql/table_alteration.h"
 
 namespace weir::sql {
 
@@ -77,7 +78,7 @@ Result<void> reject_stopped_inputs(const StatementContext& context, const Object
 void exclude_added_columns(const CreateSource& table, Catalog& catalog) {
   for (const std::string& name : catalog.dependents(table.object->name)) {
     auto reader = std::make_shared<Object>(*catalog.find(name));
-    reader->text = with_excluded_columns(reader->text, table.object->name, table.added_columns);
+    reader->text = with_excluded_columns(reader->text, table.object->name, table.alteration->added);
     catalog.add(std::move(reader));
   }
 }
@@ -85,7 +86,7 @@ void exclude_added_columns(const CreateSource& table, Catalog& catalog) {
 Result<void> apply(const StatementContext& context, const Prepared& prepared, Catalog& catalog, InvalidDependents& invalid) {
   if (prepared.is_skipped) return {};
   invalid.statement = context.at;
-  if (const auto* const table = std::get_if<CreateSource>(&prepared.what); table != nullptr && !table->added_columns.empty())
+  if (const auto* const table = std::get_if<CreateSource>(&prepared.what); table != nullptr && table->alteration != nullptr)
     exclude_added_columns(*table, catalog);
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
     for (const std::string& name : drop->names) {

@@ -20,11 +20,13 @@
 
 namespace weir::sql {
 
+struct TableAlteration;  // table_alteration.h
+
 struct CreateSource {  // also CREATE TABLE: a table is a writable source
   ObjectPtr object;
   streams::SourceDefinition source;
-  int32_t partitions = -1;                      // used if a table's topic must be created; -1 for the broker's default
-  std::vector<std::string> added_columns = {};  // ALTER TABLE; see with_excluded_columns()
+  int32_t partitions = -1;                                 // used if a table's topic must be created; -1 for the broker's default
+  std::shared_ptr<const TableAlteration> alteration = {};  // null unless it is ALTER TABLE
 };
 struct CreateView {  // a plain view: a named query
   ObjectPtr object;
@@ -208,7 +210,8 @@ struct Prepared {
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN
   bool depends_on_time_zone = false;    // it creates an object whose rows depend on a time zone that it does not name
   bool depends_on_date_order = false;   // or on the order of day and month in text
-  bool is_implicit = false;  // creates or drops a table of the preceding connector source; the client gets no result for it
+  bool is_implicit =
+      false;  // an effect of another statement, such as a table of a connector source; the client gets no result for it
   std::string warning = {};  // about the object that it creates
 };
 

@@ -70,6 +70,10 @@ struct Resolutions {
   std::set<std::string> dropped;                                // the objects that the last prepare() has dropped so far
   bool is_stored = false;                                       // a stored statement is planned again
   int64_t now_us = 0;                                           // for the defaults of added columns
+  // By topic: the fields that its records may have from former columns, before the text and from its statements so far.
+  std::multimap<std::string, std::string> former_fields;
+  std::multimap<std::string, std::string> replaced_fields;
+  std::string copy_topic;  // for ALTER TABLE, if it must copy the rows
 };
 
 // The exchange for planning one stored statement. Null if `resolution` is.

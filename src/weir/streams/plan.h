@@ -20,6 +20,8 @@ namespace weir::streams {
 using columnar::ExpressionPtr;
 using columnar::SchemaPtr;
 
+struct TableStart;  // source/table_start.h
+
 // The records of a topic that a query needs; by default all. The scan may return more.
 struct ScanRange {
   std::optional<int64_t> partition;
@@ -28,6 +30,7 @@ struct ScanRange {
   std::optional<int64_t> since_ms;  // start at the first record with this timestamp or a later one
   bool stops_at_log_end = false;    // stop at the current end offsets; fetches do not wait for new records
   bool starts_at_log_end = false;   // start at the end offsets that the partitions have when reading first begins
+  std::shared_ptr<const TableStart> table_start = {};
 };
 
 struct RecordFormat;    // record_format.h
@@ -52,10 +55,11 @@ struct SourceDefinition {
   // The columns that are read from the record's key (row_record.h) instead of its value. If there are any, a tombstone becomes a
   // row of weight -1 that has only these columns, and deletes the row with that key.
   std::vector<size_t> key = {};
-  bool skips_tombstones = false;                     // ignore tombstones even with a key, so that the source is append-only
-  std::shared_ptr<const SourceFields> fields = {};   // nested and computed columns; null if there are none
-  std::shared_ptr<const RecordFormat> format = {};   // null for JSON
-  std::shared_ptr<const ErrorPolicy> on_error = {};  // null: a record that cannot be read is skipped
+  bool skips_tombstones = false;                       // ignore tombstones even with a key, so that the source is append-only
+  std::shared_ptr<const SourceFields> fields = {};     // nested and computed columns; null if there are none
+  std::shared_ptr<const RecordFormat> format = {};     // null for JSON
+  std::shared_ptr<const ErrorPolicy> on_error = {};    // null: a record that cannot be read is skipped
+  std::shared_ptr<const TableStart> table_start = {};  // null unless a table omits the first records of its topic
   // These are not part of the identity of stored state.
   bool is_table = false;                        // of CREATE TABLE
   std::string checkpoint_topic = {};            // for a captured table: the topic that has its cuts (cut.h)

@@ -8,6 +8,7 @@
 
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/table_alteration.h"
 
 namespace weir::engine {
 namespace {
@@ -135,7 +136,8 @@ void sort_entries(const Names& defined, RemainingObjects& rest) {
 void add_table_columns(const sql::CreateSource& table, std::vector<ObjectEntry>& entries) {
   for (ObjectEntry& entry : entries) {
     const bool is_table = entry.name == table.object->name;
-    entry.sql = is_table ? table.object->text : sql::with_excluded_columns(entry.sql, table.object->name, table.added_columns);
+    entry.sql =
+        is_table ? table.object->text : sql::with_excluded_columns(entry.sql, table.object->name, table.alteration->added);
     if (is_table) entry.resolution = table.object->resolution;
   }
 }
@@ -180,7 +182,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       entry->comments[comment->column] = comment->text;
       if (comment->text.empty()) entry->comments.erase(comment->column);
     } else if (const auto* const table = std::get_if<sql::CreateSource>(&one.what);
-               table != nullptr && !table->added_columns.empty()) {
+               table != nullptr && table->alteration != nullptr) {
       add_table_columns(*table, entries);
       defined.insert(table->object->name);
     } else if (const sql::ObjectPtr object = sql::object_of(one)) {

@@ -215,16 +215,22 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   return {};
 }
 
+// The facts that have a column and a value.
+constexpr std::pair<TableTopic::Fact, std::string_view> kTopicFactNames[] = {
+    {TableTopic::Fact::kMissingValue, "missing"},  {TableTopic::Fact::kTopicId, "id"},
+    {TableTopic::Fact::kDefinition, "table"},      {TableTopic::Fact::kReplaceable, "replaceable"},
+    {TableTopic::Fact::kOmittedColumn, "omitted"}, {TableTopic::Fact::kDroppedField, "dropped"},
+    {TableTopic::Fact::kMovedFrom, "moved"}};
+
 // A note is stored as a name with a space, which no topic has, so release 0.3.0 keeps and ignores it.
 std::string stored_table_topic_name(const TableTopic& entry) {
-  switch (entry.fact) {
-    case TableTopic::Fact::kCreated: break;
-    case TableTopic::Fact::kTruncated: return entry.name + " truncated";
-    case TableTopic::Fact::kMissingValue:
-      return fmt::format("{} missing {} {}", entry.name, sql::print_quoted_name(entry.column), sql::print_string(entry.value));
-    case TableTopic::Fact::kUnknown: return entry.name + ' ' + entry.value;
+  if (entry.fact == TableTopic::Fact::kCreated) return entry.name;
+  if (entry.fact == TableTopic::Fact::kTruncated) return entry.name + " truncated";
+  for (const auto& [fact, word] : kTopicFactNames) {
+    if (fact == entry.fact)
+      return fmt::format("{} {} {} {}", entry.name, word, sql::print_quoted_name(entry.column), sql::print_string(entry.value));
   }
-  return entry.name;
+  return entry.name + ' ' + entry.value;
 }
 
 // Removes `text` up to the end of its first quoted part, and returns the content of that part.
@@ -246,10 +252,12 @@ TableTopic parse_table_topic_name(const std::string& stored) {
   TableTopic entry{.name = stored.substr(0, space), .fact = TableTopic::Fact::kTruncated};
   if (stored_table_topic_name(entry) == stored) return entry;
   std::string_view rest = stored;
-  entry.fact = TableTopic::Fact::kMissingValue;
   entry.column = take_quoted_note_part(rest, '"');
   entry.value = take_quoted_note_part(rest, '\'');
-  if (stored_table_topic_name(entry) == stored) return entry;
+  for (const auto& [fact, word] : kTopicFactNames) {
+    entry.fact = fact;
+    if (stored_table_topic_name(entry) == stored) return entry;
+  }
   return {.name = entry.name, .fact = TableTopic::Fact::kUnknown, .value = stored.substr(space + 1)};
 }
 

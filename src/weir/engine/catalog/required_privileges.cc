@@ -11,6 +11,7 @@
 #include "weir/sql/function_name.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/system_views.h"
+#include "weir/sql/table_alteration.h"
 #include "weir/streams/encode/row_encoder.h"
 #include "weir/streams/record_format.h"
 
@@ -156,7 +157,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
   PrivilegeList required(all);
   for (const sql::Prepared& one : prepared) {
     if (const auto* const altered = std::get_if<sql::CreateSource>(&one.what);
-        altered != nullptr && !altered->added_columns.empty()) {
+        altered != nullptr && altered->alteration != nullptr) {
       required.add(Permission::kAlter, altered->object->name);
     } else if (const sql::ObjectPtr made = sql::object_of(one)) {
       required.add(Permission::kCreate, made->name);

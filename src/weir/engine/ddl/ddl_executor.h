@@ -23,6 +23,7 @@ namespace weir::engine {
 struct TopicSwitch {
   std::string generated = {};    // the result of generate_topic_name() that the statement names, or empty
   sql::ObjectPtr replaced = {};  // the table from which the statement was derived. It must be unchanged. May be null
+  bool keeps_rows = false;       // the new topic has the rows of `replaced`
 };
 
 class DdlExecutor {

@@ -9,6 +9,7 @@
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/table_alteration.h"
 
 namespace weir::engine {
 namespace {
@@ -43,7 +44,7 @@ Result<void> check_table_changes(const DdlChange& change, int planner) {
     }
     const auto* const table = std::get_if<sql::CreateSource>(&change.statements[i].what);
     const ObjectEntry* const entry = next.entry(object->name);
-    if (table == nullptr || table->added_columns.empty() || entry == nullptr) continue;
+    if (table == nullptr || table->alteration == nullptr || entry == nullptr) continue;
     if (change.statements.size() == 1 && change.plan.new_dataflows.size() > change.plan.new_dataflows.count(entry->name)) {
       return fail(
           SqlState::kFeatureNotSupported,

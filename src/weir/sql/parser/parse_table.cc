@@ -319,7 +319,7 @@ bool is_at_add_column(const TokenStream& in) {
 // ALTER TABLE [IF EXISTS] [ONLY] table ADD [COLUMN] [IF NOT EXISTS] column type [constraint ...], ...
 Result<Statement> parse_add_columns(TokenStream& in, ParseState& state) {
   in.skip(2);
-  AddColumnsStatement alter;
+  AlterTableStatement alter;
   alter.if_exists = in.take_words("if exists");
   in.take_words("only");
   WEIR_TRY(alter.table, parse_object_name(in, "a table"));
@@ -328,8 +328,8 @@ Result<Statement> parse_add_columns(TokenStream& in, ParseState& state) {
     const bool is_constraint =
         in.is_at("constraint") || in.is_at("primary") || in.is_at("unique") || in.is_at("foreign") || in.is_at("check");
     in.take_words("column");
-    AddColumnsStatement::Column& column = alter.columns.emplace_back();
-    column.if_not_exists = in.take_words("if not exists");
+    AlterTableStatement::Action& column = alter.actions.emplace_back();
+    column.is_optional = in.take_words("if not exists");
     const Span begin = in.peek().at;
     CreateTableStatement table;
     if (!is_constraint) {

@@ -138,8 +138,10 @@ struct Relation {
   Identifier time_column;
   std::shared_ptr<MatchRecognizeClause> match;  // applies before the alias
   std::optional<Identifier> alias;
-  std::vector<Identifier> column_names;  // alias (name, ...)
-  std::vector<Identifier> excluded;      // name EXCLUDING COLUMNS (name, ...)
+  std::vector<Identifier> column_names;                    // alias (name, ...)
+  std::vector<Identifier> excluded;                        // name EXCLUDING COLUMNS (name, ...)
+  std::vector<std::pair<Identifier, Identifier>> renamed;  // then RENAMING COLUMNS (name AS alias, ...)
+  uint32_t column_clauses_end = 0;                         // of these two clauses, or else of the name
   Span at;
 };
 
@@ -205,6 +207,10 @@ struct ColumnDeclaration {
   std::string default_text = {};           // the DEFAULT expression as written
   bool is_added = false;                   // WHEN MISSING
   std::optional<Identifier> missing = {};  // its value, unless that is NULL
+  std::optional<Identifier> field = {};    // FROM FIELD
+  Span at = {};
+  Span missing_at = {};
+  Span field_at = {};
   // For sources only.
   std::vector<ColumnDeclaration> fields = {};  // the fields of a ROW type
   std::shared_ptr<Expr> computed = {};         // AS expression; the type name is empty if it was omitted
@@ -248,17 +254,25 @@ struct CreateTableStatement {
   std::vector<Option> options;
   Span options_at;
   CreateMode creation = CreateMode::kPlain;
+  Span key_at = {};           // the column constraint or the table constraint
+  std::string key_name = {};  // CONSTRAINT name
 };
-// ALTER TABLE ... ADD COLUMN
-struct AddColumnsStatement {
-  struct Column {
-    ColumnDeclaration declaration;
+// ALTER TABLE, for columns and the primary key.
+struct AlterTableStatement {
+  struct Action {
+    enum class Kind : uint8_t { kAddColumn, kDropColumn, kRenameColumn, kSetType, kAddKey, kDropKey };
+    Kind kind = Kind::kAddColumn;
+    ColumnDeclaration declaration;  // the parts of the column that the action states
+    Identifier name;                // the new name of the column, or the name of the constraint
+    std::vector<Identifier> key;
+    ExprPtr conversion;  // USING
     Span at;
-    bool if_not_exists = false;
+    bool is_optional = false;  // IF [NOT] EXISTS
+    bool cascades = false;
   };
   Identifier table;
   bool if_exists = false;
-  std::vector<Column> columns;
+  std::vector<Action> actions;
 };
 // An ad hoc query.
 struct SelectStatement {
@@ -487,7 +501,7 @@ struct Statement {
                OwnerStatement, PauseStatement, CreateConnectorStatement, SnapshotStatement, CreateIndexStatement,
                RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement, CommentStatement,
                CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement, CreateDashboardStatement,
-               CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AddColumnsStatement>
+               CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

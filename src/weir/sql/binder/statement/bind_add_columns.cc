@@ -10,13 +10,14 @@
 #include "weir/sql/parser/print.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/table_alteration.h"
 #include "weir/streams/record_format.h"
 
 namespace weir::sql {
 namespace {
 
 // The default is evaluated once for the existing rows, as in PostgreSQL.
-Result<std::string> added_column_text(const StatementContext& context, const AddColumnsStatement::Column& added) {
+Result<std::string> added_column_text(const StatementContext& context, const AlterTableStatement::Action& added) {
   const SourceText& text = context.text;
   const ColumnDeclaration& column = added.declaration;
   WEIR_TRY(const columnar::SchemaPtr schema, bind_columns(text, column.name, {column}));
@@ -65,7 +66,7 @@ Result<Prepared> bind_extended_table(const StatementContext& context, const Iden
 
 }  // namespace
 
-Result<Prepared> bind_statement(const StatementContext& context, const AddColumnsStatement& statement) {
+Result<Prepared> bind_statement(const StatementContext& context, const AlterTableStatement& statement) {
   const Identifier& name = statement.table;
   WEIR_TRY(const ObjectPtr table, object_named(context, name, "table", statement.if_exists, "ALTER"));
   const Prepared skipped{"ALTER TABLE", SetComment{name.text, "", ""}, true};
@@ -81,10 +82,10 @@ Result<Prepared> bind_statement(const StatementContext& context, const AddColumn
   }
   std::vector<std::string> names;
   std::string declarations;
-  for (const AddColumnsStatement::Column& column : statement.columns) {
+  for (const AlterTableStatement::Action& column : statement.actions) {
     const Identifier& added = column.declaration.name;
     if (table->plan->schema->find(added.text) || std::ranges::count(names, added.text) > 0) {
-      if (column.if_not_exists) continue;
+      if (column.is_optional) continue;
       return context.text.error_at(added.at, SqlState::kDuplicateColumn,
                                    fmt::format("column \"{}\" of relation \"{}\" already exists", added.text, name.text));
     }
@@ -97,7 +98,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const AddColumn
   bound.tag = skipped.tag;
   auto& altered = std::get<CreateSource>(bound.what);
   altered.partitions = -1;
-  altered.added_columns = std::move(names);
+  altered.alteration = std::make_shared<const TableAlteration>(TableAlteration{.added = std::move(names)});
   return bound;
 }
 

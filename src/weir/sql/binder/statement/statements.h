@@ -22,7 +22,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateCon
 Result<Prepared> bind_statement(const StatementContext& context, const SnapshotStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateTableStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const InsertStatement& statement);
-Result<Prepared> bind_statement(const StatementContext& context, const AddColumnsStatement& statement);
+Result<Prepared> bind_statement(const StatementContext& context, const AlterTableStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const UpdateStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateViewStatement& statement);
 Result<Prepared> bind_statement(const StatementContext& context, const CreateAlertStatement& statement);
