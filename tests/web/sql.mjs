@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { click, in_editor } from './check_page.mjs';
+import { check_page, click, in_editor } from './check_page.mjs';
 import { number, text, texts, until } from './fixture.mjs';
 import { RealNode } from './node.mjs';
 import { open_shop, stop_shop } from './shop.mjs';
@@ -183,6 +183,59 @@ describe('sql that changes the node or runs long', () => {
     await until(page, () => /Stopped/.test(document.querySelector('#ostat').innerText), 'it has stopped');
     await until(page, () => document.querySelector('.acts .main').innerText === 'Run', 'another can be run');
     await eventually(async () => (await running()) === 0, 'the node has ended the query');
+    assert.deepEqual(page.problems, []);
+  });
+
+  // Fails if an edit that loses history runs unasked, the dialog omits a sink or an alert, or a button has another's effect.
+  test('an edit with outside effects is reviewed first', async () => {
+    const view = (least) =>
+      `CREATE OR REPLACE MATERIALIZED VIEW revenue AS SELECT day, sum(n) AS n FROM orders WHERE n > ${least} GROUP BY day`;
+    const order = (...days) =>
+      node.produce(
+        'orders',
+        days.map((day) => ({ day, n: 10 })),
+      );
+    const has_days = (relation, days) =>
+      eventually(
+        async () => (await node.sql(`SELECT day FROM ${relation} ORDER BY day`)).join() === days,
+        `${relation} has the days ${days}`,
+      );
+    await order(1, 2);
+    await node.sql(`CREATE SOURCE orders (day int, n int) WITH (topic = 'orders'); ${view(0)}`);
+    await node.sql(`CREATE SINK warehouse FROM revenue WITH (topic = 'exported');
+                    CREATE ALERT low AS SELECT day FROM revenue WHERE n < 5`);
+    await node.sql("CREATE SOURCE exported (day int PRIMARY KEY, n bigint) WITH (topic = 'exported')");
+    await has_days('exported', '1,2');
+    await node.weir(['topic', 'delete-records', 'orders', '--before', '1']);
+
+    const page = await fixture.page('/sql');
+    const edit = async (least) => {
+      await type(page, view(least));
+      await run(page);
+      await until(page, () => document.querySelector('dialog[open] li'), 'the changes are listed');
+    };
+    const choose = async (button) => {
+      await click(page, button);
+      await until(page, () => document.querySelector('.acts .main').innerText === 'Run', 'the run has ended');
+    };
+    await edit(1);
+    const listed = await text(page, 'dialog[open] ul');
+    for (const effect of [/revenue.*loss.*orders/, /warehouse[^]*exported/, /alert low/i]) assert.match(listed, effect);
+    await check_page(page, 'sql-review');
+    await choose('Cancel');
+    assert.match((await fixture.ask('/views')).objects.find(({ name }) => name === 'revenue').sql, /n > 0/);
+
+    await edit(1);
+    await choose('Apply');
+    await has_days('revenue', '2');
+    await order(3);
+    await has_days('exported', '1,2,3');
+
+    await node.sql('ALTER MATERIALIZED VIEW revenue REVERT');
+    await edit(2);
+    await choose('Apply and accept');
+    assert.match(await text(page, '.done'), /CREATE MATERIALIZED VIEW/);
+    await has_days('exported', '2,3');
     assert.deepEqual(page.problems, []);
   });
 

@@ -49,19 +49,31 @@ export const get_json = <T>(path: string): Promise<ApiResult<T>> => request(path
 export const send_json = <T>(method: 'POST' | 'PUT' | 'PATCH' | 'DELETE', path: string, body?: unknown): Promise<ApiResult<T>> =>
   request(path, body === undefined ? { method } : { method, type: 'application/json', body: JSON.stringify(body) });
 
+// What a statement does to one object.
+export interface Change {
+  name: string;
+  kind: string;
+  action: string;
+  loss?: string | null; // why a rebuild lacks history
+  effect?: 'overwrites_rows' | 'repeats_records' | 'may_notify' | null;
+  description: string[];
+}
+
 // The response of POST /sql; see docs/http.md, "SQL".
 export interface SqlResponse {
   results: { tag: string; text: string; columns?: unknown[]; rows?: unknown[]; warning?: string; notice?: string }[];
   unit?: string;
-  changes?: { name: string; kind: string; action: string; loses_records?: boolean }[];
+  changes?: Change[];
 }
 
 // Executes statements that may change something. For queries, see query.ts.
 export const run_sql = (
   sql: string,
-  { dry_run, if_version }: { dry_run?: boolean; if_version?: string | null } = {},
+  { dry_run, accept, if_version }: { dry_run?: boolean; accept?: boolean; if_version?: string | null } = {},
 ): Promise<ApiResult<SqlResponse>> => {
-  const query = [dry_run && 'dry_run=true', if_version && `if_version=${if_version}`].filter(Boolean).join('&');
+  const query = [dry_run && 'dry_run=true', accept && 'accept=true', if_version && `if_version=${if_version}`]
+    .filter(Boolean)
+    .join('&');
   return request(query ? `/sql?${query}` : '/sql', { method: 'POST', type: 'application/sql', body: sql });
 };
 

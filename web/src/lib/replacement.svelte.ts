@@ -24,9 +24,12 @@ export class Replacement {
   }
 
   // `version` is the one that the editor opened. Resolves to an error, or to null.
-  async save(statement: string, name: string, version: string | null | undefined): Promise<string | null> {
+  async save(statement: string, name: string, version: string | null | undefined, accept = false): Promise<string | null> {
     const accepted = this.overwrites ? this.conflict : null;
-    const result = await run_sql(statement, { if_version: accepted === 'deleted' ? null : (accepted?.version ?? version) });
+    const result = await run_sql(statement, {
+      accept,
+      if_version: accepted === 'deleted' ? null : (accepted?.version ?? version),
+    });
     if (!('error' in result) || !(accepted === 'deleted' ? result.sqlstate === kDuplicateName : is_version_conflict(result)))
       return error_of(result);
     const stored = await get_json<Stored>(`/api/${this.kind}s/${encodeURIComponent(name)}`);

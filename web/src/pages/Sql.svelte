@@ -2,6 +2,7 @@
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
   import LoadFailed from '../parts/LoadFailed.svelte';
+  import ReviewDialog from '../parts/ReviewDialog.svelte';
   import SqlError from '../parts/SqlError.svelte';
   import { route } from '../lib/route.svelte.js';
   import { live } from '../live/live.svelte.js';
@@ -72,6 +73,8 @@
     ];
   });
 </script>
+
+<ReviewDialog review={session.review} />
 
 <div class="work">
   <div class="desk">

@@ -4,11 +4,13 @@
   import Code from '../../parts/Code.svelte';
   import EditConflict from '../../parts/EditConflict.svelte';
   import Field from '../../parts/Field.svelte';
+  import ReviewDialog from '../../parts/ReviewDialog.svelte';
   import SqlError from '../../parts/SqlError.svelte';
   import { trim_query } from '../../lib/tokens.js';
   import { error_of, run_sql } from '../../lib/api.js';
   import { quoted } from '../../lib/names.js';
   import { describe } from '../../lib/query.js';
+  import { ChangeReview } from '../../lib/change_review.svelte.js';
   import { Replacement } from '../../lib/replacement.svelte.js';
   import { href_of, route } from '../../lib/route.svelte.js';
   import { object } from '../../live/objects.svelte.js';
@@ -52,6 +54,7 @@
   let is_testing = $state(false);
   let tested = $state.raw<TestResult[]>([]);
   const replacement = new Replacement('alert');
+  const review = new ChangeReview();
 
   const modes = $derived(Object.entries(kModes).filter(([value]) => !panel || value !== 'lag'));
   const clauses = $derived(clauses_of(alert));
@@ -104,15 +107,21 @@
     if (incomplete || is_saving) return;
     const saved = stored ?? name.trim();
     is_saving = true;
-    error = stored == null ? error_of(await run_sql(statement)) : await replacement.save(statement, stored, version);
+    const sql = statement;
+    const decision = await review.ask(sql);
+    if (typeof decision !== 'string') error = decision.error;
+    else if (stored == null) error = error_of(await run_sql(sql));
+    else if (decision !== 'cancel') error = await replacement.save(sql, stored, version, decision === 'accept');
     is_saving = false;
-    if (error != null) return;
+    if (error != null || decision === 'cancel') return;
     route.may_leave = null;
     route.go(alert_path(saved));
   };
 </script>
 
 <svelte:window onbeforeunload={(event) => has_unsaved() && event.preventDefault()} />
+
+<ReviewDialog {review} />
 
 <div class="alert-form">
   <form onsubmit={save}>

@@ -1,4 +1,6 @@
 // The state of the SQL page: editor text, results and history. It is preserved while other pages are open.
+import { run_sql } from '../../lib/api.js';
+import { ChangeReview } from '../../lib/change_review.svelte.js';
 import { parse_error_position, place_of } from '../../lib/error_position.js';
 import { run, type Cell, type Column, type End, type Progress } from '../../lib/query.js';
 import { store, stored } from '../../lib/theme.svelte.js';
@@ -41,6 +43,7 @@ class SqlSession {
   stopped = $state<'' | 'by hand' | 'full'>('');
   awaits_run = $state(false); // the SQL came from a link and is not read-only
   plan = $state.raw<{ of: string; text: string; error: boolean } | null>(null);
+  readonly review = new ChangeReview();
 
   #stop: AbortController | null = null;
   #began = 0;
@@ -55,13 +58,35 @@ class SqlSession {
   async run(sql: string, from: number, by: 'user' | 'link'): Promise<void> {
     if (!sql.trim()) return;
     this.#stop?.abort();
+    this.review.decide('cancel');
     const stop = (this.#stop = new AbortController());
     if (by === 'user') this.#remember(sql.trim());
-    this.#began = performance.now();
     this.executed = sql;
     [this.running, this.error, this.error_range, this.nearest, this.progress, this.stopped] = [true, null, null, null, null, ''];
     [this.results, this.count, this.took, this.awaits_run] = [[], 0, null, false];
 
+    const decision = by === 'user' ? await this.review.ask(sql, stop.signal) : 'apply';
+    if (stop !== this.#stop) return;
+    this.#began = performance.now();
+    if (decision === 'apply') return this.#stream(sql, from, by, stop);
+    if (decision === 'accept') return this.#apply_and_accept(sql, from, stop);
+    this.running = false;
+    if (decision !== 'cancel') this.#set_error(decision.error, sql, from);
+  }
+
+  async #apply_and_accept(sql: string, from: number, stop: AbortController): Promise<void> {
+    const response = await run_sql(sql, { accept: true });
+    if (stop !== this.#stop) return;
+    [this.running, this.stopped, this.took] = [false, '', performance.now() - this.#began];
+    if ('error' in response) return this.#set_error(response.error, sql, from);
+    this.results = response.value.results.map(({ tag, text, warning, notice }) => ({
+      columns: [],
+      rows: [],
+      end: { tag, text: text || null, warning: warning ?? null, notice },
+    }));
+  }
+
+  async #stream(sql: string, from: number, by: 'user' | 'link', stop: AbortController): Promise<void> {
     const results: Result[] = [];
     let now: Result | null = null;
     const result = () => (now ??= results[results.push({ columns: [], rows: [], end: null }) - 1]!);
