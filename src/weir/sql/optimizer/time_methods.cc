@@ -15,6 +15,7 @@
 #include "weir/sql/planner/query_planner.h"
 #include "weir/streams/ops/aggregate/accumulator.h"
 #include "weir/streams/ops/rank/rank.h"
+#include "weir/streams/ops/rank/top_n_final.h"
 #include "weir/streams/row_pattern.h"
 #include "weir/streams/window_starts.h"
 
@@ -232,7 +233,7 @@ PlanPtr emitted_on_close(const PlanPtr& plan, const PhysicalContext& context);
 // Emits each row of window functions or a Top-N once, when the watermark has passed its time. Returns null if later rows could
 // still change it. The first hold keeps late rows out of all frames, and the second one sorts the results by time.
 PlanPtr with_final_ranks(const PlanNode& rank, const PhysicalContext& context) {
-  const ExpressionPtr key = rank.ttl_time == nullptr ? forward_sort_key(rank) : nullptr;
+  const ExpressionPtr key = forward_sort_key(rank);
   const std::optional<streams::ShiftedColumn> time = key == nullptr ? std::nullopt : streams::as_shifted_column(*key);
   if (!time) return nullptr;
   PlanPtr input = rank.inputs[0];
@@ -243,6 +244,12 @@ PlanPtr with_final_ranks(const PlanNode& rank, const PhysicalContext& context) {
   if (column == nullptr) return nullptr;
   auto node = std::make_shared<PlanNode>(rank);
   node->inputs[0] = held_until_closed(input, column, context);
+  if (rank.ttl_time != nullptr) {
+    node->method = streams::make_final_top_n({.time_column = column->column,
+                                              .closing = Closing::of(*column, context.options.lateness_us),
+                                              .retracts = context.stores_result});
+    return node;
+  }
   // The method of window functions was chosen for input without a watermark, and would never delete rows.
   if (input != rank.inputs[0] && !streams::only_numbers_rows(rank)) node->method = nullptr;
   return held_until_closed(choose_rank_method(node, context).value(), column, context);

@@ -15,6 +15,7 @@
 #include "weir/sql/binder/statement/sink_key.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/planner/query_planner.h"
+#include "weir/streams/ops/rank/top_n_final.h"
 
 namespace weir::sql {
 
@@ -144,6 +145,9 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   const Option* const named_key = connector == nullptr ? find_option(statement.options, "key") : nullptr;
   WEIR_CHECK(named_key != nullptr ? set_named_sink_key(context, *named_key, *object, query)
                                   : derive_sink_key(context, statement.query.at, *object, connector == nullptr, query));
+  // Otherwise the key only partitions the records, and a later row does not replace an earlier one.
+  const bool has_unique_key = query.is_keyed && named_key == nullptr &&
+                              !(object->is_append_only && streams::repeats_expired_keys(*object->physical_plan));
   std::optional<size_t> value;
   if (where.is_text) {
     WEIR_TRY(value, text_column(text, query, where.format_at));
@@ -153,13 +157,14 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   object->reads = planner.reads();
   if (connector != nullptr) {
     object->dead_letter_topic = std::exchange(where.topic, {});
-    connector->is_append_only = !query.is_keyed && object->is_append_only;
+    connector->is_append_only = !has_unique_key && object->is_append_only;
     connector->can_resume = connector->is_append_only && can_resume_from_offsets(*object, context.catalog);
   }
   object->topic = where.topic;
   CreateSink result{.object = std::move(object), .sink = {}, .partitions = where.partitions};
   result.sink = {.name = statement.name.text, .plan = result.object->physical_plan, .key = std::nullopt, .topic = where.topic};
-  if (query.is_keyed) (named_key != nullptr ? result.sink.named_key : result.sink.key) = std::move(query.key);
+  if (has_unique_key || (query.is_keyed && connector == nullptr))
+    (has_unique_key ? result.sink.key : result.sink.named_key) = std::move(query.key);
   result.sink.connector = connector;
   result.sink.idle_default = idle_default_of(context.catalog);
   result.sink.text = value;

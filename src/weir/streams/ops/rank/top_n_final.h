@@ -1,0 +1,24 @@
+// Top-N with a TTL and EMIT ON WINDOW CLOSE: the first rows of each partition in the order of event time, each emitted once.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+
+#include "weir/streams/ops/time/closing.h"
+#include "weir/streams/plan.h"
+
+namespace weir::streams {
+
+struct FinalTopNSpec {
+  size_t time_column = 0;  // ORDER BY begins with it
+  Closing closing;         // of that column
+  bool retracts = false;   // the rows of a partition are retracted when it expires
+};
+
+// For a kRank with a limit and a TTL. Its input must be append-only, and hold each row until `spec.closing`.
+std::shared_ptr<const StepMethod> make_final_top_n(FinalTopNSpec spec);
+
+// Whether `plan` has such a step that does not retract, so that the key of a partition can occur again after it has expired.
+bool repeats_expired_keys(const PlanNode& plan);
+
+}  // namespace weir::streams
