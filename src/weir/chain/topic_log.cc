@@ -16,6 +16,11 @@ constexpr uint64_t kAssembledBytesPerTurn = 1 << 20;
 
 }  // namespace
 
+struct Bookmark {
+  ChainState chain;
+  FrameAssembler assembler;
+};
+
 struct TopicLog::State {
   State(client::Cluster& cluster, const LogTopic& topic, const LogOptions& options)
       : shared(SharedClient::acquire(cluster)),
@@ -210,6 +215,17 @@ std::optional<MonoTime> TopicLog::at_end_since() const { return state_->at_end_s
 std::optional<MonoTime> TopicLog::confirmed_at() const { return state_->confirmed_at; }
 
 std::optional<Error> TopicLog::transient_error() const { return state_->log.partition.transient_error(); }
+
+std::shared_ptr<const Bookmark> TopicLog::bookmark() const {
+  return state_->has_history ? std::make_shared<const Bookmark>(state_->log.chain, state_->assembler) : nullptr;
+}
+
+void TopicLog::seek(const Bookmark& bookmark) {
+  WEIR_ASSERT(!state_->is_open && state_->opener.empty());
+  state_->log.chain = bookmark.chain;
+  state_->assembler = bookmark.assembler;
+  state_->is_open = state_->has_history = true;
+}
 
 Task<void> TopicLog::close() {
   State& state = *state_;

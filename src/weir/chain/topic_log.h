@@ -45,6 +45,7 @@ struct NewFrame {
 };
 
 struct LogOptions;
+struct Bookmark;
 
 class TopicLog {
  public:
@@ -84,6 +85,11 @@ class TopicLog {
   std::optional<Error> transient_error() const;
 
   Task<void> close();
+
+  // The point up to which this object has read or appended. Null before the first frame. Also valid after close().
+  std::shared_ptr<const Bookmark> bookmark() const;
+  // Continues where another object for the same topic has stopped. It must be the first call.
+  void seek(const Bookmark& bookmark);
 
  private:
   struct State;

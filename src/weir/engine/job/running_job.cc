@@ -37,6 +37,17 @@ Task<void> run_sink_writer(streams::SinkWriter* writer, runtime::StopToken stop)
 
 }  // namespace
 
+std::unique_ptr<streams::Dataflow> make_dataflow(const DataflowDefinition& dataflow,
+                                                 const std::vector<streams::SourceDefinition>& sources,
+                                                 const EngineOptions& options, const std::string& dir) {
+  if (dataflow.is_view()) return std::make_unique<streams::View>(std::get<streams::ViewDefinition>(dataflow.definition));
+  if (dataflow.is_alert())
+    return std::make_unique<alert::AlertDataflow>(std::get<alert::Definition>(dataflow.definition), dataflow.sources);
+  const auto& sink = std::get<streams::SinkDefinition>(dataflow.definition);
+  if (dataflow.connector() != nullptr) return std::make_unique<connect::ConnectorSink>(sink, sources, options.spill_max, dir);
+  return std::make_unique<streams::TopicSink>(sink);
+}
+
 RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, SystemViews& system_views,
                        streams::TopicReaders* readers, JobStorage storage, JobSpec spec, Callback<> on_view_ready)
     : context_(context),
@@ -54,24 +65,16 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
   std::vector<std::unique_ptr<streams::Dataflow>> made;
   for (const streams::ViewLayout& input : spec_.inputs) made.push_back(inputs_.add(input));
   for (const DataflowDefinition& dataflow : spec_.dataflows) {
-    if (const auto* const definition = std::get_if<streams::ViewDefinition>(&dataflow.definition)) {
-      auto view = std::make_unique<streams::View>(*definition);
-      views_.push_back(view.get());
-      made.push_back(std::move(view));
-    } else if (dataflow.connector() != nullptr) {
-      auto sink = std::make_unique<connect::ConnectorSink>(std::get<streams::SinkDefinition>(dataflow.definition), spec_.sources,
-                                                           context.options.spill_max, storage.dir);
-      connector_sinks_.push_back(sink.get());
-      made.push_back(std::move(sink));
-    } else if (const auto* const writes = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
-      auto sink = std::make_unique<streams::TopicSink>(*writes);
-      sinks_.push_back(sink.get());
-      made.push_back(std::move(sink));
-    } else {
-      auto alert = std::make_unique<alert::AlertDataflow>(std::get<alert::Definition>(dataflow.definition), dataflow.sources);
-      alerts_.push_back(alert.get());
-      made.push_back(std::move(alert));
-    }
+    streams::Dataflow* const added =
+        made.emplace_back(make_dataflow(dataflow, spec_.sources, context.options, storage.dir)).get();
+    if (dataflow.is_view())
+      views_.push_back(static_cast<streams::View*>(added));
+    else if (dataflow.is_alert())
+      alerts_.push_back(static_cast<alert::AlertDataflow*>(added));
+    else if (dataflow.connector() != nullptr)
+      connector_sinks_.push_back(static_cast<connect::ConnectorSink*>(added));
+    else
+      sinks_.push_back(static_cast<streams::TopicSink*>(added));
     late_writers_.add(dataflow, made);
   }
   streams::JobOptions options{.dir = std::move(storage.dir),
@@ -92,10 +95,10 @@ RunningJob::RunningJob(EngineContext& context, alert::Dispatcher& dispatcher, Sy
 
 RunningJob::~RunningJob() = default;
 
-Task<Result<void>> RunningJob::open(runtime::StopToken stop) {
+Task<Result<void>> RunningJob::open(runtime::StopToken stop, streams::ReusedState reused) {
   if (spec_.dataflows.empty()) co_return Result<void>();
   OpenCanceller canceller(*job_, stop);
-  const Result<void> opened = co_await job_->open();
+  const Result<void> opened = co_await job_->open(std::move(reused));
   is_open_ = opened.has_value();
   if (!opened) failure_ = opened.error().within("its state cannot be opened");
   if (!opened && is_follower_ && opened.error().code() == ErrorCode::kUnknownTopicId) {
@@ -103,8 +106,15 @@ Task<Result<void>> RunningJob::open(runtime::StopToken stop) {
         "its state was lost with its topic; drop the object and create it again, which reads the records that its sources still "
         "have");
   }
+  // After a failure the log is only larger than it needs to be.
+  if (opened && is_paused() && !is_follower_) (void)co_await job_->compact_log({});
   if (!opened || (is_paused() && !is_follower_)) job_->release_state();
   co_return opened;
+}
+
+Task<Result<std::shared_ptr<const streams::RetainedState>>> RunningJob::read_state(std::string member, runtime::StopToken stop) {
+  OpenCanceller canceller(*job_, stop);
+  co_return co_await job_->read_state(std::move(member), {Deadline::never(), stop});
 }
 
 void RunningJob::start() {

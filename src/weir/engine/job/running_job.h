@@ -42,6 +42,11 @@ struct JobStorage {
   uint64_t opening = 0;  // differs each time that a job is opened from its topic
 };
 
+// Returns the dataflow with empty tables. `sources` are those of its job, and `dir` is JobStorage::dir.
+std::unique_ptr<streams::Dataflow> make_dataflow(const DataflowDefinition& dataflow,
+                                                 const std::vector<streams::SourceDefinition>& sources,
+                                                 const EngineOptions& options, const std::string& dir);
+
 class RunningJob {
  public:
   // `on_view_ready` is called when a view may have become available through subscribable_view().
@@ -50,7 +55,9 @@ class RunningJob {
   ~RunningJob();
 
   // Restores the dataflows from the epoch log. Propagates errors from Job::open, which status() also reports.
-  Task<Result<void>> open(runtime::StopToken stop = {});
+  Task<Result<void>> open(runtime::StopToken stop = {}, streams::ReusedState reused = {});
+  // Instead of open(); see Job::read_state().
+  Task<Result<std::shared_ptr<const streams::RetainedState>>> read_state(std::string member, runtime::StopToken stop);
   // Runs the job and its sinks in the background, unless it is paused or could not be opened.
   void start();
   // Stops the job. When the call resolves, all published epochs are durable.

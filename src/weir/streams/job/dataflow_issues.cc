@@ -63,6 +63,10 @@ void DataflowIssues::on_restored(const DroppedRowCounts& dropped) {
     add({.kind = RowIssue::Kind::kFailed, .count = dropped.failed.count, .reason = dropped.failed.reason});
 }
 
+void DataflowIssues::recount_failed(const DroppedRows& failed) {
+  add({.kind = RowIssue::Kind::kFailed, .count = failed.count - stored(RowIssue::Kind::kFailed).count, .reason = failed.reason});
+}
+
 void DataflowIssues::set_held(bool is_held) {
   is_held_ = is_held;
   if (!std::exchange(may_have_held_counts_, is_held) || is_held) return;

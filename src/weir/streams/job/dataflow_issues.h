@@ -21,6 +21,8 @@ class DataflowIssues {
   Table& table() { return table_; }
   // Called after recovery with the dataflow's totals. The dataflow's own stored count of failed rows may predate this table.
   void on_restored(const DroppedRowCounts& dropped);
+  // Called after the state of a view was converted, with the rows that its new definition cannot compute.
+  void recount_failed(const DroppedRows& failed);
 
   // Adds records that were skipped in the current epoch.
   void add_skipped(const RowIssue& skipped);

@@ -56,6 +56,8 @@ class DataflowMemory {
 
   // Call it before recovery. Without `parts`, which outlives this object, nothing is spilled within an epoch.
   void enable_spilling(SpillOptions options, const PartStore* parts = nullptr);
+  // Null if spilling is disabled.
+  Spiller* spiller() const { return spiller_.get(); }
   bool must_spill_within_epoch() const;
   // Does one step of spilling, if memory is short. Call it after changes were stored, until it returns false. If the rows cannot
   // be written, they stay in memory until the limit stops the dataflow.

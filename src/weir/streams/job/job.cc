@@ -17,18 +17,6 @@ namespace {
 // How long open() waits for the start offsets. After that, run() keeps trying.
 constexpr Duration kStartOffsetsWait = 5s;
 
-LogCatalog log_catalog_of(const std::vector<SourceDefinition>& sources, const JobDataflows& dataflows) {
-  LogCatalog catalog;
-  for (const SourceDefinition& source : sources) catalog.sources.push_back({source.name, source.topic});
-  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
-    LogCatalog::DataflowState& state = catalog.dataflows.emplace_back();
-    state.name = dataflows[dataflow].name();
-    state.plan_text = dataflows[dataflow].plan_text();
-    for (const Table* table : dataflows.tables(dataflow)) state.tables.push_back(table->name());
-  }
-  return catalog;
-}
-
 std::vector<SourceFeed::Read> source_reads_of(const JobDataflows& dataflows) {
   std::vector<SourceFeed::Read> reads;
   for (const size_t source : dataflows.sources_read()) reads.push_back({source, dataflows.columns_read(source)});
@@ -77,20 +65,54 @@ Job::State::State(runtime::Environment& environment, client::Cluster& cluster, s
   const JobFollower::Callbacks callbacks{.on_epoch = [this] { on_followed_epoch(); },
                                          .on_change = options.on_published,
                                          .create_file = [this] { return runtime::create_temporary_file(env.disk, options.dir); }};
-  follower = std::make_unique<JobFollower>(env, dataflows, *topic_log, log_catalog_of(sources, dataflows), callbacks);
+  follower = std::make_unique<JobFollower>(env, dataflows, *topic_log, log_catalog(), callbacks);
   if (options.keeps_only_results) follower->keep_only_results();
 }
 
-Task<Result<void>> Job::State::open() {
+LogCatalog Job::State::log_catalog() const {
+  LogCatalog catalog;
+  for (const SourceDefinition& source : sources) catalog.sources.push_back({source.name, source.topic});
+  for (size_t dataflow = 0; dataflow < dataflows.size(); ++dataflow) {
+    LogCatalog::DataflowState& state = catalog.dataflows.emplace_back();
+    state.name = dataflows[dataflow].name();
+    state.plan_text = dataflows[dataflow].plan_text();
+    for (const Table* table : dataflows.tables(dataflow)) state.tables.push_back(table->name());
+  }
+  return catalog;
+}
+
+void Job::State::enable_spilling() {
   const auto create_file = [this] {
     return runtime::create_temporary_file(env.disk, options.dir.empty() ? options.spill_dir : options.dir);
   };
   if (!options.dir.empty() || !options.spill_dir.empty())
     dataflows.enable_spilling({.create_file = create_file, .bytes_max = options.spill_max}, *this);
+}
+
+Task<Result<void>> Job::State::open(ReusedState reused) {
+  enable_spilling();
   if (options.dir.empty()) co_return Result<void>();
-  if (follower != nullptr) co_return co_await follower->load();
-  const RecoverySpill spill = [this] { return dataflows.spill_recovered_step(); };
-  WEIR_CO_TRY(const Recovered recovered, co_await directory_log.open(log_catalog_of(sources, dataflows), tables, spill));
+  WEIR_CO_TRY(const std::optional<LogProgress> known, co_await reuse_tables(std::move(reused)));
+  if (follower != nullptr) {
+    if (known) follower->resume(*known);
+    WEIR_CO_CHECK(co_await follower->load());
+  } else {
+    WEIR_CO_CHECK(co_await open_directory(known));
+  }
+  resume_snapshots();
+  is_open = true;
+  co_return Result<void>();
+}
+
+Task<Result<void>> Job::State::open_directory(std::optional<LogProgress> known) {
+  Recovered recovered;
+  if (known) {
+    WEIR_CO_TRY(recovered, recovered_from(*known, log_catalog()));
+    WEIR_CO_TRY(recovered, co_await directory_log.reopen(log_catalog(), tables, recovered));
+  } else {
+    const RecoverySpill spill = [this] { return dataflows.spill_recovered_step(); };
+    WEIR_CO_TRY(recovered, co_await directory_log.open(log_catalog(), tables, spill));
+  }
   if (recovered.epoch > 0) WEIR_CO_CHECK(catch_spill_failure([&] { restore(recovered); }));
   has_unstored_start = feed.needs_start_offsets();
   if (has_unstored_start) (void)co_await store_start_offsets({Deadline::at(now() + kStartOffsetsWait), runtime::StopToken()});
@@ -145,9 +167,14 @@ Task<Result<chain::LogTopic>> Job::State::write_state_to(chain::LogTopic topic, 
     co_return fail(ErrorCode::kInvalidArgument, "the job no longer has its complete state in memory");
   if (is_promoted) stored_positions = feed.positions();
   if (frontier.now == 0) frontier.now = wall_us();
+  co_return co_await initialize_topic(std::move(topic), tables, epoch_header(), std::move(patience));
+}
+
+Task<Result<chain::LogTopic>> Job::State::initialize_topic(chain::LogTopic topic, std::vector<Table*> stored, EpochHeader head,
+                                                           client::Patience patience) {
   LogInitializer initializer(state_cluster, topic, patience);
   const Result<chain::LogTopic> written =
-      co_await initializer.initialize_with_tables(log_catalog_of(sources, dataflows), tables, epoch_header());
+      co_await initializer.initialize_with_tables(log_catalog(), std::move(stored), std::move(head));
   co_await initializer.close();
   co_return written;
 }
@@ -246,7 +273,7 @@ Job::Job(runtime::Environment& env, client::Cluster& cluster, std::vector<Source
     : state_(std::make_unique<State>(env, cluster, std::move(sources), std::move(dataflows), std::move(options))) {}
 Job::~Job() { state_->durable_epoch_tracker->close(); }
 
-Task<Result<void>> Job::open() { return state_->open(); }
+Task<Result<void>> Job::open(ReusedState reused) { return state_->open(std::move(reused)); }
 Task<Result<void>> Job::run(runtime::StopToken stop) { return state_->run(std::move(stop)); }
 const std::shared_ptr<DurableEpochTracker>& Job::durable_epoch_tracker() const { return state_->durable_epoch_tracker; }
 JobStatus Job::status() const { return state_->status(); }
@@ -327,6 +354,16 @@ uint64_t Job::buffer_bytes() const { return state_->buffer_bytes(); }
 Task<Result<void>> Job::store_initial_state() {
   WEIR_ASSERT(state_->records == 0 && !state_->options.dir.empty(), state_->frontier.epoch);
   return state_->store_before_first_epoch();
+}
+
+Task<Result<void>> Job::compact_log(client::Patience patience) {
+  while (state_->update_compaction()) {
+    ++state_->frontier.epoch;
+    state_->log.prepare(state_->epoch_header());
+    WEIR_CO_CHECK(co_await state_->log.write());
+    WEIR_CO_CHECK(co_await state_->log.sync(patience.deadline, patience.stop));
+  }
+  co_return Result<void>();
 }
 
 bool Job::has_abandoned_epoch() const { return state_->dataflows.is_abandoned(); }

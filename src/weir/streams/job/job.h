@@ -52,6 +52,15 @@ class JobInputs;
 class SchemaRegistries;
 class SnapshotRetention;
 class TopicReaders;
+class RetainedState;   // retained_state.h
+struct StateTransfer;  // state_transfer.h
+
+// The tables of a stopped job, for a job that opens the same log.
+struct ReusedState {
+  std::shared_ptr<const RetainedState> retained = {};  // may be null
+  // Only one job may adopt the tables, and only after the stopped job was destroyed. Any other copies the rows that it needs.
+  bool copies_rows = false;
+};
 
 struct JobOptions {
   std::string dir;          // if empty, no state is stored, and every start begins from scratch
@@ -87,8 +96,19 @@ class Job {
 
   // Locks the directory and restores the dataflows to the last complete stored epoch. The plan_text() of each dataflow must equal
   // the stored one; a changed dataflow needs a new job. If a source starts at the log end or at a time, its start offsets
-  // are stored now, or as soon as the brokers respond.
-  Task<Result<void>> open();
+  // are stored now, or as soon as the brokers respond. If `reused` has all rows that the job needs, they are not read from the
+  // log.
+  Task<Result<void>> open(ReusedState reused = {});
+  // The tables of a job that has stopped and, with a state topic, was released. Null unless they equal its last stored epoch.
+  std::shared_ptr<const RetainedState> retain_state();
+  // Instead of open(): reads the tables from the log, which may have further dataflows. A directory is neither locked nor
+  // changed, and a topic is taken over as `member`.
+  Task<Result<std::shared_ptr<const RetainedState>>> read_state(std::string member, client::Patience patience);
+  // Instead of open(): initializes the empty log from the state of another job. Returns JobOptions::state_topic with its start
+  // offset. Errors: kInvalidArgument if that state does not fit or cannot be converted; also those of write_state_to().
+  Task<Result<chain::LogTopic>> write_first_state(const StateTransfer* transfer, client::Patience patience);
+  // Rewrites a log that is much larger than the tables. For a job that owns its log and will not run; run() does so by itself.
+  Task<Result<void>> compact_log(client::Patience patience);
   // Stores the current content of the dataflows' tables durably as the first epoch. Call it instead of run(), after open() of an
   // empty directory.
   Task<Result<void>> store_initial_state();

@@ -54,6 +54,8 @@ class JobDataflows {
 
   // Call it before recovery.
   void enable_spilling(const SpillOptions& options, PartStore& parts);
+  // Null if the dataflow does not spill.
+  Spiller* spiller(size_t dataflow) const { return members_[dataflow].memory->spiller(); }
   // See RecoverySpill.
   Result<bool> spill_recovered_step();
   void cancel_spilling();

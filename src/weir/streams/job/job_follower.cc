@@ -100,10 +100,13 @@ Task<Result<void>> JobFollower::read_to_end(client::Patience patience) {
 // A frame is applied completely even after `stop`, because the job may take over next.
 Task<Result<void>> JobFollower::apply(chain::Frame frame, runtime::StopToken stop) {
   if (frame.begins_cycle) replay_.begin_file();
+  replay_.count_frame(frame.body);
+  is_applying_ = true;
   const uint64_t epoch_before = replay_.epoch();
   if (frame.kind == chain::FrameKind::kData) WEIR_CO_CHECK(co_await apply_data(frame.body, stop));
   const bool has_epoch = replay_.epoch() != epoch_before;
   if (is_loaded_ && has_epoch) WEIR_CO_CHECK(publish());
+  is_applying_ = false;
   const bool has_new_owner = std::exchange(was_released_, log_.is_released()) != log_.is_released();
   if (is_loaded_ && (has_epoch || has_new_owner) && callbacks_.on_change) callbacks_.on_change();
   co_return co_await spill(stop);

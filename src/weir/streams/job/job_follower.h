@@ -35,9 +35,18 @@ class JobFollower {
   void keep_only_results();
   bool has_only_results() const { return has_only_results_; }
 
+  // In the order of the catalog; null for a table that is not filled.
+  const std::vector<Table*>& tables() const { return tables_; }
+  // Call it before load() if the tables have the rows of `progress`, and the log is positioned after it.
+  void resume(const LogProgress& progress) { replay_.resume(progress); }
+  LogProgress progress() const { return replay_.progress(); }
+  // Whether the tables reflect exactly the frames that were read.
+  bool is_between_epochs() const { return !is_applying_ && parts_.is_empty(); }
+
   // See Job::open(), Job::cancel_open(), Job::follow() and Job::take_over().
   runtime::Task<Result<void>> load();
   void cancel_load() { load_stop_.request_stop(); }
+  bool is_load_cancelled() const { return load_stop_.stop_requested(); }
   runtime::Task<Result<void>> follow(runtime::StopToken stop);
   runtime::Task<Result<void>> take_over(std::string member, client::Patience patience);
 
@@ -74,6 +83,7 @@ class JobFollower {
   runtime::StopSource load_stop_;
   bool has_only_results_ = false;
   bool is_loaded_ = false;
+  bool is_applying_ = false;       // stays set after an error
   bool was_released_ = true;       // as last reported
   int64_t spill_delay_bytes_ = 0;  // nothing is spilled until frames of this size have been applied
 };

@@ -31,6 +31,8 @@ constexpr Duration kStoreIntervalMax = 10s;
 constexpr Duration kTopicStoreInterval = 100ms;
 // While a record is being appended, epochs continue for this long. Then the job prepares the next record and waits.
 constexpr Duration kAppendOverlapMax = 1s;
+// A busy job with little state would otherwise compact its log after every megabyte.
+constexpr Duration kCompactionIntervalMin = 10s;
 constexpr Duration kDiskRetryDelay = 1s;
 constexpr Duration kResumeAttemptTimeMax = 10s;
 constexpr Duration kBadRecordLogInterval = 60s;
@@ -74,7 +76,7 @@ Task<Result<void>> Job::State::run(runtime::StopToken stop) {
     running = co_await run_epoch(stop);
   }
   // The next owner must neither miss rows that readers have seen, nor repeat output that was acknowledged.
-  if (running && topic_log != nullptr && !dataflows.is_abandoned() && !has_unstored_start &&
+  if (running && !options.dir.empty() && !log.has_prepared() && !dataflows.is_abandoned() && !has_unstored_start &&
       (has_deferred_store || has_changes()))
     running = co_await run_epoch(stop);
   if (running && dataflows.over_limit()) running = fail(ErrorCode::kOutputTooLarge, dataflows.over_limit()->reason);
@@ -300,13 +302,22 @@ Task<Result<void>> Job::State::end_epoch(runtime::StopToken stop) {
   Result<void> stored;
   const bool has_progress = positions != stored_positions || has_changes();
   const bool is_awaited = durable_epoch_tracker->requested_epoch() > log.written_epoch();
-  const bool stores = std::exchange(has_stored_part, false) || (is_awaited && topic_log == nullptr) ||
-                      ((is_awaited || has_progress) && !can_defer_store(stop));
+  const bool stores = std::exchange(has_stored_part, false) || (!stop.stop_requested() && update_compaction()) ||
+                      (is_awaited && topic_log == nullptr) || ((is_awaited || has_progress) && !can_defer_store(stop));
   has_deferred_store = topic_log != nullptr && (is_awaited || has_progress) && !stores;
   if (stores) stored = co_await store(std::move(positions), stop);
+  is_woken = is_woken || log.encoder().is_compacting();
   if (stored) co_await dataflows.spill();
   if (options.planted == PlantedBug::kPositionBeforeState) co_await process_taken();
   co_return stored;
+}
+
+bool Job::State::update_compaction() {
+  if (!log.encoder().is_compacting() && now() >= next_compaction_at && log.encoder().is_oversized()) {
+    log.begin_compaction();
+    next_compaction_at = now() + kCompactionIntervalMin;
+  }
+  return log.encoder().is_compacting();
 }
 
 bool Job::State::can_defer_store(const runtime::StopToken& stop) const {

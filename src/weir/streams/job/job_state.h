@@ -1,4 +1,5 @@
-// The private state of a Job. job.cc implements opening and status; job_run.cc implements the main loop.
+// The private state of a Job. job.cc implements opening and status; job_run.cc implements the main loop;
+// retained_state.cc and state_transfer.cc move tables between jobs.
 #pragma once
 
 #include <memory>
@@ -24,7 +25,26 @@ struct Job::State final : PartStore {
   State(runtime::Environment& environment, client::Cluster& cluster, std::vector<SourceDefinition> definitions,
         std::vector<std::unique_ptr<Dataflow>> initial_dataflows, JobOptions job_options);
 
-  Task<Result<void>> open();
+  LogCatalog log_catalog() const;
+  void enable_spilling();
+  Task<Result<void>> open(ReusedState reused);
+  Task<Result<void>> open_directory(std::optional<LogProgress> known);
+  // The tables that recovery fills, in the order of the catalog. The others are null.
+  const std::vector<Table*>& filled_tables() const { return follower != nullptr ? follower->tables() : tables; }
+  // Fills them without reading the log, and returns how far it is reflected. Nullopt if that is impossible.
+  Task<Result<std::optional<LogProgress>>> reuse_tables(ReusedState reused);
+  Task<Result<void>> copy_rows(const Table* from, Table* to);
+  // Spills tables that are being filled outside an epoch, and yields if `slice` has expired.
+  Task<Result<void>> spill_filled(TimeSlice* slice);
+  // Adopted tables keep the versions that readers have built, which their new views must maintain.
+  void resume_snapshots();
+  bool equals_log() const;
+  std::shared_ptr<const RetainedState> retain(LogProgress progress);
+  // Returns the tables to store for one dataflow of a new job.
+  Task<Result<std::vector<Table*>>> transfer_tables(const StateTransfer* transfer, size_t dataflow, runtime::StopToken stop);
+  Task<Result<void>> convert_tables(const StateTransfer* transfer, size_t dataflow, runtime::StopToken stop);
+  Task<Result<chain::LogTopic>> initialize_topic(chain::LogTopic topic, std::vector<Table*> stored, EpochHeader head,
+                                                 client::Patience patience);
   // Prepares the job to run from a stored epoch.
   void restore(const Recovered& recovered);
   // The part of restore() that the status reflects.
@@ -65,7 +85,7 @@ struct Job::State final : PartStore {
   Task<Result<void>> end_epoch(runtime::StopToken stop);
   Task<Result<void>> store(std::vector<StoredPosition> positions, runtime::StopToken stop);
   bool has_current_readers() const override {
-    return topic_log == nullptr || !options.reader_level || options.reader_level() >= kEpochLogReaderLevel;
+    return topic_log == nullptr || !options.reader_level || options.reader_level() >= kLevelWithParts;
   }
   Task<bool> store_part(std::vector<Table*> changed, runtime::StopToken stop) override;
   // Retries while the disk is full. Returns false if `stop` has ended that.
@@ -75,6 +95,8 @@ struct Job::State final : PartStore {
   Task<Result<void>> store_start_offsets(client::Patience patience);
   // Stores the positions and the tables durably, as an epoch of their own. May be retried.
   Task<Result<void>> store_before_first_epoch(client::Patience patience = {});
+  // Begins a compaction of the log if one is due. Returns whether one is in progress.
+  bool update_compaction();
   // Whether this epoch's changes may be stored together with those of later epochs.
   bool can_defer_store(const runtime::StopToken& stop) const;
   // The interval between two stores of a job that has no output to release, if it exceeds the usual one.
@@ -139,6 +161,8 @@ struct Job::State final : PartStore {
   bool is_paused = false;  // a sink's backlog keeps the current epoch from reading
   MonoTime epoch_finished_at;
   MonoTime stored_at;
+  MonoTime next_compaction_at;
+  bool is_open = false;
   bool is_last_epoch = false;
   bool is_woken = false;
   bool is_released = false;

@@ -15,7 +15,9 @@ constexpr std::string_view kStaleKey = "stale";
 }  // namespace
 
 SinkKeys::SinkKeys() {
-  set_row_weight(keys_, [](std::string_view row) -> int64_t { return row == kStaleKey ? 1 : 0; });
+  set_row_weight(
+      keys_, [](std::string_view row) -> int64_t { return row == kStaleKey ? 1 : 0; },
+      [this] { return static_cast<int64_t>(stale_); });
 }
 
 void SinkKeys::on_restored() {

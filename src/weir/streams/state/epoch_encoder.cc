@@ -12,6 +12,11 @@ namespace weir::streams {
 namespace {
 
 constexpr int64_t kForcedImageBytes = 4 << 20;
+// Incremental checkpoints alone keep the log within four times a state of constant size.
+constexpr uint64_t kOversizedLogFactor = 5;
+constexpr uint64_t kOversizedLogBytesMin = 1 << 20;
+// The current cycle has obsolete rows, so the next one must be completed too.
+constexpr int kCompactedCyclesMax = 2;
 
 }  // namespace
 
@@ -21,21 +26,33 @@ std::vector<ByteView> EncodedEpoch::record_body() const {
   return parts;
 }
 
-void EpochEncoder::resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images) {
+void EpochEncoder::resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images, CycleBytes bytes) {
   WEIR_ASSERT(images <= kRanges && needs_catalog_, images);
   catalog_ = std::move(catalog);
   tables_ = std::move(tables);
   epoch_ = epoch;
   next_range_ = images;
+  bytes_ = bytes;
   logged_bytes_.clear();
   for (const Table* table : tables_) logged_bytes_.push_back(table->rows().data_bytes());
 }
+
+uint64_t EpochEncoder::state_bytes() const { return std::reduce(logged_bytes_.begin(), logged_bytes_.end()); }
+
+bool EpochEncoder::is_oversized() const {
+  const uint64_t log_bytes = bytes_.previous + bytes_.current;
+  return log_bytes > kOversizedLogBytesMin && log_bytes - kOversizedLogBytesMin > kOversizedLogFactor * state_bytes();
+}
+
+void EpochEncoder::begin_compaction() { compacted_cycles_left_ = kCompactedCyclesMax; }
 
 EncodedEpoch EpochEncoder::begin_frames() {
   EncodedEpoch encoded{.epoch = epoch_, .begins_cycle = next_range_ == kRanges && !has_parts_};
   if (encoded.begins_cycle) {
     next_range_ = 0;
     credit_bytes_ = 0;
+    bytes_.begin_cycle();
+    if (is_compacting()) compacted_cycles_left_ = is_oversized() ? compacted_cycles_left_ - 1 : 0;
   }
   if (std::exchange(needs_catalog_, false) || encoded.begins_cycle) {
     catalog_.epoch = epoch_;
@@ -76,7 +93,7 @@ EncodedEpoch EpochEncoder::encode_epoch(EpochHeader head, bool forces_images) {
   EpochWriter record(head);
   for (size_t table = 0; table < tables_.size(); ++table) add_changes(record, table);
   credit_bytes_ += static_cast<int64_t>(record.size());
-  if (forces_images) credit_bytes_ = std::max(expected_image_bytes(), kForcedImageBytes);
+  if (forces_images || is_compacting()) credit_bytes_ = std::max({credit_bytes_, expected_image_bytes(), kForcedImageBytes});
   finish_frames(std::move(record), encoded);
   encoded.completes_cycle = next_range_ == kRanges;
   return encoded;
@@ -97,11 +114,11 @@ void EpochEncoder::finish_frames(EpochWriter record, EncodedEpoch& encoded) {
   encoded.outcome = catch_spill_failure([&] { add_images(record, scanned_table); });
   if (!encoded.outcome) encoded.unreadable_table = scanned_table;
   encoded.record = std::move(record).finish();
+  bytes_.current += encoded.record.size();
 }
 
 int64_t EpochEncoder::expected_image_bytes() const {
-  const uint64_t state_bytes = std::reduce(logged_bytes_.begin(), logged_bytes_.end());
-  return static_cast<int64_t>(std::max<uint64_t>(state_bytes / kRanges, image_bytes_min_));
+  return static_cast<int64_t>(std::max<uint64_t>(state_bytes() / kRanges, image_bytes_min_));
 }
 
 void EpochEncoder::add_images(EpochWriter& record, const Table*& scanned_table) {
@@ -122,6 +139,23 @@ void EpochEncoder::add_images(EpochWriter& record, const Table*& scanned_table) 
     }
     credit_bytes_ -= static_cast<int64_t>(std::max(record.size() - before, image_bytes_min_));
   }
+}
+
+CheckpointEncoder::CheckpointEncoder(LogCatalog catalog, std::vector<Table*> tables, EpochHeader head) : head_(std::move(head)) {
+  for (Table* const table : tables) {
+    if (table->changes() > 0) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
+  }
+  // After epoch 0 the tables would count as empty, and a reader would skip the images.
+  head_.epoch = std::max<uint64_t>(head_.epoch, 1);
+  encoder_.resume(std::move(catalog), std::move(tables), head_.epoch, kRanges);
+}
+
+Result<EncodedEpoch> CheckpointEncoder::next() {
+  ++head_.epoch;
+  EncodedEpoch encoded = encoder_.encode_epoch(head_, true);
+  if (!encoded.outcome) return fail(encoded.outcome.error());
+  is_done_ = encoded.completes_cycle;
+  return encoded;
 }
 
 }  // namespace weir::streams

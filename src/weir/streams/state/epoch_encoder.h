@@ -46,18 +46,27 @@ class EpochEncoder {
 
   // Continues a log that ends with `epoch`, and whose last cycle has `images` images; kRanges begins a new cycle. `tables` are in
   // the order of `catalog`.
-  void resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images);
+  void resume(LogCatalog catalog, std::vector<Table*> tables, uint64_t epoch, size_t images, CycleBytes bytes = {});
   // Takes the changes of the tables. `head` has all positions and all stopped dataflows. With `forces_images`, the record has a
   // few megabytes of images even if nothing is obsolete.
   EncodedEpoch encode_epoch(EpochHeader head, bool forces_images = false);
   // Takes the changes of some of the tables, as a part of the next record.
   EncodedEpoch encode_part(std::span<Table* const> changed);
 
+  // Whether the log is much larger than the tables, as after a dataflow was dropped.
+  bool is_oversized() const;
+  // Gives each record a few megabytes of images, until the oversized cycles are obsolete.
+  void begin_compaction();
+  bool is_compacting() const { return compacted_cycles_left_ > 0; }
+  // `head` describes the last record.
+  LogProgress progress(EpochHeader head) const { return {catalog_, std::move(head), next_range_, bytes_}; }
+
  private:
   // Begins a cycle and adds the catalog, if they are due.
   EncodedEpoch begin_frames();
   void add_changes(EpochWriter& record, size_t table);
   void finish_frames(EpochWriter record, EncodedEpoch& encoded);
+  uint64_t state_bytes() const;
   int64_t expected_image_bytes() const;
   void add_images(EpochWriter& record, const Table*& scanned_table);
 
@@ -71,8 +80,26 @@ class EpochEncoder {
   std::vector<StoredPosition> positions_;  // the last stored positions
   size_t stopped_ = 0;                     // the number of stopped dataflows, as stored
   size_t next_range_ = kRanges;
+  CycleBytes bytes_;
+  int compacted_cycles_left_ = 0;
   int64_t credit_bytes_ = 0;            // the bytes that may be spent on images
   std::vector<uint64_t> logged_bytes_;  // the size of each table when its changes were last taken
+};
+
+// Encodes all rows of some tables as the first cycle of a new log, and discards their changes.
+class CheckpointEncoder {
+ public:
+  // `tables` are in the order of `catalog`, and `head` describes their epoch.
+  CheckpointEncoder(LogCatalog catalog, std::vector<Table*> tables, EpochHeader head);
+
+  bool is_done() const { return is_done_; }
+  // Returns the next few megabytes. Errors: kDiskError if a spilled row cannot be read.
+  Result<EncodedEpoch> next();
+
+ private:
+  EpochEncoder encoder_;
+  EpochHeader head_;
+  bool is_done_ = false;
 };
 
 }  // namespace weir::streams

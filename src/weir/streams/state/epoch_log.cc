@@ -4,17 +4,55 @@
 #include <utility>
 
 #include "weir/base/assert.h"
+#include "weir/streams/state/unfinished_copy.h"
 
 namespace weir::streams {
 
 using runtime::OpenMode;
 using runtime::Task;
 
+namespace {
+
+std::vector<ByteView> file_parts_of(const EncodedEpoch& encoded) {
+  std::vector<ByteView> parts = {encoded.catalog};
+  for (const ByteView part : encoded.record.parts()) parts.push_back(part);
+  return parts;
+}
+
+}  // namespace
+
 Task<Result<Recovered>> EpochLog::open(LogCatalog catalog, std::vector<Table*> tables, RecoverySpill spill) {
   WEIR_CO_CHECK(co_await env_.disk.create_directories(dir_));
   WEIR_CO_TRY(lock_, co_await env_.disk.lock(dir_ + "/lock"));
   WEIR_CO_TRY(Recovered recovered, co_await recover(env_, dir_, &catalog, &tables, spill));
-  encoder_.resume(std::move(catalog), std::move(tables), recovered.epoch, recovered.files.empty() ? kRanges : recovered.images);
+  co_return co_await resume(std::move(catalog), std::move(tables), std::move(recovered));
+}
+
+Task<Result<Recovered>> EpochLog::reopen(LogCatalog catalog, std::vector<Table*> tables, Recovered known) {
+  WEIR_CO_TRY(lock_, co_await env_.disk.lock(dir_ + "/lock"));
+  WEIR_CO_TRY(Recovered recovered, co_await find_log_end(&env_.disk, dir_, std::move(known)));
+  co_return co_await resume(std::move(catalog), std::move(tables), std::move(recovered));
+}
+
+Task<Result<void>> EpochLog::initialize(CheckpointEncoder checkpoint) {
+  const std::string path = dir_ + "/" + epoch_file_name(1);
+  const std::string unfinished = path + std::string(kUnfinishedCopySuffix);
+  WEIR_CO_TRY(const std::unique_ptr<runtime::File> file, co_await env_.disk.open(unfinished, OpenMode::kCreateNew));
+  for (uint64_t position = 0; !checkpoint.is_done();) {
+    WEIR_CO_TRY(const EncodedEpoch encoded, checkpoint.next());
+    const std::vector<ByteView> parts = file_parts_of(encoded);
+    WEIR_CO_CHECK(co_await file->write_at(position, parts));
+    position += encoded.catalog.size() + encoded.record.size();
+    co_await runtime::yield(env_.executor);
+  }
+  WEIR_CO_CHECK(co_await file->sync_data());
+  WEIR_CO_CHECK(co_await env_.disk.rename(unfinished, path));
+  co_return co_await env_.disk.sync_directory(dir_);
+}
+
+Task<Result<Recovered>> EpochLog::resume(LogCatalog catalog, std::vector<Table*> tables, Recovered recovered) {
+  encoder_.resume(std::move(catalog), std::move(tables), recovered.epoch, recovered.files.empty() ? kRanges : recovered.images,
+                  recovered.bytes);
   for (const uint64_t number : recovered.files) files_.push_back(std::make_shared<LogFile>(LogFile{number, nullptr, true}));
   WEIR_CO_CHECK(co_await open_last());
   size_bytes_ = recovered.size_bytes;
@@ -50,8 +88,7 @@ Task<Result<void>> EpochLog::write() {
   if (!prepared_->outcome) co_return prepared_->outcome;
   if (prepared_->begins_cycle) WEIR_CO_CHECK(co_await begin_file());
   const std::shared_ptr<LogFile> file = files_.back();
-  std::vector<ByteView> parts = {prepared_->catalog};
-  for (const ByteView part : prepared_->record.parts()) parts.push_back(part);
+  const std::vector<ByteView> parts = file_parts_of(*prepared_);
   const Result<void> written = co_await file->file->write_at(size_bytes_, parts);
   if (!written) {
     // An unknown part of the record was written.

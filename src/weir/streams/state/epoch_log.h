@@ -24,6 +24,10 @@ class EpochLog final : public EpochStore {
 
   // Locks the directory and recovers `tables`, which must be in the order of `catalog`.
   runtime::Task<Result<Recovered>> open(LogCatalog catalog, std::vector<Table*> tables, RecoverySpill spill = {});
+  // Like open(), for tables that already have the rows of the last stored epoch, which `known` describes.
+  runtime::Task<Result<Recovered>> reopen(LogCatalog catalog, std::vector<Table*> tables, Recovered known);
+  // Instead of opening the empty directory: writes a complete log, durably.
+  runtime::Task<Result<void>> initialize(CheckpointEncoder checkpoint);
 
   runtime::Task<Result<void>> write() override;
   runtime::Task<Result<void>> sync(Deadline deadline = {}, runtime::StopToken stop = {}) override;
@@ -35,6 +39,7 @@ class EpochLog final : public EpochStore {
     std::unique_ptr<runtime::File> file;
     bool is_clean = false;  // nothing was written since the last sync
   };
+  runtime::Task<Result<Recovered>> resume(LogCatalog catalog, std::vector<Table*> tables, Recovered recovered);
   runtime::Task<Result<void>> begin_file();
   runtime::Task<Result<void>> open_last();
 

@@ -22,8 +22,10 @@ namespace weir::streams {
 
 inline constexpr uint8_t kEpochLogFormat = 2;
 inline constexpr uint8_t kEpochLogFormatMin = 1;  // the oldest format that can be read
-// What the members of a group announce. A reader of level 1 knows parts and held output, which do not change the format's number.
-inline constexpr uint64_t kEpochLogReaderLevel = 1;
+// The state levels that the members of a group announce. They do not change the format's number.
+inline constexpr uint64_t kLevelWithParts = 1;      // parts and held output
+inline constexpr uint64_t kLevelWithTakeovers = 2;  // continued dataflows and saved versions
+inline constexpr uint64_t kEpochLogReaderLevel = kLevelWithTakeovers;
 inline constexpr size_t kFrameHeaderBytes = 12;  // the length and the checksum of the body
 
 // Defines the numbers that the following frames use.
@@ -61,6 +63,23 @@ struct EpochHeader {
   std::vector<StoredPosition> positions;            // the positions that changed since the previous record
   std::vector<StoppedDataflow> stopped;             // all stopped dataflows, if that set has changed
   std::vector<TimestampUs> source_watermarks = {};  // indexed by source; empty in format 1
+};
+
+// The size of the frames that recovery reads.
+struct CycleBytes {
+  uint64_t previous = 0;
+  uint64_t current = 0;
+
+  void begin_cycle() { *this = {.previous = current}; }
+};
+
+// What a reader or the writer of a log knows after an epoch, apart from the rows.
+struct LogProgress {
+  LogCatalog catalog;
+  EpochHeader head;   // with all positions and all stopped dataflows
+  size_t images = 0;  // in the current cycle
+  CycleBytes bytes = {};
+  std::optional<LogCatalog> pending_catalog = {};  // of the next epoch
 };
 
 Bytes encode(const LogCatalog& catalog);

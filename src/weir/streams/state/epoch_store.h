@@ -43,6 +43,9 @@ class EpochStore {
   virtual runtime::Task<Result<void>> sync(Deadline deadline = {}, runtime::StopToken stop = {}) = 0;
   uint64_t written_epoch() const { return written_epoch_; }
   uint64_t durable_epoch() const { return durable_epoch_; }
+  bool has_prepared() const { return prepared_.has_value(); }
+  const EpochEncoder& encoder() const { return encoder_; }
+  void begin_compaction() { encoder_.begin_compaction(); }
   // The memory of the records that the store still needs.
   virtual size_t buffered_bytes() const { return prepared_ ? prepared_->memory_bytes() : 0; }
 

@@ -49,18 +49,11 @@ Task<Result<chain::LogTopic>> LogInitializer::initialize_with_tables(LogCatalog 
                                                                      EpochHeader head) {
   WEIR_CO_TRY(const std::optional<chain::LogTopic> found, co_await find());
   if (found) co_return fail(ErrorCode::kProducerFenced, "topic \"" + topic_.name + "\" is initialized already");
-  for (Table* const table : tables) table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-  // After epoch 0 the tables would count as empty, and a reader would skip the images.
-  head.epoch = std::max<uint64_t>(head.epoch, 1);
-  EpochEncoder encoder;
-  encoder.resume(std::move(catalog), std::move(tables), head.epoch, kRanges);
-  for (bool is_complete = false; !is_complete;) {
-    ++head.epoch;
-    const EncodedEpoch encoded = encoder.encode_epoch(head, true);
-    if (!encoded.outcome) co_return fail(encoded.outcome.error());
+  for (CheckpointEncoder encoder(std::move(catalog), std::move(tables), std::move(head)); !encoder.is_done();) {
+    if (patience_.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+    WEIR_CO_TRY(const EncodedEpoch encoded, encoder.next());
     if (!encoded.catalog.empty()) WEIR_CO_CHECK(co_await add(copy_frame_body(encoded.catalog)));
     WEIR_CO_CHECK(co_await add(copy_record_body(encoded)));
-    is_complete = encoded.completes_cycle;
   }
   co_return co_await finish();
 }

@@ -80,6 +80,8 @@ class Recovery {
     co_return recovered;
   }
 
+  LogProgress progress() const { return replay_.progress(); }
+
  private:
   std::string path_of(uint64_t number) const { return dir_ + "/" + epoch_file_name(number); }
 
@@ -116,6 +118,7 @@ class Recovery {
       if (!body) break;
       if (!before) before = parse_catalog_epoch(*body);
       if (!before) co_return fail(ErrorCode::kMalformedFile, "file does not begin with a catalog frame");
+      replay_.count_frame(*body);
       WEIR_CO_CHECK(replay_.apply(*body));
       WEIR_CO_CHECK(co_await spill());
       if (time_slice_.is_expired()) co_await time_slice_.yield_turn();
@@ -169,6 +172,22 @@ Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, cons
                                 const std::vector<Table*>* tables, RecoverySpill spill) {
   Recovery recovery(env, std::move(dir), *expected, *tables, spill, OpenMode::kReadWrite);
   co_return co_await recovery.run();
+}
+
+Task<Result<LogProgress>> read_epoch_files(runtime::Environment& env, std::string dir, const LogCatalog* expected,
+                                           const std::vector<Table*>* tables, RecoverySpill spill) {
+  Recovery recovery(env, std::move(dir), *expected, *tables, spill, OpenMode::kRead);
+  WEIR_CO_CHECK(co_await recovery.run());
+  co_return recovery.progress();
+}
+
+Task<Result<Recovered>> find_log_end(runtime::Disk* disk, std::string dir, Recovered recovered) {
+  WEIR_CO_TRY(recovered.files, co_await epoch_files(disk, dir));
+  if (recovered.files.empty()) co_return fail(ErrorCode::kMalformedFile, fmt::format("the epoch log in {} was deleted", dir));
+  WEIR_CO_TRY(const std::unique_ptr<File> last,
+              co_await disk->open(dir + "/" + epoch_file_name(recovered.files.back()), OpenMode::kRead));
+  WEIR_CO_TRY(recovered.size_bytes, last->size());
+  co_return recovered;
 }
 
 Task<Result<Recovered>> validate_epoch_files(runtime::Environment& env, std::string dir) {

@@ -30,6 +30,7 @@ struct Recovered {
   std::vector<uint64_t> files;  // consecutive file numbers, ascending
   uint64_t size_bytes = 0;      // the size of the last file
   size_t images = 0;            // the number of key-range snapshots in the last cycle
+  CycleBytes bytes = {};
 };
 
 std::string epoch_file_name(uint64_t number);
@@ -40,6 +41,11 @@ using RecoverySpill = Callback<Result<bool>>;
 // `tables` must be empty and in the order of `expected`.
 runtime::Task<Result<Recovered>> recover(runtime::Environment& env, std::string dir, const LogCatalog* expected,
                                          const std::vector<Table*>* tables, RecoverySpill spill = {});
+// Like recover(), without changing any file. No job may write to the directory.
+runtime::Task<Result<LogProgress>> read_epoch_files(runtime::Environment& env, std::string dir, const LogCatalog* expected,
+                                                    const std::vector<Table*>* tables, RecoverySpill spill);
+// Sets the files of `recovered`, whose epoch is known to be the last frame in the directory.
+runtime::Task<Result<Recovered>> find_log_end(runtime::Disk* disk, std::string dir, Recovered recovered);
 // Finds the point at which recover() would continue the log, without changing any file.
 runtime::Task<Result<Recovered>> validate_epoch_files(runtime::Environment& env, std::string dir);
 

@@ -9,6 +9,23 @@
 
 namespace weir::streams {
 
+void Replay::resume(const LogProgress& progress) {
+  is_complete_.set();
+  pending_catalog_ = progress.catalog;
+  apply_header(progress.head);
+  pending_catalog_ = progress.pending_catalog;
+  images_ = progress.images;
+  bytes_ = progress.bytes;
+}
+
+LogProgress Replay::progress() const {
+  EpochHeader head{.epoch = epoch_, .now = now_, .watermark = watermark_, .positions = {}, .stopped = {}};
+  head.source_watermarks = source_watermarks_;
+  for (const auto& [key, stored] : positions_) head.positions.push_back(stored);
+  for (const auto& [dataflow, reason] : stopped_) head.stopped.push_back({dataflow, reason});
+  return {catalog_, std::move(head), images_, bytes_, pending_catalog_};
+}
+
 Result<void> Replay::apply(ByteView body) {
   FrameCursor frame(body);
   WEIR_CHECK(apply_some(frame, SIZE_MAX));
@@ -69,6 +86,11 @@ Result<void> Replay::epoch(EpochHeader head) {
   if (head.epoch <= epoch_) {
     return fail(ErrorCode::kMalformedFile, fmt::format("epoch {} is out of order after epoch {}", head.epoch, epoch_));
   }
+  apply_header(std::move(head));
+  return {};
+}
+
+void Replay::apply_header(EpochHeader head) {
   part();
   epoch_ = head.epoch;
   watermark_ = head.watermark;
@@ -76,7 +98,6 @@ Result<void> Replay::epoch(EpochHeader head) {
   now_ = head.now;
   for (const StoredPosition& stored : head.positions) positions_[{stored.position.source, stored.position.partition}] = stored;
   for (StoppedDataflow& dataflow : head.stopped) stopped_[dataflow.dataflow] = std::move(dataflow.reason);
-  return {};
 }
 
 void Replay::row(size_t table, std::string_view key, std::optional<std::string_view> row) {
@@ -118,7 +139,8 @@ Recovered Replay::recovered() const {
           .stopped = stopped(),
           .source_watermarks = source_watermarks(),
           .files = {},
-          .images = images_};
+          .images = images_,
+          .bytes = bytes_};
 }
 
 std::vector<StoredPosition> Replay::positions() const {
@@ -179,6 +201,14 @@ Result<void> Replay::check() const {
                             source.topic, before->topic));
   }
   return {};
+}
+
+Result<Recovered> recovered_from(const LogProgress& progress, const LogCatalog& expected) {
+  const std::vector<Table*> no_tables;
+  Replay replay(expected, no_tables);
+  replay.resume(progress);
+  WEIR_CHECK(replay.check());
+  return replay.recovered();
 }
 
 }  // namespace weir::streams

@@ -28,11 +28,19 @@ class Replay final : public FrameVisitor {
   // `tables` must be in the order of `expected`. The rows of a null table are skipped.
   Replay(const LogCatalog& expected, const std::vector<Table*>& tables) : expected_(expected), tables_(tables) {}
 
+  // Continues after the frames that another reader or writer has processed. The tables must have their rows.
+  void resume(const LogProgress& progress);
+  LogProgress progress() const;
+  // Called once for each frame.
+  void count_frame(ByteView body) { bytes_.current += body.size(); }
   Result<void> apply(ByteView body);
   // Applies a part of a frame; see FrameCursor::read().
   Result<bool> apply_some(FrameCursor& frame, size_t rows_max);
   // Called at the start of each cycle.
-  void begin_file() { images_ = 0; }
+  void begin_file() {
+    images_ = 0;
+    bytes_.begin_cycle();
+  }
   // From now on, the changes of this table are returned by take_deferred() instead of being applied.
   void defer(size_t table);
   std::vector<Rows> take_deferred() { return std::exchange(deferred_, {}); }
@@ -61,6 +69,7 @@ class Replay final : public FrameVisitor {
   std::vector<TimestampUs> source_watermarks() const;
   Result<void> catalog(LogCatalog catalog) override;
   void apply_pending_catalog();
+  void apply_header(EpochHeader head);
   Result<void> epoch(EpochHeader head) override;
   void part() override;
   void row(size_t table, std::string_view key, std::optional<std::string_view> row) override;
@@ -78,6 +87,7 @@ class Replay final : public FrameVisitor {
   std::vector<TimestampUs> source_watermarks_;  // numbered as in catalog_
   TimestampUs now_ = 0;
   size_t images_ = 0;
+  CycleBytes bytes_;
   std::bitset<kRanges> is_complete_;  // the range has had an image, or the log began with empty tables
   bool has_all_ranges_ = false;
   Section section_ = Section::kChanges;
@@ -87,5 +97,8 @@ class Replay final : public FrameVisitor {
   std::map<std::pair<size_t, PartitionIndex>, StoredPosition> positions_;  // numbered as in catalog_
   std::map<size_t, std::string> stopped_;
 };
+
+// The last epoch of `progress`, numbered as in `expected`. Errors: those of Replay::check().
+Result<Recovered> recovered_from(const LogProgress& progress, const LogCatalog& expected);
 
 }  // namespace weir::streams

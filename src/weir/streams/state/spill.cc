@@ -214,6 +214,11 @@ void Spiller::cancel() { queue_.clear(); }
 void Spiller::set_limited(bool is_limited) { space_->is_limited = is_limited; }
 const SpillOptions& Spiller::options() const { return space_->options; }
 
+void Spiller::adopt_space(std::shared_ptr<SpillSpace> space) {
+  space->options = options();
+  space_ = std::move(space);
+}
+
 Result<void> Spiller::step() {
   WEIR_ASSERT(is_busy());
   Result<bool> has_more = false;

@@ -47,6 +47,9 @@ class Spiller {
   // Whether SpillOptions::bytes_max applies. It does by default.
   void set_limited(bool is_limited);
   const SpillOptions& options() const;
+  // The files that count against the limit. A spiller that continues with the tables of another must adopt its space first.
+  const std::shared_ptr<SpillSpace>& space() const { return space_; }
+  void adopt_space(std::shared_ptr<SpillSpace> space);
 
  private:
   class TableSpill;

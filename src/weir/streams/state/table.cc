@@ -267,9 +267,15 @@ void TableRows::copy_from(const TableRows& other) {
   was_changed_ = true;
 }
 
-void set_row_weight(Table& table, RowWeight weight) {
+void set_row_weight(Table& table, RowWeight weight, Callback<int64_t> running_total) {
   WEIR_ASSERT(table.size() == 0, table.name());
   table.rows().weight_ = weight;
+  table.rows().running_weight_ = running_total;
+}
+
+void TableRows::mark_restored() {
+  WEIR_ASSERT(changed_.empty(), name_);
+  if (std::exchange(was_changed_, false) && weight_ != nullptr) restored_weight_ = running_weight_();
 }
 
 int64_t total_weight(const Table& table) {
@@ -284,7 +290,7 @@ int64_t total_weight(const Table& table) {
   return total;
 }
 
-Table::Table(std::string name, Order order) : rows_(std::make_unique<TableRows>(std::move(name), order)) {}
+Table::Table(std::string name, Order order) : rows_(std::make_shared<TableRows>(std::move(name), order)) {}
 Table::~Table() = default;
 
 const std::string& Table::name() const { return rows_->name_; }

@@ -36,6 +36,8 @@ class Table {
 
   // `name` is unique within its dataflow. The epoch log stores it, so it must never change.
   Table(std::string name, Order order);
+  Table(const Table&) = delete;
+  Table& operator=(const Table&) = delete;
   ~Table();
 
   const std::string& name() const;
@@ -83,9 +85,11 @@ class Table {
 
   // The implementation, for spilling and recovery.
   TableRows& rows() const { return *rows_; }
+  // From now on, this object is another handle of `other`, whose rows live until the last handle is destroyed.
+  void share_rows(const Table& other) { rows_ = other.rows_; }
 
  private:
-  std::unique_ptr<TableRows> rows_;
+  std::shared_ptr<TableRows> rows_;
 };
 
 }  // namespace weir::streams

@@ -41,6 +41,10 @@ class TableRows {
 
   // Puts or erases a recovered row, which is not a change. The ordered index is dropped, because building it once is faster.
   void restore(std::string_view key, std::optional<std::string_view> row);
+  // Makes a table without changes behave as if recovery had filled it. Its owner must still exist.
+  void mark_restored();
+  // Called when these rows take the place of `replaced` in the table of another owner.
+  void take_owner_of(const TableRows& replaced) { running_weight_ = replaced.running_weight_; }
   // Saves the next access a read from disk. The table must have exactly this row.
   void assume_stored(std::string_view key, std::string_view row);
   // Like Table::put(), for a key that Table::scan() or scan_back() has returned. Needs no lookup if the row is changed already.
@@ -70,7 +74,7 @@ class TableRows {
  private:
   friend class Table;
   friend class TableVersions;
-  friend void set_row_weight(Table& table, RowWeight weight);
+  friend void set_row_weight(Table& table, RowWeight weight, Callback<int64_t> running_total);
   friend int64_t total_weight(const Table& table);
 
   // The entry of `key`, which may be erased, or null. A spilled row becomes an entry of the index.
@@ -109,6 +113,7 @@ class TableRows {
   size_t size_ = 0;
   uint64_t data_bytes_ = 0;
   RowWeight weight_ = nullptr;
+  Callback<int64_t> running_weight_;
   int64_t restored_weight_ = 0;
   bool is_copy_ = false;  // the runs belong to another table
   bool keeps_order_ = false;

@@ -29,6 +29,18 @@ TopicEpochStore::TopicEpochStore(client::Cluster& cluster, chain::LogTopic topic
       on_change_(on_change),
       tasks_(executor_) {}
 
+std::optional<TopicEpochStore::Bookmark> TopicEpochStore::bookmark() const {
+  Bookmark bookmark{log_.bookmark(), is_released_, failed_takeovers_};
+  if (!is_closed_ || failure_ || is_lost_ || is_initializing_ || bookmark.position == nullptr) return std::nullopt;
+  return bookmark;
+}
+
+void TopicEpochStore::seek(const Bookmark& bookmark) {
+  log_.seek(*bookmark.position);
+  is_released_ = bookmark.is_released;
+  failed_takeovers_ = bookmark.failed_takeovers;
+}
+
 Error TopicEpochStore::note(const Error& error) {
   is_lost_ = is_lost_ || error.code() == ErrorCode::kUnknownTopicId;
   return error;
@@ -100,7 +112,7 @@ Task<Result<bool>> TopicEpochStore::take_over(std::string member, client::Patien
 }
 
 void TopicEpochStore::resume(LogCatalog catalog, std::vector<Table*> tables, const Recovered& recovered) {
-  encoder_.resume(std::move(catalog), std::move(tables), recovered.epoch, recovered.images);
+  encoder_.resume(std::move(catalog), std::move(tables), recovered.epoch, recovered.images, recovered.bytes);
   written_epoch_ = durable_epoch_ = recovered.epoch;
 }
 

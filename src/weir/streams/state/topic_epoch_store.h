@@ -36,6 +36,16 @@ class TopicEpochStore final : public EpochStore {
   // `on_change` is called when durable_epoch() or failure() has changed.
   TopicEpochStore(client::Cluster& cluster, chain::LogTopic topic, Callback<> on_change);
 
+  struct Bookmark {
+    std::shared_ptr<const chain::Bookmark> position;
+    bool is_released = true;
+    int failed_takeovers = 0;
+  };
+  // Nullopt unless release() has ended, and it is known which of this object's frames count.
+  std::optional<Bookmark> bookmark() const;
+  // Continues to read there. It must be the first call.
+  void seek(const Bookmark& bookmark);
+
   runtime::Task<Result<Offset>> end_offset(client::Patience patience);
   // Returns the next frame. With `end`, returns nullopt at that offset. A log that is not initialized has no frames, and reading
   // fails with kOffsetOutOfRange once it is.

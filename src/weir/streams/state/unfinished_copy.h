@@ -1,4 +1,4 @@
-// The name of a file that copy_epoch_log() is still writing. A node lets such files use its disk reserve.
+// The name of a new job's first file while it is being written. A node lets such files use its disk reserve.
 #pragma once
 
 #include <string_view>

@@ -65,7 +65,7 @@ PublishedRows::PublishedRows(ViewLayout layout, bool has_exact_retractions)
       has_variants_(is_counted_ && !is_row_the_key_ && std::ranges::any_of(schema_->fields, has_several_forms)),
       has_exact_retractions_(has_exact_retractions && !is_counted_),
       table_("rows", Table::Order::kHashed) {
-  if (is_counted_) set_row_weight(table_, &copies_of);
+  if (is_counted_) set_row_weight(table_, &copies_of, [this] { return size_; });
 }
 
 void PublishedRows::on_restored() {
