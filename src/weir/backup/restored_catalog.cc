@@ -88,6 +88,7 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
     if (entry.previous) renumber(entry.previous->job, saved.objects.objects[i].previous->job);
     if (entry.job != 0) renumber(entry.job, saved.objects.objects[i].job);
   }
+  for (size_t i = 0; i < objects.file.saved.size(); ++i) renumber(objects.file.saved[i].job, saved.objects.saved[i].job);
   objects.file.next_job = next_job;
   for (const engine::TableTopic& topic : catalog.objects.table_topics) {
     if (engine::find_table_topic(objects.file.table_topics, topic) == nullptr) objects.file.table_topics.push_back(topic);

@@ -50,6 +50,7 @@ void translate_skip_offsets(const OffsetMaps& offsets, engine::ObjectsFile& file
     const streams::SourceDefinition* const source = objects.definitions.source(entry.name);
     if (source == nullptr || source->on_error == nullptr || source->on_error->skipped.empty()) continue;
     const std::string old = std::exchange(entry.sql, with_skip_offsets(entry.sql, translated_skip_offsets(*source, offsets)));
+    for (engine::ObjectEntry& saved : file.saved) replace_in_recipe(saved.recipe, old, entry.sql);
     for (engine::ObjectEntry& reader : file.objects) {
       replace_in_recipe(reader.recipe, old, entry.sql);
       if (reader.previous) replace_in_recipe(reader.previous->recipe, old, entry.sql);

@@ -24,7 +24,8 @@ class ChangePlanTest : public testing::Test {
     ChangePlan plan = plan_change(objects_, std::move(rest.file), defined, 1, common_planner_).value();
     apply_pauses(*prepared, plan.next.file);
     normalize_jobs(plan.next);
-    origins_ = split_origins(objects_, plan.next, plan.new_dataflows);
+    origins_.clear();
+    for (const auto& [job, origin] : job_origins(objects_, plan.next)) origins_[job] = origin.job;
     objects_ = Objects::of(parse_objects_file(text_of(plan.next.file)).value());
     EXPECT_THAT(objects_.invalid, IsEmpty());
     return plan.new_dataflows;

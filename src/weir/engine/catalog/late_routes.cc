@@ -55,7 +55,7 @@ void plan_late_routes(Objects& objects) {
     for (const bool is_previous : {false, true}) {
       const DataflowDefinition* const dataflow = objects.dataflow(entry, is_previous);
       if (dataflow == nullptr) continue;
-      plan_late_routes_of(*dataflow, objects, planned);
+      if (!entry.frozen) plan_late_routes_of(*dataflow, objects, planned);
       versions.emplace_back(&entry, is_previous);
     }
   }

@@ -99,7 +99,7 @@ std::set<std::string> dataflows_closing_cycles(const Objects& objects, uint64_t 
 
 void separate_lookup_cycles(Objects& objects, uint64_t first_job) {
   for (uint64_t job = first_job; job < objects.file.next_job; ++job) {
-    if (std::ranges::count(objects.file.objects, job, &ObjectEntry::job) < 2) continue;
+    if (objects.origins.contains(job) || std::ranges::count(objects.file.objects, job, &ObjectEntry::job) < 2) continue;
     const std::set<std::string> leaving = dataflows_closing_cycles(objects, job);
     for (const std::string& name : leaving) objects.entry(name)->job = objects.file.next_job;
     if (!leaving.empty()) ++objects.file.next_job;

@@ -79,6 +79,9 @@ void ObjectStore::set_unauthorized(Unauthorized unauthorized) {
     if (entry.job != 0 && (unauthorized.contains(entry.name) || unauthorized_.contains(entry.name)))
       changed_jobs_.insert({entry.job, entry.serving_job()});
   }
+  for (const ObjectEntry& saved : objects_.file.saved) {
+    if (unauthorized.contains(saved.name) || unauthorized_.contains(saved.name)) changed_jobs_.insert(saved.job);
+  }
   unauthorized_ = std::move(unauthorized);
 }
 

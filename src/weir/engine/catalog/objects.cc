@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -103,8 +104,9 @@ void take_stateless_options(const streams::SourceDefinition& current, streams::S
 
 Result<DataflowDefinition> plan_dataflow(const Definitions& definitions, const ObjectEntry& entry) {
   if (entry.has_dropped_input()) return plan_recipe(entry.name, entry.recipe);
-  DataflowDefinition dataflow = definitions.for_job(entry.name, entry.recipe.not_inlined);
-  if (!entry.recipe.statements.empty()) {
+  WEIR_TRY(DataflowDefinition dataflow,
+           entry.frozen ? plan_recipe(entry.name, entry.recipe) : definitions.for_job(entry.name, entry.recipe.not_inlined));
+  if (!entry.frozen && !entry.recipe.statements.empty()) {
     WEIR_TRY(DataflowDefinition pinned, plan_recipe(entry.name, entry.recipe));
     // Notifications have no state, so those of the current statement apply.
     if (auto* const alert = std::get_if<alert::Definition>(&pinned.definition); alert != nullptr && dataflow.is_alert()) {
@@ -153,6 +155,13 @@ Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& 
   return definitions.for_job(name, recipe.not_inlined);
 }
 
+sql::Catalog catalog_of(const PlanRecipe& recipe) {
+  sql::Catalog catalog;
+  Definitions unused;
+  for (const StoredStatement& statement : recipe.statements) (void)plan_statement(statement, catalog, unused);
+  return catalog;
+}
+
 Objects Objects::of(ObjectsFile file, const Objects* earlier) {
   Objects objects = without_dataflows(std::move(file), earlier);
   objects.plan_dataflows();
@@ -166,6 +175,10 @@ Objects Objects::without_dataflows(ObjectsFile file, const Objects* earlier) {
   objects.file = std::move(file);
   objects.catalog = earlier->catalog;
   objects.definitions = earlier->definitions;
+  objects.saved_plans_ = earlier->saved_plans_;
+  for (ObjectEntry& saved : objects.file.saved) {
+    if (const ObjectEntry* const old = earlier->saved_version(saved.name, saved.frozen->since_us)) is_same_entry(*old, saved);
+  }
   const std::set<size_t> positions = objects.remove_plans(objects.compare_entries(*earlier));
   size_t remaining = positions.size();
   for (const size_t position : positions) objects.plan_entry(position, position + remaining-- < objects.plans_.size());
@@ -271,8 +284,49 @@ void Objects::plan_dataflows() {
     else
       entry.previous.reset();
   }
+  plan_saved_versions();
   plan_late_routes(*this);
   for (EntryPlans& plans : plans_) plans.is_outdated = false;
+}
+
+void Objects::plan_saved_versions() {
+  auto earlier = std::exchange(saved_plans_, {});
+  for (const ObjectEntry& saved : file.saved) {
+    const std::pair id(saved.name, saved.frozen->since_us);
+    if (saved.pause && saved.pause->cause == Pause::Cause::kCrashOnLoad) continue;
+    std::shared_ptr<const SavedPlan>& plan = saved_plans_[id] = earlier[id];
+    if (plan != nullptr && plan->recipe == saved.recipe) continue;
+    const ActivityScope activity(Activity::Kind::kObject, saved.name);
+    SavedPlan made{saved.recipe, std::nullopt};
+    if (Result<DataflowDefinition> planned = plan_recipe(saved.name, saved.recipe)) {
+      for (streams::SourceDefinition& source : planned->sources) source.late_topic.clear();
+      made.dataflow = std::move(*planned);
+    }
+    plan = std::make_shared<const SavedPlan>(std::move(made));
+  }
+}
+
+const ObjectEntry* Objects::saved_version(std::string_view name, int64_t since_us) const {
+  const auto found = std::ranges::find_if(
+      file.saved, [&](const ObjectEntry& saved) { return saved.frozen->since_us == since_us && saved.name == name; });
+  return found == file.saved.end() ? nullptr : &*found;
+}
+
+const ObjectEntry* Objects::version_in_job(std::string_view name, uint64_t job) const {
+  if (const ObjectEntry* const current = entry(name); current != nullptr && current->job == job) return current;
+  const auto found =
+      std::ranges::find_if(file.saved, [&](const ObjectEntry& saved) { return saved.job == job && saved.name == name; });
+  return found == file.saved.end() ? nullptr : &*found;
+}
+
+ObjectEntry* Objects::version_in_job(std::string_view name, uint64_t job) {
+  return const_cast<ObjectEntry*>(std::as_const(*this).version_in_job(name, job));
+}
+
+const ObjectEntry* Objects::input_of(const ObjectEntry& reader, std::string_view view) const {
+  if (!reader.frozen) return entry(view);
+  const auto saved = reader.frozen->inputs.find(view);
+  return saved == reader.frozen->inputs.end() ? entry(view) : saved_version(view, saved->second);
 }
 
 size_t Objects::position_of(const ObjectEntry& entry) const {
@@ -294,6 +348,10 @@ ObjectEntry* Objects::entry(std::string_view name) {
 
 const DataflowDefinition* Objects::dataflow(const ObjectEntry& entry, bool is_previous) const {
   if (is_previous && !entry.previous) return nullptr;
+  if (entry.is_saved()) {
+    const auto plan = saved_plans_.find({entry.name, entry.frozen->since_us});
+    return plan == saved_plans_.end() || !plan->second->dataflow ? nullptr : &*plan->second->dataflow;
+  }
   const EntryPlans& plans = plans_[position_of(entry)];
   return (is_previous ? plans.previous : plans.current).get();
 }
@@ -349,6 +407,12 @@ JobIds changed_jobs(const Objects& before, const Objects& next) {
   }
   for (size_t i = 0; i < is_same.size(); ++i) {
     if (is_same[i] == 0) jobs.insert({before.file.objects[i].job, before.file.objects[i].serving_job()});
+  }
+  for (const auto& [one, other] : {std::pair(&before, &next), std::pair(&next, &before)}) {
+    for (const ObjectEntry& saved : one->file.saved) {
+      const ObjectEntry* const same = other->saved_version(saved.name, saved.frozen->since_us);
+      if (same == nullptr || *same != saved) jobs.insert(saved.job);
+    }
   }
   jobs.erase(0);
   return jobs;

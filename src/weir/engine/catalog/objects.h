@@ -18,12 +18,27 @@
 
 namespace weir::engine {
 
+// A dataflow that continues from the state of another definition. Both recipes list all statements.
+struct ContinuedDataflow {
+  std::string old_name;
+  PlanRecipe old_recipe;
+  std::string name;
+  PlanRecipe recipe;
+};
+
+// Where a new job gets its first state.
+struct JobOrigin {
+  uint64_t job = 0;
+  std::vector<ContinuedDataflow> continued = {};  // empty for a split; otherwise all of the edit, in dependency order
+};
+
 struct Objects {
   ObjectsFile file;
   sql::Catalog catalog;
   Definitions definitions;  // derived from the current statements
   std::map<std::string, Error, std::less<>> invalid;
   bool has_connector_sources = false;
+  std::map<uint64_t, JobOrigin> origins;  // of the jobs that were added to `file`; not stored. See job_origins()
 
   // Plans the statements and the dataflows. Takes the plans of `earlier` except for changed objects and their dependents.
   static Objects of(ObjectsFile file, const Objects* earlier = nullptr);
@@ -37,7 +52,8 @@ struct Objects {
   // Whether it or something that it reads has changed, and plan_dataflows() has not been called since.
   bool is_outdated(const ObjectEntry& entry) const { return plans_[position_of(entry)].is_outdated; }
   void set_outdated(const ObjectEntry& entry) { plans_[position_of(entry)] = {}; }
-  // Planned from ObjectEntry::recipe, or from ObjectEntry::previous. Null if it has none or is invalid.
+  // Planned from ObjectEntry::recipe, or from ObjectEntry::previous. Null if it has none or is invalid. `entry` may also be a
+  // saved version.
   const DataflowDefinition* dataflow(const ObjectEntry& entry, bool is_previous = false) const;
   void set_dataflow(const ObjectEntry& entry, bool is_previous, DataflowDefinition dataflow);
 
@@ -51,8 +67,19 @@ struct Objects {
   std::vector<StoredStatement> statements_of(const ObjectEntry& entry) const;
   // The current statement of an object, preceded by those of its dependencies.
   std::vector<StoredStatement> current_statements_of(std::string_view name) const;
+  // Null if there is none.
+  const ObjectEntry* saved_version(std::string_view name, int64_t since_us) const;
+  // The current or the saved version of `name` that `job` has. Null if it has neither.
+  const ObjectEntry* version_in_job(std::string_view name, uint64_t job) const;
+  ObjectEntry* version_in_job(std::string_view name, uint64_t job);
+  // The version of `view` that `reader` is to read. Null if it does not exist.
+  const ObjectEntry* input_of(const ObjectEntry& reader, std::string_view view) const;
 
  private:
+  struct SavedPlan {
+    PlanRecipe recipe;
+    std::optional<DataflowDefinition> dataflow;
+  };
   struct EntryPlans {
     std::shared_ptr<const DataflowDefinition> current;
     std::shared_ptr<const DataflowDefinition> previous;
@@ -65,14 +92,18 @@ struct Objects {
   // Removes the plans of these objects and their dependents. Returns the positions of those that have an entry.
   std::set<size_t> remove_plans(std::vector<std::string> changed);
   void plan_entry(size_t position, bool has_later_objects);
+  void plan_saved_versions();
 
   PersistentMap<std::string, size_t> positions_;  // in `file`
   std::vector<EntryPlans> plans_;                 // by position
+  std::map<std::pair<std::string, int64_t>, std::shared_ptr<const SavedPlan>> saved_plans_;
 };
 
 // Plans the dataflow `name` from `recipe.statements`. Errors: kMalformedFile if they do not define it. Also propagates errors
 // from sql::prepare.
 Result<DataflowDefinition> plan_recipe(std::string_view name, const PlanRecipe& recipe);
+// The objects that `recipe.statements` define, as far as they are valid.
+sql::Catalog catalog_of(const PlanRecipe& recipe);
 
 // Whether `entry`, which may be null, is a source with a connector. Its statement need not be valid.
 bool has_source_connector(const ObjectEntry* entry);

@@ -9,13 +9,15 @@
 #include "weir/codec/json.h"
 #include "weir/codec/json_writer.h"
 #include "weir/engine/catalog/resolution_json.h"
+#include "weir/engine/catalog/version_json.h"
 #include "weir/sql/catalog.h"
 #include "weir/sql/parser/print.h"
 
 namespace weir::engine {
 namespace {
 
-constexpr uint64_t kVersion = 2;
+constexpr uint64_t kVersion = 4;
+constexpr uint64_t kCompatibleVersion = 2;  // release 0.4.0 reads it
 // By Pause::Cause.
 constexpr std::array<std::string_view, 5> kCauseNames = {"user", "memory", "crash", "crash_while_load", "dropped_input"};
 // By ResumePosition::Kind.
@@ -169,6 +171,7 @@ std::string entry_text(const ObjectEntry& entry) {
     json.end_object();
   }
   write_silences(entry.silences, json);
+  write_version_fields(entry, json);
   if (entry.resume) write_resume(*entry.resume, json);
   if (entry.pause) {
     json.key("pause").begin_object().field("cause", kCauseNames[static_cast<size_t>(entry.pause->cause)]);
@@ -212,7 +215,32 @@ Result<void> parse_plan_fields(const codec::JsonValue& object, ObjectEntry& entr
   if (const codec::JsonValue* const pause = object.field("pause")) {
     WEIR_TRY(entry.pause, parse_pause(*pause));
   }
-  return {};
+  return parse_version_fields(object, entry);
+}
+
+Result<ObjectEntry> parse_entry(const codec::JsonValue& object, uint64_t version) {
+  ObjectEntry entry;
+  WEIR_TRY(entry.unit, text_field(object, "unit"));
+  WEIR_TRY(entry.name, text_field(object, "name"));
+  WEIR_TRY(const std::string kind, text_field(object, "kind"));
+  entry.kind = sql::parse_object_kind(kind).value_or(sql::ObjectKind::kSource);
+  if (name_of(entry.kind) != kind) entry.unknown_kind = kind;
+  WEIR_TRY(entry.sql, text_field(object, "sql"));
+  WEIR_TRY(entry.job, number_field(object, "job"));
+  WEIR_TRY(const uint64_t since, number_field(object, "since"));
+  entry.since_us = static_cast<int64_t>(since);
+  if (object.field("owner") != nullptr) {
+    WEIR_TRY(entry.owner, text_field(object, "owner"));
+    WEIR_TRY(entry.host, text_field(object, "host"));
+  }
+  if (object.field("user") != nullptr) {
+    WEIR_TRY(const std::string user, text_field(object, "user"));
+    const std::optional<Uuid> id = Uuid::parse(user);
+    if (!id) return fail(ErrorCode::kMalformedFile, fmt::format("invalid user ID \"{}\"", user));
+    entry.user = *id;
+  }
+  if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));
+  return entry;
 }
 
 // The facts that have a column and a value.
@@ -281,9 +309,15 @@ const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const
   return found == entries.end() ? nullptr : &*found;
 }
 
+bool needs_version_4(const ObjectsFile& file) {
+  return !file.saved.empty() ||
+         std::ranges::any_of(file.objects, [](const ObjectEntry& entry) { return entry.frozen || entry.is_continued; });
+}
+
 // One object per line, which JsonWriter cannot produce.
 std::string text_of(const ObjectsFile& file, EntryTexts* cache) {
-  std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)", kVersion, file.next_job);
+  std::string text = fmt::format(R"({{"version":{},"next_job":{},"objects":[)",
+                                 needs_version_4(file) ? kVersion : kCompatibleVersion, file.next_job);
   for (size_t i = 0; i < file.objects.size(); ++i) {
     text += i == 0 ? "\n" : ",\n";
     if (cache != nullptr)
@@ -292,6 +326,7 @@ std::string text_of(const ObjectsFile& file, EntryTexts* cache) {
       text += entry_text(file.objects[i]);
   }
   if (cache != nullptr) cache->resize(file.objects.size());
+  for (size_t i = 0; i < file.saved.size(); ++i) text += (i == 0 ? "\n],\"saved\":[\n" : ",\n") + entry_text(file.saved[i]);
   text += "\n]";
   if (!file.table_topics.empty()) {
     codec::JsonWriter json;
@@ -331,7 +366,7 @@ Result<ObjectsFile> parse_objects_file(std::string_view text) {
 
 Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
   WEIR_TRY(const uint64_t version, number_field(json, "version"));
-  if (version < 1 || version > kVersion) {
+  if (version < 1 || version > kVersion || version == kCatalogVersion) {
     return fail(ErrorCode::kUnsupportedVersion,
                 fmt::format("unsupported file version {}; this release reads versions up to {}", version, kVersion));
   }
@@ -341,28 +376,14 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
   if (objects == nullptr || objects->kind != codec::JsonValue::Kind::kArray)
     return fail(ErrorCode::kMalformedFile, "field \"objects\" is missing or is not an array");
   for (const codec::JsonValue& object : objects->items) {
-    ObjectEntry entry;
-    WEIR_TRY(entry.unit, text_field(object, "unit"));
-    WEIR_TRY(entry.name, text_field(object, "name"));
-    WEIR_TRY(const std::string kind, text_field(object, "kind"));
-    entry.kind = sql::parse_object_kind(kind).value_or(sql::ObjectKind::kSource);
-    if (name_of(entry.kind) != kind) entry.unknown_kind = kind;
-    WEIR_TRY(entry.sql, text_field(object, "sql"));
-    WEIR_TRY(entry.job, number_field(object, "job"));
-    WEIR_TRY(const uint64_t since, number_field(object, "since"));
-    entry.since_us = static_cast<int64_t>(since);
-    if (object.field("owner") != nullptr) {
-      WEIR_TRY(entry.owner, text_field(object, "owner"));
-      WEIR_TRY(entry.host, text_field(object, "host"));
-    }
-    if (object.field("user") != nullptr) {
-      WEIR_TRY(const std::string user, text_field(object, "user"));
-      const std::optional<Uuid> id = Uuid::parse(user);
-      if (!id) return fail(ErrorCode::kMalformedFile, fmt::format("invalid user ID \"{}\"", user));
-      entry.user = *id;
-    }
-    if (version >= 2) WEIR_CHECK(parse_plan_fields(object, entry));
+    WEIR_TRY(ObjectEntry entry, parse_entry(object, version));
     file.objects.push_back(std::move(entry));
+  }
+  if (const codec::JsonValue* const saved = json.field("saved")) {
+    for (const codec::JsonValue& object : saved->items) {
+      WEIR_TRY(file.saved.emplace_back(), parse_entry(object, version));
+      if (!file.saved.back().is_saved()) return fail(ErrorCode::kMalformedFile, "a saved version is not a frozen view");
+    }
   }
   if (const codec::JsonValue* const topics = json.field("table_topics")) {
     for (const codec::JsonValue& item : topics->items) {

@@ -1,6 +1,6 @@
 // The stored form of the engine's objects: the statements that created them, in order, and the job of each.
 //
-// Format: docs/formats/sql-objects.md. Version 1 is read and converted; version 2 is written.
+// Format: docs/formats/sql-objects.md. Version 1 is read and converted; version 2 is written, or version 4 if it is needed.
 //
 // Errors: kMalformedFile; kUnsupportedVersion for a file of a later release.
 #pragma once
@@ -66,6 +66,44 @@ struct Pause {
   friend bool operator==(const Pause&, const Pause&) = default;
 };
 
+struct TopicOffsets {
+  std::string topic;
+  Uuid id = {};
+  std::vector<int64_t> offsets = {};  // by partition; 0 for those after the last
+  friend bool operator==(const TopicOffsets&, const TopicOffsets&) = default;
+};
+
+// What the state of a dataflow was computed from. It is empty for the state of an earlier release.
+struct StateHistory {
+  int64_t built_us = 0;                        // when it started without state
+  std::vector<TopicOffsets> first = {};        // where it began to read
+  std::vector<TopicOffsets> lookup_ends = {};  // where the tables of its lookups ended at that time
+  int64_t edited_us = 0;                       // the last edit that applied only from then on; 0 if there was none
+  friend bool operator==(const StateHistory&, const StateHistory&) = default;
+};
+
+// Identifies saved versions: the name of the view, and FrozenVersion::since_us.
+using VersionIds = std::map<std::string, int64_t, std::less<>>;
+
+// Marks a dataflow that keeps running as it was before an edit: a saved version of a view, or a sink or an alert that waits for
+// ACCEPT. Its recipe lists all statements.
+struct FrozenVersion {
+  enum class Cause : uint8_t {
+    kRebuilt,    // its successor lacks history
+    kDropped,    // its file no longer defines it
+    kFromNowOn,  // its successor applies another definition from the edit on
+    kNarrowed,   // its successor continues from a part of its state
+    kReverted,   // a saved version has replaced it
+    kInput,      // it is saved only while another frozen version reads it
+  };
+  int64_t since_us = 0;  // the same for all dataflows of one edit, and greater for a later edit
+  Cause cause = Cause::kRebuilt;
+  VersionIds inputs = {};                // the saved versions that it reads. Of all other views, it reads the current version
+  VersionIds awaited = {};               // of a sink or an alert: the edits to accept, which may include its own
+  std::vector<std::string> edited = {};  // those of its dependencies whose statements the edit has changed
+  friend bool operator==(const FrozenVersion&, const FrozenVersion&) = default;
+};
+
 struct ObjectEntry {
   std::string unit;
   std::string name;
@@ -86,9 +124,13 @@ struct ObjectEntry {
   std::vector<alert::Silence> silences = {};               // of an alert; some may have expired
   std::optional<streams::ResumeRequest> resume = {};       // the last one; its job may have applied it
   std::string unknown_kind = {};                           // of a later release; the object is then an invalid source
+  StateHistory history = {};
+  bool is_continued = false;  // its state was converted from that of another definition
+  std::optional<FrozenVersion> frozen = {};
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }
+  bool is_saved() const { return frozen && kind == sql::ObjectKind::kMaterializedView; }
   bool has_dropped_input() const { return pause && pause->cause == Pause::Cause::kDroppedInput; }
   friend bool operator==(const ObjectEntry&, const ObjectEntry&) = default;
 };
@@ -121,7 +163,11 @@ struct ObjectsFile {
   uint64_t next_job = 1;
   std::vector<ObjectEntry> objects;
   std::vector<TableTopic> table_topics = {};  // oldest first
+  std::vector<ObjectEntry> saved = {};        // the saved versions of views, oldest first. Each is frozen
 };
+
+// Whether release 0.4.0 would misread the file, or delete state that it lists.
+bool needs_version_4(const ObjectsFile& file);
 
 // The entries that text_of() has last written, in order, each with its text.
 using EntryTexts = std::vector<std::unique_ptr<std::pair<ObjectEntry, std::string>>>;

@@ -19,6 +19,9 @@ std::map<uint64_t, std::string> job_entry_texts(const ObjectsFile& file, const J
     if (jobs.contains(entry.job)) texts[entry.job] += text_of(ObjectsFile{.objects = {entry}});
     if (entry.previous && jobs.contains(entry.previous->job)) texts[entry.previous->job] += entry.name + "\n";
   }
+  for (const ObjectEntry& saved : file.saved) {
+    if (jobs.contains(saved.job)) texts[saved.job] += text_of(ObjectsFile{.objects = {saved}});
+  }
   return texts;
 }
 
@@ -82,6 +85,9 @@ ConnectedJobs connect_jobs(const CatalogState& catalog, const JobSpecs& specs) {
     if (entry.job != 0) job_of[entry.name] = entry.job;
     if (entry.previous) connected.connect(entry.job, entry.previous->job);
   }
+  // All versions of a view run together, so a reader finds any of them.
+  for (const ObjectEntry& saved : catalog.objects.saved)
+    connected.connect(saved.job, job_of.emplace(saved.name, saved.job).first->second);
   for (const auto& [id, spec] : specs) {
     for (const streams::ViewLayout& input : spec->inputs) {
       if (const auto upstream = job_of.find(input.name); upstream != job_of.end()) connected.connect(id, upstream->second);
@@ -105,9 +111,7 @@ Result<void> apply_change(const CatalogChange& change, CatalogState& catalog) {
   const JobIds changed = changed_jobs(change.before, change.next);
   const std::map<uint64_t, std::string> before = job_entry_texts(change.before.file, changed);
   const std::map<uint64_t, std::string> next = job_entry_texts(change.next.file, changed);
-  const std::map<uint64_t, uint64_t> origins = change.renames == nullptr
-                                                   ? split_origins(change.before, change.next, change.new_dataflows)
-                                                   : std::map<uint64_t, uint64_t>();
+  const std::map<uint64_t, JobOrigin> origins = job_origins(change.before, change.next);
   for (const auto& [id, text] : next) {
     const auto old = before.find(id);
     if (old == before.end()) {
@@ -115,7 +119,7 @@ Result<void> apply_change(const CatalogChange& change, CatalogState& catalog) {
       if (change.renames != nullptr)
         seed = {.origin = change.renames->jobs.at(id).origin, .renames = change.renames->jobs.at(id).renames};
       else if (origins.contains(id))
-        seed.origin = origins.at(id);
+        seed.origin = origins.at(id).job;
       else
         seed.predecessors = predecessors_of_job(change, id);
       WEIR_CHECK(add_job_record(id, std::move(seed), catalog));

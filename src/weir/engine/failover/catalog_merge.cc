@@ -116,6 +116,8 @@ Result<void> merge_directory(const DirectoryObjects& directory, CatalogState& ca
     entry.unit = merged_unit(directory, entry, catalog.objects);
     next.objects.objects.push_back(std::move(entry));
   }
+  for (size_t i = 0; i < stored.saved.size(); ++i)
+    renumber(next.objects.saved.emplace_back(split.file.saved[i]).job, stored.saved[i].job);
   for (const TableTopic& topic : stored.table_topics) {
     if (find_table_topic(catalog.objects.table_topics, topic) == nullptr) next.objects.table_topics.push_back(topic);
   }

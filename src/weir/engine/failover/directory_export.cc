@@ -167,7 +167,7 @@ std::vector<uint64_t> downstream_first(const Objects& objects) {
     readers[id];
     for (const streams::SourceDefinition& source : spec.sources) topic_readers[source.topic].insert(id);
     for (const streams::ViewLayout& input : spec.inputs) {
-      if (const ObjectEntry* const view = objects.entry(input.name)) readers[view->serving_job()].insert(id);
+      if (const uint64_t upstream = upstream_job(objects, id, spec, input.name); upstream != 0) readers[upstream].insert(id);
     }
   }
   for (const auto& [id, spec] : specs) {

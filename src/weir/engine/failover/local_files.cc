@@ -149,6 +149,7 @@ Result<void> explain_failover_limits(const Objects& before, const ChangePlan& pl
   for (const ObjectEntry& entry : next.objects.objects) {
     if (entry.job != 0) next.jobs[entry.job] = next.jobs[entry.serving_job()] = {};
   }
+  for (const ObjectEntry& saved : next.objects.saved) next.jobs[saved.job] = {};
   WEIR_CHECK(pin_local_objects(plan.next, member, next));
   WEIR_TRY(auto pinned, pinned_dataflows(plan.next, next));
   if (const auto earlier = pinned_dataflows(before, catalog))

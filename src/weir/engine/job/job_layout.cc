@@ -12,12 +12,13 @@ namespace {
 
 // One version of a dataflow, as a member of a job.
 struct JobMember {
-  size_t index;  // in the file
+  size_t index;  // among the objects or the saved versions of the file
   const ObjectEntry* entry;
   const DataflowDefinition* dataflow;  // null: invalid
   bool is_previous;
 
   uint64_t job() const { return is_previous ? entry->previous->job : entry->job; }
+  int64_t frozen_since_us() const { return entry->frozen ? entry->frozen->since_us : 0; }
   // A limit or a crash of the new version does not stop the version that still serves.
   bool is_paused() const {
     return entry->pause && (!is_previous || entry->pause->cause == Pause::Cause::kUser || entry->has_dropped_input());
@@ -44,9 +45,13 @@ void for_each_member(const Objects& objects, FunctionRef<void(const JobMember&)>
   size_t index = 0;
   for (const ObjectEntry& entry : objects.file.objects) {
     if (entry.job != 0) visit({index, &entry, objects.dataflow(entry), false});
-    if (entry.previous) visit({index, &entry, objects.dataflow(entry, true), true});
+    // A previous version that is also saved is one member.
+    if (entry.previous && objects.version_in_job(entry.name, entry.previous->job) == nullptr)
+      visit({index, &entry, objects.dataflow(entry, true), true});
     ++index;
   }
+  index = 0;
+  for (const ObjectEntry& saved : objects.file.saved) visit({index++, &saved, objects.dataflow(saved), false});
 }
 
 std::map<uint64_t, JobMembers> members_by_job(const Objects& objects, FunctionRef<bool(uint64_t job)> is_wanted) {
@@ -60,9 +65,31 @@ std::map<uint64_t, JobMembers> members_by_job(const Objects& objects, FunctionRe
 
 void move_to_new_job(Objects& objects, const JobMembers& members) {
   const uint64_t job = objects.file.next_job++;
+  const uint64_t origin = members.front().job();
+  objects.origins[job] = {origin};
   for (const JobMember& member : members) {
-    ObjectEntry& entry = objects.file.objects[member.index];
-    (member.is_previous ? entry.previous->job : entry.job) = job;
+    ObjectEntry* const current = objects.entry(member.entry->name);
+    if (current != nullptr && current->previous && current->previous->job == origin) current->previous->job = job;
+    if (!member.is_previous) (member.entry->is_saved() ? objects.file.saved : objects.file.objects)[member.index].job = job;
+  }
+}
+
+// Views have most of the state, so the first group that has one stays in the job.
+void separate_frozen_versions(Objects& objects) {
+  JobIds jobs;
+  for_each_member(objects, [&](const JobMember& member) {
+    if (member.entry->frozen) jobs.insert(member.job());
+  });
+  if (jobs.empty()) return;
+  std::map<uint64_t, std::map<int64_t, JobMembers>> groups;
+  for_each_member(objects, [&](const JobMember& member) {
+    if (jobs.contains(member.job())) groups[member.job()][member.frozen_since_us()].push_back(member);
+  });
+  const auto is_view = [](const JobMember& member) { return member.entry->kind == sql::ObjectKind::kMaterializedView; };
+  for (auto& [id, by_edit] : groups) {
+    const auto staying = std::ranges::find_if(by_edit, [&](const auto& one) { return std::ranges::any_of(one.second, is_view); });
+    by_edit.erase(staying == by_edit.end() ? by_edit.begin() : staying);
+    for (const auto& [since_us, leaving] : by_edit) move_to_new_job(objects, leaving);
   }
 }
 
@@ -116,7 +143,7 @@ void break_cycles(Objects& objects) {
   std::map<std::string_view, size_t> depths;
   for (const ObjectEntry& entry : objects.file.objects) {
     const DataflowDefinition* const dataflow = objects.dataflow(entry);
-    if (dataflow == nullptr || dataflow->views.empty()) continue;
+    if (dataflow == nullptr || dataflow->views.empty() || entry.frozen) continue;
     size_t depth = 0;
     for (const streams::ViewLayout& view : dataflow->views) {
       if (objects.entry(view.name) == nullptr) continue;  // a system view
@@ -160,6 +187,22 @@ void add_member(JobSpec& spec, const JobMember& member) {
   spec.dataflows.push_back(*member.dataflow);
 }
 
+// Whether the job builds a view that is to replace another.
+bool builds_replacement(const Objects& objects, uint64_t id) {
+  return std::ranges::any_of(objects.file.objects, [&](const ObjectEntry& entry) { return entry.job == id && entry.previous; });
+}
+
+// Whether the job has a dataflow that relies on the history of another version of `view` than the one that serves. The previous
+// version of a dataflow may have been planned with the previous version of the view.
+bool needs_other_version(const Objects& objects, uint64_t id, const JobSpec& job, const ObjectEntry& view) {
+  if (view.since_us == 0 && !view.previous) return false;  // it was never rebuilt
+  return std::ranges::any_of(job.dataflows, [&](const DataflowDefinition& dataflow) {
+    const ObjectEntry* const entry = objects.entry(dataflow.name);
+    const bool is_previous = entry == nullptr || entry->job != id;
+    return is_previous != view.previous.has_value() && relies_on_history(*dataflow.plan(), view.name);
+  });
+}
+
 }  // namespace
 
 std::map<uint64_t, JobSpec> jobs_of(const Objects& objects) {
@@ -184,6 +227,7 @@ void isolate_dataflows(Objects& objects, FunctionRef<bool(uint64_t job, const Da
 }
 
 void normalize_jobs(Objects& objects) {
+  separate_frozen_versions(objects);
   split_off_where(objects, [](const JobMember& member) { return member.dataflow == nullptr; });
   split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
   if (!has_reader_of_later_job(objects)) return;
@@ -192,15 +236,35 @@ void normalize_jobs(Objects& objects) {
   split_off_where(objects, [](const JobMember& member) { return member.is_paused(); });
 }
 
-std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& new_dataflows) {
-  std::map<uint64_t, uint64_t> origins;
-  for (const auto& [id, members] : members_by_job(next, [&](uint64_t job) { return job >= before.file.next_job; })) {
-    const JobMember& member = members.front();
-    if (!member.is_previous && new_dataflows.contains(member.entry->name)) continue;
-    const ObjectEntry* const old = before.entry(member.entry->name);
-    origins[id] = member.is_previous ? old->serving_job() : old->job;
+std::map<uint64_t, JobOrigin> job_origins(const Objects& before, const Objects& next) {
+  std::map<uint64_t, JobOrigin> origins;
+  for (const auto& [id, origin] : next.origins) {
+    if (id < before.file.next_job) continue;
+    // A part of a new job starts like that job.
+    if (origin.job < before.file.next_job)
+      origins[id] = origin;
+    else if (origins.contains(origin.job))
+      origins[id] = origins.at(origin.job);
   }
   return origins;
+}
+
+uint64_t upstream_job(const Objects& objects, uint64_t id, const JobSpec& job, std::string_view view) {
+  for (const DataflowDefinition& dataflow : job.dataflows) {
+    if (std::ranges::count(dataflow.views, view, &streams::ViewLayout::name) == 0) continue;
+    const ObjectEntry* const reader = objects.version_in_job(dataflow.name, id);
+    const ObjectEntry* const current = objects.entry(dataflow.name);
+    // The reader is leaving the job, and its state must not see a version that it is not meant to read.
+    if (reader == nullptr && (current == nullptr || current->serving_job() != id)) return 0;
+    if (reader == nullptr || !reader->frozen) continue;
+    const ObjectEntry* const version = objects.input_of(*reader, view);
+    return version == nullptr ? 0 : version->job;
+  }
+  const ObjectEntry* const entry = objects.entry(view);
+  // A replacement never subscribes to a version that is itself being replaced: that version could read the replacement.
+  const bool must_wait =
+      entry == nullptr || (entry->previous && builds_replacement(objects, id)) || needs_other_version(objects, id, job, *entry);
+  return must_wait ? 0 : entry->serving_job();
 }
 
 }  // namespace weir::engine

@@ -3,6 +3,7 @@
 // Invariants: after normalize_jobs(),
 // - a job either runs or is stopped as a whole: paused dataflows and their readers are in jobs of their own;
 // - invalid dataflows are in jobs of their own, so that no running job overwrites their state;
+// - the frozen dataflows of each edit are in jobs of their own, so that a name means one version within a job;
 // - jobs do not subscribe to each other in a cycle, because each waits for its upstream jobs before it stores an epoch.
 #pragma once
 
@@ -37,7 +38,9 @@ std::map<uint64_t, JobSpec> jobs_of(const Objects& objects, FunctionRef<bool(uin
 void isolate_dataflows(Objects& objects, FunctionRef<bool(uint64_t job, const DataflowDefinition& dataflow)> is_chosen);
 void normalize_jobs(Objects& objects);
 
-// Maps each job that `next` adds by a split to the job of `before` that has its state. `fresh` names the dataflows without state.
-std::map<uint64_t, uint64_t> split_origins(const Objects& before, const Objects& next, const Names& new_dataflows);
+// Maps each job that `next` adds by a split or a takeover to the job of `before` that has its state.
+std::map<uint64_t, JobOrigin> job_origins(const Objects& before, const Objects& next);
+// The job whose version of `view` the job `id` reads. 0 if there is none, or if the job has to wait for another version.
+uint64_t upstream_job(const Objects& objects, uint64_t id, const JobSpec& job, std::string_view view);
 
 }  // namespace weir::engine

@@ -36,22 +36,6 @@ bool is_same_text(const DataflowDefinition& a, const DataflowDefinition& b) {
   return !a.is_alert() || std::get<alert::Definition>(a.definition).text == std::get<alert::Definition>(b.definition).text;
 }
 
-// Whether the job builds a view that is to replace another.
-bool builds_replacement(const Objects& objects, uint64_t id) {
-  return std::ranges::any_of(objects.file.objects, [&](const ObjectEntry& entry) { return entry.job == id && entry.previous; });
-}
-
-// Whether the job has a dataflow that relies on the history of another version of `view` than the one that serves. The previous
-// version of a dataflow may have been planned with the previous version of the view.
-bool needs_other_version(const Objects& objects, uint64_t id, const JobSpec& job, const ObjectEntry& view) {
-  if (view.since_us == 0 && !view.previous) return false;  // it was never rebuilt
-  return std::ranges::any_of(job.dataflows, [&](const DataflowDefinition& dataflow) {
-    const ObjectEntry* const entry = objects.entry(dataflow.name);
-    const bool is_previous = entry == nullptr || entry->job != id;
-    return is_previous != view.previous.has_value() && relies_on_history(*dataflow.plan(), view.name);
-  });
-}
-
 }  // namespace
 
 bool has_same_dataflows(const JobSpec& a, const JobSpec& b) {
@@ -149,11 +133,7 @@ void JobManager::connect_inputs() {
         job->subscribe_to_system_view(input);
         continue;
       }
-      const ObjectEntry* const view = objects.entry(job->spec().inputs[input].name);
-      // A replacement never subscribes to a version that is itself being replaced: that version could read the replacement.
-      const bool must_wait = view == nullptr || (view->previous && builds_replacement(objects, id)) ||
-                             needs_other_version(objects, id, job->spec(), *view);
-      const auto upstream = must_wait ? jobs_.end() : jobs_.find(view->serving_job());
+      const auto upstream = jobs_.find(upstream_job(objects, id, job->spec(), job->spec().inputs[input].name));
       job->subscribe(input, upstream == jobs_.end() || upstream->first == id ? nullptr : upstream->second.get());
     }
   }

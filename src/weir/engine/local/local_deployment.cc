@@ -151,6 +151,7 @@ Task<Result<void>> LocalDeployment::remove_unused_directories() {
   std::set<std::string> used;
   for (const ObjectEntry& entry : objects().file.objects)
     used.insert({jobs_.job_dir(entry.job), jobs_.job_dir(entry.serving_job())});
+  for (const ObjectEntry& saved : objects().file.saved) used.insert(jobs_.job_dir(saved.job));
   WEIR_CO_TRY(const std::vector<runtime::DirEntry> entries, co_await context_.env.disk.list(context_.options.dir));
   for (const runtime::DirEntry& entry : entries) {
     const std::string path = context_.options.dir + "/" + entry.name;
@@ -172,13 +173,13 @@ Task<Result<void>> LocalDeployment::write_renamed_jobs(const RenamePlan* plan) {
 }
 
 Task<Result<void>> LocalDeployment::write_new_jobs(const Objects* next, const Names* new_dataflows) {
-  const std::map<uint64_t, uint64_t> origins = split_origins(objects(), *next, *new_dataflows);
+  const std::map<uint64_t, JobOrigin> origins = job_origins(objects(), *next);
   for (auto& [id, spec] : jobs_of(*next, [&](uint64_t job) { return job >= objects().file.next_job; })) {
     WEIR_CO_CHECK(co_await context_.env.disk.remove_all(jobs_.job_dir(id)));
     WEIR_CO_CHECK(co_await context_.env.disk.create_directories(jobs_.job_dir(id)));
     if (const auto origin = origins.find(id); origin != origins.end()) {
-      co_await stop_job(origin->second);
-      WEIR_CO_CHECK(co_await streams::copy_epoch_log(&context_.env.disk, jobs_.job_dir(origin->second), jobs_.job_dir(id)));
+      co_await stop_job(origin->second.job);
+      WEIR_CO_CHECK(co_await streams::copy_epoch_log(&context_.env.disk, jobs_.job_dir(origin->second.job), jobs_.job_dir(id)));
     } else {
       WEIR_CO_CHECK(co_await write_inherited_state(id, std::move(spec)));
     }

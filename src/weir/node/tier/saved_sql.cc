@@ -42,8 +42,12 @@ Result<engine::ObjectsFile> parse_stored_objects(std::string_view text) {
 
 Result<std::string> sql_to_save(std::string_view stored) {
   WEIR_TRY(engine::ObjectsFile file, parse_stored_objects(stored));
+  // These refer to state, which is not saved.
+  file.saved.clear();
   for (engine::ObjectEntry& entry : file.objects) {
-    // Both refer to state, which is not saved.
+    if (entry.frozen && !entry.has_dropped_input()) entry.recipe = {};
+    entry.frozen.reset();
+    entry.history = {};
     entry.previous.reset();
     entry.resume.reset();
     if (entry.kind != sql::ObjectKind::kAlert) continue;

@@ -1,0 +1,93 @@
+#include "weir/engine/catalog/version_json.h"
+
+#include <algorithm>
+#include <array>
+
+#include "weir/codec/json.h"
+
+namespace weir::engine {
+namespace {
+
+// By FrozenVersion::Cause.
+constexpr std::array<std::string_view, 6> kFrozenCauseNames = {"rebuilt",  "dropped",  "from_now_on",
+                                                               "narrowed", "reverted", "input"};
+
+// An absent field is empty.
+const codec::JsonValue& optional_field(const codec::JsonValue& object, std::string_view name) {
+  static const codec::JsonValue kAbsent;
+  const codec::JsonValue* const field = object.field(name);
+  return field == nullptr ? kAbsent : *field;
+}
+
+void write_topic_offsets(std::string_view key, const std::vector<TopicOffsets>& topics, codec::JsonWriter& json) {
+  if (topics.empty()) return;
+  json.key(key).begin_array();
+  for (const TopicOffsets& one : topics)
+    json.begin_object().field("topic", one.topic).field("id", one.id.text()).key("offsets").array(one.offsets).end_object();
+  json.end_array();
+}
+
+std::vector<TopicOffsets> parse_topic_offsets(const codec::JsonValue& list) {
+  std::vector<TopicOffsets> topics;
+  for (const codec::JsonValue& item : list.items) {
+    topics.push_back({optional_field(item, "topic").text, Uuid::parse(optional_field(item, "id").text).value_or(Uuid())});
+    for (const codec::JsonValue& offset : optional_field(item, "offsets").items)
+      topics.back().offsets.push_back(offset.whole.value_or(0));
+  }
+  return topics;
+}
+
+void write_version_ids(std::string_view key, const VersionIds& ids, codec::JsonWriter& json) {
+  if (ids.empty()) return;
+  json.key(key).begin_object();
+  for (const auto& [name, since_us] : ids) json.field(name, since_us);
+  json.end_object();
+}
+
+VersionIds parse_version_ids(const codec::JsonValue& object) {
+  VersionIds ids;
+  for (const auto& field : object.fields) ids[field.name] = field.value.whole.value_or(0);
+  return ids;
+}
+
+}  // namespace
+
+void write_version_fields(const ObjectEntry& entry, codec::JsonWriter& json) {
+  if (entry.history != StateHistory()) {
+    json.key("history").begin_object().field("built", entry.history.built_us);
+    if (entry.history.edited_us != 0) json.field("edited", entry.history.edited_us);
+    write_topic_offsets("first", entry.history.first, json);
+    write_topic_offsets("lookup_ends", entry.history.lookup_ends, json);
+    json.end_object();
+  }
+  if (entry.is_continued) json.field("continued", true);
+  if (!entry.frozen) return;
+  json.key("frozen").begin_object().field("since", entry.frozen->since_us);
+  json.field("cause", kFrozenCauseNames[static_cast<size_t>(entry.frozen->cause)]).key("edited").array(entry.frozen->edited);
+  write_version_ids("inputs", entry.frozen->inputs, json);
+  write_version_ids("awaited", entry.frozen->awaited, json);
+  json.end_object();
+}
+
+Result<void> parse_version_fields(const codec::JsonValue& object, ObjectEntry& entry) {
+  const codec::JsonValue& history = optional_field(object, "history");
+  entry.history = {.built_us = optional_field(history, "built").whole.value_or(0),
+                   .first = parse_topic_offsets(optional_field(history, "first")),
+                   .lookup_ends = parse_topic_offsets(optional_field(history, "lookup_ends")),
+                   .edited_us = optional_field(history, "edited").whole.value_or(0)};
+  entry.is_continued = optional_field(object, "continued").flag;
+  const codec::JsonValue* const frozen = object.field("frozen");
+  if (frozen == nullptr) return {};
+  const auto* const cause = std::ranges::find(kFrozenCauseNames, optional_field(*frozen, "cause").text);
+  const auto since_us = optional_field(*frozen, "since").whole;
+  if (cause == kFrozenCauseNames.end() || !since_us || entry.job == 0 || entry.recipe.statements.empty())
+    return fail(ErrorCode::kMalformedFile, "a frozen version lacks its cause, time, job or statements");
+  entry.frozen = {.since_us = *since_us,
+                  .cause = static_cast<FrozenVersion::Cause>(cause - kFrozenCauseNames.begin()),
+                  .inputs = parse_version_ids(optional_field(*frozen, "inputs")),
+                  .awaited = parse_version_ids(optional_field(*frozen, "awaited"))};
+  for (const codec::JsonValue& name : optional_field(*frozen, "edited").items) entry.frozen->edited.push_back(name.text);
+  return {};
+}
+
+}  // namespace weir::engine
