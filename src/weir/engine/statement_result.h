@@ -31,6 +31,8 @@ struct ExecuteOptions {
   std::shared_ptr<Request> request = {};  // null if the statement has no session, as in Engine's methods
   bool skips_known_version = false;       // do nothing if the shared catalog has, or has had, this text as a unit
   std::string if_version = {};            // the last statement must replace this version of its object (definition_version.h)
+  bool is_strict = false;                 // reject loss, implied drops, and effects outside Weir
+  bool accepts = false;                   // sinks and alerts do not wait for ACCEPT
 };
 
 struct StatementResult {

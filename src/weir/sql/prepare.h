@@ -14,6 +14,7 @@
 
 #include "weir/base/error.h"
 #include "weir/sql/catalog.h"
+#include "weir/sql/version_action.h"
 #include "weir/streams/resume_request.h"
 #include "weir/streams/sink/sink_definition.h"
 #include "weir/streams/view/view.h"
@@ -100,6 +101,11 @@ struct SetPaused {
   std::string name;
   bool is_paused = true;
   std::optional<streams::ResumePosition> from = {};
+};
+struct ChangeVersion {
+  std::string name;  // with kRevert and kDiscard, it may be a view that has only saved versions
+  VersionAction action = VersionAction::kAccept;
+  bool if_exists = false;
 };
 // ALTER SOURCE ... SNAPSHOT
 struct SnapshotTable {
@@ -197,6 +203,7 @@ struct TextResult {  // EXPLAIN, SHOW
   std::string text;
   std::string object_name = {};          // SHOW CREATE: the object
   std::vector<std::string> listed = {};  // SHOW VIEWS and similar: the objects
+  std::string described = {};            // DESCRIBE: the object
 };
 
 struct Prepared {
@@ -204,7 +211,7 @@ struct Prepared {
   std::variant<SelectRows, CreateSource, CreateView, CreateMaterializedView, CreateAlert, DropObjects, TextResult, InsertRows,
                CreateSink, ChangeOwner, SetPaused, SnapshotTable, ShowStatus, CreateIndex, AnalyzeQuery, ShowSteps, Subscribe,
                RenameObject, SetComment, RefreshView, SetSilence, TestAlert, CreateDashboard, CreateFunction, ShowJobs, MoveJob,
-               RestoreCatalog>
+               RestoreCatalog, ChangeVersion>
       what;
   bool is_skipped = false;              // IF [NOT] EXISTS made the statement a no-op
   std::vector<std::string> reads = {};  // the objects that the statement's query refers to, even with EXPLAIN

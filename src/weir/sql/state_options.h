@@ -8,6 +8,9 @@ namespace weir::sql {
 
 inline constexpr int64_t kDefaultLatenessUs = int64_t{24} * 3600 * 1'000'000;
 
+// WITH (on_change = ...): what an edit does if it cannot continue exactly from the state. It has no effect on the plan.
+enum class OnChange : uint8_t { kUnstated, kRebuild, kKeepHistory };
+
 struct StateOptions {
   std::optional<int64_t> ttl_us;  // WITH (ttl = ...)
   // WITH (allowed_lateness = ...). The default is one day, or zero with EMIT ON WINDOW CLOSE.

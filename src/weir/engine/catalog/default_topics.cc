@@ -203,7 +203,8 @@ Task<void> DefaultTopics::delete_unused(runtime::StopToken stopping) {
   const ObjectsFile& file = store_.objects().file;
   for (const TableTopic& topic : file.table_topics) {
     if (!topic.is_generated || deleted_.contains(topic.name)) continue;
-    if (std::ranges::any_of(file.objects, [&](const ObjectEntry& entry) { return is_named_in(entry, topic.name); })) continue;
+    const auto uses_it = [&](const ObjectEntry& entry) { return is_named_in(entry, topic.name); };
+    if (std::ranges::any_of(file.objects, uses_it) || std::ranges::any_of(file.saved, uses_it)) continue;
     client::Admin admin(context_.cluster);
     const client::Patience patience{Deadline::at(env.executor.now() + kDefaultTopicRequestMax), stopping};
     const Result<void> done = co_await admin.delete_topic(topic.name, patience);

@@ -26,6 +26,8 @@ constexpr Duration kSourceRequestsTimeMax = 30s;
 constexpr Duration kLoadCheckInterval = 250ms;
 constexpr Duration kListingRefreshTimeMax = 300ms;
 constexpr Duration kWriteRefreshTimeMax = 30s;
+constexpr Duration kFirstPlacementTimeMax = 30s;
+constexpr uint64_t kVersionsStateLevel = 2;
 
 // Does not quote the URL, which may be secret.
 std::string loopback_webhook_warning(const sql::Prepared& prepared) {
@@ -88,6 +90,17 @@ Task<Result<bool>> SharedDeployment::accept_startup_file(std::string* unit, std:
   *unit = choose_group_unit(objects().file, *unit, sql);
   WEIR_CO_CHECK(check_same_file(objects().file, *unit, sql));
   co_return true;
+}
+
+Task<Result<bool>> SharedDeployment::supports_versions() {
+  if (catalog().revision == 0) co_return true;  // the members join their group once a catalog exists
+  runtime::Executor& executor = context_.env.executor;
+  for (const MonoTime end = executor.now() + kFirstPlacementTimeMax; !context_.placed_state_level;) {
+    if (executor.now() >= end)
+      co_return fail(ErrorCode::kUnavailable, fmt::format("group {} is unavailable; try again", failover_.names().group()));
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kLoadCheckInterval, context_.stop.token()));
+  }
+  co_return *context_.placed_state_level >= kVersionsStateLevel;
 }
 
 Result<void> SharedDeployment::check(DdlChange change) {

@@ -39,6 +39,8 @@ class Deployment : public DeploymentReads {
   virtual Task<Result<bool>> accept_startup_file(std::string* /*unit*/, std::string_view /*sql*/) { co_return true; }
   // Errors: kUnavailable while nothing may run or change.
   virtual Result<void> check_changeable() const { return {}; }
+  // Whether every process that reads the objects knows version 4 of their file. Errors: kUnavailable if that is unknown.
+  virtual Task<Result<bool>> supports_versions() { co_return true; }
   // Changes nothing but the results, so it is part of a dry run.
   virtual Result<void> check(DdlChange /*change*/) { return {}; }
   // Errors: 42P07 if another node has a name that `next` adds.

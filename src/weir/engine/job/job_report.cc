@@ -63,6 +63,10 @@ class ReportCoder {
     text(warning.summary);
     text(warning.detail);
   }
+  void code(streams::EditOffset& edit) {
+    text(edit.topic);
+    numbers(edit.partition, edit.offset);
+  }
   void code(streams::SourceTime& time) {
     text(time.source);
     numbers(time.watermark, time.idle_clock, time.is_idle, time.partition, time.held_back_us, time.is_stalled);
@@ -104,6 +108,7 @@ class ReportCoder {
     streams::AlertProgress& alert = object.status.alert;
     numbers(alert.waiting_rows, alert.waits_until, alert.has_event_time, alert.is_held, alert.is_stopped);
     list(object.status.input_warnings);
+    list(object.edit_offsets);
   }
   void code(JobReport& report) {
     numbers(report.is_running, report.applied_revision, report.standby_lag, report.answered_request, report.is_topic_lost);

@@ -34,6 +34,7 @@ struct ObjectReport {
   std::optional<connect::Status> connector = {};
   std::vector<streams::StepStatistics> statistics = {};
   std::vector<std::string> stale_inputs = {};  // see SystemViews::stale_inputs_of(); only the owner samples them
+  std::vector<streams::EditOffset> edit_offsets = {};
 };
 
 struct JobReport {

@@ -101,6 +101,34 @@ Result<Statement> parse_pause(TokenStream& in) {
   return statement;
 }
 
+// By VersionAction.
+constexpr std::string_view kVersionActionWords[] = {"accept", "revert", "rebuild", "discard"};
+
+// The words are not reserved, so they may also name a column, a user or the object.
+std::optional<VersionAction> version_action_ahead(const TokenStream& in) {
+  if (!in.is_at("alter")) return std::nullopt;
+  size_t at = in.peek(1).is_word("materialized") ? 3 : 2;
+  if (in.peek(at).is_word("if") && in.peek(at + 1).is_word("exists")) at += 2;
+  while (in.peek(at + 1).is_symbol(".")) at += 2;
+  const auto* const word =
+      std::ranges::find_if(kVersionActionWords, [&](std::string_view one) { return in.peek(at + 1).is_word(one); });
+  if (word == std::end(kVersionActionWords)) return std::nullopt;
+  return static_cast<VersionAction>(word - std::begin(kVersionActionWords));
+}
+
+Result<Statement> parse_version_change(TokenStream& in, VersionAction action) {
+  in.take();
+  VersionStatement change;
+  change.action = action;
+  WEIR_TRY(change.kind, parse_object_kind(in, false));
+  change.if_exists = in.take_words("if exists");
+  WEIR_TRY(change.name, parse_object_name(in, "a name"));
+  WEIR_CHECK(in.expect_words(kVersionActionWords[static_cast<size_t>(action)]));
+  Statement statement;
+  statement.what = std::move(change);
+  return statement;
+}
+
 Result<Statement> parse_refresh(TokenStream& in) {
   in.skip(2);
   RefreshStatement refresh;
@@ -288,6 +316,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.is_at("test") && in.peek(1).is_word("alert")) return parse_test_alert(in, state);
   if (is_at_rename(in)) return parse_rename(in);
   if (is_at_pause(in)) return parse_pause(in);
+  if (const std::optional<VersionAction> action = version_action_ahead(in)) return parse_version_change(in, *action);
   if (is_at_owner_change(in)) return parse_owner_change(in);
   if (const UnsupportedSyntax* known = unsupported_statement(in.rest()))
     return in.error_at(in.peek(), known->state, known->summary, known->hint);

@@ -261,6 +261,13 @@ struct PauseStatement {
   };
   std::vector<PartitionOffset> offsets = {};  // RESUME FROM OFFSETS
 };
+// ALTER ... ACCEPT, REVERT, REBUILD or DISCARD
+struct VersionStatement {
+  std::string kind;  // as in DropStatement
+  Identifier name;
+  bool if_exists = false;
+  VersionAction action = VersionAction::kAccept;
+};
 // ALTER SOURCE ... REFRESH
 struct RefreshStatement {
   Identifier name;
@@ -315,10 +322,10 @@ struct Statement {
   bool is_explain = false;  // preceded by EXPLAIN; a bare query is then an unnamed view
   std::variant<SelectStatement, CreateSourceStatement, CreateViewStatement, CreateAlertStatement, BacktestStatement,
                DropStatement, ShowStatement, CreateTableStatement, InsertStatement, UpdateStatement, CreateSinkStatement,
-               OwnerStatement, PauseStatement, CreateConnectorStatement, SnapshotStatement, CreateIndexStatement,
-               RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement, CommentStatement,
-               CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement, CreateDashboardStatement,
-               CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement>
+               OwnerStatement, PauseStatement, VersionStatement, CreateConnectorStatement, SnapshotStatement,
+               CreateIndexStatement, RefreshStatement, SubscribeStatement, CreateTableAsStatement, RenameStatement,
+               CommentStatement, CreateSchemaStatement, RefreshViewStatement, SilenceStatement, TestAlertStatement,
+               CreateDashboardStatement, CreateFunctionStatement, MoveJobStatement, RestoreCatalogStatement, AlterTableStatement>
       what;
   ExplainOptions explain;
   std::vector<std::string> topics;  // the relations that it names as topics.NAME

@@ -52,6 +52,13 @@ inline void add_input_warning(std::vector<InputWarning>& warnings, InputWarning 
   if (std::ranges::count(warnings, warning) == 0) warnings.push_back(std::move(warning));
 }
 
+// The first record of a partition to which an edited definition applies.
+struct EditOffset {
+  std::string topic;
+  int32_t partition = 0;
+  int64_t offset = 0;
+};
+
 struct DataflowStatus {
   Watermark watermark = Watermark::unknown();
   std::vector<RowIssue> issues = {};     // the nonzero counts since the dataflow was created
@@ -60,6 +67,7 @@ struct DataflowStatus {
   std::optional<Error> failure = {};     // the error that blocks the dataflow
   std::vector<SourceTime> sources = {};  // sorted by name; includes the sources of upstream views
   std::vector<InputWarning> input_warnings = {};
+  std::vector<EditOffset> edit_offsets = {};  // of the last edit that applied only from then on
 };
 
 }  // namespace weir::streams

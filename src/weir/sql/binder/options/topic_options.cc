@@ -16,8 +16,8 @@ namespace weir::sql {
 
 namespace {
 
-constexpr std::string_view kSinkTopicOptions[] = {"topic", "format",          "key", "partitions", "transactional",
-                                                  "ttl",   "allowed_lateness"};
+constexpr std::string_view kSinkTopicOptions[] = {"topic", "format",           "key",      "partitions", "transactional",
+                                                  "ttl",   "allowed_lateness", "on_change"};
 constexpr std::string_view kTableTopicOptions[] = {"topic", "format", "partitions", kIdleTimeoutOption};
 constexpr int32_t kPartitionsMax = 100'000;
 

@@ -239,6 +239,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateAle
   WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kAlert;
+  WEIR_TRY(object->on_change, bind_on_change(context.text, statement.options));
   object->name = statement.name.text;
   object->text = text.at(context.at);
   object->reads = planner.reads();

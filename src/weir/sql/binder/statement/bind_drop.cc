@@ -196,7 +196,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const ShowState
       WEIR_TRY(object, function_named(context.text, context.catalog, statement.name, may_be_relation));
     }
     if (object == nullptr) return undefined_object(context, statement.name, "");
-    if (statement.is_describe) return Prepared{"DESCRIBE", TextResult{description_of(*object, context.catalog)}};
+    if (statement.is_describe)
+      return Prepared{"DESCRIBE", TextResult{.text = description_of(*object, context.catalog), .described = object->name}};
     return Prepared{"SHOW", TextResult{object->text, object->name}};
   }
   TextResult listing;

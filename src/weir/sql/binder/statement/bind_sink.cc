@@ -141,6 +141,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   WEIR_TRY(const StateOptions options, bind_state_options(text, state_options, statement.emit_on_window_close.has_value()));
   auto object = std::make_shared<Object>();
   object->kind = ObjectKind::kSink;
+  WEIR_TRY(object->on_change, bind_on_change(text, statement.options));
   WEIR_CHECK(set_dataflow_plan(context, statement.query.at, query.plan, options, *object));
   const Option* const named_key = connector == nullptr ? find_option(statement.options, "key") : nullptr;
   WEIR_CHECK(named_key != nullptr ? set_named_sink_key(context, *named_key, *object, query)

@@ -21,6 +21,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateVie
   WEIR_TRY(Query query, planner.plan_view(statement));
   auto object = std::make_shared<Object>();
   object->kind = kind;
+  WEIR_TRY(object->on_change, bind_on_change(context.text, statement.options));
   object->name = statement.name.text;
   object->text = context.text.at(context.at);
   object->reads = planner.reads();

@@ -13,7 +13,21 @@
 
 namespace weir::sql {
 
-bool is_state_option(const Option& option) { return option.name.text == "ttl" || option.name.text == "allowed_lateness"; }
+bool is_state_option(const Option& option) {
+  return option.name.text == "ttl" || option.name.text == "allowed_lateness" || option.name.text == "on_change";
+}
+
+Result<OnChange> bind_on_change(const SourceText& text, const std::vector<Option>& options) {
+  for (const Option& option : options) {
+    if (option.name.text != "on_change") continue;
+    if (option.value.text == "rebuild") return OnChange::kRebuild;
+    if (option.value.text == "keep_history") return OnChange::kKeepHistory;
+    return text.error_at(option.value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid value for parameter \"on_change\": \"{}\"", option.value.text),
+                         "supported values: rebuild, keep_history");
+  }
+  return OnChange::kUnstated;
+}
 
 Result<int64_t> bind_duration_text(const SourceText& text, const Identifier& written, bool may_be_zero) {
   const std::optional<columnar::Interval> interval = columnar::parse_interval(written.text);
@@ -33,11 +47,12 @@ Result<StateOptions> bind_state_options(const SourceText& text, const std::vecto
     const std::string& name = option.name.text;
     if (!is_state_option(option)) {
       return text.error_at(option.name.at, SqlState::kInvalidParameterValue, fmt::format("unrecognized parameter \"{}\"", name),
-                           suggest_names(name, {"ttl", "allowed_lateness"}));
+                           suggest_names(name, {"ttl", "allowed_lateness", "on_change"}));
     }
     if (!seen.insert(name).second)
       return text.error_at(option.name.at, SqlState::kSyntaxError,
                            fmt::format("parameter \"{}\" specified more than once", name));
+    if (name == "on_change") continue;
     WEIR_TRY(const int64_t us, bind_duration_text(text, option.value, name != "ttl"));
     if (name == "ttl")
       result.ttl_us = us;

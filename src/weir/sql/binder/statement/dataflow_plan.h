@@ -13,6 +13,7 @@ namespace weir::sql {
 
 // Whether `option` is ttl or allowed_lateness.
 bool is_state_option(const Option& option);
+Result<OnChange> bind_on_change(const SourceText& text, const std::vector<Option>& options);
 // Rejects other options, and options that are repeated.
 Result<StateOptions> bind_state_options(const SourceText& text, const std::vector<Option>& options, bool emits_on_window_close);
 
