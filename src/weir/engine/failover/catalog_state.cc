@@ -42,10 +42,33 @@ class CatalogFields {
   bool is_valid_ = true;
 };
 
+// The old and the new version of each dataflow are consecutive entries of an objects file.
+std::string continued_text(const std::vector<ContinuedDataflow>& continued) {
+  ObjectsFile file;
+  for (const ContinuedDataflow& one : continued) {
+    file.objects.push_back({.unit = "", .name = one.old_name, .sql = "", .recipe = one.old_recipe});
+    file.objects.push_back({.unit = "", .name = one.name, .sql = "", .recipe = one.recipe});
+  }
+  return text_of(file);
+}
+
+Result<std::vector<ContinuedDataflow>> parse_continued(const codec::JsonValue& parent) {
+  std::vector<ContinuedDataflow> continued;
+  const codec::JsonValue* const field = parent.field("continued");
+  if (field == nullptr) return continued;
+  WEIR_TRY(const ObjectsFile file, parse_objects(*field));
+  const std::vector<ObjectEntry>& versions = file.objects;
+  if (versions.size() % 2 != 0) return fail(ErrorCode::kMalformedFile, "a continued object has only one definition");
+  for (size_t i = 0; i < versions.size(); i += 2)
+    continued.push_back({versions[i].name, versions[i].recipe, versions[i + 1].name, versions[i + 1].recipe});
+  return continued;
+}
+
 void write_job_seed(const JobSeed& seed, codec::JsonWriter& json) {
   if (seed.origin != 0) json.field("origin", seed.origin);
   if (seed.directory_job != 0) json.field("directory_member", seed.directory_member).field("directory_job", seed.directory_job);
   if (!seed.predecessors.empty()) json.key("predecessors").raw(text_of(ObjectsFile{.objects = seed.predecessors}));
+  if (!seed.continued.empty()) json.key("continued").raw(continued_text(seed.continued));
   if (seed.renames.names.empty()) return;
   json.key("renames").begin_array();
   for (const auto& [from, to] : seed.renames.names) json.begin_object().field("from", from).field("to", to).end_object();
@@ -67,6 +90,7 @@ Result<JobSeed> parse_job_seed(const codec::JsonValue& job, CatalogFields& field
     seed.renames.names.emplace_back(fields.text(one, "from"), fields.text(one, "to"));
   for (const codec::JsonValue& one : fields.items(job, "plan_renames"))
     seed.renames.plans[fields.text(one, "name")] = {fields.text(one, "from"), fields.text(one, "to")};
+  WEIR_TRY(seed.continued, parse_continued(job));
   return seed;
 }
 
@@ -79,6 +103,10 @@ void write_job_record(uint64_t id, const JobRecord& job, codec::JsonWriter& json
   if (!job.preferred_member.empty()) json.field("preferred_member", job.preferred_member);
   if (job.uses_relay) json.field("uses_relay", true);
   if (job.resumes != 0) json.field("resumes", job.resumes);
+  if (job.unconverted) {
+    json.key("unconverted").begin_object().field("reason", job.unconverted->reason);
+    json.key("continued").raw(continued_text(job.unconverted->continued)).end_object();
+  }
   json.end_object();
 }
 
@@ -92,12 +120,24 @@ Result<JobRecord> parse_job_record(const codec::JsonValue& item, CatalogFields& 
                 .resumes = fields.number(item, "resumes")};
   WEIR_TRY(job.seed, parse_job_seed(item, fields));
   for (const codec::JsonValue& topic : fields.items(item, "dropped_sinks")) job.dropped_sinks.insert(topic.text);
+  if (const codec::JsonValue* const unconverted = item.field("unconverted")) {
+    job.unconverted.emplace().reason = fields.text(*unconverted, "reason");
+    WEIR_TRY(job.unconverted->continued, parse_continued(*unconverted));
+  }
   return job;
 }
 
 std::string import_marker_prefix() { return fmt::format(R"({{"version":{},"importing":)", kCatalogVersion); }
 
 }  // namespace
+
+Error FailedConversion::error() const {
+  return Error(
+      ErrorCode::kUnavailable,
+      fmt::format("it cannot continue from the state of its previous definition: {}. That state was not changed; load the "
+                  "previous definition again to return to it, or drop the object",
+                  reason));
+}
 
 std::set<uint64_t> JobSeed::origins() const {
   std::set<uint64_t> jobs;

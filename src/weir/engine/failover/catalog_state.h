@@ -6,28 +6,39 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "weir/base/ids.h"
-#include "weir/engine/catalog/objects_file.h"
+#include "weir/engine/catalog/objects.h"
 #include "weir/streams/state/copy_log.h"
 
 namespace weir::engine {
 
 // The first state of a job. If nothing is set, the job starts without state.
 struct JobSeed {
-  uint64_t origin = 0;               // the job that it was split from, or that it renames
+  uint64_t origin = 0;               // the job that it was split from, continues or renames
   streams::LogRenames renames = {};  // with `origin`
   // The alerts and sinks that it replaces. Their recipes list all statements.
   std::vector<ObjectEntry> predecessors = {};
-  std::string directory_member = {};  // the member whose directory has the log
-  uint64_t directory_job = 0;         // the number of the job in that directory
+  std::string directory_member = {};              // the member whose directory has the log
+  uint64_t directory_job = 0;                     // the number of the job in that directory
+  std::vector<ContinuedDataflow> continued = {};  // with `origin`; see JobOrigin
 
   // The jobs whose logs it reads. They do not run until it is initialized.
   std::set<uint64_t> origins() const;
+  bool has_state() const { return directory_job != 0 || !origins().empty(); }
+};
+
+// The state of a job's origin could not be converted. The job has a copy of the origin's log instead, and does not run.
+struct FailedConversion {
+  std::string reason;
+  std::vector<ContinuedDataflow> continued;
+
+  Error error() const;
 };
 
 // A job stays in the catalog after its objects were dropped, until its topic has been deleted.
@@ -41,6 +52,7 @@ struct JobRecord {
   std::string preferred_member = {};         // chosen by a user
   bool uses_relay = false;                   // it has run on a member with a mail relay, so e-mails must wait for one
   uint64_t resumes = 0;                      // counts ALTER ... RESUME, which also retries a failed job
+  std::optional<FailedConversion> unconverted = {};
 
   bool is_initialized() const { return !topic_id.is_zero(); }
 };

@@ -75,6 +75,8 @@ class RunningJob {
   void set_pause_reasons(PauseReasons reasons) { spec_.paused = std::move(reasons); }
   // Likewise for its requests.
   void set_resume_requests(streams::ResumeRequests requests) { spec_.resumes = std::move(requests); }
+  // Instead of open(): the job reports `error`, and has no rows.
+  Result<void> fail_to_open(const Error& error) { return fail(failure_.emplace(error)); }
   // Makes e-mails stay pending if this process has no SMTP server. Call it before start().
   void require_mail_relay() { requires_relay_ = true; }
   streams::Job& job() const { return *job_; }
