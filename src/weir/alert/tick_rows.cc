@@ -68,6 +68,8 @@ size_t TickRows::time_column(const streams::SourceDefinition& source) {
   return source.time_column.value_or(hidden_column(source, HiddenColumn::kTimestamp));
 }
 
+bool TickRows::has_origin(std::string_view key) { return key.size() > kKeyBytes && key.back() == kWithOrigin; }
+
 void TickRows::add(size_t input, const Batch& rows) { batches_.push_back({input, rows}); }
 
 void TickRows::begin(TimestampUs done, TimestampUs until, TimestampUs now) {
@@ -168,7 +170,7 @@ std::optional<TickRows::Chunk> TickRows::take_deferred(TimestampUs tick) {
     if (time_of(key) >= tick || (builder && (builder->is_full() || from != input))) return false;
     input = from;
     if (!builder) builder.emplace(sources_[input].schema);
-    if (key.size() > kKeyBytes && key.back() == kWithOrigin) {
+    if (has_origin(key)) {
       origins.resize(builder->rows());
       origins.push_back(streams::take_sized_origin(row));
     }
@@ -198,7 +200,7 @@ void TickRows::visit(size_t input, streams::BufferedInput::Visit visit) const {
   columnar::BatchBuilder rows(sources_[input].schema);
   deferred_.scan_all([&](std::string_view key, std::string_view row) {
     if (static_cast<uint8_t>(key[kTimeBytes]) != input) return true;
-    if (key.size() > kKeyBytes && key.back() == kWithOrigin) streams::take_sized(row);
+    if (has_origin(key)) streams::take_sized(row);
     read_stored(row, rows, deferred_weight(key));
     if (rows.is_full()) visit(rows.finish());
     return true;

@@ -46,6 +46,8 @@ class TickRows {
   // The column that holds a source's event time.
   static size_t time_column(const streams::SourceDefinition& source);
   static size_t hidden_column(const streams::SourceDefinition& source, streams::HiddenColumn column);
+  // Whether an origin precedes the row with this key in table().
+  static bool has_origin(std::string_view key);
   bool has_deferred() const { return deferred_.size() > 0; }
   // The tick of the earliest row in the table.
   std::optional<TimestampUs> first_deferred_tick() const;

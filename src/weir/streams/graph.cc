@@ -384,6 +384,13 @@ std::vector<Table*> Graph::tables() {
   return all;
 }
 
+Operator* Graph::operator_at(size_t line) {
+  const std::optional<size_t> node = state_->lines.at(line).node;
+  return node ? state_->nodes[*node].op.get() : nullptr;
+}
+
+ResultBuffer* Graph::result_buffer() { return state_->buffer.get(); }
+
 std::vector<Table*> Graph::spillable_tables() {
   std::vector<Table*> all = tables();
   for (const GraphNode& node : state_->nodes) {

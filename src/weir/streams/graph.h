@@ -19,6 +19,7 @@
 namespace weir::streams {
 
 class OriginTracer;  // late/origin_tracer.h
+class ResultBuffer;  // result_buffer.h
 
 class Graph {
  public:
@@ -51,6 +52,10 @@ class Graph {
   void limit_epoch(size_t bytes);
 
   std::vector<Table*> tables();
+  // The operator of a line of the plan's text, from 0; null if it has none.
+  Operator* operator_at(size_t line);
+  // Null without ResultOptions.
+  ResultBuffer* result_buffer();
   // The tables that may be spilled before the next call.
   std::vector<Table*> spillable_tables();
   // Call it when recovery has filled the tables.

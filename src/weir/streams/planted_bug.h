@@ -16,6 +16,11 @@ enum class PlantedBug : uint8_t {
   kCutBeforeGap,
   kViewsWithoutCuts,
   kNoDeleteRepair,
+  // In takeover/, which weir_replay must detect.
+  kReopenedWindow,
+  kSwappedAccumulators,
+  kLostOutbox,
+  kEmptyTakeover,
 };
 
 }  // namespace weir::streams

@@ -131,15 +131,44 @@ bool ResultBuffer::release_some(Output& out) {
   return bytes > 0;
 }
 
+size_t ResultBuffer::stored_parts() const {
+  if (!keeps_order_) return table_.size() == 0 ? 0 : kRanges;
+  const std::optional<std::string_view> chunks = table_.find(kHeldChunksKey);
+  return chunks ? static_cast<size_t>(read_count(chunks->data())) : 0;
+}
+
+std::vector<Batch> ResultBuffer::stored_part(size_t part) const {
+  std::vector<Batch> batches;
+  columnar::BatchBuilder rows(schema_);
+  const auto add_list = [&](std::string_view list) {
+    while (!list.empty()) {
+      WeightedRow::take(list).add_to(rows);
+      if (rows.is_full()) batches.push_back(rows.finish());
+    }
+  };
+  if (std::string buffer; keeps_order_) {
+    add_list(table_.peek(held_chunk_key(static_cast<int64_t>(part)), buffer).value_or(""));
+  } else {
+    table_.scan_range(part, [&](std::string_view key, std::string_view list) {
+      if (key.size() == kNettedKeyBytes) add_list(list);
+      return true;
+    });
+  }
+  if (rows.rows() > 0) batches.push_back(rows.finish());
+  return batches;
+}
+
+FailedRow ResultBuffer::stored_failures() const {
+  std::optional<std::string_view> stored = table_.find(kHeldFailuresKey);
+  const WeightedRow held = stored ? WeightedRow::take(*stored) : WeightedRow();
+  return {std::string(held.row), held.weight};
+}
+
 // Only the number of failed rows and the last reason are ever shown.
 std::vector<FailedRow> ResultBuffer::finish_failures(bool is_held, std::vector<FailedRow> failures) {
   if (is_held ? failures.empty() : table_.size() == 0) return failures;
-  FailedRow sum{.reason = {}, .weight = 0};
-  if (std::optional<std::string_view> stored = table_.find(kHeldFailuresKey)) {
-    const WeightedRow held = WeightedRow::take(*stored);
-    sum = {std::string(held.row), held.weight};
-    table_.erase(kHeldFailuresKey);
-  }
+  FailedRow sum = stored_failures();
+  table_.erase(kHeldFailuresKey);
   WEIR_ASSERT(is_held || table_.size() == 0, table_.size());
   for (FailedRow& failure : failures) {
     sum.weight += failure.weight;

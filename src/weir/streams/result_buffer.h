@@ -43,6 +43,11 @@ class ResultBuffer {
   // Follows finish(). Takes the failed rows of the epoch, and returns those that are released.
   std::vector<FailedRow> finish_failures(bool is_held, std::vector<FailedRow> failures);
 
+  // The stored changes, in parts of bounded size and in their order, and the stored failures. Only between epochs.
+  size_t stored_parts() const;
+  std::vector<Batch> stored_part(size_t part) const;
+  FailedRow stored_failures() const;
+
  private:
   struct Buffered {
     Batch batch;

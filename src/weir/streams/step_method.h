@@ -6,6 +6,8 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "weir/streams/plan_properties.h"
 
@@ -26,6 +28,21 @@ struct StepState {
   std::string until = {};  // "1 day after the end of its window"; empty if the state never expires
 };
 
+// StepMethod::stored_text() in parts, so that an edited plan can be compared without names, positions and time limits.
+struct MethodLayout {
+  struct Value {
+    size_t input = 0;
+    ExpressionPtr expression;  // may be null
+  };
+  std::string text;
+  std::vector<Value> values = {};
+  bool stores_only_values = false;      // of a join: it stores no columns but those in `values`
+  std::vector<int64_t> limits_us = {};  // how long after its time the state is discarded
+  // The end of the name of a table with a watermark from which the limits are subtracted. Empty if the operator stores the
+  // difference instead.
+  std::string_view watermark_table = {};
+};
+
 class StepMethod {
  public:
   virtual ~StepMethod() = default;
@@ -33,6 +50,7 @@ class StepMethod {
   // Identifies the method, its state layout and all of its parameters. It is appended to the step's stored text, so it must
   // never change.
   virtual std::string stored_text(const PlanNode& step) const = 0;
+  virtual MethodLayout layout(const PlanNode& step) const { return {stored_text(step)}; }
   // The step's line in EXPLAIN, without its state: "interval join on id = id_2".
   virtual std::string describe(const PlanNode& step) const = 0;
   virtual StepState state(const PlanNode& step) const = 0;

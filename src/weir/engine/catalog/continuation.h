@@ -27,6 +27,8 @@ struct Continuation {
   bool discards = false;    // the old version could not be continued back from the new one
   bool keeps_rows = false;  // the same rows, with the same values in the columns that both have: readers need no difference
   bool mixes_ages = false;  // an expression combines aggregates that started at different times
+  // It removes an expression that can fail. If the old version has failed rows, they would stay missing: rebuild it instead.
+  bool assumes_no_failed_rows = false;
   std::shared_ptr<const streams::Takeover> takeover;
 };
 using Continuations = std::map<std::string, Continuation, std::less<>>;  // by the new name

@@ -56,7 +56,23 @@ std::string schema_text(const columnar::Schema& schema) {
   return text;
 }
 
-// The options with which a source reads its topic, without the list of columns.
+// The columns of `source` on which the rows of `dataflow` depend. With an ErrorPolicy, every column can make a record bad.
+std::vector<size_t> significant_columns(const DataflowDefinition& dataflow, const streams::SourceDefinition& source) {
+  std::vector<size_t> columns = streams::columns_read(*dataflow.plan(), source.name);
+  for (size_t column = 0; source.on_error != nullptr && column < source.declared; ++column) columns.push_back(column);
+  return columns;
+}
+
+// Everything that determines a dataflow's rows, except its sources.
+std::string dataflow_text(const DataflowDefinition& dataflow) {
+  std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema) + output_text(dataflow);
+  for (const streams::ViewLayout& view : dataflow.views)
+    text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
+  return text;
+}
+
+}  // namespace
+
 std::string source_options_text(const streams::SourceDefinition& source) {
   std::string text = fmt::format("\nsource {} of {} delay {} unit {} time {}{}", source.name, source.topic, source.delay_us,
                                  static_cast<int>(source.time_unit),
@@ -69,7 +85,6 @@ std::string source_options_text(const streams::SourceDefinition& source) {
   return text;
 }
 
-// How the nested and computed columns among `columns` and the event time get their values, with the types of what they read.
 std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns) {
   if (source.time_column) columns.push_back(*source.time_column);
   columns = streams::with_dependencies(source, std::move(columns));
@@ -80,16 +95,8 @@ std::string derived_columns_text(const streams::SourceDefinition& source, std::v
   return fmt::format("{}\nfrom {}", text, fmt::join(types, " "));
 }
 
-// The columns of `source` on which the rows of `dataflow` depend. With an ErrorPolicy, every column can make a record bad.
-std::vector<size_t> significant_columns(const DataflowDefinition& dataflow, const streams::SourceDefinition& source) {
-  std::vector<size_t> columns = streams::columns_read(*dataflow.plan(), source.name);
-  for (size_t column = 0; source.on_error != nullptr && column < source.declared; ++column) columns.push_back(column);
-  return columns;
-}
-
-// Everything that determines a dataflow's rows, except its sources.
-std::string dataflow_text(const DataflowDefinition& dataflow) {
-  std::string text = streams::text_of(*dataflow.plan()) + schema_text(*dataflow.plan()->schema);
+std::string output_text(const DataflowDefinition& dataflow) {
+  std::string text;
   if (const auto* const alert = std::get_if<alert::Definition>(&dataflow.definition)) {
     text += fmt::format("\nalert delay {} cooldown {} key {}", alert->delay_us, alert->cooldown_us, fmt::join(alert->key, " "));
   } else if (const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow.definition)) {
@@ -102,12 +109,8 @@ std::string dataflow_text(const DataflowDefinition& dataflow) {
   } else {
     text += fmt::format("\nview key {}", fmt::join(std::get<streams::ViewDefinition>(dataflow.definition).key, " "));
   }
-  for (const streams::ViewLayout& view : dataflow.views)
-    text += fmt::format("\nfollows {} key {}:{}", view.name, fmt::join(view.key, " "), schema_text(*view.schema));
   return text;
 }
-
-}  // namespace
 
 alert::Definition alert_of(const sql::CreateAlert& made) {
   alert::Definition definition{

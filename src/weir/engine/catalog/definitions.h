@@ -25,6 +25,7 @@ struct DataflowDefinition {
   std::vector<streams::ViewLayout> views = {};          // the views that the plan subscribes to, sorted by name
   streams::LateSpec late = {};
   std::vector<std::string> traced_readers = {};  // of a view with late routes: the dataflows that read it
+  bool keeps_history = false;  // on_change = 'keep_history': an edit leaves stored rows as they are, where it can
 
   const streams::PlanPtr& plan() const;
   bool is_alert() const { return std::holds_alternative<alert::Definition>(definition); }
@@ -38,6 +39,12 @@ std::string state_signature(const DataflowDefinition& dataflow);
 // Returns a signature that is equal for two dataflows that compute the same rows. Source columns that a dataflow does not read
 // are ignored.
 std::string result_signature(const DataflowDefinition& dataflow);
+// Parts of those signatures. The first is the key of a dataflow, with the target of a sink or the times of an alert.
+std::string output_text(const DataflowDefinition& dataflow);
+// The options with which a source reads its topic, without the list of columns.
+std::string source_options_text(const streams::SourceDefinition& source);
+// How the nested and computed columns among `columns` and the event time get their values, with the types of what they read.
+std::string derived_columns_text(const streams::SourceDefinition& source, std::vector<size_t> columns);
 
 alert::Definition alert_of(const sql::CreateAlert& made);
 

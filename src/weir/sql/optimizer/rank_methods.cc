@@ -38,6 +38,12 @@ std::string rank_closing_text(const RankClosing& closing) {
                      closing.delay_us);
 }
 
+// `text` identifies the method, apart from `closing`.
+streams::MethodLayout rank_layout(const std::string& text, const RankClosing& closing) {
+  if (closing.kind == RankClosing::Kind::kNever) return {text};
+  return {.text = text + rank_closing_text({closing.kind, closing.key}), .limits_us = {closing.delay_us}};
+}
+
 // `state` is that of a step whose partitions never close.
 StepState with_rank_expiry(StepState state, const PlanNode& step, const RankClosing& closing) {
   const auto interval = [](int64_t us) {
@@ -68,6 +74,9 @@ class TopNMethod final : public streams::StepMethod {
   std::string stored_text(const PlanNode&) const override {
     return fmt::format("{} top {} by {} behind {}{}{}", is_packed() ? "packed" : "sorted", limit_.last, numbering(),
                        limit_.skipped, is_append_only_ ? " append-only" : "", rank_closing_text(closing_));
+  }
+  streams::MethodLayout layout(const PlanNode& step) const override {
+    return rank_layout(TopNMethod(limit_, {}, is_append_only_).stored_text(step), closing_);
   }
   std::string describe(const PlanNode& step) const override {
     return explain_rank(step) + (has_ties() ? fmt::format(" limit {} by {}()", limit_.last, numbering()) : "");
@@ -107,6 +116,9 @@ class WindowFunctionMethod final : public streams::StepMethod {
 
   std::string stored_text(const PlanNode&) const override {
     return (is_incremental_ ? "incremental window" : "window") + rank_closing_text(closing_);
+  }
+  streams::MethodLayout layout(const PlanNode&) const override {
+    return rank_layout(is_incremental_ ? "incremental window" : "window", closing_);
   }
   std::string describe(const PlanNode& step) const override {
     return (is_incremental_ ? "incremental " : "") + explain_rank(step);

@@ -26,8 +26,8 @@ class StateConverter {
   StateConverter(const Takeover& takeover, const Table& old_rows, Table& rows);
   ~StateConverter();
 
-  // Converts one key range of one old table; the rows may go to any range. Call again on kMoreOutput. Between two calls, all
-  // tables may be spilled and their changes taken. After an error, the new tables must be discarded.
+  // Converts one key range of one old table, or a small table; the rows may go to any range. Call again on kMoreOutput. Between
+  // two calls, all tables may be spilled and their changes taken. After an error, the new tables must be discarded.
   Result<Step> step();
 
  private:

@@ -179,6 +179,8 @@ MissingRows View::missing() const {
   return {read_count(row->data()), fmt::format("{} in view \"{}\"", row->substr(sizeof(int64_t)), name())};
 }
 
+void View::add_missing(const std::vector<FailedRow>& rows) { state_->note(rows); }
+
 DroppedRowCounts View::dropped_rows() const {
   DroppedRowCounts dropped = state_->graph.dropped_rows();
   // The stored count includes the rows from before a restart.

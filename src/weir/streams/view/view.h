@@ -56,6 +56,8 @@ class View final : public Dataflow {
   // The epoch that last changed a row.
   uint64_t changed_epoch() const;
   MissingRows missing() const;
+  // Counts rows that a takeover could not compute, or that it has restored.
+  void add_missing(const std::vector<FailedRow>& rows);
 
   // The published rows, in the format of stored_rows.h.
   const Table& row_table() const;

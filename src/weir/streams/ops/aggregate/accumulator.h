@@ -42,6 +42,7 @@ class Accumulator {
   explicit Accumulator(size_t offset) : offset_(offset) {}
   virtual ~Accumulator() = default;
 
+  size_t offset() const { return offset_; }
   // The size of the accumulator's state in a group's row. The state is initially zeroed.
   virtual size_t size() const = 0;
   // `values` is the argument, and is not NULL in any of `rows`. The pointer is null for count(*).

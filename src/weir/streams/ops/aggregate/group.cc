@@ -9,6 +9,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/row.h"
 #include "weir/streams/ops/aggregate/group_changes.h"
+#include "weir/streams/ops/rank/rank_row.h"
 #include "weir/streams/ops/time/window.h"
 #include "weir/streams/stored_count.h"
 #include "weir/streams/value_forms.h"
@@ -318,6 +319,70 @@ void Group::emit(Touched& touched, Output& out) {
     if (!keys_.empty() && read_count(state + kRowsOffset) == 0) groups_.erase(states.keys[i]);
   }
   emit_difference(before, after, out);
+}
+
+GroupLayout Group::group_layout() {
+  GroupLayout layout{.states = &groups_, .header_size = kResultsOffset, .state_size = state_size_, .failures = &failure_counts_};
+  for (const Result& result : results_) {
+    AggregateSlot slot{result.accumulator->offset(), result.accumulator->size(), result.accumulator->tables()};
+    for (const auto& values : distinct_) {
+      if (const uint8_t bit = values->bit_of(*result.accumulator)) slot = {slot.offset, slot.size, {&values->table()}, bit};
+    }
+    layout.aggregates.push_back(std::move(slot));
+  }
+  return layout;
+}
+
+size_t Group::key_size(std::string_view key) const {
+  size_t size = 0;
+  for (const size_t column : key_order_) size += key_size_of_value(key.substr(size), keys_[column]->type());
+  return size;
+}
+
+// A table key and the values after the state together have the format of RankRowCodec.
+Batch Group::read_keys(std::span<const std::string_view> table_keys, std::span<const std::string> rows) const {
+  Schema ordered;
+  for (const size_t key : key_order_) ordered.fields.push_back(schema_->fields[key]);
+  BatchBuilder builder(std::make_shared<const Schema>(ordered));
+  const RankRowCodec codec(builder.schema());
+  for (size_t i = 0; i < rows.size(); ++i) {
+    codec.read(std::string(table_keys[i]).append(rows[i], state_size_), builder);
+    builder.end_row();
+  }
+  const Batch stored = builder.finish();
+  Batch keys = stored;
+  for (size_t i = 0; i < key_order_.size(); ++i) {
+    keys.columns[key_order_[i]] = stored.columns[i];
+    ordered.fields[i] = schema_->fields[i];
+  }
+  keys.schema = std::make_shared<const Schema>(std::move(ordered));
+  return keys;
+}
+
+std::string Group::write_keys(const Batch& keys, std::string& state) const {
+  std::string table_key;
+  for (const size_t key : key_order_) append_key(table_key, *keys.columns[key], 0);
+  for (const size_t key : variant_keys_) append_cell(state, *keys.columns[key], 0);
+  return table_key;
+}
+
+// The sweep may not have reached a closed group yet, or only some of its tables.
+void Group::emit_open_rows(size_t range, Output& out) {
+  const TimestampUs closed = progress_ ? closing_->closed_at(progress_->get()) : kNoTime;
+  const std::string least = closed == kNoTime ? "" : first_key_after(closed);
+  scan_group_states(groups_, range, least, [&](const GroupStates& states, std::span<const std::string> rows) {
+    GroupResults results{read_keys(states.keys, rows), {}};
+    results.rows.schema = schema_;
+    for (const char* state : states.rows) results.is_shown.push_back(*state);
+    RowErrors errors;
+    for (const Result& result : results_) {
+      ColumnBuilder column(schema_->fields[results.rows.columns.size()].type);
+      result.accumulator->finish(states, column, errors);
+      results.rows.columns.push_back(column.finish());
+    }
+    for (RowError& error : errors) out.failed_rows.push_back({std::move(error.reason), 1, error.state});
+    emit_shown(results, 1, out);
+  });
 }
 
 }  // namespace weir::streams

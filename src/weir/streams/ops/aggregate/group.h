@@ -17,6 +17,7 @@
 #include "weir/streams/ops/aggregate/arguments.h"
 #include "weir/streams/ops/aggregate/group_distinct.h"
 #include "weir/streams/ops/aggregate/group_numbers.h"
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/closing.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/ops/time/window_sweep.h"
@@ -24,7 +25,7 @@
 
 namespace weir::streams {
 
-class Group final : public Operator {
+class Group final : public Operator, public GroupingOperator {
  public:
   // `plan` is of kind kGroup. The tables are named after `name`. `is_append_only` means that the input has no retractions.
   Group(const PlanNode& plan, const std::string& name, bool is_append_only);
@@ -37,6 +38,16 @@ class Group final : public Operator {
   Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
   bool pins_rows() const override { return !state_rows_.empty(); }
   size_t pending_bytes() const override { return number_bytes_ + touched_bytes_; }
+
+  GroupLayout group_layout() override;
+  // Not for a window_key, whose progress only the Window below stores. This and read_keys() require that no key is an array.
+  void emit_open_rows(size_t range, Output& out) override;
+  // The size of the group's key at the start of a key of any of its tables.
+  size_t key_size(std::string_view key) const;
+  // Decodes the keys of groups from their rows of GroupLayout::states.
+  Batch read_keys(std::span<const std::string_view> table_keys, std::span<const std::string> rows) const;
+  // The reverse, for the first row of `keys`: returns its table key, and appends to `state`.
+  std::string write_keys(const Batch& keys, std::string& state) const;
 
  private:
   struct Result {

@@ -70,4 +70,25 @@ void emit_difference(const GroupResults& before, const GroupResults& after, Outp
   emit_group_rows(after.rows, inserted, 1, out);
 }
 
+void scan_group_states(const Table& table, size_t range, std::string_view least, VisitGroupStates visit) {
+  std::vector<std::string> keys;
+  std::vector<std::string> rows;
+  table.scan_range(range, [&](std::string_view key, std::string_view row) {
+    if (key < least) return true;
+    keys.emplace_back(key);
+    rows.emplace_back(row);
+    return true;
+  });
+  for (size_t next = 0; next < keys.size();) {
+    std::vector<std::string_view> some_keys;
+    std::vector<char*> states;
+    for (size_t bytes = 0; next < keys.size() && states.size() < columnar::kBatchRowsMax && bytes < kStepBytesMax; ++next) {
+      some_keys.emplace_back(keys[next]);
+      states.push_back(rows[next].data());
+      bytes += keys[next].size() + rows[next].size();
+    }
+    visit({some_keys, states}, std::span(rows).subspan(next - states.size(), states.size()));
+  }
+}
+
 }  // namespace weir::streams

@@ -6,6 +6,7 @@
 
 #include "weir/columnar/expression/expression.h"
 #include "weir/streams/operator.h"
+#include "weir/streams/ops/aggregate/accumulator.h"
 
 namespace weir::streams {
 
@@ -23,5 +24,9 @@ struct GroupResults {
 void emit_shown(const GroupResults& results, int64_t weight, Output& out);
 // Emits the changes from `before` to `after`, which have the same groups in the same order.
 void emit_difference(const GroupResults& before, const GroupResults& after, Output& out);
+
+// Visits copies of the groups in one key range whose keys are `least` or greater, at most one batch at a time.
+using VisitGroupStates = FunctionRef<void(const GroupStates& states, std::span<const std::string> rows)>;
+void scan_group_states(const Table& table, size_t range, std::string_view least, VisitGroupStates visit);
 
 }  // namespace weir::streams

@@ -22,6 +22,13 @@ bool SharedDistinct::accepts(const columnar::Expression& value) const {
   return members_.size() < kSharedDistinctMembersMax && value.type() == value_->type() && value.text() == value_->text();
 }
 
+uint8_t SharedDistinct::bit_of(const Accumulator& accumulator) const {
+  for (size_t member = 0; member < members_.size(); ++member) {
+    if (members_[member].accumulator == &accumulator) return static_cast<uint8_t>(1U << member);
+  }
+  return 0;
+}
+
 bool SharedDistinct::is_recent(const Candidate& candidate, int64_t value) {
   const uint64_t hash = (static_cast<uint64_t>(value) + (uint64_t{candidate.group} << 32)) * 0x9e3779b97f4a7c15;
   Recent& recent = recent_[hash >> (64 - kRecentDistinctBits)];

@@ -28,6 +28,8 @@ class SharedDistinct {
   // Must be called when the numbers of the groups change.
   void end_epoch() { recent_.clear(); }
   Table& table() { return seen_; }
+  // The bit of an aggregate in the rows of the table; 0 if it was not added.
+  uint8_t bit_of(const Accumulator& accumulator) const;
 
  private:
   struct Member {

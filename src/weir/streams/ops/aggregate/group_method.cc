@@ -22,6 +22,12 @@ class HashGroupMethod final : public StepMethod {
     const std::string text = fmt::format("group 1 append-only {:d}", is_append_only_);
     return closing_ ? fmt::format("{} key {} {}", text, closing_key_, closing_->stored_text()) : text;
   }
+  MethodLayout layout(const PlanNode& step) const override {
+    return {.text = fmt::format("group {:d}", is_append_only_),
+            .values = {{0, closing_ ? step.columns[closing_key_] : nullptr}},
+            .limits_us = limits_of(closing_),
+            .watermark_table = ".progress"};
+  }
   std::string describe(const PlanNode& step) const override { return describe_group(step); }
   StepState state(const PlanNode& step) const override {
     const StepState state = group_state(step, is_append_only_);

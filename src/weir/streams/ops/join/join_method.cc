@@ -9,6 +9,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/ops/join/join_operators.h"
+#include "weir/streams/ops/join/join_pairs.h"
 #include "weir/streams/ops/time/closing.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/step_method.h"
@@ -88,6 +89,34 @@ class HashJoinMethod final : public StepMethod {
                        stored_join_side(spec_.sides[1]), output, spec_.delays_unmatched, stored_join_types(step));
   }
 
+  MethodLayout layout(const PlanNode& step) const override {
+    MethodLayout layout{.text = fmt::format("hash join {:d}", spec_.delays_unmatched),
+                        .stores_only_values = !step.temporal,
+                        .watermark_table = " progress"};
+    const JoinPairs pairs(step, spec_.output);
+    for (size_t input = 0; input < spec_.sides.size(); ++input) {
+      const JoinSideSpec& side = spec_.sides[input];
+      const auto add_column = [&](size_t column) {
+        const columnar::Field& field = step.inputs[input]->schema->fields[column];
+        layout.values.push_back({input, columnar::make_column(column, field.type, field.name)});
+      };
+      layout.text += fmt::format(" ({:d} {} {} {:d} {:d} {:d} {:d} {:d})", side.counts_duplicates, side.band.lower.shift_us,
+                                 side.band.upper.shift_us, side.late.has_value(), side.expiry.has_value(), side.expires_by_key,
+                                 side.nets_changes, is_probed_in_first_epoch_only(step, input));
+      layout.values.insert(layout.values.end(), {{input, side.band.value},
+                                                 {input, side.band.start},
+                                                 {1 - input, side.band.lower.value},
+                                                 {1 - input, side.band.upper.value}});
+      for (const std::optional<JoinTimeLimit>& limit : {side.late, side.expiry}) {
+        if (!limit) continue;
+        add_column(limit->column);
+        layout.limits_us.push_back(limit->lag_us);
+      }
+      std::ranges::for_each(pairs.packed_columns(input), add_column);
+    }
+    return layout;
+  }
+
   std::string describe(const PlanNode& step) const override {
     const auto& [left, right] = spec_.sides;
     std::string_view method = "hash";
@@ -144,6 +173,13 @@ class AsOfJoinMethod final : public StepMethod {
     return fmt::format("as of join 1 wait {} left {:d} {:d} lag {} types{}{}", static_cast<int>(spec_.wait), spec_.stores_left,
                        spec_.is_left_append_only, spec_.lag_us ? std::to_string(*spec_.lag_us) : "-", stored_join_types(step),
                        spec_.counts_late_versions ? " late versions" : "");
+  }
+
+  MethodLayout layout(const PlanNode&) const override {
+    MethodLayout layout{fmt::format("as of join {} {:d} {:d} {:d}", static_cast<int>(spec_.wait), spec_.stores_left,
+                                    spec_.is_left_append_only, spec_.counts_late_versions)};
+    if (spec_.lag_us) layout.limits_us = {*spec_.lag_us};
+    return layout;
   }
 
   std::string describe(const PlanNode& step) const override {

@@ -135,6 +135,8 @@ void RankRowCodec::read(std::string_view bytes, std::span<ColumnBuilder> into) c
   read_into(bytes, [&](size_t column) -> ColumnBuilder& { return into[column]; });
 }
 
+size_t key_size_of_value(std::string_view key, const columnar::Type& type) { return first_key_bytes(key, type); }
+
 void take_cell(std::string_view& cells, const columnar::Field& field, ColumnBuilder& into) {
   const std::string_view rest = columnar::skip_cells(cells, std::span(&field, 1));
   const auto is_read = read_cells(cells.substr(0, cells.size() - rest.size()), into);

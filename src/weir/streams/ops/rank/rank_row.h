@@ -35,6 +35,8 @@ class RankRowCodec {
   std::vector<size_t> cell_columns_;
 };
 
+// The size of the key of the value at the start of `key`.
+size_t key_size_of_value(std::string_view key, const columnar::Type& type);
 // Decodes the cell of type `field` at the start of `cells`, and removes it.
 void take_cell(std::string_view& cells, const columnar::Field& field, columnar::ColumnBuilder& into);
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "weir/streams/operator.h"
 #include "weir/streams/plan_properties.h"
@@ -22,6 +23,7 @@ struct Closing {
   // Counts a row of the current batch as late.
   void count_late(uint32_t row, Output& out) const;
   std::string stored_text() const;
+  int64_t limit_us() const { return lag_us + lateness_us; }
   // For StepState::until: "1 day after the end of its window".
   std::string until_text() const;
 
@@ -30,6 +32,11 @@ struct Closing {
   bool is_window = true;                            // the value is the bound of a window
   std::shared_ptr<const WindowStarts> starts = {};  // set if the value is the start of windows whose length varies
 };
+
+// For MethodLayout::limits_us.
+inline std::vector<int64_t> limits_of(const std::optional<Closing>& closing) {
+  return closing ? std::vector{closing->limit_us()} : std::vector<int64_t>();
+}
 
 // Counts a row that has no usable time. Its retraction is not counted again.
 void count_untimed(const Batch& delta, uint32_t row, Output& out);

@@ -102,6 +102,16 @@ bool ExpiryQueue::take(TimestampUs until, size_t count, Visit visit) {
   return false;
 }
 
+void ExpiryQueue::scan_range(size_t range, Visit visit) const {
+  table_.scan_range(range, [&](std::string_view, std::string_view items) {
+    for (size_t size = 0; !items.empty(); items.remove_prefix(size)) {
+      size = first_expiry_item_bytes(items);
+      visit(read_sorted_time(items), items.substr(kExpiryItemHeaderBytes, size - kExpiryItemHeaderBytes));
+    }
+    return true;
+  });
+}
+
 std::optional<TimestampUs> ExpiryQueue::next_time() const {
   std::optional<TimestampUs> time;
   table_.scan({}, [&](std::string_view key, std::string_view) {

@@ -32,6 +32,8 @@ class ExpiryQueue {
   // about `count` items, and more may be due. `visit` may add items with a time after `until`; they are flushed.
   using Visit = FunctionRef<void(TimestampUs time, std::string_view item)>;
   bool take(TimestampUs until, size_t count, Visit visit);
+  // Visits the flushed items in one key range of the table.
+  void scan_range(size_t range, Visit visit) const;
   // The earliest time of the flushed items.
   std::optional<TimestampUs> next_time() const;
 

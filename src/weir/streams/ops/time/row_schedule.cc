@@ -76,6 +76,18 @@ bool RowSchedule::emit(TimestampUs until, Output& out) {
   return is_done;
 }
 
+void RowSchedule::scan_range(size_t range, Visit visit) const {
+  if (queue_) {
+    return queue_->scan_range(range, [&](TimestampUs time, std::string_view item) {
+      visit(time, item.substr(sizeof(int64_t)), scheduled_weight(item.data()));
+    });
+  }
+  sorted_->scan_range(range, [&](std::string_view key, std::string_view weight) {
+    visit(read_sorted_time(key), key.substr(kSortedTimeBytes), scheduled_weight(weight.data()));
+    return true;
+  });
+}
+
 std::optional<TimestampUs> RowSchedule::next_time() const {
   if (queue_) return queue_->next_time();
   std::optional<TimestampUs> time;

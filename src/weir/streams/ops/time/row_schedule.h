@@ -25,6 +25,9 @@ class RowSchedule {
   bool emit(TimestampUs until, Output& out);
   // The earliest time of the flushed changes.
   std::optional<TimestampUs> next_time() const;
+  // Visits the flushed changes in one key range of the table.
+  using Visit = FunctionRef<void(TimestampUs time, std::string_view row, int64_t weight)>;
+  void scan_range(size_t range, Visit visit) const;
 
   Table& table() { return queue_ ? queue_->table() : *sorted_; }
   size_t pending_bytes() const { return queue_ ? queue_->pending_bytes() : 0; }

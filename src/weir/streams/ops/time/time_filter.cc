@@ -16,6 +16,7 @@
 #include "weir/base/assert.h"
 #include "weir/streams/batch_bytes.h"
 #include "weir/streams/ops/aggregate/group_changes.h"
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/ops/time/expired_keys.h"
 #include "weir/streams/ops/time/row_schedule.h"
@@ -26,7 +27,7 @@
 namespace weir::streams {
 namespace {
 
-class TimeFilter final : public ReplayableFilter {
+class TimeFilter final : public ReplayableFilter, public SchedulingOperator {
  public:
   // `earliest` is set for an ad hoc query, which schedules nothing.
   TimeFilter(const PlanNode& plan, const std::string& name, bool is_append_only, std::optional<TimestampUs> earliest,
@@ -58,6 +59,10 @@ class TimeFilter final : public ReplayableFilter {
   std::vector<Table*> tables() override {
     if (entries_) return {&schedule_.table(), &clock_.table(), &entries_->table()};
     return {&schedule_.table(), &clock_.table()};
+  }
+  std::vector<RowSchedule*> schedules() override {
+    if (entries_) return {&schedule_, &*entries_};
+    return {&schedule_};
   }
   Step flush(const Frontier& at, Output& out) override { return finish_epoch(at, out); }
   size_t pending_bytes() const override { return waiting_bytes_ + schedule_.pending_bytes(); }
@@ -166,6 +171,8 @@ class TimeFilterMethod final : public StepMethod {
   std::string stored_text(const PlanNode&) const override {
     return fmt::format("time filter 1 append-only {:d}{}", is_append_only_, order_ == ReplayOrder::kEventTime ? " replayed" : "");
   }
+
+  MethodLayout layout(const PlanNode& step) const override { return {.text = stored_text(step), .watermark_table = ".clock"}; }
 
   std::string describe(const PlanNode& step) const override {
     if (step.ttl_us != 0) return "expire rows at " + step.valid_until->text();

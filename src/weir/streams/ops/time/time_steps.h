@@ -43,6 +43,7 @@ struct WindowedGroup {
   bool emits_on_close = false;
 
   std::string stored_text() const;
+  MethodLayout layout(std::string_view method, std::string_view watermark_table) const;
 };
 // Whether make_sliced_group() supports the aggregates of `group`.
 bool can_slice(const PlanNode& group, bool is_append_only);

@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/ops/time/row_schedule.h"
 #include "weir/streams/ops/time/time_steps.h"
@@ -12,12 +13,18 @@
 namespace weir::streams {
 namespace {
 
-class WindowHold final : public Operator {
+class WindowHold final : public Operator, public SchedulingOperator {
  public:
   WindowHold(const PlanNode& plan, const std::string& name, bool is_append_only, std::optional<Closing> closing, size_t column)
       : closing_(closing), column_(column), held_(plan.schema, name + ".held", !is_append_only), progress_(name + ".progress") {}
 
   std::vector<Table*> tables() override { return {&held_.table(), &progress_.table()}; }
+  std::vector<RowSchedule*> schedules() override { return {&held_}; }
+  // The rows of windows that have closed here were emitted, and stay as they are.
+  void correct(const Batch& changes) override {
+    Output late;
+    change(0, changes, late);
+  }
   size_t pending_bytes() const override { return held_.pending_bytes(); }
   std::optional<TimestampUs> next_watermark_timer() const override {
     return closing_ ? closing_->closes_at(held_.next_time()) : std::nullopt;
@@ -71,6 +78,9 @@ class WindowHoldMethod final : public StepMethod {
                        closing_ ? closing_->stored_text() : "open");
   }
   bool emits_on_window_close() const override { return closing_.has_value(); }
+  MethodLayout layout(const PlanNode&) const override {
+    return {.text = fmt::format("hold {:d}", is_append_only_), .limits_us = limits_of(closing_), .watermark_table = ".progress"};
+  }
   std::string describe(const PlanNode& step) const override {
     return closing_ ? "emit on window close, by " + step.schema->fields[column_].name : "materialize";
   }

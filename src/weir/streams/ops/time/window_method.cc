@@ -147,6 +147,10 @@ class TimeWindowMethod final : public StepMethod {
     return fmt::format("window 1 output {} {}", static_cast<int>(output_), closing_ ? closing_->stored_text() : "open");
   }
 
+  MethodLayout layout(const PlanNode&) const override {
+    return {.text = fmt::format("window {}", static_cast<int>(output_)), .limits_us = limits_of(closing_)};
+  }
+
   std::string describe(const PlanNode& step) const override {
     return describe_window(step) + (output_ == WindowOutput::kSlices ? ", in slices" : "");
   }

@@ -26,7 +26,7 @@
 namespace weir::streams {
 namespace {
 
-class SessionGroup final : public Operator {
+class SessionGroup final : public Operator, public GroupingOperator {
  public:
   SessionGroup(const PlanNode& plan, const WindowedGroup& group, const std::string& name)
       : states_(plan, group, name),
@@ -96,6 +96,27 @@ class SessionGroup final : public Operator {
     if (closed != kNoTime) return close_sessions(closed, out) ? Step::kDone : Step::kMoreOutput;
     expiry_.flush();
     return Step::kDone;
+  }
+
+  GroupLayout group_layout() override { return states_.layout(sessions_); }
+
+  void emit_open_rows(size_t range, Output& out) override {
+    scan_group_states(sessions_, range, {}, [&](const GroupStates& states, std::span<const std::string> rows) {
+      std::vector<std::string_view> others;
+      std::vector<Header> headers;
+      for (const std::string_view row : rows) {
+        others.push_back(row.substr(empty_row_.size()));
+        headers.push_back(header_of(row.data()));
+      }
+      emit_shown(results_of(states, states_.read_others(others), headers, 1, out), 1, out);
+    });
+  }
+
+  // A hidden session keeps its end, so that it does not reach the next one.
+  void extend_ttl(char* row, int64_t longer_us) const override {
+    change_header(row, [&](Header& header) {
+      if (has_ttl_ && header.is_hidden == 0) header.end = shifted_time(header.end, longer_us);
+    });
   }
 
  private:
@@ -412,6 +433,7 @@ class SessionGroupMethod final : public StepMethod {
   std::string stored_text(const PlanNode&) const override { return "sessions 1 " + group_.stored_text(); }
   const WindowedGroup* windowed_group() const override { return &group_; }
   bool emits_on_window_close() const override { return group_.emits_on_close; }
+  MethodLayout layout(const PlanNode&) const override { return group_.layout("sessions", ".progress"); }
   std::string describe(const PlanNode& step) const override {
     return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
   }

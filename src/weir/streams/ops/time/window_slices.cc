@@ -77,7 +77,7 @@ class SlidingSlices {
   std::string recent_;    // the state of the slices from split_ to end_
 };
 
-class SlicedGroup final : public Operator {
+class SlicedGroup final : public Operator, public GroupingOperator {
  public:
   SlicedGroup(const PlanNode& plan, const WindowedGroup& group, const std::string& name)
       : states_(plan, group, name),
@@ -134,6 +134,27 @@ class SlicedGroup final : public Operator {
     expiry_.flush();
     closed_.advance(closed);
     return Step::kDone;
+  }
+
+  GroupLayout group_layout() override { return states_.layout(slices_); }
+
+  // Each window is emitted with its first slice.
+  void emit_open_rows(size_t range, Output& out) override {
+    std::vector<std::pair<std::string, Header>> slices;
+    slices_.scan_range(range, [&](std::string_view key, std::string_view row) {
+      slices.emplace_back(key, header_of(row.data()));
+      return true;
+    });
+    for (const auto& [key, header] : slices) {
+      run_ = {key.substr(0, header.prefix_size), std::max(header.slice, closed_.get() + 1), grid_.last_window(header.slice)};
+      slices_.scan_back(key, [&](std::string_view earlier, std::string_view row) {
+        if (earlier.starts_with(run_.prefix))
+          run_.first = std::max(run_.first, grid_.last_window(header_of(row.data()).slice) + 1);
+        return false;
+      });
+      while (run_.first <= run_.last) continue_run(false, out);
+    }
+    emit_results(out);
   }
 
  private:
@@ -214,7 +235,7 @@ class SlicedGroup final : public Operator {
     }
     while (work_ < kWorkPerStep) {
       if (run_.first <= run_.last) {
-        continue_run(out);
+        continue_run(true, out);
         continue;
       }
       if (next_ordered_ == order_.size()) return true;
@@ -236,7 +257,7 @@ class SlicedGroup final : public Operator {
     forget_touched();
     for (; work_ < kWorkPerStep; ++work_) {
       if (run_.first <= run_.last) {
-        continue_run(out);
+        continue_run(false, out);
         if (run_.first > run_.last) remove_closed_slices(closed);
       } else if (!due_.empty()) {
         const auto first = first_slice_of(due_.back());
@@ -277,7 +298,7 @@ class SlicedGroup final : public Operator {
   }
 
   // Computes the first windows of run_, and removes them from it.
-  void continue_run(Output& out) {
+  void continue_run(bool retracts_previous, Output& out) {
     before_.clear();
     after_.clear();
     const int64_t span = std::max<int64_t>(grid_.slices_per_window(), columnar::kBatchRowsMax);
@@ -295,7 +316,7 @@ class SlicedGroup final : public Operator {
       numbers_of_run_.push_back(header.slice);
       after_.add({header.slice, row.data(), others});
       const char* const previous = header.touched == 0 ? row.data() : &previous_states_[(header.touched - 1) * states_.size()];
-      if (!emits_on_close_) before_.add({header.slice, previous, others});
+      if (retracts_previous) before_.add({header.slice, previous, others});
       return true;
     });
     work_ += numbers_of_run_.size() + 1;
@@ -402,6 +423,7 @@ class SlicedGroupMethod final : public StepMethod {
   std::string stored_text(const PlanNode&) const override { return "slices 1 " + group_.stored_text(); }
   const WindowedGroup* windowed_group() const override { return &group_; }
   bool emits_on_window_close() const override { return group_.emits_on_close; }
+  MethodLayout layout(const PlanNode&) const override { return group_.layout("slices", ""); }
   std::string describe(const PlanNode& step) const override {
     return describe_group(step) + (group_.emits_on_close ? ", emitted on window close" : "");
   }

@@ -18,6 +18,12 @@ std::string WindowedGroup::stored_text() const {
                      closing ? closing->stored_text() : "open");
 }
 
+MethodLayout WindowedGroup::layout(std::string_view method, std::string_view watermark_table) const {
+  return {.text = fmt::format("{} {:d} {:d}", method, is_append_only, emits_on_close),
+          .limits_us = limits_of(closing),
+          .watermark_table = watermark_table};
+}
+
 WindowStates::WindowStates(const PlanNode& plan, const WindowedGroup& group, const std::string& name)
     : schema_(plan.schema), roles_(group.roles) {
   WEIR_ASSERT(plan.kind == PlanNode::Kind::kGroup && roles_.size() == plan.columns.size(), roles_.size());
@@ -52,6 +58,13 @@ std::vector<Table*> WindowStates::tables() const {
     for (Table* table : result.accumulator->tables()) all.push_back(table);
   }
   return all;
+}
+
+GroupLayout WindowStates::layout(Table& states) const {
+  GroupLayout layout{.states = &states, .header_size = 2 * sizeof(int64_t), .state_size = size_};
+  for (const Result& result : results_)
+    layout.aggregates.push_back({result.accumulator->offset(), result.accumulator->size(), result.accumulator->tables()});
+  return layout;
 }
 
 WindowStates::Keys WindowStates::keys_of(const Batch& delta, std::vector<uint32_t>& rows, Output& out) const {

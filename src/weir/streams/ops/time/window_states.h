@@ -13,6 +13,7 @@
 
 #include "weir/streams/ops/aggregate/arguments.h"
 #include "weir/streams/ops/aggregate/group_changes.h"
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/time_steps.h"
 
 namespace weir::streams {
@@ -24,6 +25,7 @@ class WindowStates {
 
   size_t size() const { return size_; }
   std::vector<Table*> tables() const;
+  GroupLayout layout(Table& states) const;
   static int64_t rows_of(const char* state) { return count_at(state); }
   static int64_t failures_of(const char* state) { return count_at(state + sizeof(int64_t)); }
 

@@ -10,13 +10,13 @@ namespace {
 // Tables with at most this many rows are scanned as soon as one of them has closed.
 constexpr size_t kPromptSweepRowsMax = 4096;
 
+}  // namespace
+
 std::string first_key_after(TimestampUs closed) {
   std::string key;
   append_key(key, columnar::Value{{columnar::TypeKind::kTimestamp}, shifted_time(closed, 1)});
   return key;
 }
-
-}  // namespace
 
 bool WindowSweep::is_due(TimestampUs closed, std::span<Table* const> tables) const {
   if (closed == kNoTime || next_ < tables.size() * kRanges) return false;

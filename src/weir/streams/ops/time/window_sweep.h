@@ -13,6 +13,9 @@
 
 namespace weir::streams {
 
+// The least table key of a group that is open if the times up to `closed` have closed.
+std::string first_key_after(TimestampUs closed);
+
 class WindowSweep {
  public:
   // State lives for about `lifetime_us`. Large tables are scanned eight times in that time, so they keep it up to an eighth
