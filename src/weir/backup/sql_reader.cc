@@ -112,7 +112,9 @@ class SqlReader {
     WEIR_CO_CHECK(engine::check_planner_versions(catalog.objects));
     const std::vector<uint64_t> order = engine::downstream_first(engine::Objects::of(catalog.objects));
     for (const auto& [id, record] : catalog.jobs) {
-      if (std::ranges::count(order, id) > 0 && (!record.seed.origins().empty() || record.seed.directory_job != 0))
+      if (std::ranges::count(order, id) == 0) continue;
+      if (record.unconverted) co_return fail(record.unconverted->error().within(fmt::format("job {} has stopped", id)));
+      if (record.seed.has_state())
         co_return fail(ErrorCode::kUnavailable, fmt::format("job {} has not copied its first state yet; see SHOW JOBS", id));
     }
     for (const uint64_t id : order) {

@@ -39,17 +39,36 @@ std::vector<ObjectEntry> predecessors_of_job(const CatalogChange& change, uint64
   return predecessors;
 }
 
+// Two edits as one, from the definitions before `first` to those after `second`.
+std::vector<ContinuedDataflow> combined_edits(std::vector<ContinuedDataflow> first, std::vector<ContinuedDataflow> second) {
+  for (ContinuedDataflow& later : second) {
+    const auto earlier = std::ranges::find(first, later.old_name, &ContinuedDataflow::name);
+    if (earlier == first.end()) continue;
+    later.old_name = earlier->old_name;
+    later.old_recipe = earlier->old_recipe;
+    first.erase(earlier);
+  }
+  first.insert(first.end(), second.begin(), second.end());
+  return first;
+}
+
 Result<void> add_job_record(uint64_t id, JobSeed seed, CatalogState& catalog) {
   JobRecord& record = catalog.jobs[id];
   for (const uint64_t from : seed.origins()) {
     const JobRecord& origin = catalog.jobs[from];
-    if (!origin.seed.origins().empty() || origin.seed.directory_job != 0) {
+    if (origin.seed.has_state()) {
       return fail(SqlState::kObjectNotInPrerequisiteState,
                   fmt::format("job {} is still copying its state after an earlier change; see SHOW JOBS, and try again", from));
     }
     record.uses_relay = record.uses_relay || origin.uses_relay;
     if (from != seed.origin) continue;
     record.preferred_member = origin.preferred_member;
+    if (!origin.unconverted) continue;
+    if (!seed.renames.names.empty()) {
+      return fail(SqlState::kObjectNotInPrerequisiteState,
+                  fmt::format("cannot rename an object of job {}: {}", from, origin.unconverted->error().message()));
+    }
+    seed.continued = combined_edits(origin.unconverted->continued, std::move(seed.continued));
   }
   record.seed = std::move(seed);
   return {};
@@ -119,7 +138,7 @@ Result<void> apply_change(const CatalogChange& change, CatalogState& catalog) {
       if (change.renames != nullptr)
         seed = {.origin = change.renames->jobs.at(id).origin, .renames = change.renames->jobs.at(id).renames};
       else if (origins.contains(id))
-        seed.origin = origins.at(id).job;
+        seed = {.origin = origins.at(id).job, .continued = origins.at(id).continued};
       else
         seed.predecessors = predecessors_of_job(change, id);
       WEIR_CHECK(add_job_record(id, std::move(seed), catalog));

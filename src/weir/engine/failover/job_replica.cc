@@ -108,6 +108,7 @@ Task<Result<void>> JobReplica::wait_for_change(Deadline deadline) {
 
 Task<Result<void>> JobReplica::step() {
   if (target_.spec == nullptr || !target_.record.is_initialized()) {
+    retained_.reset();
     if (!is_owner() || (target_.spec != nullptr && !target_.may_initialize)) co_return co_await wait_for_change();
     if (target_.spec != nullptr) {
       WEIR_CO_CHECK(co_await services_.topics.initialize(id_, target_.spec, aborted_.token()));
@@ -135,7 +136,12 @@ Task<Result<void>> JobReplica::open() {
   resumes_ = target_.record.resumes;
   std::unique_ptr<RunningJob> job = services_.jobs.make_job(storage_, *target_.spec);
   job->set_observer([this] { on_job_changed(); });
-  const Result<void> opened = co_await job->open(aborted_.token());
+  streams::ReusedState reused{std::move(retained_)};
+  Result<void> opened;
+  if (target_.record.unconverted)
+    opened = job->fail_to_open(target_.record.unconverted->error());
+  else
+    opened = co_await job->open(aborted_.token(), std::move(reused));
   const ErrorCode code = opened ? ErrorCode::kNone : opened.error().code();
   if (code == ErrorCode::kCancelled || code == ErrorCode::kOffsetOutOfRange) {
     co_await job->release();
@@ -292,7 +298,11 @@ Task<void> JobReplica::close() {
     services_.needs_rebalance = true;
   }
   if (!is_owner()) previous_lease_end_.reset();
+  // Whoever takes the job over after this release knows these seeds, so it stores no epoch while they exist.
+  const JobIds seeded = has_taken_over() ? services_.topics.jobs_seeded_from(id_) : JobIds();
   co_await job_->release();
+  retained_ = job_->job().retain_state();
+  services_.topics.offer_state(seeded, id_, retained_);
   job_ = nullptr;
   if (follower_ == nullptr) {
     services_.jobs.remove(id_);

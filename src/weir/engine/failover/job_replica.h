@@ -104,6 +104,7 @@ class JobReplica {
   RunningJob* job_ = nullptr;             // `follower_`, or owned by JobManager
   std::unique_ptr<RunningJob> follower_;  // null while the job runs
   JobStorage storage_;                    // of the job that is open or being opened
+  RetainedStatePtr retained_;             // from close() until the next step
   Phase phase_ = Phase::kFollowing;
   bool needs_reopen_ = false;
   bool is_following_ended_ = false;  // its topic was lost

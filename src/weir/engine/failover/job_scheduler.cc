@@ -69,6 +69,7 @@ Task<void> JobScheduler::run(JobScheduler* self) {
     self->woken_.reset();
     std::erase_if(self->replicas_, [](const auto& one) { return one.second->is_finished(); });
     if (!self->placement().members.empty()) self->context_.placed_state_level = self->placement().state_level;
+    self->topics_.drop_unused_offers();
     self->release_memory();
     if (self->services_.catalog.latest().objects_revision == self->services_.objects_revision) self->update_targets();
     self->report();

@@ -4,6 +4,7 @@
 
 #include "weir/client/admin.h"
 #include "weir/engine/failover/catalog_change.h"
+#include "weir/engine/job/first_state.h"
 #include "weir/streams/sink/sink_transactions.h"
 #include "weir/streams/state/initialize_log.h"
 #include "weir/streams/state/spill.h"
@@ -18,6 +19,11 @@ bool is_unreadable_state(ErrorCode code) {
   return code == ErrorCode::kUnknownTopicId || code == ErrorCode::kMalformedFile || code == ErrorCode::kInvalidArgument;
 }
 
+// The other objects of the origin are stopped during a conversion, so it does not wait for a local disk.
+bool ends_conversion(ErrorCode code) {
+  return is_unreadable_state(code) || code == ErrorCode::kNoSpace || code == ErrorCode::kDiskError;
+}
+
 }  // namespace
 
 client::Patience JobTopics::request_patience(runtime::StopToken stop) const {
@@ -30,44 +36,104 @@ std::optional<chain::LogTopic> JobTopics::origin_topic(uint64_t id) const {
   return topic_of(id, origin->second);
 }
 
+JobIds JobTopics::jobs_seeded_from(uint64_t origin) const {
+  JobIds seeded;
+  for (const auto& [id, record] : catalog_.latest().jobs) {
+    if (record.seed.origins().contains(origin)) seeded.insert(id);
+  }
+  return seeded;
+}
+
+void JobTopics::offer_state(const JobIds& seeded, uint64_t origin, const RetainedStatePtr& retained) {
+  for (const uint64_t id : seeded) offers_[id][origin] = retained;
+}
+
+void JobTopics::drop_unused_offers() {
+  const std::map<uint64_t, JobRecord>& records = catalog_.latest().jobs;
+  std::erase_if(offers_, [&](const auto& one) { return !records.contains(one.first) || records.at(one.first).is_initialized(); });
+}
+
 Task<Result<void>> JobTopics::initialize(uint64_t id, std::shared_ptr<const JobSpec> spec, runtime::StopToken stop) {
   WEIR_CO_CHECK(co_await catalog_.sync(request_patience(stop)));
   const auto record = catalog_.latest().jobs.find(id);
   if (record == catalog_.latest().jobs.end() || record->second.is_initialized()) co_return Result<void>();
-  JobSeed seed = record->second.seed;
-  chain::LogTopic topic{.name = names_.job(id)};
-  WEIR_CO_TRY(topic.id, co_await chain::create_log_topic(&context_.cluster, topic.name, request_patience(stop)));
-  WEIR_CO_TRY(topic, co_await write_seed(topic, std::move(seed), spec.get(), stop));
+  NewJob job{id, {.name = names_.job(id)}, record->second.seed, std::move(spec)};
+  if (auto offers = offers_.extract(id); offers && !record->second.unconverted) job.offers = std::move(offers.mapped());
+  WEIR_CO_TRY(job.topic.id, co_await chain::create_log_topic(&context_.cluster, job.topic.name, request_patience(stop)));
+  WEIR_CO_TRY(chain::LogTopic topic, co_await write_seed(std::move(job), stop));
   co_return co_await record_topic(id, Uuid(), std::move(topic), stop);
 }
 
-Task<Result<chain::LogTopic>> JobTopics::write_seed(chain::LogTopic topic, JobSeed seed, const JobSpec* spec,
-                                                    runtime::StopToken stop) {
-  const client::Patience unlimited{Deadline::never(), stop};
-  if (seed.predecessors.empty()) {
-    streams::LogOrigin origin{.topic = origin_topic(seed.origin), .renames = std::move(seed.renames)};
-    if (seed.directory_job != 0) {
-      origin.dir = jobs_.job_dir(seed.directory_job);
-      WEIR_CO_TRY(const auto found, co_await streams::find_initialized_log(&context_.cluster, topic, request_patience(stop)));
-      if (found) co_return *found;
-      // Otherwise the job would start empty after the loss of the disk.
-      const Result<runtime::DirEntry> exists = co_await context_.env.disk.stat(origin.dir);
-      if (!exists) co_return fail(exists.error().within("cannot import its state; restore it, or drop the job's objects"));
-    }
-    const Result<chain::LogTopic> copied = co_await streams::initialize_log(&context_.cluster, topic, origin, unlimited);
-    if (copied || !origin.topic || copied.error().code() != ErrorCode::kUnknownTopicId) co_return copied;
-    WEIR_CO_TRY(const auto found, co_await streams::find_initialized_log(&context_.cluster, topic, request_patience(stop)));
-    // The state of the origin is lost. With the origin's ID, that of the new job counts as lost too.
-    co_return found.value_or(chain::LogTopic{.name = topic.name, .id = origin.topic->id});
+Task<Result<chain::LogTopic>> JobTopics::write_seed(NewJob job, runtime::StopToken stop) {
+  if (job.seed.has_state()) {
+    WEIR_CO_TRY(const auto found, co_await streams::find_initialized_log(&context_.cluster, job.topic, request_patience(stop)));
+    if (found) co_return *found;
   }
+  if (!job.seed.predecessors.empty()) co_return co_await write_inherited_state(&job, stop);
+  const bool splits_in_memory = job.offer_of(job.seed.origin) && job.seed.renames.names.empty() && !job.spec->dataflows.empty();
+  if (origin_topic(job.seed.origin) && (splits_in_memory || !job.seed.continued.empty()))
+    co_return co_await transfer_state(&job, stop);
+  job.offers.clear();
+  co_return co_await copy_origin_log(&job, stop);
+}
+
+Task<Result<chain::LogTopic>> JobTopics::copy_origin_log(const NewJob* job, runtime::StopToken stop) {
+  const chain::LogTopic& topic = job->topic;
+  streams::LogOrigin origin{.topic = origin_topic(job->seed.origin), .renames = job->seed.renames};
+  if (job->seed.directory_job != 0) {
+    origin.dir = jobs_.job_dir(job->seed.directory_job);
+    // Otherwise the job would start empty after the loss of the disk.
+    const Result<runtime::DirEntry> exists = co_await context_.env.disk.stat(origin.dir);
+    if (!exists) co_return fail(exists.error().within("cannot import its state; restore it, or drop the job's objects"));
+  }
+  const client::Patience unlimited{Deadline::never(), stop};
+  const Result<chain::LogTopic> copied = co_await streams::initialize_log(&context_.cluster, topic, origin, unlimited);
+  if (copied || !origin.topic || copied.error().code() != ErrorCode::kUnknownTopicId) co_return copied;
   WEIR_CO_TRY(const auto found, co_await streams::find_initialized_log(&context_.cluster, topic, request_patience(stop)));
+  // The state of the origin is lost. With the origin's ID, that of the new job counts as lost too.
+  co_return found.value_or(chain::LogTopic{.name = topic.name, .id = origin.topic->id});
+}
+
+Task<Result<chain::LogTopic>> JobTopics::transfer_state(const NewJob* job, runtime::StopToken stop) {
+  FirstState first{.spec = *job->spec,
+                   .storage = {.dir = context_.options.dir, .topic = job->topic},
+                   .continued = job->seed.continued,
+                   .origin = {.dir = context_.options.dir, .topic = *origin_topic(job->seed.origin)},
+                   .retained = job->offer_of(job->seed.origin),
+                   .member = member_};
+  const bool reads_log = first.retained == nullptr;
+  const Result<chain::LogTopic> written = co_await write_first_state(&context_, &jobs_, std::move(first), stop);
+  if (written || !reads_log || !ends_conversion(written.error().code())) co_return written;
+  // Another member may have succeeded, and have let the origin continue without these dataflows.
+  WEIR_CO_TRY(const auto found, co_await streams::find_initialized_log(&context_.cluster, job->topic, request_patience(stop)));
   if (found) co_return *found;
-  if (spec->dataflows.empty()) co_return fail(ErrorCode::kUnsupportedFeature, "its objects cannot be planned");
-  JobSpec unpaused = *spec;
+  // The copy of a lost topic counts as lost too.
+  if (written.error().code() != ErrorCode::kUnknownTopicId)
+    WEIR_CO_CHECK(co_await record_failed_conversion(job->id, written.error().message(), stop));
+  co_return co_await copy_origin_log(job, stop);
+}
+
+Task<Result<void>> JobTopics::record_failed_conversion(uint64_t id, std::string reason, runtime::StopToken stop) {
+  const auto edit = [&](CatalogState& catalog) -> Result<bool> {
+    const auto record = catalog.jobs.find(id);
+    if (record == catalog.jobs.end() || record->second.seed.continued.empty()) return false;
+    record->second.unconverted = FailedConversion{reason, std::exchange(record->second.seed.continued, {})};
+    return true;
+  };
+  co_return co_await catalog_.update(edit, request_patience(stop));
+}
+
+Task<Result<chain::LogTopic>> JobTopics::write_inherited_state(const NewJob* next, runtime::StopToken stop) {
+  const chain::LogTopic& topic = next->topic;
+  const client::Patience unlimited{Deadline::never(), stop};
+  if (next->spec->dataflows.empty()) co_return fail(ErrorCode::kUnsupportedFeature, "its objects cannot be planned");
+  JobSpec unpaused = *next->spec;
   unpaused.paused.clear();
   const std::unique_ptr<RunningJob> job = jobs_.make_job({.dir = context_.options.dir, .topic = topic}, std::move(unpaused));
   Result<void> ready = co_await job->open(stop);
-  for (size_t i = 0; ready && i < seed.predecessors.size(); ++i) ready = co_await inherit(job.get(), seed.predecessors[i], stop);
+  for (const ObjectEntry& predecessor : next->seed.predecessors) {
+    if (ready) ready = co_await inherit(job.get(), predecessor, next->offer_of(predecessor.job), stop);
+  }
   Result<chain::LogTopic> written = topic;
   if (ready)
     written = co_await job->job().write_state_to(topic, unlimited);
@@ -77,14 +143,16 @@ Task<Result<chain::LogTopic>> JobTopics::write_seed(chain::LogTopic topic, JobSe
   co_return written;
 }
 
-Task<Result<void>> JobTopics::inherit(RunningJob* job, ObjectEntry predecessor, runtime::StopToken stop) {
+Task<Result<void>> JobTopics::inherit(RunningJob* job, ObjectEntry predecessor, RetainedStatePtr retained,
+                                      runtime::StopToken stop) {
   const std::optional<chain::LogTopic> topic = origin_topic(predecessor.job);
   if (!topic) co_return Result<void>();
   WEIR_CO_TRY(DataflowDefinition dataflow, plan_recipe(predecessor.name, predecessor.recipe));
   JobSpec spec{.dataflows = {}, .sources = dataflow.sources, .inputs = dataflow.views, .paused = {}};
   spec.dataflows.push_back(std::move(dataflow));
   const std::unique_ptr<RunningJob> old = jobs_.make_job({.dir = context_.options.dir, .topic = *topic}, std::move(spec));
-  Result<void> done = co_await old->open(stop);
+  streams::ReusedState reused{.retained = std::move(retained), .copies_rows = true};
+  Result<void> done = co_await old->open(stop, std::move(reused));
   const streams::ReplicaStatus before = old->job().replica_status();
   if (done) done = co_await old->job().take_over(member_, {Deadline::never(), stop});
   if (const streams::TopicSink* const sink = old->sink(predecessor.name); done && sink != nullptr) {

@@ -17,17 +17,18 @@
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/view_warnings.h"
+#include "weir/streams/state/epoch_record.h"
 
 namespace weir::engine {
 namespace {
 
 constexpr Duration kStartupLoadReadTimeMax = 2s;
 constexpr Duration kSourceRequestsTimeMax = 30s;
+constexpr Duration kFirstStateTimeMax = 60s;
 constexpr Duration kLoadCheckInterval = 250ms;
 constexpr Duration kListingRefreshTimeMax = 300ms;
 constexpr Duration kWriteRefreshTimeMax = 30s;
 constexpr Duration kFirstPlacementTimeMax = 30s;
-constexpr uint64_t kVersionsStateLevel = 2;
 
 // Does not quote the URL, which may be secret.
 std::string loopback_webhook_warning(const sql::Prepared& prepared) {
@@ -75,6 +76,7 @@ Task<void> SharedDeployment::begin() {
   else
     (void)co_await failover_.wait_until_applied(first_revision_, revision());
   co_await failover_.update_objects();
+  if (awaited_.empty()) first_job_ = objects().file.next_job;
 }
 
 Task<Result<bool>> SharedDeployment::accept_startup_file(std::string* unit, std::string_view sql) {
@@ -100,7 +102,7 @@ Task<Result<bool>> SharedDeployment::supports_versions() {
       co_return fail(ErrorCode::kUnavailable, fmt::format("group {} is unavailable; try again", failover_.names().group()));
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kLoadCheckInterval, context_.stop.token()));
   }
-  co_return *context_.placed_state_level >= kVersionsStateLevel;
+  co_return *context_.placed_state_level >= streams::kLevelWithTakeovers;
 }
 
 Result<void> SharedDeployment::check(DdlChange change) {
@@ -119,7 +121,24 @@ Result<void> SharedDeployment::check(DdlChange change) {
                                  change.results.back());
 }
 
+Task<void> SharedDeployment::wait_for_first_states(const Objects* next) {
+  if (next->file.next_job == objects().file.next_job) co_return;
+  const JobIds changed = changed_jobs(objects(), *next);
+  const auto is_starting = [&](uint64_t id) {
+    const auto record = catalog().jobs.find(id);
+    return record != catalog().jobs.end() && record->second.seed.has_state() && !lacks_first_state(failover_, id);
+  };
+  runtime::Executor& executor = context_.env.executor;
+  const MonoTime end = executor.now() + kFirstStateTimeMax;
+  // After a concurrent change, the scheduler needs the DDL lock to be released.
+  while (executor.now() < end && catalog().objects_revision == revision() && std::ranges::any_of(changed, is_starting)) {
+    if (!co_await runtime::sleep_until(executor, executor.now() + kLoadCheckInterval, context_.stop.token())) break;
+  }
+}
+
 Task<Result<void>> SharedDeployment::apply(DdlChange change) {
+  normalize_jobs(change.plan.next);
+  co_await wait_for_first_states(&change.plan.next);
   std::pair<std::string, std::string> versions;
   if (!context_.options.group.empty() && !change.unit.empty())
     versions = {unit_versions_property(change.unit), unit_versions_with(catalog(), change.unit, change.sql)};
@@ -139,6 +158,7 @@ Task<Result<void>> SharedDeployment::apply(DdlChange change) {
 }
 
 Task<Result<void>> SharedDeployment::store_renames(RenamePlan* plan) {
+  co_await wait_for_first_states(&plan->next);
   WEIR_CO_CHECK(co_await failover_.commit(std::move(plan->next), Names(), plan));
   awaited_.push_back({revision()});
   co_return Result<void>();
@@ -147,11 +167,16 @@ Task<Result<void>> SharedDeployment::store_renames(RenamePlan* plan) {
 Task<Result<void>> SharedDeployment::end(StatementResult* last) {
   const std::vector<AwaitedChange> awaited = std::exchange(awaited_, {});
   const uint64_t first_revision = first_revision_;
+  const uint64_t first_job = first_job_;
   store_.ddl_lock().release();
   if (last == nullptr || awaited.empty()) co_return Result<void>();
   for (const AwaitedChange& change : awaited) WEIR_CO_CHECK(co_await wait_for_owners(&failover_, &change, last));
   const std::string late = co_await failover_.wait_until_applied(first_revision, revision());
   append_warning(last->warnings, late);
+  for (const auto& [id, record] : catalog().jobs) {
+    if (record.unconverted && id >= first_job && record.revision <= awaited.back().revision)
+      co_return fail(record.unconverted->error().within(fmt::format("the change is stored, but job {} has stopped", id)));
+  }
   co_return Result<void>();
 }
 

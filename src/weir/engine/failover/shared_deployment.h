@@ -44,6 +44,8 @@ class SharedDeployment final : public Deployment {
   bool uses_remote_files(std::string_view name, const streams::ConnectorOptions& options) const override;
 
  private:
+  // Waits while a job that `next` changes is getting its first state, which a further split or takeover needs.
+  Task<void> wait_for_first_states(const Objects* next);
   const RunningJob* follower(uint64_t job) const override;
   Task<Result<void>> store_renames(RenamePlan* plan) override;
   Task<void> reconcile() override { co_return failover_.scheduler().update_specs(revision(), store_.take_changed_jobs()); }
@@ -53,6 +55,7 @@ class SharedDeployment final : public Deployment {
   Failover& failover_;
   JobReports& reports_ = failover_.reports();
   // Of the text that holds the DDL lock: the revision before its first change, and the changes that it has stored.
+  uint64_t first_job_ = 0;  // the first that the current text may add
   uint64_t first_revision_ = 0;
   std::vector<AwaitedChange> awaited_;
 };

@@ -7,6 +7,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/connector/connector_sinks.h"
+#include "weir/engine/job/first_state.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/job_listing.h"
 #include "weir/engine/view_warnings.h"
@@ -178,12 +179,27 @@ Task<Result<void>> LocalDeployment::write_new_jobs(const Objects* next, const Na
     WEIR_CO_CHECK(co_await context_.env.disk.remove_all(jobs_.job_dir(id)));
     WEIR_CO_CHECK(co_await context_.env.disk.create_directories(jobs_.job_dir(id)));
     if (const auto origin = origins.find(id); origin != origins.end()) {
-      co_await stop_job(origin->second.job);
-      WEIR_CO_CHECK(co_await streams::copy_epoch_log(&context_.env.disk, jobs_.job_dir(origin->second.job), jobs_.job_dir(id)));
+      WEIR_CO_CHECK(co_await write_state_from(&origin->second, id, std::move(spec)));
     } else {
       WEIR_CO_CHECK(co_await write_inherited_state(id, std::move(spec)));
     }
   }
+  co_return Result<void>();
+}
+
+Task<Result<void>> LocalDeployment::write_state_from(const JobOrigin* origin, uint64_t id, JobSpec spec) {
+  co_await stop_job(origin->job);
+  const RunningJob* const stopped = jobs_.find(origin->job);
+  FirstState first{.spec = std::move(spec),
+                   .storage = {jobs_.job_dir(id)},
+                   .continued = origin->continued,
+                   .origin = {jobs_.job_dir(origin->job)},
+                   .retained = stopped == nullptr ? nullptr : stopped->job().retain_state()};
+  // A copy of the log needs neither memory nor a valid plan.
+  if (first.continued.empty() && (first.retained == nullptr || first.spec.dataflows.empty()))
+    co_return co_await streams::copy_epoch_log(&context_.env.disk, first.origin.dir, first.storage.dir);
+  const Result<chain::LogTopic> written = co_await write_first_state(&context_, &jobs_, std::move(first), context_.stop.token());
+  if (!written) co_return fail(written.error().within("nothing was changed, because the stored state cannot be carried over"));
   co_return Result<void>();
 }
 
@@ -240,11 +256,15 @@ Task<void> LocalDeployment::reconcile() {
     if (!removed) context_.env.log.warning("cannot remove the state of job {}: {}", id, removed.error().describe());
   }
   for (auto& [id, spec] : wanted) {
-    if (obsolete.contains(id)) jobs_.remove(id);
+    streams::ReusedState reused;
+    if (obsolete.contains(id)) {
+      reused.retained = jobs_.find(id)->job().retain_state();
+      jobs_.remove(id);
+    }
     if (jobs_.find(id) != nullptr) continue;
     std::unique_ptr<RunningJob> job = jobs_.make_job({jobs_.job_dir(id)}, std::move(spec));
     // A corrupt job must not prevent the others from starting.
-    const Result<void> opened = co_await job->open();
+    const Result<void> opened = co_await job->open({}, std::move(reused));
     if (!opened) context_.env.log.error("cannot open job {}; its objects are unavailable: {}", id, opened.error().describe());
     WEIR_ASSERT(
         std::ranges::all_of(

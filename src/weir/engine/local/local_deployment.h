@@ -50,6 +50,7 @@ class LocalDeployment final : public Deployment {
   Task<Result<void>> remove_unused_directories();
   Task<Result<void>> write_new_jobs(const Objects* next, const Names* new_dataflows);
   Task<Result<void>> write_renamed_jobs(const RenamePlan* plan);
+  Task<Result<void>> write_state_from(const JobOrigin* origin, uint64_t id, JobSpec spec);
   Task<Result<void>> write_inherited_state(uint64_t id, JobSpec spec);
   Task<void> stop_job(uint64_t id);
   // Does nothing if the published claims are up to date.
