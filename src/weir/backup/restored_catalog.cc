@@ -93,6 +93,9 @@ Result<RestoredCatalog> restore_catalog(const engine::CatalogState& saved, const
   for (const engine::TableTopic& topic : catalog.objects.table_topics) {
     if (engine::find_table_topic(objects.file.table_topics, topic) == nullptr) objects.file.table_topics.push_back(topic);
   }
+  // Restored topics have the same records, but new IDs.
+  std::erase_if(objects.file.table_topics,
+                [](const engine::TableTopic& one) { return one.fact == engine::TableTopic::Fact::kTopicId; });
   catalog.objects = objects.file;
   // Of a cluster's properties only the nodes whose files objects use apply here, if those nodes exist.
   for (const auto& [key, value] : saved.properties) {

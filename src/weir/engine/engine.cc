@@ -11,6 +11,7 @@
 #include "weir/engine/dashboard/dashboard_reader.h"
 #include "weir/engine/ddl/ddl_executor.h"
 #include "weir/engine/ddl/table_rebuild.h"
+#include "weir/engine/ddl/table_rewrite.h"
 #include "weir/engine/failover/directory_export.h"
 #include "weir/engine/failover/directory_import.h"
 #include "weir/engine/failover/shared_deployment.h"
@@ -38,12 +39,13 @@ void redact(alert::Firing& firing, const VisibleObjects& visible) {
   if (!visible.own.contains(firing.alert) && !visible.alterable_alerts.contains(firing.alert)) alert::redact_secrets(firing);
 }
 
-bool has_target_gained_columns(const PreparedQueries& queries, const sql::Catalog& catalog) {
+bool was_target_altered(const PreparedQueries& queries, const sql::Catalog& catalog) {
   const auto* const rows = std::get_if<sql::InsertRows>(&queries.statements.front().what);
   if (rows == nullptr || queries.statements.size() > 1 || rows->kind == sql::InsertRows::Kind::kCopy) return false;
   const sql::ObjectPtr now = catalog.find(rows->table->name);
-  return now != nullptr && now->table != nullptr && now->topic == rows->table->topic &&
-         now->table->required.size() > rows->table->table->required.size();
+  // The topic is empty if the caller may not see it.
+  return now != nullptr && now->table != nullptr && !rows->table->topic.empty() &&
+         (now->topic != rows->table->topic || *now->plan->schema != *rows->table->plan->schema);
 }
 
 }  // namespace
@@ -142,16 +144,16 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     WEIR_CO_TRY(const StatementResult result, co_await std::move(running));
     co_return std::vector(1, result);
   }
-  if (std::ranges::any_of(queries.statements, rebuilds_table)) {
-    const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl};
-    co_return co_await rebuild_table(parts, queries);
-  }
+  const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl};
+  if (std::ranges::any_of(queries.statements, rebuilds_table)) co_return co_await rebuild_table(parts, queries);
   options.request = queries.request;
+  if (const auto table = queries.statements.empty() && options.unit.empty() ? table_to_rewrite(sql) : std::nullopt)
+    co_return co_await rewrite_table(parts, *table, std::move(sql), std::move(options));
   if (queries.statements.empty()) co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);
   auto results = co_await state_->queries.execute_all(&queries, queries.request->stop.token());
   // The table was altered while the statement waited, and no row was written.
   const bool is_outdated = !results && results.error().sql_state() == SqlState::kUndefinedTable &&
-                           has_target_gained_columns(queries, state_->store.objects().catalog);
+                           was_target_altered(queries, state_->store.objects().catalog);
   if (!is_outdated) co_return results;
   co_return co_await execute(std::move(sql), std::move(options), std::move(caller));
 }

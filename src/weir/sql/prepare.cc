@@ -75,11 +75,20 @@ Result<void> reject_stopped_inputs(const StatementContext& context, const Object
   return {};
 }
 
-void exclude_added_columns(const CreateSource& table, Catalog& catalog) {
+void adapt_table_readers(const CreateSource& table, Catalog& catalog) {
   for (const std::string& name : catalog.dependents(table.object->name)) {
     auto reader = std::make_shared<Object>(*catalog.find(name));
-    reader->text = with_excluded_columns(reader->text, table.object->name, table.alteration->added);
+    reader->text = with_altered_table(reader->text, table.object->name, *table.alteration);
     catalog.add(std::move(reader));
+  }
+}
+
+void note_replaced_fields(const Object& table, const Catalog& catalog) {
+  if (table.table == nullptr || catalog.resolutions() == nullptr) return;
+  const ObjectPtr old = catalog.find(table.name);
+  if (old == nullptr || old->table == nullptr) return;
+  for (const columnar::Field& field : stored_rows_of(*old)->schema->fields) {
+    if (!stored_rows_of(table)->schema->find(field.name)) catalog.resolutions()->replaced_fields.emplace(old->topic, field.name);
   }
 }
 
@@ -87,7 +96,7 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
   if (prepared.is_skipped) return {};
   invalid.statement = context.at;
   if (const auto* const table = std::get_if<CreateSource>(&prepared.what); table != nullptr && table->alteration != nullptr)
-    exclude_added_columns(*table, catalog);
+    adapt_table_readers(*table, catalog);
   if (const auto* drop = std::get_if<DropObjects>(&prepared.what)) {
     for (const std::string& name : drop->names) {
       catalog.remove(name);
@@ -104,6 +113,7 @@ Result<void> apply(const StatementContext& context, const Prepared& prepared, Ca
     rename_object(catalog, rename->from, rename->to);
   } else if (const ObjectPtr object = object_of(prepared)) {
     WEIR_CHECK(reject_stopped_inputs(context, *object));
+    note_replaced_fields(*object, catalog);
     if (is_system_view(catalog, object->name) && std::ranges::find(object->reads, object->name) != object->reads.end()) {
       return context.text.error_at(context.at, SqlState::kDuplicateTable,
                                    "an object cannot have the name of a system view that it reads", "choose another name");
@@ -157,6 +167,7 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
                                                     : columnar::ValueLimit{});
   TokenStream in(source);
   Catalog after = catalog;
+  if (after.resolutions() != nullptr) after.resolutions()->replaced_fields.clear();
   std::vector<Prepared> all;
   InvalidDependents invalid;
   size_t result_bytes = 0;
@@ -186,6 +197,10 @@ Result<std::vector<Prepared>> prepare(std::string_view text, Catalog& catalog, s
       return source.error_at(statement->at, SqlState::kProgramLimitExceeded,
                              fmt::format("the output of EXPLAIN and SHOW exceeds {} MiB", kTextResultBytesMax >> 20),
                              "send the statements separately");
+    if (const TableAlteration* const change = alteration_of(prepared); change != nullptr && !change->dropped_objects.empty()) {
+      all.push_back({.tag = prepared.tag, .what = DropObjects{change->dropped_objects, {}}, .is_implicit = true});
+      WEIR_CHECK(apply(context, all.back(), after, invalid));
+    }
     const Result<void> applied = apply(context, prepared, after, invalid);
     WEIR_CHECK(PlanningCancelScope::check());
     WEIR_CHECK(applied);

@@ -9,36 +9,18 @@
 #include <fmt/format.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/text.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/table_alteration.h"
+#include "weir/sql/table_text.h"
+#include "weir/sql/text_edits.h"
 #include "weir/streams/dead_letter.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::sql {
 namespace {
-
-// Replacements of parts of a text. They do not overlap.
-class TextEdits {
- public:
-  void replace(Span at, std::string text) { edits_[at.begin] = {at.end, std::move(text)}; }
-  void insert(uint32_t at, std::string text) { replace({at, at}, std::move(text)); }
-  bool replaces(uint32_t position) const {
-    const auto next = edits_.upper_bound(position);
-    return next != edits_.begin() && position < std::prev(next)->second.first;
-  }
-  std::string apply(std::string_view text) const {
-    std::string edited;
-    size_t copied = 0;
-    for (const auto& [begin, edit] : edits_) {
-      edited.append(text.substr(copied, begin - copied)).append(edit.second);
-      copied = edit.first;
-    }
-    return edited.append(text.substr(copied));
-  }
-
- private:
-  std::map<uint32_t, std::pair<uint32_t, std::string>> edits_;  // the end and the new text, by beginning
-};
 
 void set_topic_in(TextEdits& edits, const std::vector<Option>& options, Span statement, std::string_view topic) {
   if (const Option* const option = find_option(options, "topic"))
@@ -78,7 +60,12 @@ class RelationRenamer {
 
   // What rename_in() has found.
   const std::vector<const Relation*>& references() const { return references_; }
-  bool has_star() const { return has_star_; }
+  // Includes the whole row of a reference, as in to_jsonb(t).
+  bool has_star() const {
+    return has_star_ || std::ranges::any_of(references_, [&](const Relation* one) {
+             return std::ranges::count(arguments_, one->alias.value_or(one->name).text) > 0;
+           });
+  }
 
  private:
   bool is_hidden(std::string_view name) const { return std::ranges::find(with_names_, name) != with_names_.end(); }
@@ -128,6 +115,11 @@ class RelationRenamer {
   void visit(const ExprPtr& expr) {
     if (expr == nullptr) return;
     has_star_ = has_star_ || expr->kind == Expr::Kind::kStar;
+    for (const ExprPtr& operand : expr->operands) {
+      if (expr->kind == Expr::Kind::kCall && operand != nullptr && operand->kind == Expr::Kind::kName &&
+          operand->words.size() == 1)
+        arguments_.emplace_back(operand->words.front().text);
+    }
     visit(expr->operands);
     visit(expr->filter);
     visit(expr->order);
@@ -151,6 +143,7 @@ class RelationRenamer {
   std::vector<std::string_view> with_names_;
   std::vector<uint32_t> unaliased_;  // where the references without an alias end
   std::vector<const Relation*> references_;
+  std::vector<std::string_view> arguments_;  // the unqualified names that are passed to functions
   bool has_star_ = false;
 };
 
@@ -181,6 +174,71 @@ Span declaration_span(std::span<const Token> tokens, const Identifier& column) {
   }
   return {first[-1].at.begin, end->at.begin};
 }
+
+struct TableReferences {
+  std::vector<const Relation*> relations;
+  bool has_star = false;
+};
+
+TableReferences references_to_table(std::string_view statement, const Statement& parsed, std::string_view table) {
+  TextEdits unused;
+  RelationRenamer finder(statement, table, table, unused);
+  const auto& what = parsed.what;
+  if (const auto* const view = std::get_if<CreateViewStatement>(&what)) finder.rename_in(view->query);
+  if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) finder.rename_in(sink->query);
+  if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) finder.rename_in(alert->query);
+  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
+    const auto find_in = [&](const std::optional<SelectStatement>& one) {
+      if (one) finder.rename_in(one->query);
+    };
+    for (const VariableDeclaration& variable : dashboard->variables) find_in(variable.query);
+    for (const PanelDeclaration& panel : dashboard->panels) find_in(panel.query);
+  }
+  return {finder.references(), finder.has_star()};
+}
+
+// EXCLUDING COLUMNS and RENAMING COLUMNS of one reference to a table.
+class ColumnClauses {
+ public:
+  explicit ColumnClauses(const Relation& relation) {
+    for (const Identifier& column : relation.excluded) excluded_.push_back(column.text);
+    for (const auto& [column, name] : relation.renamed) renamed_.emplace(column.text, name.text);
+  }
+
+  // Afterwards the query sees the remaining columns as it did before.
+  void follow(const TableAlteration& change) {
+    for (const std::string& column : change.dropped) forget(column);
+    for (const auto& [from, to] : change.renamed) {
+      forget(to);
+      const std::string seen = renamed_.contains(from) ? renamed_[from] : from;
+      renamed_.erase(from);
+      std::ranges::replace(excluded_, from, to);
+      if (seen != to && !excludes(to)) renamed_[to] = seen;
+    }
+    for (const std::string& column : change.added) {
+      if (!excludes(column)) excluded_.push_back(column);
+    }
+  }
+
+  std::string text() const {
+    std::vector<std::string> excluded;
+    std::vector<std::string> renamed;
+    for (const std::string& column : excluded_) excluded.push_back(print_name(column));
+    for (const auto& [column, name] : renamed_) renamed.push_back(print_name(column) + " AS " + print_name(name));
+    return (excluded.empty() ? "" : fmt::format(" EXCLUDING COLUMNS ({})", fmt::join(excluded, ", "))) +
+           (renamed.empty() ? "" : fmt::format(" RENAMING COLUMNS ({})", fmt::join(renamed, ", ")));
+  }
+
+ private:
+  bool excludes(const std::string& column) const { return std::ranges::count(excluded_, column) > 0; }
+  void forget(const std::string& column) {
+    std::erase(excluded_, column);
+    renamed_.erase(column);
+  }
+
+  std::vector<std::string> excluded_;
+  std::map<std::string, std::string> renamed_;  // the name in the query, by column
+};
 
 }  // namespace
 
@@ -271,40 +329,61 @@ std::string with_table_columns(std::string_view statement, std::string_view decl
   return std::string(statement).insert(after_list[-2].at.end, declarations);
 }
 
-std::string with_excluded_columns(std::string_view statement, std::string_view table, const std::vector<std::string>& columns) {
+std::string with_altered_table(std::string_view statement, std::string_view table, const TableAlteration& change) {
   const Result<std::optional<Statement>> parsed = parse_first_statement(SourceText(statement));
   if (!parsed || !*parsed) return std::string(statement);
-  TextEdits unused;
-  RelationRenamer finder(statement, table, table, unused);
-  const auto& what = (*parsed)->what;
-  if (const auto* const view = std::get_if<CreateViewStatement>(&what)) finder.rename_in(view->query);
-  if (const auto* const sink = std::get_if<CreateSinkStatement>(&what)) finder.rename_in(sink->query);
-  if (const auto* const alert = std::get_if<CreateAlertStatement>(&what)) finder.rename_in(alert->query);
-  if (const auto* const dashboard = std::get_if<CreateDashboardStatement>(&what)) {
-    const auto find_in = [&](const std::optional<SelectStatement>& one) {
-      if (one) finder.rename_in(one->query);
-    };
-    for (const VariableDeclaration& variable : dashboard->variables) find_in(variable.query);
-    for (const PanelDeclaration& panel : dashboard->panels) find_in(panel.query);
-  }
-  const auto may_see_them = [&](const Token& token) {
-    return token.is_word("natural") || std::ranges::count(columns, token.text) > 0;
-  };
-  if (!finder.has_star() && std::ranges::none_of(tokens_of(statement), may_see_them)) return std::string(statement);
   TextEdits edits;
-  for (const Relation* const relation : finder.references()) {
-    std::string names;
-    for (const std::string& column : columns) {
-      if (std::ranges::count(relation->excluded, column, &Identifier::text) == 0)
-        names += (names.empty() ? "" : ", ") + print_name(column);
+  if (const auto* const index = std::get_if<CreateIndexStatement>(&(*parsed)->what);
+      index != nullptr && index->view.text == table) {
+    for (const Identifier& column : index->columns) {
+      if (const auto name = change.renamed.find(column.text); name != change.renamed.end())
+        edits.replace_name(column, name->second);
     }
-    if (names.empty()) continue;
-    if (relation->excluded.empty())
-      edits.insert(relation->name.at.end, fmt::format(" EXCLUDING COLUMNS ({})", names));
-    else
-      edits.insert(relation->excluded.back().at.end, ", " + names);
+  }
+  const TableReferences found = references_to_table(statement, **parsed, table);
+  const auto may_see_them = [&](const Token& token) {
+    const auto is_name = [&](const auto& one) { return one.first == token.text || one.second == token.text; };
+    return token.is_word("natural") || std::ranges::count(change.added, token.text) > 0 ||
+           std::ranges::count(change.dropped, token.text) > 0 || std::ranges::any_of(change.renamed, is_name);
+  };
+  if (!found.has_star && std::ranges::none_of(tokens_of(statement), may_see_them)) return std::string(statement);
+  for (const Relation* const relation : found.relations) {
+    ColumnClauses clauses(*relation);
+    clauses.follow(change);
+    if (clauses.text() == ColumnClauses(*relation).text()) continue;
+    edits.replace({relation->name.at.end, relation->column_clauses_end}, clauses.text().empty() ? " " : clauses.text());
   }
   return edits.apply(statement);
+}
+
+std::string with_excluded_columns(std::string_view statement, std::string_view table, const std::vector<std::string>& columns) {
+  return with_altered_table(statement, table, {.added = columns});
+}
+
+bool has_positional_alias(std::string_view statement, const Object& table, size_t column) {
+  const Result<std::optional<Statement>> parsed = parse_first_statement(SourceText(statement));
+  if (!parsed || !*parsed) return false;
+  return std::ranges::any_of(references_to_table(statement, **parsed, table.name).relations, [&](const Relation* relation) {
+    const auto is_visible = [&](const columnar::Field& field) {
+      return std::ranges::count(relation->excluded, field.name, &Identifier::text) == 0;
+    };
+    const std::span fields(table.plan->schema->fields);
+    return is_visible(fields[column]) &&
+           std::ranges::count_if(fields.first(column), is_visible) < std::ssize(relation->column_names);
+  });
+}
+
+bool has_altered_table_syntax(std::string_view statement) {
+  // Most statements need not be split into tokens.
+  const std::string lower = ascii_lower(statement);
+  if (!lower.contains("field") && !lower.contains("renaming") && !lower.contains(streams::kTableStartOption)) return false;
+  const auto tokens = tokens_of(statement);
+  for (size_t i = 0; i + 2 < tokens.size(); ++i) {
+    const bool has_string = tokens[i + 2].kind == TokenKind::kString;
+    if (tokens[i].is_word("from") && tokens[i + 1].is_word("field") && has_string) return true;
+    if (tokens[i].is_word("renaming") && tokens[i + 1].is_word("columns") && tokens[i + 2].is_symbol("(")) return true;
+  }
+  return TableText(std::string(statement)).option(streams::kTableStartOption).has_value();
 }
 
 bool has_added_column_syntax(std::string_view statement) {

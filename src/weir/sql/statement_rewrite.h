@@ -10,6 +10,8 @@
 
 namespace weir::sql {
 
+struct TableAlteration;  // table_alteration.h
+
 // Returns the statement as it reads after the object `from` is renamed to `to`, whether it defines or reads that object. A table
 // or sink keeps its topic. A text that does not parse is unchanged.
 std::string with_renamed_object(std::string_view statement, std::string_view from, std::string_view to);
@@ -29,6 +31,12 @@ std::string with_table_columns(std::string_view statement, std::string_view decl
 // Returns a statement that means the same after `table` has gained `columns`. It gets EXCLUDING COLUMNS if it has a star, a
 // natural join or one of their names.
 std::string with_excluded_columns(std::string_view statement, std::string_view table, const std::vector<std::string>& columns);
+// The same for any ALTER TABLE. After a rename, a query gets RENAMING COLUMNS, and an index the new name.
+std::string with_altered_table(std::string_view statement, std::string_view table, const TableAlteration& change);
+// Whether a statement names a column of `table` by its position, as in FROM t AS x (a, b).
+bool has_positional_alias(std::string_view statement, const Object& table, size_t column);
+// Whether a statement has FROM FIELD, RENAMING COLUMNS or start_offsets, which need version 4 of the file `objects`.
+bool has_altered_table_syntax(std::string_view statement);
 // Returns a CREATE TABLE statement without the added columns that none of `readers` can see. Any other statement, or one without
 // readers, is unchanged.
 std::string without_unseen_columns(std::string_view statement, std::span<const std::string_view> readers);

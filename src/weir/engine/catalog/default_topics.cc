@@ -8,12 +8,14 @@
 
 #include "weir/base/topic_name.h"
 #include "weir/client/admin.h"
+#include "weir/engine/catalog/topic_extent.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/sql/binder/options/format_options.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/table_text.h"
 
 namespace weir::engine {
 namespace {
@@ -42,6 +44,32 @@ bool is_named_in(const ObjectEntry& entry, std::string_view topic) {
          (entry.previous && std::ranges::any_of(entry.previous->recipe.statements, names_it));
 }
 
+bool has_moved_from(const std::vector<TableTopic>& entries, const sql::Object& table, std::string_view topic) {
+  return std::ranges::any_of(entries, [&](const TableTopic& one) {
+    return one.fact == TableTopic::Fact::kMovedFrom && one.name == table.topic && one.value == topic;
+  });
+}
+
+// The topic to which ALTER TABLE has moved the dropped table of this name from `stated`.
+std::optional<std::string> moved_topic_of(const Objects& objects, const sql::CreateTableStatement& table,
+                                          const std::string& stated, bool is_unit) {
+  const std::vector<TableTopic>& entries = objects.file.table_topics;
+  const std::string& name = table.name.text;
+  const auto move = std::ranges::find_if(entries.rbegin(), entries.rend(), [&](const TableTopic& one) {
+    return one.fact == TableTopic::Fact::kMovedFrom && one.column == name && one.value == stated;
+  });
+  const TableTopic* const created = move == entries.rend() ? nullptr : find_table_topic(entries, {move->name});
+  if (created == nullptr || created->is_generated) return std::nullopt;
+  const auto noted = std::ranges::find_if(entries, [&](const TableTopic& one) {
+    return one.fact == TableTopic::Fact::kDefinition && one.name == move->name && one.column == name;
+  });
+  const sql::ObjectPtr dropped_now = objects.catalog.find(name);
+  if (noted == entries.end() && (dropped_now == nullptr || dropped_now->topic != move->name)) return std::nullopt;
+  // A script that creates a table, fills it and then adds its key must start empty when it runs again.
+  const sql::TableText last(noted != entries.end() ? noted->value : dropped_now->text);
+  return is_unit || last.syntax().key.empty() == table.key.empty() ? std::optional(move->name) : std::nullopt;
+}
+
 }  // namespace
 
 std::string generate_topic_name(runtime::Environment& env, std::string_view table) {
@@ -58,25 +86,16 @@ std::string_view generated_topic_prefix(std::string_view topic) {
   return is_generated ? topic.substr(0, dash + 1) : "";
 }
 
-// If the brokers do not answer, creating the table fails too.
-Task<DefaultTopics::Content> DefaultTopics::content_of(std::string topic) {
-  const client::Patience patience = context_.patience(kDefaultTopicRequestMax);
-  const Result<std::vector<client::TopicPtr>> found = co_await context_.cluster.refresh({topic}, patience);
-  if (found && found->empty()) co_return Content::kNoTopic;
-  if (!found) co_return Content::kRecords;
-  client::Admin admin(context_.cluster);
-  const auto starts = co_await admin.list_offsets(topic, {}, client::kEarliest, patience);
-  const auto ends = co_await admin.list_offsets(topic, {}, client::kLatest, patience);
-  constexpr auto kOffset = &client::PartitionOffset::offset;
-  co_return starts&& ends&& std::ranges::equal(*starts, *ends, {}, kOffset, kOffset) ? Content::kEmpty : Content::kRecords;
-}
-
 Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows, Choice* choice) {
-  const bool is_known = is_table_topic(store_.objects().file, table);
-  const Content content = co_await content_of(table);
+  // If the brokers do not answer, creating the table fails too.
+  const Result<TopicExtent> extent = co_await read_topic_extent(&context_, table);
+  const bool has_records = !extent || extent->has_records();
   const bool is_taken = old_rows == OldRows::kRenamed;
-  const bool is_truncated = notes_of_topic(store_.objects().file.table_topics, table).is_truncated;
-  if (is_known && (is_taken || (content == Content::kRecords && (is_truncated || old_rows == OldRows::kAvoid)))) {
+  TopicNotes notes(choice->topics, table);
+  if (extent && !is_taken) notes.check_id(extent->id);
+  const bool is_known = notes.find(TableTopic::Fact::kCreated) != nullptr;
+  const bool is_truncated = notes.find(TableTopic::Fact::kTruncated) != nullptr;
+  if (is_known && (is_taken || (has_records && (is_truncated || old_rows == OldRows::kAvoid)))) {
     std::string topic = generate_topic_name(context_.env, table);
     choice->topics.push_back({topic, true});
     choice->notices[table] = as_warnings(fmt::format(
@@ -84,12 +103,12 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
         "create it WITH (topic = '{0}')",
         table, topic,
         is_taken       ? "renamed"
-        : is_truncated ? "truncated"
+        : is_truncated ? "truncated or rewritten"
                        : "dropped"));
     co_return topic;
   }
-  if (content == Content::kNoTopic || (is_known && content == Content::kEmpty)) choice->topics.push_back({table});
-  if (content != Content::kRecords) co_return table;
+  if (extent && !extent->exists()) notes.set(TableTopic::Fact::kCreated);
+  if (!has_records) co_return table;
   if (is_known && old_rows == OldRows::kWarn) {
     choice->warnings[table] = as_warnings(fmt::format(
         "table \"{}\" has the rows of the dropped table with this name, because they are still in its topic. To start empty, "
@@ -104,7 +123,7 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
 Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Catalog* remaining, bool is_unit) {
   const sql::SourceText text(sql);
   sql::TokenStream in(text);
-  Choice choice;
+  Choice choice{.sql = {}, .topics = store_.objects().file.table_topics};
   size_t copied = 0;
   std::set<std::string> gone;                 // the names that the text has dropped or renamed so far
   std::map<std::string, std::string> topics;  // of the tables that it has created so far
@@ -114,14 +133,24 @@ Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Ca
       for (const sql::Identifier& name : drop->names) gone.insert(name.text);
     }
     const auto* const table = std::get_if<sql::CreateTableStatement>(&statement.what);
-    if (table == nullptr || statement.is_explain || sql::find_option(table->options, "topic") != nullptr) continue;
+    if (table == nullptr || statement.is_explain) continue;
     const std::string& name = table->name.text;
     const sql::ObjectPtr old = gone.erase(name) > 0 ? nullptr : store_.objects().catalog.find(name);
-    std::string& topic = topics[name];
-    if (old != nullptr) {
+    const sql::Option* const named = sql::find_option(table->options, "topic");
+    const std::string& stated = named != nullptr ? named->value.text : name;
+    if (named == nullptr) choice.unnamed.insert(name);
+    std::string topic = named != nullptr ? stated : topics[name];
+    const bool may_adopt = is_unit || (named == nullptr && !asks_for_empty_table(text, *table));
+    if (old != nullptr && table->creation != sql::CreateMode::kOrReplace && !is_unit) continue;
+    if (old != nullptr && has_moved_from(choice.topics, *old, stated)) {
+      topic = old->topic;
+    } else if (old != nullptr) {
       // A table that is replaced keeps a topic that it did not get by naming it.
       if (topic.empty()) topic = is_table_topic(store_.objects().file, old->topic) ? old->topic : name;
-      if (table->creation != sql::CreateMode::kOrReplace && !is_unit) continue;
+    } else if (const auto moved = moved_topic_of(store_.objects(), *table, stated, is_unit); moved && may_adopt) {
+      topic = *moved;
+      choice.notices[name] = as_warnings(
+          fmt::format("table \"{}\" contains the records of topic \"{}\", to which ALTER TABLE has moved it", name, topic));
     } else if (topic.empty()) {
       const bool is_taken = std::ranges::any_of(remaining->all(), [&](const auto& other) {
         return other.value->kind == sql::ObjectKind::kTable && other.value->topic == name && other.key != name &&
@@ -133,7 +162,8 @@ Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Ca
                                                                     : OldRows::kWarn;
       topic = co_await choose_new(name, old_rows, &choice);
     }
-    if (topic == name) continue;
+    if (named == nullptr) topics[name] = topic;
+    if (topic == stated) continue;
     choice.sql.append(sql, copied, statement.at.begin - copied).append(sql::with_table_topic(text.at(statement.at), topic));
     copied = statement.at.end;
   }
@@ -141,57 +171,10 @@ Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Ca
   co_return choice;
 }
 
-Task<bool> DefaultTopics::keep_missing_values(const std::vector<sql::Prepared>* statements, Choice* choice) {
-  const auto table_of = [](const sql::Prepared& one) -> sql::ObjectPtr {
-    const auto* const create = std::get_if<sql::CreateSource>(&one.what);
-    return create != nullptr && !one.is_skipped && create->object->table != nullptr ? create->object : nullptr;
-  };
-  std::vector<TableTopic> notes;
-  for (const TableTopic& entry : store_.objects().file.table_topics) {
-    if (entry.fact == TableTopic::Fact::kMissingValue) notes.push_back(entry);
-  }
-  for (const sql::Prepared& one : *statements) {
-    const sql::ObjectPtr old = table_of(one) != nullptr ? store_.objects().catalog.find(table_of(one)->name) : nullptr;
-    if (old != nullptr) note_missing_values(*old, notes);
-  }
-  const std::string original = choice->sql;
-  const sql::SourceText text(original);
-  sql::TokenStream in(text);
-  for (const sql::Prepared& one : *statements) {
-    const auto parsed = sql::parse_statement(in);
-    if (!parsed || !*parsed) break;
-    const sql::ObjectPtr table = table_of(one);
-    if (table == nullptr) continue;
-    sql::Object kept = *table;
-    if (text.at((*parsed)->at) == table->text) kept.text = with_noted_values(*table, notes_of_topic(notes, table->topic));
-    if (kept.text != table->text) {
-      if (co_await content_of(table->topic) != Content::kRecords) continue;
-      choice->sql.replace((*parsed)->at.begin + choice->sql.size() - original.size(), table->text.size(), kept.text);
-      append_warning(choice->notices[table->name],
-                     fmt::format("existing rows of table \"{}\" keep the values of added columns; SHOW CREATE displays them as "
-                                 "WHEN MISSING",
-                                 table->name));
-    }
-    note_missing_values(kept, notes);
-  }
-  co_return choice->sql != original;
-}
-
-void DefaultTopics::record(const std::vector<TableTopic>& created, Objects& next) {
-  std::vector<TableTopic>& topics = next.file.table_topics;
-  for (const ObjectEntry& entry : store_.objects().file.objects) {
-    const sql::ObjectPtr old = entry.kind == sql::ObjectKind::kTable ? store_.objects().catalog.find(entry.name) : nullptr;
-    if (old != nullptr && old->table != nullptr && old != next.catalog.find(entry.name)) note_missing_values(*old, topics);
-  }
-  std::erase_if(topics, [&](const TableTopic& entry) {
-    // A topic that starts empty has none of the records that its notes are about.
-    const bool is_obsolete_note = entry.fact != TableTopic::Fact::kCreated && find_table_topic(created, {entry.name}) != nullptr;
-    return is_obsolete_note || deleted_.contains(entry.name);
-  });
+void DefaultTopics::record(std::vector<TableTopic> chosen, Objects& next) {
+  std::vector<TableTopic>& topics = next.file.table_topics = std::move(chosen);
+  std::erase_if(topics, [&](const TableTopic& entry) { return deleted_.contains(entry.name); });
   std::erase_if(deleted_, [&](const std::string& topic) { return !is_table_topic(store_.objects().file, topic); });
-  for (const TableTopic& topic : created) {
-    if (find_table_topic(topics, topic) == nullptr) topics.push_back(topic);
-  }
   if (topics.size() > kTableTopicsMax) topics.erase(topics.begin(), topics.end() - kTableTopicsMax);
   next_check_ = {};
 }

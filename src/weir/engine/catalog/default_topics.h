@@ -2,7 +2,7 @@
 //
 // The default is the table's name. The table gets a generated name instead, which is added to its statement, if a renamed table
 // uses that topic, if it has truncated rows, or if it has the rows of a dropped table and the statement asks for an empty one
-// (docs/sql.md).
+// (docs/sql.md). A table that ALTER TABLE has moved keeps its new topic, even if the statement names the old one.
 //
 // Owner: DdlExecutor, which calls it under the DDL lock.
 #pragma once
@@ -27,7 +27,8 @@ class DefaultTopics {
  public:
   struct Choice {
     std::string sql;                                // with the option `topic` where the default does not apply
-    std::vector<TableTopic> topics = {};            // those that start empty, and notes (topic_notes.h)
+    std::vector<TableTopic> topics = {};            // ObjectsFile::table_topics after the text
+    std::set<std::string> unnamed = {};             // the tables for which the user has named no topic
     std::map<std::string, Warnings> notices = {};   // by table
     std::map<std::string, Warnings> warnings = {};  // by table
   };
@@ -37,16 +38,11 @@ class DefaultTopics {
   // `remaining` is the catalog without the unit that the text replaces. A unit adopts the topics of dropped tables, because it
   // declares its tables again at every load.
   Task<Choice> choose(std::string sql, const sql::Catalog* remaining, bool is_unit);
-  // Adds the WHEN MISSING values that earlier tables gave to the records of the chosen topics. `statements` are those of
-  // Choice::sql, and are authorized. Returns whether that text has changed.
-  Task<bool> keep_missing_values(const std::vector<sql::Prepared>* statements, Choice* choice);
   // Updates ObjectsFile::table_topics for a change.
-  void record(const std::vector<TableTopic>& created, Objects& next);
+  void record(std::vector<TableTopic> chosen, Objects& next);
   Task<void> delete_unused(runtime::StopToken stopping);
 
  private:
-  enum class Content : uint8_t { kNoTopic, kEmpty, kRecords };
-  Task<Content> content_of(std::string topic);
   enum class OldRows : uint8_t {
     kAdopt,    // a unit declares the table again
     kWarn,     // they are adopted with a warning

@@ -18,6 +18,7 @@
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/source/source_fields.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::engine {
 namespace {
@@ -81,6 +82,7 @@ std::string source_options_text(const streams::SourceDefinition& source) {
   for (const size_t column : source.key) text += " key " + field_text(source.schema->fields[column]);
   text += streams::format_text(source.format.get());
   if (source.range.starts_at_log_end) text += " start latest";
+  if (source.table_start != nullptr) text += " start " + source.table_start->text();
   if (source.range.since_ms) text += fmt::format(" start {}", *source.range.since_ms);
   return text;
 }

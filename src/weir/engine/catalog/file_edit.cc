@@ -133,12 +133,16 @@ void sort_entries(const Names& defined, RemainingObjects& rest) {
 }
 
 // The table and its readers keep their owners and planner versions.
-void add_table_columns(const sql::CreateSource& table, std::vector<ObjectEntry>& entries) {
+void apply_table_alteration(const sql::CreateSource& table, std::vector<ObjectEntry>& entries) {
   for (ObjectEntry& entry : entries) {
     const bool is_table = entry.name == table.object->name;
-    entry.sql =
-        is_table ? table.object->text : sql::with_excluded_columns(entry.sql, table.object->name, table.alteration->added);
-    if (is_table) entry.resolution = table.object->resolution;
+    entry.sql = is_table ? table.object->text : sql::with_altered_table(entry.sql, table.object->name, *table.alteration);
+    if (!is_table) continue;
+    entry.resolution = table.object->resolution;
+    for (const std::string& column : table.alteration->dropped) entry.comments.erase(column);
+    for (const auto& [from, to] : table.alteration->renamed) {
+      if (const auto comment = entry.comments.extract(from)) entry.comments[to] = comment.mapped();
+    }
   }
 }
 
@@ -183,7 +187,7 @@ Names apply_statements(const std::vector<sql::Prepared>& prepared, const Execute
       if (comment->text.empty()) entry->comments.erase(comment->column);
     } else if (const auto* const table = std::get_if<sql::CreateSource>(&one.what);
                table != nullptr && table->alteration != nullptr) {
-      add_table_columns(*table, entries);
+      apply_table_alteration(*table, entries);
       defined.insert(table->object->name);
     } else if (const sql::ObjectPtr object = sql::object_of(one)) {
       auto entry = std::ranges::find(entries, object->name, &ObjectEntry::name);

@@ -12,6 +12,7 @@
 #include "weir/engine/catalog/version_json.h"
 #include "weir/sql/catalog.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/statement_rewrite.h"
 
 namespace weir::engine {
 namespace {
@@ -300,6 +301,12 @@ void convert_version_1(ObjectsFile& file) {
   }
 }
 
+bool uses_altered_table(const ObjectEntry& entry) {
+  const auto has_syntax = [](const StoredStatement& one) { return sql::has_altered_table_syntax(one.sql); };
+  return sql::has_altered_table_syntax(entry.sql) || std::ranges::any_of(entry.recipe.statements, has_syntax) ||
+         (entry.previous && std::ranges::any_of(entry.previous->recipe.statements, has_syntax));
+}
+
 }  // namespace
 
 const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const TableTopic& wanted) {
@@ -310,8 +317,9 @@ const TableTopic* find_table_topic(const std::vector<TableTopic>& entries, const
 }
 
 bool needs_version_4(const ObjectsFile& file) {
-  return !file.saved.empty() ||
-         std::ranges::any_of(file.objects, [](const ObjectEntry& entry) { return entry.frozen || entry.is_continued; });
+  return !file.saved.empty() || std::ranges::any_of(file.objects, [](const ObjectEntry& entry) {
+    return entry.frozen || entry.is_continued || uses_altered_table(entry);
+  });
 }
 
 // One object per line, which JsonWriter cannot produce.

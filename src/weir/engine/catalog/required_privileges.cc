@@ -138,6 +138,13 @@ class PrivilegeList {
     add(Permission::kWrite, table.topic, table.name);
   }
 
+  void copy(const sql::Object& from, const sql::Object& to) {
+    add(Permission::kRead, from.name);
+    add(Permission::kRead, from.topic, from.name);
+    write(from);
+    write(to);
+  }
+
   std::vector<RequiredPrivilege> take() { return std::move(required_); }
 
  private:
@@ -159,6 +166,7 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
     if (const auto* const altered = std::get_if<sql::CreateSource>(&one.what);
         altered != nullptr && altered->alteration != nullptr) {
       required.add(Permission::kAlter, altered->object->name);
+      if (altered->alteration->copies_rows()) required.copy(*altered->alteration->before, *altered->object);
     } else if (const sql::ObjectPtr made = sql::object_of(one)) {
       required.add(Permission::kCreate, made->name);
       if (!one.is_skipped && before.all().contains(made->name)) required.add(Permission::kDelete, made->name);
@@ -170,6 +178,8 @@ std::vector<RequiredPrivilege> required_privileges(const std::vector<sql::Prepar
       if (!one.is_skipped && made->kind == ObjectKind::kIndex) required.add(Permission::kAlter, made->reads.front());
     } else if (const auto* const drop = std::get_if<sql::DropObjects>(&one.what)) {
       for (const std::string& name : drop->names) {
+        // The index of a dropped column is covered by the permission to alter its table.
+        if (one.is_implicit && all.find(name) != nullptr && all.find(name)->kind == ObjectKind::kIndex) continue;
         if (!is_index_of_one_of(all.find(name), drop->names)) required.add(Permission::kDelete, name);
         if (const sql::ObjectPtr table = all.find(name); table != nullptr && !table->parent.empty())
           required.add(Permission::kDelete, table->topic, name);

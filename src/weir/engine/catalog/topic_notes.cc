@@ -1,62 +1,78 @@
 #include "weir/engine/catalog/topic_notes.h"
 
-#include "weir/sql/parser/lexer.h"
-#include "weir/sql/parser/parser.h"
-#include "weir/sql/parser/print.h"
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/sql/table_text.h"
 
 namespace weir::engine {
-namespace {
 
-std::vector<sql::ColumnDeclaration> column_declarations_of(const sql::Object& table) {
-  const auto parsed = sql::parse_first_statement(sql::SourceText(table.text));
-  const auto* const create = parsed && *parsed ? std::get_if<sql::CreateTableStatement>(&(*parsed)->what) : nullptr;
-  return create != nullptr ? create->columns : std::vector<sql::ColumnDeclaration>();
+const TableTopic* TopicNotes::find(Fact fact, std::string_view column) const {
+  const auto found = std::ranges::find_if(
+      entries_, [&](const TableTopic& one) { return one.fact == fact && one.name == topic_ && one.column == column; });
+  return found == entries_.end() ? nullptr : &*found;
 }
 
-size_t declaration_end(std::string_view statement, const sql::ColumnDeclaration& column) {
-  size_t end = 0;
-  int depth = 0;
-  for (const sql::Token& token : sql::tokens_of(statement)) {
-    if (token.at.begin < column.name.at.begin) continue;
-    if (depth == 0 && (token.is_symbol(",") || token.is_symbol(")"))) break;
-    if (token.is_symbol("(") || token.is_symbol("[")) ++depth;
-    if (token.is_symbol(")") || token.is_symbol("]")) --depth;
-    end = token.at.end;
+std::map<std::string, std::string> TopicNotes::all(Fact fact) const {
+  std::map<std::string, std::string> values;
+  for (const TableTopic& one : entries_) {
+    if (one.fact == fact && one.name == topic_) values.emplace(one.column, one.value);
   }
-  return end;
+  return values;
 }
 
-}  // namespace
-
-TopicNotes notes_of_topic(const std::vector<TableTopic>& entries, std::string_view topic) {
-  TopicNotes notes;
-  for (const TableTopic& entry : entries) {
-    if (entry.name != topic) continue;
-    if (entry.fact == TableTopic::Fact::kTruncated) notes.is_truncated = true;
-    if (entry.fact == TableTopic::Fact::kMissingValue) notes.missing_values.emplace(entry.column, entry.value);
-  }
-  return notes;
+void TopicNotes::set(Fact fact, const std::string& column, const std::string& value) {
+  if (const TableTopic* const old = find(fact, column); old != nullptr && old->value == value) return;
+  erase(fact, column);
+  entries_.push_back({topic_, false, fact, column, value});
 }
 
-void note_missing_values(const sql::Object& table, std::vector<TableTopic>& entries) {
-  constexpr auto kFact = TableTopic::Fact::kMissingValue;
-  for (const sql::ColumnDeclaration& column : column_declarations_of(table)) {
-    std::erase_if(entries, [&](const TableTopic& entry) {
-      return entry.fact == kFact && entry.name == table.topic && entry.column == column.name.text;
-    });
-    if (column.missing) entries.push_back({table.topic, false, kFact, column.name.text, column.missing->text});
+void TopicNotes::erase(Fact fact, std::string_view column) {
+  std::erase_if(entries_, [&](const TableTopic& one) { return one.fact == fact && one.name == topic_ && one.column == column; });
+}
+
+void TopicNotes::check_id(const Uuid& id) {
+  const TableTopic* const noted = find(Fact::kTopicId);
+  if (noted == nullptr || noted->value == fmt::format("{}", id)) return;
+  std::erase_if(entries_, [&](const TableTopic& one) { return one.name == topic_ && !one.is_generated; });
+}
+
+void TopicNotes::forget_records() {
+  std::erase_if(entries_, [&](const TableTopic& one) {
+    return one.name == topic_ && one.fact != Fact::kCreated && one.fact != Fact::kMovedFrom;
+  });
+}
+
+void TopicNotes::note_missing_values(const sql::TableText& table) {
+  for (const sql::ColumnDeclaration& column : table.columns()) {
+    const std::string& field = sql::field_name_of(column);
+    column.missing ? set(Fact::kMissingValue, field, column.missing->text) : erase(Fact::kMissingValue, field);
   }
 }
 
-std::string with_noted_values(const sql::Object& table, const TopicNotes& notes) {
-  std::string text = table.text;
-  for (const sql::ColumnDeclaration& column : column_declarations_of(table)) {
-    const auto value = notes.missing_values.find(column.name.text);
-    if (column.is_added || value == notes.missing_values.end()) continue;
-    const size_t inserted = text.size() - table.text.size();
-    text.insert(declaration_end(table.text, column) + inserted, " WHEN MISSING " + sql::print_string(value->second));
+void TopicNotes::note_move(const std::string& table, const std::string& next, bool keeps_rows) {
+  const TableTopic* const created = find(Fact::kCreated);
+  // Rows that would have outlived their table still do.
+  const bool is_temporary = !keeps_rows || (created != nullptr && created->is_generated);
+  const bool is_copy = !all(Fact::kMovedFrom).empty();
+  for (TableTopic& one : entries_) {
+    if (one.name != topic_) continue;
+    if (one.fact == Fact::kCreated && is_copy) one.is_generated = true;
+    if (one.fact == Fact::kMovedFrom) one.name = next;
   }
-  return text;
+  set(Fact::kTruncated);
+  entries_.push_back({next, is_temporary});
+  if (keeps_rows) entries_.push_back({next, false, Fact::kMovedFrom, table, topic_});
+}
+
+std::multimap<std::string, std::string> former_fields_of(const std::vector<TableTopic>& entries) {
+  std::multimap<std::string, std::string> fields;
+  for (const TableTopic& one : entries) {
+    if (one.fact == TableTopic::Fact::kOmittedColumn || one.fact == TableTopic::Fact::kDroppedField)
+      fields.emplace(one.name, one.column);
+  }
+  return fields;
 }
 
 }  // namespace weir::engine

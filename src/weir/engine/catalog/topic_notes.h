@@ -7,19 +7,42 @@
 #include <vector>
 
 #include "weir/engine/catalog/objects_file.h"
-#include "weir/sql/catalog.h"
+
+namespace weir::sql {
+class TableText;
+}
 
 namespace weir::engine {
 
-struct TopicNotes {
-  bool is_truncated = false;
-  std::map<std::string, std::string> missing_values = {};  // by column
+class TopicNotes {
+ public:
+  using Fact = TableTopic::Fact;
+
+  // `entries` outlives this object.
+  TopicNotes(std::vector<TableTopic>& entries, std::string topic) : entries_(entries), topic_(std::move(topic)) {}
+
+  const std::string& topic() const { return topic_; }
+  // Null if there is none.
+  const TableTopic* find(Fact fact, std::string_view column = {}) const;
+  // The values, by column.
+  std::map<std::string, std::string> all(Fact fact) const;
+  void set(Fact fact, const std::string& column = {}, const std::string& value = {});
+  void erase(Fact fact, std::string_view column);
+
+  // Forgets everything if the notes are about another topic of this name.
+  void check_id(const Uuid& id);
+  // For a table that reads none of the existing records.
+  void forget_records();
+  void note_missing_values(const sql::TableText& table);
+  // The table has moved to the topic `next`. Its statements may go on naming this topic, or those from which it came.
+  void note_move(const std::string& table, const std::string& next, bool keeps_rows);
+
+ private:
+  std::vector<TableTopic>& entries_;
+  std::string topic_;
 };
 
-TopicNotes notes_of_topic(const std::vector<TableTopic>& entries, std::string_view topic);
-// Notes the WHEN MISSING values of a table.
-void note_missing_values(const sql::Object& table, std::vector<TableTopic>& entries);
-// Returns the statement of a table, with the noted values for the columns that have no WHEN MISSING.
-std::string with_noted_values(const sql::Object& table, const TopicNotes& notes);
+// The fields of dropped and omitted columns, by topic.
+std::multimap<std::string, std::string> former_fields_of(const std::vector<TableTopic>& entries);
 
 }  // namespace weir::engine

@@ -13,6 +13,7 @@
 #include "weir/engine/catalog/expiring_windows.h"
 #include "weir/engine/catalog/function_privileges.h"
 #include "weir/engine/catalog/rename_plan.h"
+#include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
 #include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/ddl/alert_silences.h"
@@ -21,6 +22,7 @@
 #include "weir/engine/ddl/missing_fields.h"
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/table_changes.h"
+#include "weir/engine/ddl/table_redefinition.h"
 #include "weir/engine/ddl/unit_name.h"
 #include "weir/engine/definition_version.h"
 #include "weir/engine/job/resume_statements.h"
@@ -218,10 +220,13 @@ Task<Result<std::vector<sql::Prepared>>> DdlExecutor::check_change(const std::st
 }
 
 Task<Result<DdlExecutor::CheckedText>> DdlExecutor::check_text(const std::string* sql, RemainingObjects* rest,
-                                                               const auth::Caller* caller, const Request* request) {
+                                                               const auth::Caller* caller, const Request* request,
+                                                               const TopicSwitch* topic) {
   const bool is_restricted = privileges_.is_restricted(*caller);
   rest->catalog.set_resolutions(std::make_shared<sql::Resolutions>());
   rest->catalog.resolutions()->now_us = context_.env.clock.wall_ms() * 1000;
+  rest->catalog.resolutions()->former_fields = former_fields_of(store_.objects().file.table_topics);
+  topic->configure(rest->catalog, *request);
   std::vector<sql::Prepared> seen;
   if (is_restricted) {
     WEIR_CO_TRY(seen, co_await check_change(sql, rest, caller, request));
@@ -289,15 +294,18 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
-  WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
+  WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get(), &topic));
   WEIR_CO_CHECK(check_replaced_version(options.if_version, text.prepared, store_.objects()));
+  WEIR_CO_CHECK(topic.follow(text.prepared));
+  options.dry_run = options.dry_run || topic.awaits_copy();
   if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
-  if (co_await default_topics_.keep_missing_values(&text.prepared, &chosen)) {
+  const TableRedefinition tables{context_, store_.objects().catalog, rest.catalog, text.prepared, options, chosen};
+  WEIR_CO_TRY(const bool is_completed, co_await redefine_tables(tables));
+  if (is_completed) {
     rest = without_unit(store_.objects(), options.unit, owner, creates);
-    WEIR_CO_TRY(text, co_await check_text(&chosen.sql, &rest, caller, options.request.get()));
+    WEIR_CO_TRY(text, co_await check_text(&chosen.sql, &rest, caller, options.request.get(), &topic));
   }
-  if (topic.replaced != nullptr) chosen.topics.push_back({topic.replaced->topic, false, TableTopic::Fact::kTruncated});
-  if (!topic.generated.empty()) chosen.topics.push_back({std::move(topic.generated), true});
+  topic.add_notes(chosen.topics);
   for (size_t i = 0; i < text.prepared.size(); ++i) {
     const sql::ObjectPtr made = sql::object_of(text.prepared[i]);
     if (made == nullptr) continue;
@@ -347,7 +355,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
   WEIR_CO_CHECK(co_await prepare_connector_sources(&context_, &store_, change));
-  default_topics_.record(chosen.topics, plan->next);
+  WEIR_CO_CHECK(co_await topic.check_copy(&context_));
+  default_topics_.record(std::move(chosen.topics), plan->next);
   const Result<void> applied = co_await deployment_->apply(change);
   update_indexes();
   WEIR_CO_CHECK(applied);

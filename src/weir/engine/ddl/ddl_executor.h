@@ -12,19 +12,13 @@
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/file_edit.h"
 #include "weir/engine/ddl/statement_resolver.h"
+#include "weir/engine/ddl/topic_switch.h"
 #include "weir/engine/job/deployment.h"
 #include "weir/engine/job/job_supervisor.h"
 #include "weir/engine/table/table_retention.h"
 #include "weir/runtime/semaphore.h"
 
 namespace weir::engine {
-
-// Describes a statement that the engine has written to give a table a new topic (table_rebuild.h).
-struct TopicSwitch {
-  std::string generated = {};    // the result of generate_topic_name() that the statement names, or empty
-  sql::ObjectPtr replaced = {};  // the table from which the statement was derived. It must be unchanged. May be null
-  bool keeps_rows = false;       // the new topic has the rows of `replaced`
-};
 
 class DdlExecutor {
  public:
@@ -57,7 +51,7 @@ class DdlExecutor {
                                                              const auth::Caller* caller);
   // Prepares the SQL text against `rest`, updates `rest->catalog`, and checks the caller's permissions.
   Task<Result<CheckedText>> check_text(const std::string* sql, RemainingObjects* rest, const auth::Caller* caller,
-                                       const Request* request);
+                                       const Request* request, const TopicSwitch* topic);
   Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const RemainingObjects* rest,
                                                         const auth::Caller* caller, const Request* request);
   Task<void> mark_lost_records(ChangePlan* plan);

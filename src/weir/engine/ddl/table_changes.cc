@@ -45,19 +45,24 @@ Result<void> check_table_changes(const DdlChange& change, int planner) {
     const auto* const table = std::get_if<sql::CreateSource>(&change.statements[i].what);
     const ObjectEntry* const entry = next.entry(object->name);
     if (table == nullptr || table->alteration == nullptr || entry == nullptr) continue;
-    if (change.statements.size() == 1 && change.plan.new_dataflows.size() > change.plan.new_dataflows.count(entry->name)) {
+    const sql::TableAlteration& altered = *table->alteration;
+    const bool must_keep_state = change.statements.size() == 1 && !altered.changes_types && !altered.copies_rows();
+    if (must_keep_state && change.plan.new_dataflows.size() > change.plan.new_dataflows.count(entry->name)) {
       return fail(
           SqlState::kFeatureNotSupported,
-          "cannot add the column, because a dependent object would lose its state; to rebuild it, use CREATE OR REPLACE TABLE");
+          fmt::format(
+              "cannot {} the column, because a dependent object would lose its state; to rebuild it, use CREATE OR REPLACE TABLE",
+              !altered.dropped.empty()  ? "drop"
+              : altered.renamed.empty() ? "add"
+                                        : "rename"));
     }
     if (entry->unit.empty()) continue;
     if (entry->unit == change.unit)
       return fail(SqlState::kFeatureNotSupported,
-                  "a file of objects cannot alter its own table; add the column to its CREATE TABLE");
+                  "a file of objects cannot alter its own table; run ALTER TABLE alone, then change its CREATE TABLE");
     append_warning(
         change.results[i].warnings,
-        fmt::format("\"{}\" is defined in \"{}\"; copy the statements of SHOW CREATE there, or the next load removes the column",
-                    entry->name, entry->unit));
+        fmt::format("\"{}\" is defined in \"{}\"; make the same change there before the next load", entry->name, entry->unit));
   }
   return {};
 }

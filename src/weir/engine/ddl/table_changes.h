@@ -1,4 +1,4 @@
-// Checks the planned effect of ALTER TABLE ... ADD COLUMN and of indexes on tables. No I/O.
+// Checks the planned effect of ALTER TABLE and of indexes on tables. No I/O.
 #pragma once
 
 #include "weir/engine/job/deployment.h"

@@ -11,6 +11,8 @@
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/statement_rewrite.h"
+#include "weir/sql/table_text.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::engine {
 namespace {
@@ -84,10 +86,12 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
                                "before; use CREATE OR REPLACE TABLE with another topic",
                                table.name));
   }
-  const bool keeps_old_topic = !old->is_generated;
+  const bool keeps_old_topic = !old->is_generated && generated_topic_prefix(table.topic).empty();
   const std::string topic = generate_topic_name(engine->context.env, table.name);
   const ExecuteOptions options{.request = queries->request};
-  const std::string definition = sql::as_table_replacement(sql::with_table_topic(table.text, topic));
+  sql::TableText moved(sql::with_table_topic(table.text, topic));
+  moved.drop_option(streams::kTableStartOption);
+  const std::string definition = sql::as_table_replacement(moved.text());
   const TopicSwitch change{topic, stored};
   WEIR_CO_TRY(StatementResults results, co_await engine->ddl.execute(definition, options, &queries->caller, change));
   results.front().tag = "TRUNCATE TABLE";

@@ -50,6 +50,7 @@ streams::ScanRange range_within(const streams::SourceDefinition& source, streams
     wanted.since_ms = std::max(*source.range.since_ms, wanted.since_ms.value_or(0));
     wanted.offset.reset();
   }
+  wanted.table_start = source.table_start;
   wanted.stops_at_log_end = true;
   return wanted;
 }

@@ -57,6 +57,8 @@ class QueryService final : private SelectRunner {
   // Null unless `queries` is one query that may run on the shard of its session.
   std::shared_ptr<const DirectRead> direct_read(const PreparedQueries& queries) { return served_.direct_read(queries); }
 
+  TableWriter& writer() { return writer_; }
+
   // Ends all queries.
   Task<void> close();
 

@@ -23,6 +23,9 @@ struct RowRecord {
   bool is_followed_by_tombstone = false;
   std::vector<columnar::Value> returned = {};  // the values of RETURNING
   std::optional<client::Stored> stored = {};
+  // For a copied row.
+  std::optional<PartitionIndex> partition = {};
+  TimestampMs timestamp = kNoTimestamp;
 
   // The size of a record batch with only this record.
   size_t batch_bytes() const;

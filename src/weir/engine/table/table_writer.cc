@@ -13,6 +13,7 @@
 #include "weir/engine/table/table_update.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/semaphore.h"
+#include "weir/sql/table_alteration.h"
 
 namespace weir::engine {
 namespace {
@@ -84,6 +85,12 @@ std::shared_ptr<TableWriter::Topic> TableWriter::topic_named(const std::string& 
   return topic;
 }
 
+Task<Result<std::shared_ptr<const void>>> TableWriter::lock(std::string topic, runtime::StopToken stop) {
+  const std::shared_ptr<Topic> locked = topic_named(topic);
+  WEIR_CO_CHECK(co_await locked->lock.acquire(context_.env.executor, kInsertsMax, Deadline::never(), stop));
+  co_return std::shared_ptr<const void>(locked.get(), [locked](const void*) { locked->lock.release(kInsertsMax); });
+}
+
 Task<Result<void>> TableWriter::insert_records(std::string topic, std::span<RowRecord> records) {
   if (producer_ == nullptr) {
     producer_ = std::make_unique<client::Producer>(
@@ -98,7 +105,11 @@ Task<Result<void>> TableWriter::insert_records(std::string topic, std::span<RowR
   Result<void> outcome;
   for (const RowRecord& record : records) {
     WEIR_ASSERT(!record.is_followed_by_tombstone);  // only ConditionalProducer writes it
-    const client::OutRecord out{.topic = topic, .key = bytes_of(record.key), .value = bytes_of(record.value)};
+    const client::OutRecord out{.topic = topic,
+                                .partition = record.partition,
+                                .key = bytes_of(record.key),
+                                .value = bytes_of(record.value),
+                                .timestamp = record.timestamp};
     Result<client::Delivery> sent = co_await producer_->send(out, patience);
     if (!sent) {
       outcome = fail(sent.error());
@@ -163,7 +174,8 @@ Result<streams::SourceDefinition> TableWriter::definition_of(const sql::InsertRo
     return created;
   }
   const streams::SourceDefinition* const table = deployment_->objects().definitions.source(insert.table->name);
-  if (table != nullptr && *table->schema == *insert.table->plan->schema && table->topic == insert.table->topic) return *table;
+  if (table != nullptr && *table->schema == *sql::stored_rows_of(*insert.table)->schema && table->topic == insert.table->topic)
+    return *table;
   return fail(Error(ErrorCode::kNotFound, fmt::format("table \"{}\" no longer exists", insert.table->name))
                   .with(SqlState::kUndefinedTable));
 }

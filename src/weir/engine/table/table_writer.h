@@ -2,7 +2,7 @@
 //
 // Owner: QueryService, on the engine's shard.
 //
-// Invariants: records are written under the lock of their topic. INSERT shares it; UPDATE, DELETE and COPY hold all of it.
+// Invariants: statements write under the lock of their topic. INSERT shares it; UPDATE, DELETE and COPY hold all of it.
 #pragma once
 
 #include <map>
@@ -42,6 +42,10 @@ class TableWriter {
   // UPDATE and DELETE lock the table at this process. So does the write of COPY, whose open transaction would hide the rows of a
   // concurrent INSERT. `prepared` is an InsertRows.
   Task<Result<StatementResult>> write_rows(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
+  // Blocks the statements of this process that write to the topic, until the result is released.
+  Task<Result<std::shared_ptr<const void>>> lock(std::string topic, runtime::StopToken stop);
+  // Sets RowRecord::stored. Errors: the broker's error for the first failed record.
+  Task<Result<void>> insert_records(std::string topic, std::span<RowRecord> records);
   Task<void> close();
 
  private:
@@ -56,8 +60,6 @@ class TableWriter {
   Task<Result<std::vector<RowRecord>>> records_of(Write* write);
   // Runs the statement again for the rows that another process or a producer has changed meanwhile.
   Task<Result<void>> change_rows(Write* write, Topic* topic);
-  // Sets RowRecord::stored. Errors: the broker's error for the first failed record.
-  Task<Result<void>> insert_records(std::string topic, std::span<RowRecord> records);
 
   EngineContext& context_;
   const CurrentReads deployment_;

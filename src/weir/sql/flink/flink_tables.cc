@@ -134,6 +134,9 @@ Result<Columns> add_source(const streams::SourceDefinition& source, std::string_
   const SourceText text(statement);
   WEIR_TRY(const std::optional<Statement> parsed, parse_first_statement(text));
   const auto* const table = std::get_if<CreateTableStatement>(&parsed->what);
+  const auto has_field = [](const ColumnDeclaration& column) { return column.field.has_value(); };
+  if (source.table_start != nullptr || (table != nullptr && std::ranges::any_of(table->columns, has_field)))
+    return fail(SqlState::kFeatureNotSupported, "a table with FROM FIELD or start_offsets cannot be exported");
   SourceFieldWriter writer(source, text);
   Columns declarations =
       writer.declare(table != nullptr ? table->columns : std::get<CreateSourceStatement>(parsed->what).columns, "", "");

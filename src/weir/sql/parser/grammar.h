@@ -98,15 +98,19 @@ Result<ExprPtr> parse_function_body(const SourceText& body, bool is_query);
 Result<Statement> parse_any_source(TokenStream& in, ParseState& state, CreateMode creation);
 Result<Statement> parse_snapshot(TokenStream& in);
 
+// parse_alter_table.cc
+bool is_at_alter_table(const TokenStream& in);
+Result<Statement> parse_alter_table(TokenStream& in, ParseState& state);
+// The clauses that may follow the name of a relation.
+Result<void> parse_column_clauses(TokenStream& in, Relation& relation);
+
 // parse_table.cc
 // At PRIMARY. `column` is null for a table constraint, which lists its columns.
 Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const Identifier* column, std::vector<Identifier>& key);
 // The rest of the clause after the word WATERMARK.
 Result<void> parse_watermark(TokenStream& in, ParseState& state, std::optional<WatermarkClause>& watermark);
-bool is_at_add_column(const TokenStream& in);
-Result<Statement> parse_add_columns(TokenStream& in, ParseState& state);
-// The clause that may follow the name of a relation.
-Result<std::vector<Identifier>> parse_excluded_columns(TokenStream& in);
+// Sets the key of `table` if the column has PRIMARY KEY.
+Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state, CreateTableStatement& table);
 Result<Statement> parse_insert(TokenStream& in, ParseState& state);
 Result<Statement> parse_update(TokenStream& in, ParseState& state);
 Result<Statement> parse_truncate(TokenStream& in, ParseState& state);

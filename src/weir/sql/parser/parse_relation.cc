@@ -77,7 +77,7 @@ Result<Relation> parse_time_window(TokenStream& in, ParseState& state, WindowFun
   if (in.is_at("table"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "TABLE and DESCRIPTOR are Flink syntax and are not supported", example);
   WEIR_TRY(relation.name, parse_relation_name(in, state, "a source or a view"));
-  WEIR_TRY(relation.excluded, parse_excluded_columns(in));
+  WEIR_CHECK(parse_column_clauses(in, relation));
   WEIR_CHECK(in.expect_symbol(","));
   if (in.is_at("descriptor"))
     return in.error_at(in.peek(), SqlState::kSyntaxError, "DESCRIPTOR is Flink syntax and is not supported",
@@ -180,7 +180,7 @@ Result<Relation> parse_relation(TokenStream& in, ParseState& state) {
       WEIR_TRY(relation, parse_function_relation(in, state));
     } else {
       WEIR_TRY(relation.name, parse_relation_name(in, state, "a source, a view, topics.NAME, TUMBLE(...) or (SELECT ...)"));
-      WEIR_TRY(relation.excluded, parse_excluded_columns(in));
+      WEIR_CHECK(parse_column_clauses(in, relation));
     }
   }
   WEIR_CHECK(parse_as_of(in, state, relation));

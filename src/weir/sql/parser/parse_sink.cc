@@ -12,7 +12,7 @@ Result<CreateSinkStatement> parse_create_sink(TokenStream& in, ParseState& state
   if (in.take_words("from")) {
     const Span begin = in.peek().at;
     WEIR_TRY(sink.query.from.name, parse_relation_name(in, state, "a view, a table or a source"));
-    WEIR_TRY(sink.query.from.excluded, parse_excluded_columns(in));
+    WEIR_CHECK(parse_column_clauses(in, sink.query.from));
     sink.query.from.at = sink.query.at = in.since(begin);
     SelectItem all;
     all.value = make_expr(Expr::Kind::kStar, sink.query.at);

@@ -311,7 +311,7 @@ Result<Statement> parse_statement_body(TokenStream& in, ParseState& state) {
   if (in.is_at("restore")) return parse_restore_catalog(in);
   if (is_at_source_action(in, "refresh")) return parse_refresh(in);
   if (is_at_source_action(in, "snapshot")) return parse_snapshot(in);
-  if (is_at_add_column(in)) return parse_add_columns(in, state);
+  if (is_at_alter_table(in)) return parse_alter_table(in, state);
   if (is_at_silence(in)) return parse_silence(in);
   if (in.is_at("test") && in.peek(1).is_word("alert")) return parse_test_alert(in, state);
   if (is_at_rename(in)) return parse_rename(in);

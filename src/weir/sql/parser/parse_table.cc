@@ -1,4 +1,4 @@
-// Parses CREATE TABLE, ALTER TABLE ... ADD COLUMN, INSERT, COPY FROM, UPDATE, DELETE and TRUNCATE.
+// Parses CREATE TABLE, INSERT, COPY FROM, UPDATE, DELETE and TRUNCATE.
 #include <fmt/format.h>
 
 #include "weir/sql/parser/grammar.h"
@@ -8,47 +8,6 @@ namespace weir::sql {
 namespace {
 
 constexpr std::string_view kRowHint = "use INSERT INTO table (column, ...) VALUES (value, ...)";
-
-Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state, CreateTableStatement& table) {
-  ColumnDeclaration column;
-  WEIR_TRY(column.name, in.expect_name("a column"));
-  if (in.is_at_symbol(",") || in.is_at_symbol(")"))
-    return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
-                       "expected a type such as text, bigint, numeric or timestamptz");
-  if (in.is_at("serial") || in.is_at("bigserial"))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "sequences are not supported",
-                       "use bigint and provide the value in each INSERT");
-  if ((in.is_at("row") || in.is_at("struct")) && (in.peek(1).is_symbol("(") || in.peek(1).is_symbol("<")))
-    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "nested fields are not supported in CREATE TABLE",
-                       "use jsonb, or declare the fields in a source: CREATE SOURCE name (column ROW(field type, ...))");
-  WEIR_TRY(column.type, parse_type_name(in));
-  while (!in.is_at_symbol(",") && !in.is_at_symbol(")") && !in.is_at_symbol(";") && in.peek().kind != TokenKind::kEnd) {
-    if (in.take_words("not null")) {
-      column.is_not_null = true;
-    } else if (!column.is_added && in.take_words("when missing")) {
-      column.is_added = true;
-      if (in.take_words("null")) continue;
-      WEIR_TRY(column.missing, in.expect_string("a value in quotes, or NULL"));
-    } else if (in.is_at("default")) {
-      in.take();
-      const Span begin = in.peek().at;
-      state.is_stored_query = false;  // now() is evaluated by each INSERT
-      const Result<ExprPtr> value = parse_expression(in, state);
-      state.is_stored_query = true;
-      if (!value) return fail(value.error());
-      column.default_text = in.text().at(in.since(begin));
-    } else if (in.is_at("primary")) {
-      WEIR_CHECK(parse_primary_key(in, table.name, &column.name, table.key));
-    } else if (!in.take_words("null")) {
-      if (in.is_at("unique") || in.is_at("references") || in.is_at("check") || in.is_at("generated") || in.is_at("collate"))
-        return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
-                           fmt::format("{} is not supported in CREATE TABLE", in.text().at(in.peek().at)),
-                           "supported constraints: PRIMARY KEY, NOT NULL, DEFAULT");
-      return in.unexpected("\",\", \")\", NOT NULL, DEFAULT or PRIMARY KEY");
-    }
-  }
-  return column;
-}
 
 Result<std::vector<ExprPtr>> parse_insert_row(TokenStream& in, ParseState& state) {
   std::vector<ExprPtr> values;
@@ -133,6 +92,55 @@ Result<std::vector<SelectItem>> parse_returning(TokenStream& in, ParseState& sta
 
 }  // namespace
 
+Result<ColumnDeclaration> parse_table_column(TokenStream& in, ParseState& state, CreateTableStatement& table) {
+  ColumnDeclaration column;
+  WEIR_TRY(column.name, in.expect_name("a column"));
+  if (in.is_at_symbol(",") || in.is_at_symbol(")"))
+    return in.error_at(in.peek(), SqlState::kSyntaxError, fmt::format("column \"{}\" has no type", column.name.text),
+                       "expected a type such as text, bigint, numeric or timestamptz");
+  if (in.is_at("serial") || in.is_at("bigserial"))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "sequences are not supported",
+                       "use bigint and provide the value in each INSERT");
+  if ((in.is_at("row") || in.is_at("struct")) && (in.peek(1).is_symbol("(") || in.peek(1).is_symbol("<")))
+    return in.error_at(in.peek(), SqlState::kFeatureNotSupported, "nested fields are not supported in CREATE TABLE",
+                       "use jsonb, or declare the fields in a source: CREATE SOURCE name (column ROW(field type, ...))");
+  WEIR_TRY(column.type, parse_type_name(in));
+  while (!in.is_at_symbol(",") && !in.is_at_symbol(")") && !in.is_at_symbol(";") && in.peek().kind != TokenKind::kEnd) {
+    const Span clause = in.peek().at;
+    if (in.take_words("not null")) {
+      column.is_not_null = true;
+    } else if (!column.is_added && in.take_words("when missing")) {
+      column.is_added = true;
+      if (!in.take_words("null")) {
+        WEIR_TRY(column.missing, in.expect_string("a value in quotes, or NULL"));
+      }
+      column.missing_at = in.since(clause);
+    } else if (!column.field && in.take_words("from field")) {
+      WEIR_TRY(column.field, in.expect_string("a field name in quotes"));
+      column.field_at = in.since(clause);
+    } else if (in.is_at("default")) {
+      in.take();
+      const Span begin = in.peek().at;
+      state.is_stored_query = false;  // now() is evaluated by each INSERT
+      const Result<ExprPtr> value = parse_expression(in, state);
+      state.is_stored_query = true;
+      if (!value) return fail(value.error());
+      column.default_text = in.text().at(in.since(begin));
+    } else if (in.is_at("primary")) {
+      WEIR_CHECK(parse_primary_key(in, table.name, &column.name, table.key));
+      table.key_at = in.since(clause);
+    } else if (!in.take_words("null")) {
+      if (in.is_at("unique") || in.is_at("references") || in.is_at("check") || in.is_at("generated") || in.is_at("collate"))
+        return in.error_at(in.peek(), SqlState::kFeatureNotSupported,
+                           fmt::format("{} is not supported in CREATE TABLE", in.text().at(in.peek().at)),
+                           "supported constraints: PRIMARY KEY, NOT NULL, DEFAULT");
+      return in.unexpected("\",\", \")\", NOT NULL, DEFAULT or PRIMARY KEY");
+    }
+  }
+  column.at = in.since(column.name.at);
+  return column;
+}
+
 Result<void> parse_primary_key(TokenStream& in, const Identifier& table, const Identifier* column, std::vector<Identifier>& key) {
   if (!key.empty())
     return in.error_at(in.peek(), SqlState::kInvalidTableDefinition,
@@ -167,8 +175,10 @@ Result<Statement> parse_create_table(TokenStream& in, ParseState& state, CreateM
     }
     const bool is_key = in.is_at("primary") || (in.is_at("constraint") && in.peek(2).is_word("primary"));
     if (is_key) {
-      if (!in.is_at("primary")) in.skip(2);
+      const Span begin = in.peek().at;
+      if (in.take_words("constraint")) table.key_name = in.take().text;
       WEIR_CHECK(parse_primary_key(in, table.name, nullptr, table.key));
+      table.key_at = in.since(begin);
       continue;
     }
     if (in.is_at("unique") || in.is_at("foreign") || in.is_at("check") || in.is_at("constraint"))
@@ -306,48 +316,6 @@ Result<Statement> parse_update(TokenStream& in, ParseState& state) {
   state.is_stored_query = true;
   WEIR_TRY(update.returning, parse_returning(in, state));
   return finish_update(in, std::move(update), begin);
-}
-
-bool is_at_add_column(const TokenStream& in) {
-  if (!in.is_at("alter") || !in.peek(1).is_word("table")) return false;
-  size_t name = in.peek(2).is_word("if") && in.peek(3).is_word("exists") ? 4 : 2;
-  if (in.peek(name).is_word("only")) ++name;
-  while (in.peek(name + 1).is_symbol(".")) name += 2;
-  return in.peek(name + 1).is_word("add");
-}
-
-// ALTER TABLE [IF EXISTS] [ONLY] table ADD [COLUMN] [IF NOT EXISTS] column type [constraint ...], ...
-Result<Statement> parse_add_columns(TokenStream& in, ParseState& state) {
-  in.skip(2);
-  AlterTableStatement alter;
-  alter.if_exists = in.take_words("if exists");
-  in.take_words("only");
-  WEIR_TRY(alter.table, parse_object_name(in, "a table"));
-  do {
-    WEIR_CHECK(in.expect_words("add"));
-    const bool is_constraint =
-        in.is_at("constraint") || in.is_at("primary") || in.is_at("unique") || in.is_at("foreign") || in.is_at("check");
-    in.take_words("column");
-    AlterTableStatement::Action& column = alter.actions.emplace_back();
-    column.is_optional = in.take_words("if not exists");
-    const Span begin = in.peek().at;
-    CreateTableStatement table;
-    if (!is_constraint) {
-      WEIR_TRY(column.declaration, parse_table_column(in, state, table));
-    }
-    if (is_constraint || !table.key.empty())
-      return in.text().error_at(begin, SqlState::kFeatureNotSupported, "cannot add a key or a constraint to an existing table",
-                                "create a new table, and copy the rows with INSERT ... SELECT");
-    column.at = in.since(begin);
-  } while (in.take_symbol(","));
-  Statement statement;
-  statement.what = std::move(alter);
-  return statement;
-}
-
-Result<std::vector<Identifier>> parse_excluded_columns(TokenStream& in) {
-  if (!in.peek(2).is_symbol("(") || !in.take_words("excluding columns")) return {};
-  return parse_column_names(in);
 }
 
 }  // namespace weir::sql

@@ -211,6 +211,7 @@ constexpr SettingRule kSettingRules[] = {
     {"intervalstyle", check_interval_style},
     {"jit", check_boolean},
     {"weir.read_your_writes", check_boolean},
+    {"weir.recreate_tables_empty", check_boolean},
     {"lc_monetary", check_locale},
     {"lc_numeric", check_locale},
     {"lc_time", check_locale},

@@ -52,6 +52,7 @@ constexpr SystemSetting kSystemSettings[] = {
     {"transaction_isolation", "read committed", "enum"},
     {"transaction_read_only", "off", "bool"},
     {"weir.read_your_writes", "off", "bool"},
+    {"weir.recreate_tables_empty", "off", "bool"},
 };
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include "weir/sql/planner/query_planner.h"
 #include "weir/sql/planner/temporal_join.h"
 #include "weir/sql/system_views.h"
+#include "weir/sql/table_alteration.h"
 #include "weir/streams/row_pattern.h"
 
 namespace weir::sql {
@@ -20,6 +21,15 @@ namespace {
 
 bool is_time(const columnar::Type& type) {
   return type.kind == columnar::TypeKind::kTimestamptz || type.kind == columnar::TypeKind::kTimestamp;
+}
+
+void apply_column_clauses(const Relation& from, Scope& scope) {
+  std::erase_if(scope.columns,
+                [&](const ScopeColumn& column) { return std::ranges::count(from.excluded, column.name, &Identifier::text) > 0; });
+  for (ScopeColumn& column : scope.columns) {
+    const auto renamed = std::ranges::find_if(from.renamed, [&](const auto& one) { return one.first.text == column.name; });
+    if (renamed != from.renamed.end()) column.name = renamed->second.text;
+  }
 }
 
 }  // namespace
@@ -135,9 +145,10 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
   }
   if (std::ranges::find(reads_, name.text) == reads_.end()) reads_.push_back(name.text);
   Input input;
+  const PlanPtr& plan = stored_rows_of(*object);
   const columnar::SchemaPtr& schema = object->plan->schema;
   const bool is_topic_read = object->kind == ObjectKind::kSource || object->kind == ObjectKind::kTable;
-  input.query = {.plan = object->plan, .key = object->key, .is_keyed = object->has_key};
+  input.query = {.plan = plan, .key = object->key, .is_keyed = object->has_key};
   input.query.has_ambiguous_null_key = object->has_ambiguous_null_key;
   if (rules().has_view_order && !object->order.empty()) {
     input.query.has_view_order = true;
@@ -152,6 +163,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                                    ? name.text.substr(schema_end + 1)
                                    : name.text;
   input.scope = Scope::of(relation, schema, input.query.visible);
+  input.scope.schema = plan->schema;
   input.scope.is_direct_topic = is_topic;
   input.scope.is_topic_log = is_topic_read && object->key.empty();
   return input;
@@ -188,9 +200,7 @@ Result<QueryPlanner::Input> QueryPlanner::input(const Relation& from, bool is_jo
     input.scope = Scope::empty();
   } else {
     WEIR_TRY(input, plan_named_relation(from.name));
-    std::erase_if(input.scope.columns, [&](const ScopeColumn& column) {
-      return std::ranges::count(from.excluded, column.name, &Identifier::text) > 0;
-    });
+    apply_column_clauses(from, input.scope);
   }
   if (from.as_of != nullptr && !(is_joined && is_temporal_lookup(from))) WEIR_CHECK(apply_as_of(from, input));
   if (from.window != nullptr) WEIR_CHECK(add_windows(from, input));

@@ -13,6 +13,7 @@
 #include "weir/streams/record_format.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/source/source_fields.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::streams {
 namespace {
@@ -47,6 +48,7 @@ std::string decoding_text(const SourceDefinition& source) {
     if (format->value_reader != nullptr) text += "\nvalues " + reader_schema_text(*format->value_reader);
     if (format->key_reader != nullptr) text += "\nkeys " + reader_schema_text(*format->key_reader);
   }
+  if (source.table_start != nullptr) text += " start " + source.table_start->text();
   if (source.range.since_ms) text += fmt::format(" since {}", *source.range.since_ms);
   for (const columnar::Field& field : source.schema->fields)
     text += fmt::format("\n{} {} {}", field.name.size(), field.name, columnar::name_of(field.type));

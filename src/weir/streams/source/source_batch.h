@@ -50,6 +50,7 @@ class SourceBatchBuilder {
 
   // Sets the partition of the records that are added next.
   void set_partition(PartitionIndex partition) { partition_ = partition; }
+  PartitionIndex partition() const { return partition_; }
 
   // Adds records until the batch is full, and returns how many it consumed. For each record that becomes a row,
   // `decode(record, rows, field_errors)` appends one value to every declared column, or appends nothing and returns an error.

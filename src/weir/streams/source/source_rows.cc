@@ -11,6 +11,7 @@
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/source/computed_columns.h"
 #include "weir/streams/source/source_fields.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::streams {
 
@@ -64,9 +65,11 @@ void SourceRows::begin(PartitionIndex partition, size_t watermark_index) {
 
 size_t SourceRows::add(std::span<const record::Record> records) {
   WEIR_ASSERT(!runs_.empty() && !is_full());
-  if (const std::optional<int64_t> since_ms = definition_.range.since_ms) {
+  const TableStart* const start = definition_.table_start.get();
+  if (const std::optional<int64_t> since_ms = definition_.range.since_ms; since_ms || start != nullptr) {
     const auto is_early = [&](const record::Record& record) {
-      return record.timestamp != kNoTimestamp && record.timestamp < *since_ms;
+      return (since_ms && record.timestamp != kNoTimestamp && record.timestamp < *since_ms) ||
+             (start != nullptr && start->omits(builder_.partition(), record));
     };
     if (const auto first = std::ranges::find_if_not(records, is_early); first != records.begin())
       return static_cast<size_t>(first - records.begin());

@@ -8,6 +8,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/client/admin.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::streams {
 
@@ -136,6 +137,10 @@ void TopicConsumer::assign(PartitionIndex partition, PartitionState& state) {
   } else if (range.since_ms && !state.ignores_range_start) {
     start.kind = Start::Kind::kTimestamp;
     start.value = *range.since_ms;
+  } else if (range.table_start != nullptr && !scan_.id.is_zero() && range.table_start->topic == scan_.id &&
+             !state.ignores_range_start) {
+    start.kind = Start::Kind::kOffset;
+    start.value = range.table_start->offset(partition).value();
   } else if (range.starts_at_log_end) {
     start.kind = Start::Kind::kEnd;
   }

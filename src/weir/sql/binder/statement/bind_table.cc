@@ -11,9 +11,11 @@
 #include "weir/sql/binder/options/topic_options.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/parser/print.h"
+#include "weir/sql/planner/columns.h"
 #include "weir/sql/planner/query_planner.h"
 #include "weir/streams/record_format.h"
 #include "weir/streams/source/source_fields.h"
+#include "weir/streams/source/table_start.h"
 
 namespace weir::sql {
 
@@ -29,7 +31,8 @@ Result<bool> add_row_id(const SourceText& text, const CreateTableStatement& stat
   if (source.format != nullptr)
     return text.error_at(option->name.at, SqlState::kFeatureNotSupported, "append_only = false requires the json format",
                          "declare a PRIMARY KEY instead");
-  if (source.schema->find(kRowIdColumn))
+  const auto is_row_id = [](const ColumnDeclaration& column) { return column.name.text == kRowIdColumn; };
+  if (source.schema->find(kRowIdColumn) || std::ranges::any_of(statement.columns, is_row_id))
     return text.error_at(option->name.at, SqlState::kDuplicateColumn,
                          fmt::format("column name \"{}\" conflicts with a system column name", kRowIdColumn),
                          "rename the column");
@@ -64,6 +67,48 @@ Result<void> bind_missing_values(const SourceText& text, const CreateTableStatem
   return {};
 }
 
+// FROM FIELD: the source has the names of the fields.
+Result<columnar::SchemaPtr> bind_table_fields(const SourceText& text, const CreateTableStatement& statement) {
+  std::vector<ColumnDeclaration> fields = statement.columns;
+  for (ColumnDeclaration& field : fields) {
+    field.name = field.field.value_or(field.name);
+    if (field.name.text.empty()) return text.error_at(field.name.at, SqlState::kInvalidName, "a field name cannot be empty");
+  }
+  return bind_columns(text, statement.name, fields);
+}
+
+columnar::SchemaPtr with_table_column_names(const columnar::Schema& fields, const CreateTableStatement& statement) {
+  auto schema = std::make_shared<columnar::Schema>(fields);
+  for (size_t i = 0; i < statement.columns.size(); ++i) schema->fields[i].name = statement.columns[i].name.text;
+  return schema;
+}
+
+// See stored_rows_of().
+void name_table_columns(const columnar::SchemaPtr& columns, Object& table) {
+  if (*columns == *table.plan->schema) return;
+  auto named = std::make_shared<PlanNode>();
+  named->kind = PlanNode::Kind::kMap;
+  named->schema = columns;
+  named->columns = columns_of(*table.plan->schema);
+  named->inputs = {table.plan};
+  table.plan = std::move(named);
+}
+
+// Removes its option from `options`.
+Result<void> bind_table_start(const SourceText& text, std::vector<Option>& options, streams::SourceDefinition& source) {
+  const Option* const option = find_option(options, streams::kTableStartOption);
+  if (option == nullptr) return {};
+  if (const std::optional<streams::TableStart> start = streams::TableStart::parse(option->value.text)) {
+    source.table_start = std::make_shared<const streams::TableStart>(*start);
+  } else if (option->value.text != "earliest") {
+    return text.error_at(option->value.at, SqlState::kInvalidParameterValue,
+                         fmt::format("invalid value for parameter \"{}\": \"{}\"", option->name.text, option->value.text),
+                         "expected earliest, or a value from SHOW CREATE");
+  }
+  options.erase(options.begin() + (option - options.data()));
+  return {};
+}
+
 }  // namespace
 
 Result<Prepared> bind_statement(const StatementContext& context, const CreateTableStatement& statement) {
@@ -74,12 +119,14 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   streams::SourceDefinition& source = table.source;
   source.name = statement.name.text;
   source.declared = statement.columns.size();
-  WEIR_TRY(source.schema, bind_columns(text, statement.name, statement.columns));
+  WEIR_CHECK(bind_columns(text, statement.name, statement.columns));
+  WEIR_TRY(source.schema, bind_table_fields(text, statement));
   WEIR_TRY(source.key, bind_primary_key(text, statement.columns, statement.key, *source.schema));
   WEIR_TRY(source.format, bind_format_options(text, statement.options));
   WEIR_CHECK(check_source_format(text, statement.options, source));
   std::vector<Option> options = statement.options;
   std::erase_if(options, [](const Option& option) { return is_format_option(option) || is_error_option(option); });
+  WEIR_CHECK(bind_table_start(text, options, source));
   WEIR_TRY(const TopicOptions where, bind_topic_options(text, statement.name, options, false));
   source.topic = where.topic;
   table.partitions = where.partitions;
@@ -97,7 +144,12 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   }
   WEIR_TRY(constraints->has_row_id, add_row_id(text, statement, source));
   WEIR_CHECK(bind_missing_values(text, statement, source));
-  if (statement.watermark) WEIR_CHECK(bind_watermark(text, *statement.watermark, source));
+  const columnar::SchemaPtr columns = with_table_column_names(*source.schema, statement);
+  if (statement.watermark) {
+    const columnar::SchemaPtr fields = std::exchange(source.schema, columns);
+    WEIR_CHECK(bind_watermark(text, *statement.watermark, source));
+    source.schema = fields;
+  }
   source.is_table = true;
   auto object = std::make_shared<Object>();
   object->hidden = constraints->has_row_id ? 1 : 0;
@@ -111,6 +163,7 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateTab
   WEIR_CHECK(bind_error_options(text, statement.options, source, *object));
   WEIR_CHECK(check_late_cycle(text, statement.name.at, *object, context.catalog));
   WEIR_TRY(object->resolution, find_declared_fields(context, statement.name.at, source));
+  name_table_columns(columns, *object);
   table.object = std::move(object);
   return Prepared{"CREATE TABLE", std::move(table)};
 }

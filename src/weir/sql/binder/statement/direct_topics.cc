@@ -121,6 +121,7 @@ streams::SourceDefinition as_direct_topic(streams::SourceDefinition declared, st
   declared.name = std::move(name);
   declared.skips_tombstones = true;
   declared.range = {};
+  declared.table_start = nullptr;
   declared.on_error = nullptr;
   return declared;
 }

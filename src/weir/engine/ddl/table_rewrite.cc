@@ -1,0 +1,127 @@
+#include "weir/engine/ddl/table_rewrite.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/client/admin.h"
+#include "weir/client/produce.h"
+#include "weir/engine/ddl/row_copier.h"
+#include "weir/engine/query_error.h"
+#include "weir/engine/table/table_topic.h"
+#include "weir/sql/parser/parser.h"
+#include "weir/sql/table_alteration.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kRewriteRequestTimeMax = 30s;
+constexpr Duration kTransactionEndTimeMax = 5s;
+constexpr Duration kTransactionEndPollInterval = 20ms;
+
+// Its records would no longer reach the table.
+Result<void> check_no_sink_writes(const sql::Object& table, const sql::Catalog& catalog) {
+  for (const auto& [name, other] : catalog.all()) {
+    if (other->topic != table.topic ||
+        (other->kind != sql::ObjectKind::kSink && other->source_connector == nullptr && other->parent.empty()))
+      continue;
+    return fail(query_error(
+        SqlState::kDependentObjectsStillExist,
+        fmt::format("cannot move table \"{}\" to a new topic, because a sink or a connector writes to its topic", table.name),
+        "Drop that first, or convert the rows in a view."));
+  }
+  return {};
+}
+
+// The records that a query reads now. The marker of a COPY that has just completed may still be on its way.
+Task<Result<TopicExtent>> committed_extent(EngineContext* context, std::string topic, runtime::StopToken stop) {
+  runtime::Executor& executor = context->env.executor;
+  for (const MonoTime deadline = executor.now() + kTransactionEndTimeMax;;) {
+    WEIR_CO_TRY(TopicExtent extent, co_await read_topic_extent(context, topic));
+    WEIR_CO_TRY(const std::vector<int64_t> stable, co_await read_topic_offsets(context, topic, client::kLatest, true));
+    if (std::exchange(extent.ends, stable) == stable || executor.now() >= deadline) co_return extent;
+    WEIR_CO_CHECK(co_await runtime::sleep_until(executor, executor.now() + kTransactionEndPollInterval, stop));
+  }
+}
+
+// The new topic gets the partitions and the record size limit of the old one.
+Task<Result<void>> create_rewritten_topic(EngineContext* context, const TableRewrite* rewrite) {
+  const sql::Object& table = *rewrite->altered->object;
+  RowTopic topic{.name = table.topic,
+                 .has_key = table.has_key,
+                 .keeps_all_rows = true,
+                 .partitions = static_cast<int32_t>(rewrite->copied->ends.size())};
+  const client::Patience patience = context->patience(kRewriteRequestTimeMax);
+  const std::optional<size_t> bytes_max =
+      co_await client::batch_bytes_max(context->cluster, rewrite->altered->alteration->before->topic, patience);
+  topic.message_bytes_max = bytes_max.value_or(0);
+  co_return co_await create_topic(&context->cluster, std::move(topic), patience);
+}
+
+Task<Result<std::vector<StatementResult>>> copy_and_switch(TableRebuild* engine, std::string sql, ExecuteOptions options,
+                                                           TopicSwitch topic) {
+  EngineContext* const context = &engine->context;
+  const Request& request = *options.request;
+  const std::string& old_topic = topic.replaced->topic;
+  WEIR_CO_TRY(const std::shared_ptr<const void> lock, co_await engine->queries.writer().lock(old_topic, request.stop.token()));
+  WEIR_CO_TRY(topic.rewrite->copied, co_await committed_extent(context, old_topic, request.stop.token()));
+  WEIR_CO_CHECK(co_await create_rewritten_topic(context, topic.rewrite));
+  WEIR_CO_CHECK(co_await copy_table_rows(context, &engine->queries, &*topic.rewrite->altered, &options));
+  WEIR_CO_TRY(std::vector<StatementResult> results,
+              co_await engine->ddl.execute(std::move(sql), options, &request.caller, topic));
+  const Result<TopicExtent> after = co_await read_topic_extent(context, old_topic);
+  if (after && after->exists() && after->ends != topic.rewrite->copied->ends) {
+    append_warning(
+        results.front().warnings,
+        fmt::format("topic \"{}\" has received records since the copy, which the table lacks. They begin at offsets {}",
+                    old_topic, fmt::join(topic.rewrite->copied->ends, ", ")));
+  }
+  co_return results;
+}
+
+Task<void> delete_unused_copy(EngineContext* context, std::string topic) {
+  client::Admin admin(context->cluster);
+  const Result<void> deleted = co_await admin.delete_topic(topic, context->patience(kRewriteRequestTimeMax));
+  if (!deleted && deleted.error().code() != ErrorCode::kUnknownTopicOrPartition)
+    context->env.log.warning("cannot delete topic \"{}\" of a failed ALTER TABLE: {}", topic, deleted.error().describe());
+}
+
+}  // namespace
+
+std::optional<std::string> table_to_rewrite(std::string_view sql) {
+  using Action = sql::AlterTableStatement::Action;
+  const sql::SourceText text(sql);
+  sql::TokenStream in(text);
+  const auto first = sql::parse_statement(in);
+  const auto* const alter = first && *first ? std::get_if<sql::AlterTableStatement>(&(*first)->what) : nullptr;
+  if (alter == nullptr ||
+      std::ranges::all_of(alter->actions, [](const Action& one) { return one.kind == Action::Kind::kAddColumn; }))
+    return std::nullopt;
+  const auto second = sql::parse_statement(in);
+  return second && !*second ? std::optional(alter->table.text) : std::nullopt;
+}
+
+Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, std::string table, std::string sql,
+                                                         ExecuteOptions options) {
+  TableRewrite rewrite;
+  TopicSwitch topic{.generated = generate_topic_name(engine.context.env, table), .rewrite = &rewrite};
+  auto results = co_await engine.ddl.execute(sql, options, &options.request->caller, topic);
+  if (!results || !rewrite.altered) co_return results;
+  topic.replaced = rewrite.altered->alteration->before;
+  WEIR_CO_CHECK(check_no_sink_writes(*topic.replaced, engine.store.objects().catalog));
+  if (options.dry_run) {
+    WEIR_CO_CHECK(co_await copy_table_rows(&engine.context, &engine.queries, &*rewrite.altered, &options));
+  } else {
+    results = co_await copy_and_switch(&engine, std::move(sql), options, topic);
+    if (!rewrite.may_be_stored) co_await delete_unused_copy(&engine.context, topic.generated);
+    WEIR_CO_CHECK(results);
+  }
+  const std::string where =
+      options.dry_run ? "would be stored in a new topic" : fmt::format("is now stored in topic \"{}\"", topic.generated);
+  append_warning(results->front().warnings,
+                 fmt::format("table \"{}\" {}; Kafka clients and sources that use topic \"{}\" must switch to it", table, where,
+                             topic.replaced->topic));
+  co_return results;
+}
+
+}  // namespace weir::engine

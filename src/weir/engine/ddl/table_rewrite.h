@@ -1,0 +1,18 @@
+// Executes a single ALTER TABLE. If it changes the key or a type, the rows are first copied to a new topic, and one DDL change
+// then makes that the table's, so a failure leaves the table as it was.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "weir/engine/ddl/table_rebuild.h"
+
+namespace weir::engine {
+
+// The table of a text that is one ALTER TABLE with an action that may need a copy.
+std::optional<std::string> table_to_rewrite(std::string_view sql);
+// A dry run converts and checks all rows. Errors: 23505, 23502 and those of the conversion; 55006 after a concurrent write.
+Task<Result<std::vector<StatementResult>>> rewrite_table(TableRebuild engine, std::string table, std::string sql,
+                                                         ExecuteOptions options);
+
+}  // namespace weir::engine

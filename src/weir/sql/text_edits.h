@@ -1,0 +1,38 @@
+// Replacements of parts of a text. They do not overlap.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "weir/sql/parser/print.h"
+
+namespace weir::sql {
+
+class TextEdits {
+ public:
+  void replace(Span at, std::string text) { edits_[at.begin] = {at.end, std::move(text)}; }
+  void insert(uint32_t at, std::string text) { replace({at, at}, std::move(text)); }
+  // A quoted name may touch its neighbors.
+  void replace_name(const Identifier& old, std::string_view name) {
+    replace(old.at, old.is_quoted ? print_quoted_name(name) : print_name(name));
+  }
+  bool replaces(uint32_t position) const {
+    const auto next = edits_.upper_bound(position);
+    return next != edits_.begin() && position < std::prev(next)->second.first;
+  }
+  std::string apply(std::string_view text) const {
+    std::string edited;
+    size_t copied = 0;
+    for (const auto& [begin, edit] : edits_) {
+      edited.append(text.substr(copied, begin - copied)).append(edit.second);
+      copied = edit.first;
+    }
+    return edited.append(text.substr(copied));
+  }
+
+ private:
+  std::map<uint32_t, std::pair<uint32_t, std::string>> edits_;  // the end and the new text, by beginning
+};
+
+}  // namespace weir::sql
