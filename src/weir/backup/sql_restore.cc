@@ -164,6 +164,7 @@ Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
                     name_of(entry.kind), entry.name));
   }
   translate_skip_offsets(offsets_, plan_.catalog.objects);
+  translate_histories(manifest_.topics, topic_ids_, offsets_, plan_.catalog.objects);
   WEIR_CO_CHECK(co_await store_catalog());
   if (manifest_.sql->group.empty()) co_await wait_for_nodes();
   co_return Result<void>();

@@ -7,7 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/objects.h"
+#include "weir/engine/catalog/saved_versions.h"
 #include "weir/sql/parser/lexer.h"
 #include "weir/streams/source/error_policy.h"
 
@@ -42,6 +44,26 @@ void replace_in_recipe(engine::PlanRecipe& recipe, const std::string& old, const
   }
 }
 
+bool has_all_records(const BackupTopic& topic, const engine::TopicOffsets& first, bool needs_every_record) {
+  const auto compacts = [](const auto& config) { return config.first == "cleanup.policy" && config.second.contains("compact"); };
+  const bool is_compacted = std::ranges::any_of(topic.configs, compacts) ||
+                            std::ranges::any_of(topic.inherited_configs.value_or(SavedConfigs()), compacts);
+  return std::ranges::all_of(topic.partitions, [&](const BackupPartition& partition) {
+    const bool has_gaps = std::cmp_less(partition.records, partition.end - partition.start);
+    const auto index = static_cast<size_t>(partition.index);
+    return partition.start <= (index < first.offsets.size() ? first.offsets[index] : 0) &&
+           !(needs_every_record && is_compacted && has_gaps);
+  });
+}
+
+void move_to_restored_topic(const OffsetMaps& offsets, Uuid id, engine::TopicOffsets& at) {
+  at.id = id;
+  for (size_t i = 0; i < at.offsets.size(); ++i) {
+    const auto map = offsets.find({at.topic, static_cast<int32_t>(i)});
+    at.offsets[i] = map == offsets.end() ? 0 : map->second.to_new(at.offsets[i]);
+  }
+}
+
 }  // namespace
 
 void translate_skip_offsets(const OffsetMaps& offsets, engine::ObjectsFile& file) {
@@ -56,6 +78,31 @@ void translate_skip_offsets(const OffsetMaps& offsets, engine::ObjectsFile& file
       if (reader.previous) replace_in_recipe(reader.previous->recipe, old, entry.sql);
     }
   }
+}
+
+void translate_histories(const std::vector<BackupTopic>& topics, const std::map<std::string, Uuid>& ids,
+                         const OffsetMaps& offsets, engine::ObjectsFile& file) {
+  engine::Objects objects = engine::Objects::of(std::move(file));
+  for (engine::ObjectEntry* const entry : engine::all_versions(objects.file)) {
+    const engine::DataflowDefinition* const dataflow = objects.dataflow(*entry);
+    if (dataflow == nullptr) continue;
+    for (const BackupTopic& topic : topics) {
+      for (engine::TopicOffsets& ends : entry->history.lookup_ends) {
+        if (ends.topic == topic.name && ends.id == topic.id) move_to_restored_topic(offsets, ids.at(topic.name), ends);
+      }
+      if (std::ranges::count(dataflow->sources, topic.name, &streams::SourceDefinition::topic) == 0) continue;
+      std::vector<engine::TopicOffsets>& all = entry->history.first;
+      auto first = std::ranges::find(all, topic.name, &engine::TopicOffsets::topic);
+      if (first == all.end()) first = all.insert(all.end(), {topic.name});
+      if (first->id.is_zero()) first->id = topic.id;
+      const bool needs_every_record = std::ranges::any_of(dataflow->sources, [&](const streams::SourceDefinition& source) {
+        return source.topic == topic.name && engine::needs_every_record(*dataflow, source);
+      });
+      if (first->id == topic.id && has_all_records(topic, *first, needs_every_record))
+        move_to_restored_topic(offsets, ids.at(topic.name), *first);
+    }
+  }
+  file = std::move(objects.file);
 }
 
 bool may_use_offsets(std::string_view statement) {

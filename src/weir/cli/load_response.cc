@@ -21,6 +21,10 @@ bool flag_member(const codec::JsonValue& object, std::string_view name) {
 }
 
 std::string line_of_change(const LoadResponse::Change& change) {
+  std::string lines;
+  for (const std::string& sentence : change.description)
+    lines += (lines.empty() ? "" : "  ") + command::printable(sentence) + "\n";
+  if (!lines.empty()) return lines;
   return fmt::format("{} {} would be {}{}\n", change.kind, command::printable(change.name), change.action,
                      change.loses_records ? " from a topic whose older records were deleted" : "");
 }
@@ -49,7 +53,10 @@ Result<LoadResponse> parse_load_response(std::string_view json) {
   if (const codec::JsonValue* const changes = body.field("changes")) {
     for (const codec::JsonValue& change : changes->items) {
       response.changes.push_back({string_member(change, "name"), string_member(change, "kind"), string_member(change, "action"),
-                                  flag_member(change, "loses_records")});
+                                  flag_member(change, "loses_records"), !string_member(change, "effect").empty()});
+      if (const codec::JsonValue* const description = change.field("description")) {
+        for (const codec::JsonValue& sentence : description->items) response.changes.back().description.push_back(sentence.text);
+      }
     }
   }
   return response;
@@ -74,12 +81,13 @@ std::string output_of(const LoadResponse& response, std::span<const std::string>
   return out + "dry run: nothing was changed\n";
 }
 
-std::vector<std::string> rebuilt_with_loss(const LoadResponse& response) {
-  std::vector<std::string> names;
+std::string losses_of(const LoadResponse& response) {
+  if (std::ranges::none_of(response.changes, &LoadResponse::Change::loses_records)) return "";
+  std::string lines;
   for (const LoadResponse::Change& change : response.changes) {
-    if (change.loses_records) names.push_back(change.name);
+    if (change.loses_records || change.has_effect) lines += line_of_change(change);
   }
-  return names;
+  return lines;
 }
 
 }  // namespace weir::cli

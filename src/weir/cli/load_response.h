@@ -18,8 +18,10 @@ struct LoadResponse {
   struct Change {
     std::string name;
     std::string kind;
-    std::string action;  // created, replaced, rebuilt, dropped, kept
+    std::string action;  // created, replaced, rebuilt, dropped, kept, continued, restored, waiting
     bool loses_records = false;
+    bool has_effect = false;                    // outside Weir
+    std::vector<std::string> description = {};  // empty from a server of release 0.4.0
   };
   std::vector<Statement> statements;
   std::vector<std::string> warnings;
@@ -35,7 +37,7 @@ Result<LoadResponse> parse_load_response(std::string_view json);
 // order; a statement whose object was kept is reported as unchanged instead of by its tag.
 std::string output_of(const LoadResponse& response, std::span<const std::string> created);
 
-// Returns the objects that are rebuilt from a topic whose older records were deleted.
-std::vector<std::string> rebuilt_with_loss(const LoadResponse& response);
+// Describes the loss and the outside effects of a dry run. Empty unless an object would lose history.
+std::string losses_of(const LoadResponse& response);
 
 }  // namespace weir::cli

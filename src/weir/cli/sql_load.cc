@@ -38,13 +38,15 @@ constexpr std::string_view kLoadPage = R"(weir sql load: deploy a SQL file to a 
 usage: weir sql load FILE | -e SQL [options]
 
   FILE                        SQL statements, deployed as one unit. Loading the file again replaces the unit:
-                              unchanged views keep their state, changed views are rebuilt in the background and
-                              then swapped in, and objects that are no longer in the file are dropped with a warning
+                              views keep their state wherever possible. A view that has to be rebuilt with loss, or
+                              that is no longer in the file, is saved for 30 days, and the previous file restores it
   -e SQL                      run statements outside a unit, such as 'DROP VIEW carts' or 'EXPLAIN SELECT ...'
   --unit NAME                 the unit to replace (default: the file name; an unrelated file with the same name
                               gets its own unit)
-  --dry-run                   list what would be created, replaced, rebuilt and dropped, and change nothing
-  --yes, -y                   do not ask before rebuilding a view from a topic whose older records were deleted
+  --dry-run                   list what would happen to each object and outside Weir, and change nothing
+  --strict                    fail instead of losing history, dropping an object that the file lacks, or making a
+                              sink or an alert rewrite rows, repeat records or send notifications
+  --yes, -y                   accept a rebuild with loss without asking: sinks and alerts follow it at once
   --url URL                   the node's HTTP address (default http://localhost:8080)
   {credential options}
 
@@ -58,12 +60,15 @@ struct LoadArgs {
   std::optional<std::string> unit;
   bool is_dry_run = false;
   bool is_confirmed = false;
+  bool is_strict = false;
 };
 
 struct LoadRequest {
   std::string sql;
   std::string unit;
   std::string path;  // absolute; empty when the unit was named
+  bool is_strict = false;
+  bool accepts = false;
 };
 
 Task<Result<LoadResponse>> post_sql(NodeClient& node, LoadRequest request, bool is_dry_run) {
@@ -71,6 +76,8 @@ Task<Result<LoadResponse>> post_sql(NodeClient& node, LoadRequest request, bool 
   if (!request.unit.empty()) query += "&unit=" + codec::percent_encoded(request.unit);
   if (!request.path.empty()) query += "&file=" + codec::percent_encoded(request.path);
   if (is_dry_run) query += "&dry_run=true";
+  if (request.is_strict) query += "&strict=true";
+  if (request.accepts) query += "&accept=true";
   if (!query.empty()) query[0] = '?';
   WEIR_CO_TRY(const std::string body, co_await node.call("POST", "/sql" + query, std::move(request.sql), "application/sql"));
   co_return parse_load_response(body);
@@ -97,35 +104,51 @@ Task<Result<void>> preview(NodeClient& node, const LoadRequest& request) {
   co_return Result<void>();
 }
 
-// Sets `views` to those that loading would rebuild without all of their records.
-Task<Result<void>> find_views_at_risk(NodeClient& node, const LoadRequest& request, std::vector<std::string>& views) {
+// Sets `losses` to what loading and accepting would lose.
+Task<Result<void>> find_losses(NodeClient& node, LoadRequest request, std::string& losses) {
+  request.accepts = true;
   WEIR_CO_TRY(const bool is_supported, co_await supports_dry_run(node));
   if (!is_supported) co_return Result<void>();
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
-  views = rebuilt_with_loss(response);
+  losses = losses_of(response);
   co_return Result<void>();
 }
 
+// An earlier version ignores the parameter. Its dry run shows that by changes without a description.
+Task<Result<void>> require_strict_mode(NodeClient& node, const LoadRequest& request) {
+  WEIR_CO_TRY(const bool has_dry_run, co_await supports_dry_run(node));
+  if (has_dry_run) {
+    WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, true));
+    if (response.changes.empty() || !response.changes.front().description.empty()) co_return Result<void>();
+  }
+  co_return fail(ErrorCode::kInvalidArgument, "this server does not support --strict; nothing was changed");
+}
+
 Task<Result<void>> load(NodeClient& node, const LoadRequest& request) {
+  if (request.is_strict) WEIR_CO_CHECK(co_await require_strict_mode(node, request));
   WEIR_CO_TRY(const LoadResponse response, co_await post_sql(node, request, false));
   print_response(request, response);
   co_return Result<void>();
 }
 
 // Returns an exit code. The prompt runs outside the event loop, so that Ctrl-C has its default effect.
-int confirm_rebuild(const NodeArgs& args, const LoadRequest& request) {
-  std::vector<std::string> views;
-  const int code = run_node_command(args, [&](NodeClient& node) { return find_views_at_risk(node, request, views); });
-  if (code != command::kDone || views.empty()) return code;
-  command::report_warning(fmt::format("older records have been deleted from the topics and will be missing after rebuilding {}",
-                                      fmt::join(views, ", ")));
-  if (command::confirm("Rebuild from the remaining records?", false).value_or(false)) return command::kDone;
+int confirm_rebuild(const NodeArgs& args, LoadRequest& request) {
+  std::string losses;
+  const int code = run_node_command(args, [&](NodeClient& node) { return find_losses(node, request, losses); });
+  if (code != command::kDone || losses.empty()) return code;
+  fmt::print(stderr, "{}", losses);
+  request.accepts = command::confirm("Rebuild from the remaining records?", false).value_or(false);
+  if (request.accepts) return command::kDone;
   report("nothing was changed");
   return kFailed;
 }
 
 Result<LoadRequest> request_of(const LoadArgs& args) {
-  LoadRequest request{.sql = args.text.value_or(""), .unit = args.unit.value_or(""), .path = {}};
+  LoadRequest request{.sql = args.text.value_or(""),
+                      .unit = args.unit.value_or(""),
+                      .path = {},
+                      .is_strict = args.is_strict,
+                      .accepts = args.is_confirmed};
   if (!args.file) return request;
   WEIR_TRY(request.sql, read_text_file(*args.file, kSqlBytesMax));
   if (args.unit) return request;
@@ -147,13 +170,13 @@ int run_load(const LoadArgs& args) {
     report("--unit must not be empty");
     return kUsage;
   }
-  const Result<LoadRequest> request = request_of(args);
+  Result<LoadRequest> request = request_of(args);
   if (!request) {
     report(request.error());
     return kFailed;
   }
   if (args.is_dry_run) return run_node_command(args.node, [&](NodeClient& node) { return preview(node, *request); });
-  const bool can_ask = !args.is_confirmed && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  const bool can_ask = !args.is_confirmed && !args.is_strict && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
   // Queries and INSERT rebuild nothing, and have no dry run.
   if (can_ask && !sql::outline_of(request->sql).has_query) {
     if (const int code = confirm_rebuild(args.node, *request); code != command::kDone) return code;
@@ -167,6 +190,7 @@ std::function<int()> declare_load(OptionList& options) {
   options.text("-e,--execute", args->text);
   options.text("--unit", args->unit);
   options.flag("--dry-run", args->is_dry_run);
+  options.flag("--strict", args->is_strict);
   options.flag("-y,--yes", args->is_confirmed);
   command::add_node_options(options, args->node);
   return [args] { return run_load(*args); };

@@ -26,6 +26,8 @@ Result<bool> boolean_parameter(const http::Request& request, std::string_view na
 Result<engine::ExecuteOptions> execute_options_of(const http::Request& request) {
   engine::ExecuteOptions options;
   WEIR_TRY(options.dry_run, boolean_parameter(request, "dry_run"));
+  WEIR_TRY(options.is_strict, boolean_parameter(request, "strict"));
+  WEIR_TRY(options.accepts, boolean_parameter(request, "accept"));
   if (const std::string* const unit = request.parameter("unit")) options.unit = *unit;
   if (const std::string* const file = request.parameter("file")) options.origin = http::sanitize_utf8(*file);
   if (const std::string* const version = request.parameter("if_version")) {
@@ -50,13 +52,20 @@ std::string changes_json(const std::vector<engine::StatementResult>& results, bo
   const engine::StatementResult& last = results.back();
   if (!last.unit.empty()) json.field("unit", last.unit);
   if (last.changes.empty()) return json.end_object().take();
+  const auto unless_empty = [](std::string_view text) { return text.empty() ? std::nullopt : std::optional(text); };
   json.key("changes").begin_array();
   for (const engine::ObjectChange& change : last.changes) {
     json.begin_object()
         .field("name", change.name)
         .field("kind", name_of(change.kind))
         .field("action", engine::name_of(change.action));
-    json.field("loses_records", change.loses_records).end_object();
+    json.field("loses_records", change.loses_records).field("loss", unless_empty(change.loss));
+    json.field("from_now_on", change.is_from_now_on)
+        .field("saved", change.is_saved)
+        .field("old_name", unless_empty(change.old_name));
+    json.field("effect", unless_empty(engine::name_of(change.effect))).field("target", unless_empty(change.target));
+    json.field("rows_max", change.rows_max < 0 ? std::nullopt : std::optional(change.rows_max));
+    json.key("description").array(change.description).end_object();
   }
   return json.end_array().end_object().take();
 }

@@ -10,7 +10,7 @@
 
 namespace weir::console {
 
-// Parses the `unit`, `file`, `if_version` and `dry_run` parameters. Errors: kInvalidArgument.
+// Parses the `unit`, `file`, `if_version`, `dry_run`, `strict` and `accept` parameters. Errors: kInvalidArgument.
 Result<engine::ExecuteOptions> execute_options_of(const http::Request& request);
 
 // If the request has `read_only=true`, checks `sql` with sql::require_read_only() and propagates its errors.

@@ -1,6 +1,7 @@
 // Decides which dataflows keep their stored state after a DDL change, and which start in a new job. Performs no I/O.
 //
 // - A dataflow keeps its state if it computes the same rows as before. If necessary, it keeps its old plan too (PlanRecipe).
+// - Otherwise it is restored from a saved version, continues from converted state, or is rebuilt (edit_planner.h).
 // - A dataflow is rebuilt together with any view that it reads in the same job. A dataflow that subscribes to a view of another
 //   job keeps its state and receives the difference, unless the layout of that view changes, or a step relies on the view being
 //   append-only or in time order.
@@ -16,18 +17,34 @@
 
 namespace weir::engine {
 
+struct InputFacts;  // input_facts.h
+
+// What a text asks for in addition to its definitions.
+struct EditRequest {
+  InputFacts* facts = nullptr;  // if null, no loss is detected
+  bool has_versions = false;    // dataflows may be continued, saved or made to wait; requires `facts`
+  bool accepts_all = false;     // no sink or alert starts to wait
+  Names accepted = {};          // ALTER ... ACCEPT
+  Names rebuilt = {};           // ALTER ... REBUILD
+  VersionIds reverted = {};     // ALTER ... REVERT: the saved versions to restore
+  Names dropped = {};           // by DROP; they are not saved, even if the text creates them again
+  Names discarded = {};         // the relations whose saved versions and saved dependents are removed
+  bool truncates = false;       // on_change = 'keep_history' does not prevent a rebuild
+};
+
 struct ChangePlan {
   Objects next;
   Names new_dataflows;                // dataflows that start without state
   std::vector<ObjectChange> changes;  // one for each object that the text names or affects
   bool is_planner_limited = false;    // new dataflows do not get the current planner version
+  Names mixed_ages = {};              // see Continuation::mixes_ages
 };
 
 // `file` holds the statements after the change. `defined` names the objects that the text creates or replaces.
 // `planner` is the latest planner version that all nodes support. It is exceeded only if `before` already does.
 // Propagates the error from sql::prepare if the change makes an object invalid, unless it is one of `stopped`. Errors: 55000 if
-// an object with a dropped input is resumed but cannot continue from its state.
+// an object with a dropped input is resumed but cannot continue from its state, or if keep_history or REVERT is impossible.
 Result<ChangePlan> plan_change(const Objects& before, ObjectsFile file, const Names& defined, int64_t now_us,
-                               int planner = sql::kPlannerVersion, const Names& stopped = {});
+                               int planner = sql::kPlannerVersion, const Names& stopped = {}, const EditRequest& request = {});
 
 }  // namespace weir::engine

@@ -6,6 +6,7 @@
 
 #include "weir/base/text.h"
 
+#include "weir/engine/catalog/saved_versions.h"
 #include "weir/sql/binder/statement/statements.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/sql/table_alteration.h"
@@ -24,15 +25,15 @@ void reassign_owned(const OldOwner& old_owner, const Owner& new_owner, ObjectsFi
   const auto is_of_current_user = [&](const ObjectEntry& entry) { return is_same_user(entry.user, old_owner.current_id); };
   const bool has_orphans = std::ranges::any_of(
       file.objects, [&](const ObjectEntry& entry) { return entry.owner == old_owner.name && !is_of_current_user(entry); });
-  for (ObjectEntry& entry : file.objects) {
-    if (entry.owner == old_owner.name && !(has_orphans && is_of_current_user(entry))) set_owner(entry, new_owner);
+  for (ObjectEntry* const entry : all_versions(file)) {
+    if (entry->owner == old_owner.name && !(has_orphans && is_of_current_user(*entry))) set_owner(*entry, new_owner);
   }
 }
 
 void change_owners(const sql::ChangeOwner& change, const NewOwner& new_owner, ObjectsFile& file) {
   for (const OldOwner& old_owner : new_owner.old_owners) reassign_owned(old_owner, new_owner.owner, file);
-  for (ObjectEntry& entry : file.objects) {
-    if (std::ranges::find(change.names, entry.name) != change.names.end()) set_owner(entry, new_owner.owner);
+  for (ObjectEntry* const entry : all_versions(file)) {
+    if (std::ranges::find(change.names, entry->name) != change.names.end()) set_owner(*entry, new_owner.owner);
   }
 }
 
@@ -148,9 +149,12 @@ void apply_table_alteration(const sql::CreateSource& table, std::vector<ObjectEn
 
 }  // namespace
 
-std::string resume_statement(const ObjectEntry& entry) {
+std::string resume_statement(const ObjectEntry& entry) { return alter_statement(entry, "RESUME"); }
+
+std::string alter_statement(const ObjectEntry& entry, std::string_view action) {
   const bool is_plain = entry.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
-  return fmt::format("ALTER {} {} RESUME", ascii_upper(name_of(entry.kind)), is_plain ? entry.name : as_identifier(entry.name));
+  return fmt::format("ALTER {} {} {}", ascii_upper(name_of(entry.kind)), is_plain ? entry.name : as_identifier(entry.name),
+                     action);
 }
 
 RemainingObjects without_unit(const Objects& objects, const std::string& unit, const std::string& owner,
@@ -228,12 +232,16 @@ void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file)
     } else if (!entry->pause || entry->pause->cause == Pause::Cause::kMemory) {
       entry->pause = Pause{Pause::Cause::kUser, fmt::format("paused by a user; {} resumes it", resume_statement(*entry))};
     }
+    for (ObjectEntry& saved : file.saved) {
+      if (saved.name == entry->name && !saved.has_dropped_input() && !entry->has_dropped_input()) saved.pause = entry->pause;
+    }
   }
 }
 
 bool apply_crashes(const std::map<std::string, std::string>& crashed, ObjectsFile& file) {
   bool is_changed = false;
-  for (ObjectEntry& entry : file.objects) {
+  for (ObjectEntry* const version : all_versions(file)) {
+    ObjectEntry& entry = *version;
     const auto crash = crashed.find(entry.name);
     if (crash == crashed.end()) continue;
     // An object that was not running can only have crashed the process while being loaded.

@@ -164,6 +164,8 @@ struct ObjectsFile {
   std::vector<ObjectEntry> objects;
   std::vector<TableTopic> table_topics = {};  // oldest first
   std::vector<ObjectEntry> saved = {};        // the saved versions of views, oldest first. Each is frozen
+
+  bool is_empty() const { return objects.empty() && saved.empty(); }
 };
 
 // Whether release 0.4.0 would misread the file, or delete state that it lists.

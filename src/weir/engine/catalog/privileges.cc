@@ -35,22 +35,25 @@ struct OwnerRequirements {
 using RequirementsByOwner = std::map<std::tuple<std::string_view, std::string_view, Uuid>, OwnerRequirements>;
 
 // Adds the requirements of `entry` for the object `id`, which is `entry` itself or one of its readers.
-void add_requirements(const Objects& objects, const ObjectEntry& entry, const std::string& id, Names& done,
+void add_requirements(const Objects& objects, const ObjectEntry& entry, const std::string& id, std::set<const ObjectEntry*>& done,
                       RequirementsByOwner& requirements) {
-  if (!done.insert(entry.name).second) return;
-  const sql::ObjectPtr object = objects.catalog.find(entry.name);
+  if (!done.insert(&entry).second) return;
+  // A frozen version needs the permissions for what it still reads.
+  const sql::Catalog catalog = entry.frozen && objects.dataflow(entry) != nullptr ? catalog_of(entry.recipe) : objects.catalog;
+  const sql::ObjectPtr object = catalog.find(entry.name);
+  if (object == nullptr) return;
   // Only jobs, connectors and late topics use their owners' permissions. The readers of a paused connector continue.
   if (!entry.owner.empty() &&
       (entry.job != 0 || !object->late_topic.empty() || (object->source_connector != nullptr && id == entry.name))) {
     OwnerRequirements& owned = requirements[{entry.owner, entry.host, entry.user}];
     if (owned.first == nullptr) owned.first = &entry;
-    std::vector<RequiredPrivilege> required = job_privileges(*object, objects.catalog);
+    std::vector<RequiredPrivilege> required = job_privileges(*object, catalog);
     if (required.empty()) required.push_back({auth::Permission::kDescribe, {}});
     owned.objects.insert(owned.objects.end(), required.size(), id);
     std::ranges::move(required, std::back_inserter(owned.required));
   }
   for (const std::string& name : object->reads) {
-    if (const ObjectEntry* const read = objects.entry(name)) add_requirements(objects, *read, id, done, requirements);
+    if (const ObjectEntry* const read = objects.input_of(entry, name)) add_requirements(objects, *read, id, done, requirements);
   }
 }
 
@@ -259,7 +262,7 @@ Task<Unauthorized> Privileges::check_owners(const Objects* objects) {
   Unauthorized found;
   RequirementsByOwner requirements;
   for (const ObjectEntry& entry : objects->file.objects) {
-    Names done;
+    std::set<const ObjectEntry*> done;
     if (entry.job != 0 || objects->catalog.find(entry.name)->source_connector != nullptr)
       add_requirements(*objects, entry, entry.name, done, requirements);
   }

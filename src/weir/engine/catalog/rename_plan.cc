@@ -9,6 +9,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/catalog/saved_versions.h"
 #include "weir/sql/parser/parser.h"
 #include "weir/sql/statement_rewrite.h"
 
@@ -20,18 +21,27 @@ void rename_in_recipe(PlanRecipe& recipe, const std::string& from, const std::st
   if (recipe.not_inlined) std::ranges::replace(*recipe.not_inlined, from, to);
 }
 
+void rename_in_frozen(FrozenVersion& frozen, const std::string& from, const std::string& to) {
+  std::ranges::replace(frozen.edited, from, to);
+  for (VersionIds* const ids : {&frozen.inputs, &frozen.awaited}) {
+    if (const auto renamed = ids->extract(from)) ids->emplace(to, renamed.mapped());
+  }
+}
+
 void rename_in_file(ObjectsFile& file, const std::string& from, const std::string& to, int64_t now_us) {
   // A statement that names a dropped object is to read the next object of that name.
   const bool exists = std::ranges::find(file.objects, from, &ObjectEntry::name) != file.objects.end();
-  for (ObjectEntry& entry : file.objects) {
-    if (exists) entry.sql = sql::with_renamed_object(entry.sql, from, to);
+  for (ObjectEntry* const version : all_versions(file)) {
+    ObjectEntry& entry = *version;
+    if (entry.frozen) rename_in_frozen(*entry.frozen, from, to);
+    if (exists || entry.is_saved()) entry.sql = sql::with_renamed_object(entry.sql, from, to);
     rename_in_recipe(entry.recipe, from, to);
     if (entry.previous) rename_in_recipe(entry.previous->recipe, from, to);
     if (entry.name != from) continue;
     entry.name = to;
     // A subscription to the new name must notice that it now means another view.
     if (entry.kind == sql::ObjectKind::kMaterializedView) entry.since_us = now_us;
-    if (!entry.pause || entry.pause->cause != Pause::Cause::kUser) continue;
+    if (!entry.pause || entry.pause->cause != Pause::Cause::kUser || entry.is_saved()) continue;
     entry.pause.reset();  // its reason contains the name
     apply_pauses({{"", sql::SetPaused{to}}}, file);
   }
@@ -48,17 +58,13 @@ std::unexpected<Error> rename_would_lose_state(const ObjectEntry& entry) {
                           name_of(entry.kind), entry.name));
 }
 
-const DataflowDefinition* version_in(const Objects& objects, const std::string& name, bool is_previous) {
-  const ObjectEntry* const entry = objects.entry(name);
-  return entry == nullptr ? nullptr : objects.dataflow(*entry, is_previous);
-}
-
 // Verifies that one version of a dataflow has the same plan apart from names, and records how its job's log changes.
-Result<void> rename_version(const Objects& before, const ObjectEntry& old, bool is_previous, RenamePlan& plan) {
-  const DataflowDefinition* const was = version_in(before, old.name, is_previous);
+Result<void> rename_version(const Objects& before, const ObjectEntry& old, const ObjectEntry& entry, bool is_previous,
+                            RenamePlan& plan) {
+  const DataflowDefinition* const was = before.dataflow(old, is_previous);
   if (was == nullptr) return {};
-  const std::string name = streams::renamed(old.name, plan.renames);
-  const DataflowDefinition* const now = version_in(plan.next, name, is_previous);
+  const std::string& name = entry.name;
+  const DataflowDefinition* const now = plan.next.dataflow(entry, is_previous);
   if (now == nullptr) return rename_would_lose_state(old);
   streams::PlanPtr expected = was->plan();
   for (const auto& [from, to] : plan.renames.names) expected = sql::with_renamed_leaves(expected, from, to);
@@ -93,18 +99,20 @@ Result<RenamePlan> plan_renames(const Objects& before, const std::vector<sql::Pr
     const ObjectEntry& entry = plan.next.file.objects[i];
     if (before.invalid.contains(old.name) ? entry.job != 0 && entry.sql != old.sql : plan.next.invalid.contains(entry.name))
       return rename_would_lose_state(old);
-    WEIR_CHECK(rename_version(before, old, false, plan));
-    if (old.previous) WEIR_CHECK(rename_version(before, old, true, plan));
+    WEIR_CHECK(rename_version(before, old, entry, false, plan));
+    if (old.previous) WEIR_CHECK(rename_version(before, old, entry, true, plan));
     // The table keeps its topic, so a new table with the old name needs another one.
     std::vector<TableTopic>& topics = plan.next.file.table_topics;
     const bool leaves_topic =
         entry.kind == sql::ObjectKind::kTable && entry.name != old.name && before.catalog.find(old.name)->topic == old.name;
     if (leaves_topic && find_table_topic(topics, {old.name}) == nullptr) topics.push_back({old.name});
   }
+  for (size_t i = 0; i < before.file.saved.size(); ++i)
+    WEIR_CHECK(rename_version(before, before.file.saved[i], plan.next.file.saved[i], false, plan));
   for (const auto& [id, job] : plan.jobs) {
-    for (ObjectEntry& entry : plan.next.file.objects) {
-      if (entry.job == job.origin) entry.job = id;
-      if (entry.previous && entry.previous->job == job.origin) entry.previous->job = id;
+    for (ObjectEntry* const entry : all_versions(plan.next.file)) {
+      if (entry->job == job.origin) entry->job = id;
+      if (entry->previous && entry->previous->job == job.origin) entry->previous->job = id;
     }
   }
   return plan;

@@ -54,7 +54,9 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, const Deploymen
   using Action = ObjectChange::Action;
   for (const ObjectChange& change : plan->changes) {
     const streams::SinkDefinition* sink = connector_sink_named(plan->next, change.name);
-    if (sink == nullptr || change.action == Action::kKept || change.action == Action::kDropped) continue;
+    if (sink == nullptr || change.action == Action::kKept || change.action == Action::kDropped ||
+        change.action == Action::kWaiting)
+      continue;
     size_t statement = prepared->size();
     for (size_t i = 0; i < prepared->size(); ++i) {
       const auto* const create = std::get_if<sql::CreateSink>(&(*prepared)[i].what);
@@ -73,7 +75,7 @@ Task<Result<void>> check_connector_sinks(EngineContext* context, const Deploymen
           warning_line(subject + " writes to the files of another node, so its target was not validated; see SHOW CONNECTORS"));
       continue;
     }
-    const bool is_new = change.action != Action::kReplaced || awaits_first_commit(*deployment, change.name);
+    const bool is_new = plan->new_dataflows.contains(change.name) || awaits_first_commit(*deployment, change.name);
     Result<std::string> checked = co_await (*connector)->check(is_new, context->stop.token());
     if (is_stated && !checked && !connect::is_transient(checked.error())) co_return fail(checked.error().within(subject));
     // Advice about existing rows would harm a table that the sink reads.

@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/ddl/change_description.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statement/derived_columns.h"
 #include "weir/sql/binder/statement/statements.h"
@@ -103,29 +104,6 @@ void report_new_dataflow(const sql::Prepared& statement, const ChangePlan& plan,
   append_warning(result.notices, warning_line(message.notice));
 }
 
-// Names the append-only sinks that are rebuilt because a function or an input is redefined. Connectors have their own rules.
-Warnings repeated_rows_warnings(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared) {
-  const auto defines_dependency = [](const sql::Prepared& one) {
-    const sql::ObjectPtr object = sql::object_of(one);
-    return object != nullptr && object->kind != sql::ObjectKind::kSink;
-  };
-  if (std::ranges::none_of(prepared, defines_dependency)) return {};
-  Warnings lines;
-  for (const ObjectChange& change : plan.changes) {
-    const DataflowDefinition* const dataflow = plan.next.dataflow(change.name);
-    if (change.action != ObjectChange::Action::kRebuilt || dataflow == nullptr) continue;
-    const auto* const sink = std::get_if<streams::SinkDefinition>(&dataflow->definition);
-    if (sink == nullptr || sink->key || sink->connector != nullptr || sink->writes_dead_letters) continue;
-    const auto starts_at_end = [](const streams::SourceDefinition& source) { return source.range.starts_at_log_end; };
-    if (dataflow->views.empty() && std::ranges::all_of(dataflow->sources, starts_at_end)) continue;
-    append_warning(
-        lines, warning_line(fmt::format(
-                   "rebuilding append-only {}: it writes all of its rows again, and topic \"{}\" also keeps its earlier records",
-                   described(change), sink->topic)));
-  }
-  return lines;
-}
-
 }  // namespace
 
 void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& prepared, const ExecuteOptions& options,
@@ -139,30 +117,11 @@ void report_change(const ChangePlan& plan, const std::vector<sql::Prepared>& pre
   StatementResult& last = results.back();
   last.changes = plan.changes;
   last.unit = options.unit;
-  std::vector<std::string> lossy;
-  std::vector<std::string> restarted;
+  describe_changes(plan, options.dry_run, last);
   std::vector<std::string> dropped;
   for (const ObjectChange& change : plan.changes) {
-    if (change.loses_records) {
-      const auto starts_at_end = [](const streams::SourceDefinition& source) { return source.range.starts_at_log_end; };
-      const DataflowDefinition* const rebuilt = plan.next.dataflow(change.name);
-      (rebuilt != nullptr && std::ranges::any_of(rebuilt->sources, starts_at_end) ? restarted : lossy)
-          .push_back(described(change));
-    }
     if (change.action == ObjectChange::Action::kDropped && !is_dropped_by_name(change.name, prepared))
       dropped.push_back(described(change));
-  }
-  append_warnings(last.warnings, repeated_rows_warnings(plan, prepared));
-  if (!lossy.empty()) {
-    append_warning(last.warnings,
-                   fmt::format("rebuilding {} from topics that no longer have all of their records: the results will lack the "
-                               "deleted records",
-                               fmt::join(lossy, ", ")));
-  }
-  if (!restarted.empty()) {
-    append_warning(last.warnings,
-                   fmt::format("rebuilding {} from a source with start = 'latest': the results will lack all earlier records",
-                               fmt::join(restarted, ", ")));
   }
   if (!dropped.empty() && !options.unit.empty())
     append_warning(last.warnings,

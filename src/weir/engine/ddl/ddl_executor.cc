@@ -9,28 +9,30 @@
 #include "weir/alert/delivery/messages.h"
 #include "weir/base/sql_state.h"
 #include "weir/base/weir_topics.h"
-#include "weir/client/admin.h"
-#include "weir/engine/catalog/expiring_windows.h"
 #include "weir/engine/catalog/function_privileges.h"
 #include "weir/engine/catalog/rename_plan.h"
 #include "weir/engine/catalog/topic_notes.h"
 #include "weir/engine/connector/connector_sinks.h"
 #include "weir/engine/connector/connector_sources.h"
 #include "weir/engine/ddl/alert_silences.h"
+#include "weir/engine/ddl/change_description.h"
 #include "weir/engine/ddl/change_report.h"
+#include "weir/engine/ddl/edit_inputs.h"
 #include "weir/engine/ddl/forced_drop.h"
 #include "weir/engine/ddl/missing_fields.h"
 #include "weir/engine/ddl/sink_schemas.h"
 #include "weir/engine/ddl/table_changes.h"
 #include "weir/engine/ddl/table_redefinition.h"
 #include "weir/engine/ddl/unit_name.h"
+#include "weir/engine/ddl/version_statements.h"
 #include "weir/engine/definition_version.h"
 #include "weir/engine/job/resume_statements.h"
 #include "weir/engine/status/object_warnings.h"
+#include "weir/engine/status/version_report.h"
 #include "weir/engine/table/table_topic.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/sql/binder/statement/statements.h"
-#include "weir/sql/planning_cancel.h"
+#include "weir/sql/parser/source_text.h"
 #include "weir/sql/session_time_zone.h"
 #include "weir/streams/dead_letter.h"
 #include "weir/streams/sink/key_compatibility.h"
@@ -40,7 +42,6 @@ namespace weir::engine {
 namespace {
 
 constexpr Duration kTopicTimeMax = 30s;  // for creating a topic
-constexpr Duration kOffsetsTimeMax = 10s;
 constexpr Duration kOwnerCheck = 1s;
 constexpr Duration kConflictRetryTimeMax = 30s;
 constexpr std::string_view kRedactedPause =
@@ -119,39 +120,6 @@ std::string old_keys_warning(const sql::Prepared& prepared, const ChangePlan& pl
       name, create->sink.topic);
 }
 
-// Whether retention or DeleteRecords has removed records. True if that cannot be determined.
-Task<bool> has_lost_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
-  const Result<std::vector<client::TopicPtr>> found = co_await cluster->refresh({topic}, patience);
-  if (found && found->empty()) co_return false;
-  client::Admin admin(*cluster);
-  const auto starts = co_await admin.list_offsets(topic, {}, client::kEarliest, patience);
-  co_return !starts ||
-      std::ranges::any_of(*starts, [](const client::PartitionOffset& start) { return start.offset.value() > 0; });
-}
-
-// An existing view may have windows that its topics can no longer provide. A new sink then reads it instead of inlining it.
-Task<void> follow_views_without_history(EngineContext* context, ChangePlan* plan) {
-  Objects& next = plan->next;
-  for (ObjectEntry& entry : next.file.objects) {
-    if (!plan->new_dataflows.contains(entry.name)) continue;
-    std::vector<streams::SourceDefinition> sources;
-    for (const std::string& name : views_with_expiring_windows(*next.catalog.find(entry.name), next.catalog)) {
-      const DataflowDefinition* const view = next.dataflow(name);
-      if (view != nullptr && !plan->new_dataflows.contains(name))
-        sources.insert(sources.end(), view->sources.begin(), view->sources.end());
-    }
-    bool has_history = true;
-    for (const streams::SourceDefinition& source : sources) {
-      const bool has_lost = co_await has_lost_records(&context->cluster, source.topic, context->patience(kOffsetsTimeMax));
-      has_history = has_history && !has_lost && !source.range.starts_at_log_end;
-    }
-    if (has_history) continue;
-    entry.recipe.not_inlined.reset();
-    next.set_outdated(entry);
-    next.plan_dataflows();
-  }
-}
-
 // Redacts an error that occurs only against the full catalog, because it concerns objects that the caller may not see. A
 // duplicate name is still reported: the caller is allowed to create that name.
 Error without_names(const Error& error, const std::vector<sql::Prepared>& statements = {}) {
@@ -165,18 +133,6 @@ Error without_names(const Error& error, const std::vector<sql::Prepared>& statem
 Error redacted_plan_error(const Error& error) {
   return error.sql_state() == SqlState::kObjectNotInPrerequisiteState && error.sql_detail() == nullptr ? error
                                                                                                        : without_names(error);
-}
-
-void set_indexes_of_job(const RunningJob& job, const sql::Catalog& catalog) {
-  for (const DataflowDefinition& dataflow : job.spec().dataflows) {
-    streams::View* const view = dataflow.is_view() ? job.view(dataflow.name) : nullptr;
-    const sql::ObjectPtr object = catalog.find(dataflow.name);
-    // The previous version of a replaced view may have other columns.
-    if (view == nullptr || object == nullptr || object->plan == nullptr || *object->plan->schema != view->schema()) continue;
-    std::vector<std::vector<size_t>> indexes;
-    for (const sql::ObjectPtr& index : catalog.indexes_of(dataflow.name)) indexes.push_back(index->key);
-    view->set_indexes(std::move(indexes));
-  }
 }
 
 }  // namespace
@@ -312,6 +268,10 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
     append_warnings(text.results[i].notices, std::exchange(chosen.notices[made->name], {}));
     append_warnings(text.results[i].warnings, std::exchange(chosen.warnings[made->name], {}));
   }
+  EditRequest edit{.accepts_all = options.accepts};
+  if (find_revert(text.prepared) != nullptr) {
+    WEIR_CO_TRY(edit.reverted, co_await expand_revert(&sql, &text, &rest, &options, caller));
+  }
   const auto is_text_only = [](const sql::Prepared& one) { return std::holds_alternative<sql::TextResult>(one.what); };
   if (rest.removed.empty() && std::ranges::all_of(text.prepared, is_text_only)) co_return std::move(text.results);
   WEIR_CO_CHECK(deployment_->check_changeable());
@@ -320,22 +280,18 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   const Names defined = apply_statements(text.with_implicit, options, owners, rest);
   WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
-  Result<ChangePlan> plan = [&]() -> Result<ChangePlan> {
-    const sql::PlanningCancelScope cancel(options.request->is_cancelled);
-    Result<ChangePlan> planned = plan_change(store_.objects(), std::move(rest.file), defined, context_.env.clock.wall_ms() * 1000,
-                                             context_.member_support().planner_version, rest.stopped);
-    // Objects whose planning was canceled appear invalid, so the plan must be discarded.
-    WEIR_CHECK(sql::PlanningCancelScope::check());
-    return planned;
-  }();
+  if (options.accepts) edit.accepted = defined;
+  if (topic.replaced != nullptr && !topic.keeps_rows) add_truncation(store_.objects(), *topic.replaced, edit);
+  WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
+  Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());
   if (!plan) co_return fail(privileges_.is_restricted(*caller) ? redacted_plan_error(plan.error()) : plan.error());
   WEIR_CO_CHECK(check_new_alerts(*plan, store_.objects()));
   if (!defined.empty()) WEIR_CO_CHECK(store_.check_size(plan->next.file));
   apply_pauses(text.prepared, plan->next.file);
-  if (plan->next.file.objects.empty() && store_.objects().file.objects.empty()) co_return std::move(text.results);
+  if (plan->next.file.objects.empty() && store_.objects().file.is_empty()) co_return std::move(text.results);
 
-  co_await follow_views_without_history(&context_, &*plan);
-  co_await mark_lost_records(&*plan);
+  estimate_affected_rows(*deployment_, plan->changes);
+  if (options.is_strict) WEIR_CO_CHECK(co_await check_strict(plan->changes, &edit.dropped, caller));
   co_await hide_changes(&plan->changes, caller);
   report_change(*plan, text.prepared, options, text.results);
   append_warning(text.results.back().warnings, unit.warning);
@@ -346,6 +302,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
                                                privileges_.is_restricted(*caller), &text.results));
   const DdlChange change{*plan, text.prepared, text.results, options.unit, sql};
   WEIR_CO_CHECK(check_table_changes(change, context_.member_support().planner_version));
+  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, &plan->next, &defined));
   WEIR_CO_CHECK(deployment_->check(change));
   WEIR_CO_CHECK(co_await check_connector_sources(&context_, &store_, change));
   co_await report_missing_fields(&context_, &store_, &*plan, &text.prepared, &text.results);
@@ -355,10 +312,12 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(co_await store_.lock_directory());
   WEIR_CO_CHECK(co_await create_topics(&text));
   WEIR_CO_CHECK(co_await prepare_connector_sources(&context_, &store_, change));
-  WEIR_CO_CHECK(co_await topic.check_copy(&context_));
   default_topics_.record(std::move(chosen.topics), plan->next);
+  WEIR_CO_CHECK(co_await check_file_version(&*deployment_, &plan->next, &defined));  // with the notes about tables
+  co_await record_first_offsets(&context_, &*plan);
+  WEIR_CO_CHECK(co_await topic.check_copy(&context_));
   const Result<void> applied = co_await deployment_->apply(change);
-  update_indexes();
+  indexes_.update(deployment_->jobs());
   WEIR_CO_CHECK(applied);
   co_return std::move(text.results);
 }
@@ -396,26 +355,33 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_renames(std::str
   if (options->dry_run || plan->renames.names.empty()) co_return std::move(text->results);
   WEIR_CO_CHECK(co_await deployment_->reserve_names(&plan->next.file));
   WEIR_CO_CHECK(co_await deployment_->rename(&*plan));
-  update_indexes();
+  indexes_.update(deployment_->jobs());
   co_return std::move(text->results);
 }
 
-Task<void> DdlExecutor::mark_lost_records(ChangePlan* plan) {
-  std::map<std::string, bool> has_lost;  // by topic
-  for (ObjectChange& change : plan->changes) {
-    const DataflowDefinition* const dataflow = plan->next.dataflow(change.name);
-    if (change.action != ObjectChange::Action::kRebuilt || dataflow == nullptr) continue;
-    // An alert or a sink that only forwards records needs no history.
-    if (!dataflow->is_view() && streams::is_append_only(*dataflow->plan())) continue;
-    for (const streams::SourceDefinition& source : dataflow->sources) {
-      if (!has_lost.contains(source.topic))
-        has_lost[source.topic] = co_await has_lost_records(&context_.cluster, source.topic, context_.patience(kOffsetsTimeMax));
-      const streams::JobStatus old = deployment_->status(change.name);
-      const bool was_recreated =
-          old.failed_topic == source.topic && old.failure && old.failure->code() != ErrorCode::kInvalidRecord;
-      change.loses_records = change.loses_records || has_lost[source.topic] || was_recreated || source.range.starts_at_log_end;
-    }
-  }
+Task<Result<VersionIds>> DdlExecutor::expand_revert(const std::string* sql, CheckedText* text, RemainingObjects* rest,
+                                                    const ExecuteOptions* options, const auth::Caller* caller) {
+  if (text->prepared.size() > 1 || !options->unit.empty())
+    co_return fail(SqlState::kFeatureNotSupported, "ALTER ... REVERT must be sent alone, and outside a file");
+  WEIR_CO_TRY(Reversion reversion, plan_reversion(store_.objects(), *find_revert(text->prepared)));
+  // The caller executes the earlier statements, and could read them afterwards.
+  const auto is_own = [&](const ObjectEntry* origin) { return origin->owner == caller->principal.text(); };
+  if (privileges_.is_restricted(*caller) && !std::ranges::all_of(reversion.origins, is_own))
+    co_return fail(ErrorCode::kTopicAuthorizationFailed, "permission denied: the saved statements belong to another user");
+  reversion.sql += *sql;
+  Result<CheckedText> expanded = co_await check_text(&reversion.sql, rest, caller, options->request.get());
+  if (!expanded) co_return fail(sql::without_position(expanded.error()).within("cannot revert; load the previous file instead"));
+  text->with_implicit = std::move(expanded->with_implicit);
+  for (sql::Prepared& one : text->with_implicit) one.is_implicit = &one != &text->with_implicit.back();
+  co_return std::move(reversion.versions);
+}
+
+Task<Result<void>> DdlExecutor::check_strict(std::vector<ObjectChange> changes, const Names* dropped,
+                                             const auth::Caller* caller) {
+  std::erase_if(changes, [&](const ObjectChange& change) { return !is_rejected_if_strict(store_.objects(), change, *dropped); });
+  if (changes.empty()) co_return Result<void>();
+  co_await hide_changes(&changes, caller);
+  co_return fail(strict_error(changes));
 }
 
 Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller) {
@@ -423,30 +389,21 @@ Task<void> DdlExecutor::hide_changes(std::vector<ObjectChange>* changes, const a
   for (const ObjectChange& change : *changes) names.push_back(change.name);
   const Names known = co_await privileges_.allowed(caller, auth::Permission::kDescribe, std::move(names));
   std::erase_if(*changes, [&](const ObjectChange& change) { return !known.contains(change.name); });
-}
-
-void DdlExecutor::update_indexes() {
-  const Objects& objects = store_.objects();
-  JobIds jobs = deployment_->jobs().take_added_jobs();
-  if (std::exchange(indexed_version_, store_.version()) != store_.version()) {
-    std::set<sql::ObjectPtr> indexes;
-    for (const ObjectEntry& entry : objects.file.objects) {
-      if (entry.kind == sql::ObjectKind::kIndex) indexes.insert(objects.catalog.find(entry.name));
-    }
-    std::vector<sql::ObjectPtr> changed;
-    std::ranges::set_symmetric_difference(indexes, indexes_, std::back_inserter(changed));
-    indexes_ = std::move(indexes);
-    for (const sql::ObjectPtr& index : changed) {
-      const ObjectEntry* const view = index->reads.empty() ? nullptr : objects.entry(index->reads.front());
-      if (view != nullptr) jobs.insert({view->job, view->serving_job()});
-    }
-  }
-  for (const uint64_t id : jobs) {
-    if (const RunningJob* const job = deployment_->jobs().find(id)) set_indexes_of_job(*job, objects.catalog);
+  if (!privileges_.is_restricted(*caller)) co_return;
+  const VisibleObjects visible = co_await privileges_.visible_objects(caller);
+  const sql::Catalog& catalog = store_.objects().catalog;
+  for (ObjectChange& change : *changes) {
+    const sql::ObjectPtr object = catalog.find(change.name);
+    if (object == nullptr) continue;
+    if (!visible.can_see_definition(*object)) change.target.clear();
+    if (visible.can_see_dependencies(*object, catalog)) continue;
+    change.loss.clear();
+    change.rows_max = -1;
   }
 }
 
 Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const auth::Caller* caller) {
+  if (!result->described.empty()) co_return co_await with_versions(&*deployment_, &privileges_, result, caller);
   const RunningJob* const job = result->object_name.empty() ? nullptr : deployment_->serving(result->object_name);
   const ObjectReport* const remote = deployment_->remote_report(result->object_name);
   const bool is_running =
@@ -476,7 +433,7 @@ Task<void> DdlExecutor::maintain(runtime::StopToken stopping) {
   co_await selector_.maintain(stopping);
   if (!deployment_->check_changeable()) co_return lock_.release();
   co_await supervisor_.check();
-  update_indexes();
+  indexes_.update(deployment_->jobs());
   co_await table_retention_.check(stopping);
   co_await default_topics_.delete_unused(stopping);
   if (context_.options.authorizer != nullptr && context_.env.executor.now() >= next_owner_check_) {

@@ -11,6 +11,7 @@
 #include "weir/engine/catalog/change_plan.h"
 #include "weir/engine/catalog/default_topics.h"
 #include "weir/engine/catalog/file_edit.h"
+#include "weir/engine/ddl/index_updater.h"
 #include "weir/engine/ddl/statement_resolver.h"
 #include "weir/engine/ddl/topic_switch.h"
 #include "weir/engine/job/deployment.h"
@@ -54,11 +55,12 @@ class DdlExecutor {
                                        const Request* request, const TopicSwitch* topic);
   Task<Result<std::vector<sql::Prepared>>> check_change(const std::string* sql, const RemainingObjects* rest,
                                                         const auth::Caller* caller, const Request* request);
-  Task<void> mark_lost_records(ChangePlan* plan);
-  // Removes the objects that the caller may not describe.
+  // Adds the earlier statements to a text that is a REVERT. Returns the saved versions to restore.
+  Task<Result<VersionIds>> expand_revert(const std::string* sql, CheckedText* text, RemainingObjects* rest,
+                                         const ExecuteOptions* options, const auth::Caller* caller);
+  Task<Result<void>> check_strict(std::vector<ObjectChange> changes, const Names* dropped, const auth::Caller* caller);
+  // Removes the objects and the details that the caller may not describe.
   Task<void> hide_changes(std::vector<ObjectChange>* changes, const auth::Caller* caller);
-  // Tells each running view which indexes it should have.
-  void update_indexes();
   // Returns the text of SHOW or EXPLAIN, preceded by a comment if the object is paused.
   Task<std::string> text_result(const sql::TextResult* result, const auth::Caller* caller);
   // Creates the missing topics of new tables and sinks.
@@ -75,8 +77,7 @@ class DdlExecutor {
   DefaultTopics default_topics_{context_, store_};
   runtime::Semaphore& lock_ = store_.ddl_lock();
   MonoTime next_owner_check_;
-  uint64_t indexed_version_ = 0;      // ObjectStore::version() at the last update_indexes()
-  std::set<sql::ObjectPtr> indexes_;  // at that time
+  IndexUpdater indexes_{store_};
 };
 
 }  // namespace weir::engine

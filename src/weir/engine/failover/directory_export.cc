@@ -117,7 +117,7 @@ class ExportResponse {
     const runtime::HeldPermit held(store->ddl_lock());
     const Objects& objects = store->objects();
     if (const std::optional<Error>& failure = failover_.catalog().failure()) co_return fail(*failure);
-    if (failover_.is_active() && !objects.file.objects.empty())
+    if (failover_.is_active() && !objects.file.is_empty())
       co_return fail(ErrorCode::kUnavailable, "the objects have moved to the shared catalog; try again");
     CatalogState catalog{.revision = 1, .objects = objects.file};
     WEIR_CO_CHECK(pin_local_objects(objects, failover_.member(), catalog));

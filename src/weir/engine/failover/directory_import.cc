@@ -44,7 +44,7 @@ Task<Result<void>> DirectoryImport::open() {
   }
   if (!is_due()) co_return exists ? co_await start_local() : Result<void>();
   // So that the first request does not see an empty catalog.
-  if (store_.objects().file.objects.empty()) (void)co_await failover_.catalog().sync(context_.patience(kImportReadTimeMax));
+  if (store_.objects().file.is_empty()) (void)co_await failover_.catalog().sync(context_.patience(kImportReadTimeMax));
   co_await local_.stop();
   co_await attempt(context_.stop.token());
   co_return Result<void>();
@@ -98,7 +98,7 @@ Task<void> DirectoryImport::before_change() {
 Task<void> DirectoryImport::attempt(runtime::StopToken stop) {
   bool is_absent = false;
   Result<void> merged;
-  if (!store_.objects().file.objects.empty()) merged = co_await merge(&is_absent, stop);
+  if (!store_.objects().file.is_empty()) merged = co_await merge(&is_absent, stop);
   if (merged) {
     co_await local_.stop();
     store_.set_import_problem("");

@@ -44,7 +44,7 @@ Failover::Failover(EngineContext& context, ObjectStore& store, Privileges& privi
 Task<void> Failover::activate() {
   is_active_ = true;
   // Otherwise ObjectStore::open() has stored the pauses already.
-  if (store_.objects().file.objects.empty()) crashed_ = context_.options.crashed;
+  if (store_.objects().file.is_empty()) crashed_ = context_.options.crashed;
   set_objects({}, 0);
   co_await install();
   scheduler_.start();

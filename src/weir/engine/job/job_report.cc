@@ -166,6 +166,7 @@ ObjectReport report_of(const RunningJob& job, std::string_view name) {
                       .has_caught_up = job.has_caught_up(name),
                       .connector = job.connector_sink_status(name)};
   if (job.is_open()) report.statistics = job.statistics(name);
+  if (job.is_open()) report.edit_offsets = job.job().dataflow_status(name).edit_offsets;
   if (const streams::View* const view = job.view(name)) {
     report.rows = view->rows();
     report.changed_epoch = view->changed_epoch();

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/engine/catalog/saved_versions.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/step_limit.h"
 
@@ -97,7 +98,26 @@ std::optional<Objects> JobSupervisor::next_objects() {
                       streams::memory_text(entry.pause->bytes));
     }
   }
-  if (next && next->file.objects == store_.objects().file.objects) return std::nullopt;
+  const Objects& objects = store_.objects();
+  const auto waits_here = [&](const ObjectEntry& entry) {
+    return is_waiting_for_budget(entry) && jobs_.jobs().contains(entry.job);
+  };
+  for (size_t i = 0; i < objects.file.saved.size(); ++i) {
+    const ObjectEntry& saved = objects.file.saved[i];
+    // Current objects get free memory first. One that needs more than the whole budget does not wait for it.
+    const auto goes_first = [&](const ObjectEntry& entry) {
+      return waits_here(entry) && entry.pause->bytes < context_.options.budget_bytes;
+    };
+    if (jobs_.jobs().contains(saved.job) && can_resume(saved) && std::ranges::none_of(objects.file.objects, goes_first))
+      changed().file.saved[i].pause.reset();
+  }
+  const int64_t now_us = context_.env.clock.wall_ms() * 1000;
+  const auto is_due = [&](const ObjectEntry& saved) {
+    return now_us - saved.frozen->since_us >= kSavedVersionUs && jobs_.jobs().contains(saved.job);
+  };
+  if (std::ranges::any_of(objects.file.saved, is_due) && retained_versions(objects, now_us).size() < objects.file.saved.size())
+    expire_saved_versions(changed(), now_us);
+  if (next && next->file.objects == objects.file.objects && next->file.saved == objects.file.saved) return std::nullopt;
   // A job that is reopened may fail again before the next check.
   if (next) handled_failures_.clear();
   return next;
@@ -116,8 +136,10 @@ void JobSupervisor::isolate_failure(uint64_t id, const RunningJob& job, Objects&
 }
 
 void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next) {
+  if (over.is_budget_limit) pause_saved_versions(next);
   for (const DataflowDefinition& dataflow : job.spec().dataflows) {
-    ObjectEntry* const entry = next.entry(dataflow.name);
+    ObjectEntry* entry = next.version_in_job(dataflow.name, id);
+    if (entry == nullptr) entry = next.entry(dataflow.name);
     if (entry == nullptr || entry->has_dropped_input() || !uses_memory_of(dataflow, job.spec(), over.dataflow)) continue;
     if (entry->job != id) {  // a previous version: its replacement serves from now on
       entry->previous.reset();
@@ -127,6 +149,18 @@ void JobSupervisor::pause_for_memory(uint64_t id, const RunningJob& job, const s
     entry->pause = Pause{Pause::Cause::kMemory, fmt::format("{}{}", subject, over.reason), over.bytes};
     context_.env.log.error("{} \"{}\" has stopped: {}", name_of(entry->kind), entry->name, entry->pause->reason);
     resumptions_[entry->name].extend(context_.env.executor.now());
+  }
+}
+
+void JobSupervisor::pause_saved_versions(Objects& next) {
+  const std::set<const ObjectEntry*> needed = needed_versions(next, waiting_outputs(next));
+  for (ObjectEntry& saved : next.file.saved) {
+    const RunningJob* const job = jobs_.find(saved.job);
+    if (job == nullptr || saved.pause || needed.contains(&saved)) continue;
+    saved.pause = Pause{Pause::Cause::kMemory, "other objects needed its share of weir.sql.memory.budget",
+                        job->status(saved.name).state_bytes};
+    context_.env.log.warning("a saved version of \"{}\" is paused: {}", saved.name, saved.pause->reason);
+    resumptions_[saved.name].extend(context_.env.executor.now());
   }
 }
 
@@ -146,7 +180,9 @@ bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
   // Require a margin, or the object would stop again at once.
   const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
-  const uint64_t held = deployment_->status(entry.name).state_bytes;  // already counted in the budget
+  const streams::JobStatus status =
+      entry.is_saved() ? jobs_.find(entry.job)->status(entry.name) : deployment_->status(entry.name);
+  const uint64_t held = status.state_bytes;  // already counted in the budget
   return wanted - std::min(wanted, held) <= context_.budget.available();
 }
 

@@ -1,5 +1,5 @@
 // Supervises running jobs: isolates the dataflows that made a job fail, resumes dataflows that a memory limit stopped,
-// reopens jobs that a full disk kept from opening, and retires the previous versions of replaced views.
+// reopens jobs that a full disk kept from opening, and retires the previous and saved versions of replaced views.
 //
 // Owner: DdlExecutor, which calls it periodically under the DDL lock.
 #pragma once
@@ -34,6 +34,8 @@ class JobSupervisor {
   std::optional<uint64_t> job_to_reopen();
   void isolate_failure(uint64_t id, const RunningJob& job, Objects& next);
   void pause_for_memory(uint64_t id, const RunningJob& job, const streams::OverLimit& over, Objects& next);
+  // Pauses the saved versions of this process that no sink or alert reads.
+  void pause_saved_versions(Objects& next);
   // Whether a memory limit stopped the object and the per-object limit now allows it to run.
   bool is_waiting_for_budget(const ObjectEntry& entry) const;
   bool can_resume(const ObjectEntry& entry) const;

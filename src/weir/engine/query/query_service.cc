@@ -12,6 +12,7 @@
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query/view_pins.h"
 #include "weir/engine/query/view_refresh.h"
+#include "weir/engine/status/version_report.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/sql/binder/statement/direct_topics.h"
 #include "weir/sql/parser/syntax.h"
@@ -215,7 +216,8 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
                                                         QueryControl* control) {
   if (const auto* const text = std::get_if<sql::TextResult>(&prepared->what)) {
     Warnings warnings = co_await warnings_.all_for(text, &queries->caller);
-    co_return StatementResult{.tag = prepared->tag, .text = text->text, .warnings = std::move(warnings)};
+    std::string shown = co_await with_versions(&*deployment_, &privileges_, text, &queries->caller);
+    co_return StatementResult{.tag = prepared->tag, .text = std::move(shown), .warnings = std::move(warnings)};
   }
   if (std::holds_alternative<sql::RefreshView>(prepared->what)) {
     WEIR_CO_CHECK(co_await refresh_views(&context_, deployment_, prepared->reads, control));

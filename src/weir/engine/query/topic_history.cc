@@ -145,4 +145,20 @@ Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::
   co_return Result<void>();
 }
 
+Task<Result<bool>> has_compacted_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  client::Admin admin(*cluster);
+  WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic, {}, client::kEarliest, patience));
+  WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
+  for (size_t i = 0; i < std::min(starts.size(), ends.size()); ++i) {
+    for (PartitionHistory history{.next = starts[i].offset}; history.next < ends[i].offset;) {
+      if (cluster->environment().executor.now() >= patience.deadline.when) co_return fail(ErrorCode::kDeadlineExceeded);
+      const Offset from = history.next;
+      WEIR_CO_TRY(const SharedBytes bytes, co_await fetch_batches(cluster, topic, starts[i].partition, from, patience.stop));
+      WEIR_CO_CHECK(add_to_history(bytes.view(), 0, history));
+      if (history.has_gap || history.next == from) co_return true;
+    }
+  }
+  co_return false;
+}
+
 }  // namespace weir::engine

@@ -20,5 +20,7 @@ runtime::Task<Result<void>> check_log_starts(client::Cluster* cluster, const str
 // The deadline of `patience` applies only until the reading starts.
 runtime::Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::SourceDefinition* source,
                                                 columnar::TimestampUs as_of_us, client::Patience patience);
+// Whether compaction has removed any record. It reads the topic up to the first one, or until the deadline of `patience`.
+runtime::Task<Result<bool>> has_compacted_records(client::Cluster* cluster, std::string topic, client::Patience patience);
 
 }  // namespace weir::engine

@@ -6,6 +6,7 @@
 
 #include "weir/engine/catalog/privileges.h"
 #include "weir/engine/status/stopped_inputs.h"
+#include "weir/engine/status/version_report.h"
 #include "weir/engine/system/cluster_samples.h"
 #include "weir/engine/system/object_samples.h"
 #include "weir/engine/view_warnings.h"
@@ -78,15 +79,21 @@ std::vector<JobSummary> summarize_jobs(const DeploymentStatus& deployment, std::
                                        FunctionRef<void(uint64_t, JobSummary&)> add_placement) {
   for (const ObjectEntry& entry : deployment.objects().file.objects) {
     if (entry.job != 0) by_number[entry.job].objects.push_back(entry.name);
-    if (entry.previous) by_number[entry.previous->job].objects.push_back(entry.name);
+    if (entry.previous && deployment.objects().version_in_job(entry.name, entry.previous->job) == nullptr)
+      by_number[entry.previous->job].objects.push_back(entry.name);
   }
+  const std::vector<ObjectEntry>& saved = deployment.objects().file.saved;
+  for (const ObjectEntry& version : saved) by_number[version.job].objects.push_back(version.name);
   std::vector<JobSummary> all;
   for (auto& [id, summary] : by_number) {
     summary.job = job_workload(id);
     set_health(deployment.job_health(id), deployment.member(), summary);
     add_placement(id, summary);
     if (summary.objects.empty() && summary.state != "unassigned") summary.state = "dropping";
+    const std::string problem = summary.reason;
     set_job_progress(deployment, id, summary);
+    if (const auto version = std::ranges::find(saved, id, &ObjectEntry::job); version != saved.end())
+      summary.reason = saved_version_text(deployment.objects(), *version) + (problem.empty() ? "" : "; " + problem);
     all.push_back(std::move(summary));
   }
   constexpr std::string_view kByConnectorState[] = {"starting", "catching up", "running", "stopped", "paused", "stopped"};

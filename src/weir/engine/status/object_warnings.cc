@@ -9,6 +9,7 @@
 #include "weir/engine/catalog/expiring_windows.h"
 #include "weir/engine/connector/sink_loop.h"
 #include "weir/engine/status/stopped_inputs.h"
+#include "weir/engine/status/version_report.h"
 #include "weir/engine/system/system_views.h"
 #include "weir/sql/optimizer/dataflow_times.h"
 #include "weir/streams/source/topic_readers.h"
@@ -184,6 +185,7 @@ WarningSubject ObjectWarnings::subject(std::string_view name) const {
   add_stopped_inputs(*deployment_, subject);
   add_topic_condition_warnings(store_.objects(), deployment_->jobs().readers(), subject);
   add_rebuild_warning(*deployment_, *entry, subject);
+  add_waiting_warning(store_.objects(), *entry, subject);
   const Duration producer_delay = deployment_->jobs().readers().records_delayed_until() - context_.env.executor.now();
   add_watermark_warnings(store_.objects(), producer_delay, subject);
   if (planned != nullptr) add_expiry_warning(store_.objects(), *planned, subject);

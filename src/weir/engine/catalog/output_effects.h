@@ -1,0 +1,18 @@
+// What a sink or an alert does outside Weir when its input is computed again. Pure.
+#pragma once
+
+#include <string>
+
+#include "weir/engine/catalog/definitions.h"
+#include "weir/engine/object_change.h"
+
+namespace weir::engine {
+
+// Always true for two alerts.
+bool has_same_target(const DataflowDefinition& old, const DataflowDefinition& next);
+// Null `rebuilt`: it keeps its state, and receives the difference of a view.
+ObjectChange::Effect effect_of(const DataflowDefinition& old, const DataflowDefinition* rebuilt);
+// 'topic "a"' or 'table "b"'. Empty for an alert. Never contains a URL, which may be secret.
+std::string target_name_of(const DataflowDefinition& output);
+
+}  // namespace weir::engine

@@ -1,0 +1,191 @@
+#include "weir/engine/ddl/edit_inputs.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "weir/base/sql_state.h"
+#include "weir/client/admin.h"
+#include "weir/engine/catalog/expiring_windows.h"
+#include "weir/engine/catalog/history_loss.h"
+#include "weir/engine/query/topic_history.h"
+#include "weir/engine/request.h"
+#include "weir/sql/planning_cancel.h"
+
+namespace weir::engine {
+namespace {
+
+constexpr Duration kOffsetsTimeMax = 10s;
+constexpr Duration kFirstOffsetsTimeMax = 2s;  // for all topics: a view can be created while they are unavailable
+constexpr Duration kCompactionSearchTimeMax = 10s;
+
+Task<Result<TopicFacts>> read_topic_offsets(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  WEIR_CO_TRY(const std::vector<client::TopicPtr> found, co_await cluster->refresh({topic}, patience));
+  if (found.empty()) co_return TopicFacts{TopicFacts::State::kAbsent};
+  client::Admin admin(*cluster);
+  WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic, {}, client::kEarliest, patience));
+  WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
+  TopicFacts facts{TopicFacts::State::kPresent, found.front()->id};
+  // Both lists are sorted by partition, and partitions are never removed.
+  for (size_t i = 0; i < std::min(starts.size(), ends.size()); ++i)
+    facts.partitions.push_back({starts[i].offset.value(), ends[i].offset.value()});
+  co_return facts;
+}
+
+Task<TopicFacts> read_topic_facts(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  Result<TopicFacts> facts = co_await read_topic_offsets(cluster, topic, patience);
+  if (!facts || facts->partitions.empty()) co_return facts.value_or(TopicFacts());
+  client::Admin admin(*cluster);
+  for (const bool is_newest : {false, true}) {
+    const auto found = co_await admin.list_offsets(topic, {}, is_newest ? client::kMaxTimestamp : 0, patience);
+    for (size_t i = 0; found && i < std::min(found->size(), facts->partitions.size()); ++i) {
+      if ((*found)[i].timestamp == kNoTimestamp) continue;
+      (is_newest ? facts->partitions[i].newest_ms : facts->partitions[i].first_ms) = (*found)[i].timestamp;
+    }
+  }
+  co_return std::move(*facts);
+}
+
+Task<bool> may_be_compacted(client::Cluster* cluster, std::string topic, client::Patience patience) {
+  client::Admin admin(*cluster);
+  const auto configs = co_await admin.describe_configs({client::ResourceType::kTopic, topic}, patience);
+  const auto compacts = [](const client::ConfigEntry& entry) {
+    return entry.name == "cleanup.policy" && entry.value.value_or("").contains("compact");
+  };
+  if (configs && std::ranges::none_of(*configs, compacts)) co_return false;
+  const Result<bool> found = co_await has_compacted_records(cluster, std::move(topic), patience);
+  co_return found.value_or(true);
+}
+
+DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::string& name) {
+  const std::optional<ObjectReport> report = deployment.report(name);
+  if (!report) return {};
+  const streams::JobStatus& status = report->status;
+  DataflowFacts facts{
+      .is_unreadable = !report->is_open && status.failure.has_value(),
+      .has_gap = !status.failed_topic.empty() && status.failure && status.failure->code() != ErrorCode::kInvalidRecord,
+      .has_read = !status.frontier.positions.empty(),
+      .watermark = status.frontier.watermark};
+  for (const streams::RowIssue& issue : status.issues) {
+    if (!issue.view.empty()) continue;
+    facts.has_gap = facts.has_gap || issue.kind == streams::RowIssue::Kind::kInputGap;
+    facts.has_omissions = facts.has_omissions || issue.kind != streams::RowIssue::Kind::kSkipped;
+  }
+  return facts;
+}
+
+// An existing view may have windows that its topics can no longer provide. A new sink then reads it instead of inlining it.
+Task<void> follow_views_without_history(EngineContext* context, ChangePlan* plan) {
+  Objects& next = plan->next;
+  for (ObjectEntry& entry : next.file.objects) {
+    if (!plan->new_dataflows.contains(entry.name)) continue;
+    std::vector<streams::SourceDefinition> sources;
+    for (const std::string& name : views_with_expiring_windows(*next.catalog.find(entry.name), next.catalog)) {
+      const DataflowDefinition* const view = next.dataflow(name);
+      if (view != nullptr && !plan->new_dataflows.contains(name))
+        sources.insert(sources.end(), view->sources.begin(), view->sources.end());
+    }
+    bool has_history = true;
+    for (const streams::SourceDefinition& source : sources) {
+      const Result<TopicFacts> topic =
+          co_await read_topic_offsets(&context->cluster, source.topic, context->patience(kOffsetsTimeMax));
+      const bool has_lost = !topic || std::ranges::any_of(topic->partitions, [](const auto& one) { return one.start > 0; });
+      has_history = has_history && !has_lost && !source.range.starts_at_log_end;
+    }
+    if (has_history) continue;
+    entry.recipe.not_inlined.reset();
+    next.set_outdated(entry);
+    next.plan_dataflows();
+  }
+}
+
+Result<ChangePlan> plan_cancelable(const EngineContext& context, const RemainingObjects& rest, const Names& defined,
+                                   const EditRequest& edit, const Request& request) {
+  const sql::PlanningCancelScope cancel(request.is_cancelled);
+  Result<ChangePlan> plan = plan_change(*rest.before, rest.file, defined, context.env.clock.wall_ms() * 1000,
+                                        context.member_support().planner_version, rest.stopped, edit);
+  // Objects whose planning was canceled appear invalid, so the plan must be discarded.
+  WEIR_CHECK(sql::PlanningCancelScope::check());
+  return plan;
+}
+
+void add_topic_offsets(const std::string& topic, const TopicFacts& facts, bool is_at_end, std::vector<TopicOffsets>& all) {
+  TopicOffsets added{topic, facts.id};
+  for (const TopicFacts::Partition& partition : facts.partitions)
+    added.offsets.push_back(is_at_end ? partition.end : partition.start);
+  while (!added.offsets.empty() && added.offsets.back() == 0) added.offsets.pop_back();
+  const auto known = std::ranges::find(all, topic, &TopicOffsets::topic);
+  if (known == all.end())
+    all.push_back(std::move(added));
+  else if (!is_at_end)
+    *known = std::move(added);
+}
+
+}  // namespace
+
+Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deployment, const RemainingObjects* rest,
+                                   const Names* defined, EditRequest edit, const Request* request) {
+  InputFacts facts{[deployment](const std::string& name) { return facts_of_dataflow(*deployment, name); }};
+  edit.facts = &facts;
+  edit.has_versions = true;
+  for (;;) {  // each round adds a fact about one of the topics, or finds an earlier release
+    Result<ChangePlan> plan = plan_cancelable(*context, *rest, *defined, edit, *request);
+    const std::set<std::string> topics = std::exchange(facts.wanted_topics, {});
+    const std::set<std::string> compacted = std::exchange(facts.wanted_compacted, {});
+    const client::Patience patience = context->patience(kOffsetsTimeMax);
+    for (const std::string& topic : topics) facts.topics[topic] = co_await read_topic_facts(&context->cluster, topic, patience);
+    for (const std::string& topic : compacted)
+      facts.compacted[topic] = co_await may_be_compacted(&context->cluster, topic, context->patience(kCompactionSearchTimeMax));
+    if (!topics.empty() || !compacted.empty()) continue;
+    if (!plan) co_return plan;
+    if (edit.has_versions && needs_version_4(plan->next.file) && !needs_version_4(rest->before->file)) {
+      WEIR_CO_TRY(edit.has_versions, co_await deployment->supports_versions());
+      if (!edit.has_versions) continue;
+    }
+    if (!edit.has_versions && !edit.accepts_all && !edit.truncates &&
+        std::ranges::any_of(plan->changes, &ObjectChange::loses_records)) {
+      co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                     "the edit would lose history, which cannot be saved while a node of the cluster has yet to be upgraded; "
+                     "complete the upgrade, or accept the loss with weir sql load --yes");
+    }
+    co_await follow_views_without_history(context, &*plan);
+    co_return plan;
+  }
+}
+
+Task<Result<void>> check_file_version(Deployment* deployment, const Objects* next, const Names* defined) {
+  const auto states_on_change = [&](const std::string& name) {
+    const sql::ObjectPtr object = next->catalog.find(name);
+    return object != nullptr && object->on_change != sql::OnChange::kUnstated;
+  };
+  if (needs_version_4(deployment->objects().file) ||
+      (!needs_version_4(next->file) && std::ranges::none_of(*defined, states_on_change)))
+    co_return Result<void>();
+  WEIR_CO_TRY(const bool is_supported, co_await deployment->supports_versions());
+  if (is_supported) co_return Result<void>();
+  co_return fail(SqlState::kObjectNotInPrerequisiteState,
+                 "cannot store this change while a node of the cluster has yet to be upgraded");
+}
+
+Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan) {
+  const client::Patience patience = context->patience(kFirstOffsetsTimeMax);
+  std::map<std::string, TopicFacts> topics;
+  for (const std::string& name : plan->new_dataflows) {
+    const DataflowDefinition* const dataflow = plan->next.dataflow(name);
+    if (dataflow == nullptr) continue;
+    StateHistory& history = plan->next.entry(name)->history;
+    for (const bool is_lookup : {false, true}) {
+      const auto sources = is_lookup ? lookup_sources(plan->next, *dataflow, LookupSide::kTable) : dataflow->sources;
+      for (const streams::SourceDefinition& source : sources) {
+        if (!topics.contains(source.topic)) {
+          const Result<TopicFacts> read = co_await read_topic_offsets(&context->cluster, source.topic, patience);
+          topics[source.topic] = read.value_or(TopicFacts());
+        }
+        add_topic_offsets(source.topic, topics[source.topic], is_lookup || source.range.starts_at_log_end,
+                          is_lookup ? history.lookup_ends : history.first);
+      }
+    }
+  }
+}
+
+}  // namespace weir::engine

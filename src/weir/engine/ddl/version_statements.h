@@ -1,0 +1,29 @@
+// Translates ALTER ... ACCEPT, REVERT, REBUILD and DISCARD, and the drops of a text, for plan_change(). Pure.
+//
+// Errors: 55000 if there is nothing to revert to, or if a version to discard is in use.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "weir/engine/catalog/change_plan.h"
+
+namespace weir::engine {
+
+struct Reversion {
+  std::string sql;                          // the earlier statements, each as CREATE OR REPLACE and with its semicolon
+  VersionIds versions;                      // the saved versions that they restore
+  std::vector<const ObjectEntry*> origins;  // the frozen versions that they were taken from
+};
+
+// Null unless one of the statements is a REVERT.
+const sql::ChangeVersion* find_revert(const std::vector<sql::Prepared>& prepared);
+// Undoes the edit that saved the newest version of the object, as far as it concerns that version, its inputs and its readers.
+Result<Reversion> plan_reversion(const Objects& objects, const sql::ChangeVersion& revert);
+
+// `file` has the statements after the text.
+Result<void> add_version_statements(const Objects& before, const std::vector<sql::Prepared>& prepared, ObjectsFile& file,
+                                    EditRequest& request);
+void add_truncation(const Objects& before, const sql::Object& table, EditRequest& request);
+
+}  // namespace weir::engine
