@@ -184,7 +184,7 @@ Result<EditPlanner::Reuse> EditPlanner::find_continuation(const ObjectEntry& old
   if (!request_.has_versions) return cannot_continue("a node of the cluster has yet to be upgraded");
   const DataflowDefinition* const running = before_.dataflow(old);
   if (running == nullptr || (!is_view_entry(old) && !is_output_entry(old)) || old.has_dropped_input() ||
-      request_.dropped.contains(old.name) || request_.facts->dataflow(old.name).is_unreadable)
+      request_.dropped.contains(old.name))
     return cannot_continue("its state is not available");
   Names inputs = inlined_by(old);
   for (const streams::ViewLayout& view : running->views) inputs.insert(view.name);

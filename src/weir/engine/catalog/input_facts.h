@@ -29,8 +29,7 @@ struct TopicFacts {
 };
 
 struct DataflowFacts {
-  bool is_unreadable = false;  // its state cannot be opened
-  bool has_omissions = false;  // it has omitted rows that a rebuild might include
+  bool has_omissions = false;  // its state cannot be opened, or lacks rows that a rebuild might include
   bool has_gap = false;        // one of its topics has lost records, or was replaced
   bool has_read = true;        // it has a position in a topic
   streams::TimestampUs watermark = streams::kNoTime;

@@ -62,7 +62,7 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
   if (!report) return {};
   const streams::JobStatus& status = report->status;
   DataflowFacts facts{
-      .is_unreadable = !report->is_open && status.failure.has_value(),
+      .has_omissions = !report->is_open && status.failure.has_value(),
       .has_gap = !status.failed_topic.empty() && status.failure && status.failure->code() != ErrorCode::kInvalidRecord,
       .has_read = !status.frontier.positions.empty(),
       .watermark = status.frontier.watermark};

@@ -67,7 +67,7 @@ Task<Result<chain::LogTopic>> write_first_state(EngineContext* context, JobManag
   const JobSpec before = spec_before_edit(first.spec, edit);
   streams::StateTransfer transfer{.origin = std::move(first.retained), .old_sources = before.sources};
   for (const auto& [name, continuation] : edit.continuations) {
-    transfer.conversions[name] = {continuation.old_name, continuation.takeover};
+    transfer.conversions[name] = {continuation.old_name, continuation.takeover, continuation.kind != Continuation::Kind::kExact};
     if (has_element_named(first.spec.dataflows, name))
       transfer.conversions[name].old = make_dataflow(edit.old.at(name), before.sources, context->options, first.storage.dir);
   }

@@ -10,6 +10,8 @@ namespace {
 
 constexpr size_t kStoredReasonBytesMax = 400;
 constexpr std::string_view kResumedRequestKey = "resumed";
+constexpr std::string_view kEditOffsetsKey = "edited";
+constexpr size_t kEditPositionBytes = sizeof(int32_t) + sizeof(int64_t);
 
 // The rows of the table are described in docs/formats/epoch-log.md.
 std::string_view issue_key(RowIssue::Kind kind) {
@@ -99,6 +101,28 @@ void DataflowIssues::set_resumed(int64_t request_id) { table_.put(kResumedReques
 bool DataflowIssues::has_resumed(int64_t request_id) const {
   const std::string row = std::to_string(request_id);
   return table_.find(kResumedRequestKey) == std::string_view(row);
+}
+
+void DataflowIssues::set_edit_offsets(const std::vector<EditOffset>& offsets) {
+  std::string row;
+  for (const EditOffset& edit : offsets) {
+    row.append(edit.topic).append(1 + kEditPositionBytes, '\0');
+    auto* const position = reinterpret_cast<std::byte*>(row.data() + row.size() - kEditPositionBytes);
+    store_be(position, edit.partition);
+    store_be(position + sizeof edit.partition, edit.offset);
+  }
+  table_.put(kEditOffsetsKey, row);
+}
+
+std::vector<EditOffset> DataflowIssues::edit_offsets() const {
+  std::vector<EditOffset> offsets;
+  for (std::string_view row = table_.find(kEditOffsetsKey).value_or("");;) {
+    const std::string_view topic = row.substr(0, row.find('\0'));
+    if (row.size() <= topic.size() + kEditPositionBytes) return offsets;
+    const auto* const position = reinterpret_cast<const std::byte*>(row.data() + topic.size() + 1);
+    offsets.push_back({std::string(topic), load_be<int32_t>(position), load_be<int64_t>(position + sizeof(int32_t))});
+    row.remove_prefix(topic.size() + 1 + kEditPositionBytes);
+  }
 }
 
 std::vector<RowIssue> DataflowIssues::all() const {

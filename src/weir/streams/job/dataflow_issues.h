@@ -43,6 +43,10 @@ class DataflowIssues {
   // Whether the ResumeRequest with this ID was applied.
   bool has_resumed(int64_t request_id) const;
 
+  // Where the last edit that applied only from then on took effect.
+  void set_edit_offsets(const std::vector<EditOffset>& offsets);
+  std::vector<EditOffset> edit_offsets() const;
+
   // The issues with a nonzero count.
   std::vector<RowIssue> all() const;
 

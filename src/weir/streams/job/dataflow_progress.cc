@@ -163,6 +163,7 @@ DataflowStatus DataflowProgress::status(size_t dataflow, DataflowStatus source_s
   DataflowStatus status = std::move(source_status);
   status.watermark = member.published;
   status.issues = member.issues.all();
+  status.edit_offsets = member.issues.edit_offsets();
   add_source_times(member, status.sources);
   for (const size_t number : member.upstream_dataflows) {
     const Member& below = members_[number];

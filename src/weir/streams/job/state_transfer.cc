@@ -89,6 +89,17 @@ Result<void> make_state_converter(const StateTransfer& transfer, Dataflow& next,
   return catch_spill_failure([&] { converter.emplace(*conversion.takeover, *conversion.old, next); });
 }
 
+std::vector<EditOffset> offsets_of_edit(const EpochHeader& head, const std::vector<SourceDefinition>& sources,
+                                        const Dataflow& edited) {
+  std::vector<EditOffset> offsets;
+  for (const StoredPosition& stored : head.positions) {
+    const SourceDefinition& source = sources[stored.position.source];
+    if (stored.position.next != kNoOffset && std::ranges::count(edited.inputs(), source.name) > 0)
+      offsets.push_back({source.topic, stored.position.partition.value(), stored.position.next.value()});
+  }
+  return offsets;
+}
+
 }  // namespace
 
 Task<Result<void>> Job::State::convert_tables(const StateTransfer* transfer, size_t dataflow, runtime::StopToken stop) {
@@ -141,6 +152,11 @@ Task<Result<chain::LogTopic>> Job::write_first_state(const StateTransfer* transf
   for (size_t dataflow = 0; dataflow < job.dataflows.size(); ++dataflow) {
     WEIR_CO_TRY(const std::vector<Table*> own, co_await job.transfer_tables(transfer, dataflow, patience.stop));
     stored.insert(stored.end(), own.begin(), own.end());
+  }
+  for (const auto& [name, conversion] : transfer->conversions) {
+    if (!conversion.is_from_now_on || conversion.old == nullptr) continue;
+    const size_t edited = *job.find_dataflow(name);
+    job.dataflows.progress().issues(edited).set_edit_offsets(offsets_of_edit(head, job.sources, job.dataflows[edited]));
   }
   if (job.topic_log != nullptr)
     co_return co_await job.initialize_topic(job.options.state_topic, std::move(stored), std::move(head), patience);

@@ -21,6 +21,7 @@ struct StateTransfer {
   struct Conversion {
     std::string old_name;
     std::shared_ptr<const Takeover> takeover;
+    bool is_from_now_on = false;
     std::unique_ptr<Dataflow> old = {};  // the old version, with empty tables; null for the copy of a view
   };
 
