@@ -1,4 +1,4 @@
-"""The sessions in docs/late-records.md and docs/consistency.md, executed on a real node."""
+"""The sessions in docs/late-records.md, docs/consistency.md and docs/changing-pipelines.md, executed on a real node."""
 
 import re
 import shlex
@@ -27,6 +27,10 @@ class ManualSessionsTest(NodeTest):
     def test_consistency(self):
         """The same for the sections that need no PostgreSQL server."""
         self.run_session((DOCS / "consistency.md").read_text().partition("\n## Database transactions\n")[0])
+
+    def test_changing_pipelines(self):
+        """The same for the edits of a view whose records were deleted."""
+        self.run_session((DOCS / "changing-pipelines.md").read_text())
 
     def run_session(self, page):
         self.node = self.start_node()

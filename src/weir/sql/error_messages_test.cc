@@ -297,7 +297,8 @@ constexpr Mistake kMistakes[] = {
     {"ALTER JOB »1.5 MOVE TO 2", "invalid job number", "SHOW JOBS lists the jobs"},
     {"ALTER JOB 1 MOVE TO »''", "the node name is empty", ""},
     {"»ALTER VIEW big SET SCHEMA other",
-     "ALTER supports only the columns and keys of tables, RENAME TO, OWNER TO, PAUSE, RESUME, REFRESH and SNAPSHOT",
+     "ALTER supports only the columns and keys of tables, RENAME TO, OWNER TO, PAUSE, RESUME, ACCEPT, REVERT, REBUILD, DISCARD, "
+     "REFRESH and SNAPSHOT",
      "use CREATE OR REPLACE ..."},
     {"DELETE FROM »events", "cannot change source \"events\"",
      "create a table on the same topic: CREATE TABLE name (column type, ...) WITH (topic = '...')"},
