@@ -9,11 +9,15 @@
 
 #include <fmt/format.h>
 
+#include "random_edits.h"
 #include "random_lags.h"
 #include "random_records.h"
+#include "replay_edits.h"
 #include "replay_views.h"
+#include "weir/alert/alert_dataflow.h"
 #include "weir/columnar/time/time_text.h"
 #include "weir/streams/row_record.h"
+#include "weir/streams/sink/topic_sink.h"
 
 namespace weir::replay {
 namespace {
@@ -21,6 +25,7 @@ namespace {
 using Lines = std::vector<std::string>;
 
 constexpr size_t kShownDifferencesMax = 12;
+constexpr size_t kCountedFiringsMax = 1000;
 
 Lines lines_of(const RowWeights& rows, bool shows_weights = false) {
   Lines lines;
@@ -45,12 +50,6 @@ void expect_same_rows(Lines expected, Lines actual, std::string_view subject) {
   };
   throw Failure{fmt::format("{} has {} rows, expected {}\n  missing:\n    {}\n  unexpected:\n    {}", subject, actual.size(),
                             expected.size(), only_in(expected, actual), only_in(actual, expected))};
-}
-
-template <typename T>
-T value_or_throw(Result<T> result) {
-  if (!result) throw Failure{std::string(result.error().message())};
-  return std::move(*result);
 }
 
 class Script {
@@ -184,12 +183,11 @@ class Script {
     WEIR_TRY(const std::vector<sql::Prepared> statements, sql::prepare(text, catalog_, nullptr, now_));
     Lines output;
     for (const sql::Prepared& statement : statements) {
-      if (const auto* source = std::get_if<sql::CreateSource>(&statement.what)) views_.add_source(source->source);
-      if (const auto* view = std::get_if<sql::CreateMaterializedView>(&statement.what)) views_.add_view(view->view);
+      pipeline_.add(statement);
       if (const auto* insert = std::get_if<sql::InsertRows>(&statement.what)) write_rows(*insert);
       if (const auto* drop = std::get_if<sql::DropObjects>(&statement.what)) {
         for (const std::string& name : drop->names) {
-          views_.remove(name);
+          pipeline_.remove(name);
           comparisons_.erase(name);
         }
       }
@@ -265,11 +263,37 @@ class Script {
       expect(rest.ends_with(" exactly") ? rows == std::stoll(rest) : rows <= std::stoll(rest), rows);
     } else if (command == "\\late") {
       expect(views_.late_rows(view) == std::stoll(rest), views_.late_rows(view));
+    } else if (command == "\\output") {
+      expect(output_count(view) == std::stoll(rest), output_count(view));
     } else if (command == "\\failed") {
       expect(views_.failed_rows(view) == std::stoll(rest), views_.failed_rows(view));
     } else {
       throw Failure{"unknown command " + command};
     }
+  }
+
+  void replace(Pipeline::Edit edit) {
+    for (std::string text; next_ < lines_.size() && lines_[next_] != "----";) {
+      text += lines_[next_++] + "\n";
+      if (text.ends_with(";\n")) edit.statements.push_back(std::exchange(text, {}));
+    }
+    if (!views_.hold_pending()) process_pending();
+    Lines outcomes;
+    for (const auto& [name, outcome] : pipeline_.replace(edit)) {
+      outcomes.push_back(fmt::format("{}: {}", name, outcome));
+      if (!edit.is_dry_run) comparisons_.erase(name);
+    }
+    comparisons_.erase(edit.renamed);
+    expect_same_rows(read_expected().value_or(Lines()), outcomes, "the outcome");
+    finish_epoch();
+  }
+
+  // The records of a sink, or the firings of an alert.
+  int64_t output_count(const std::string& name) const {
+    const streams::Dataflow& output = views_.output(name);
+    if (const auto* const sink = dynamic_cast<const streams::TopicSink*>(&output))
+      return static_cast<int64_t>(sink->outbox().unsent());
+    return std::ssize(dynamic_cast<const alert::AlertDataflow&>(output).firings(kCountedFiringsMax));
   }
 
   void run_command(const std::string& text) {
@@ -301,6 +325,15 @@ class Script {
       catalog_.set_planner_version(std::stoi(name));
     } else if (command == "\\lags") {
       for (int chain = std::stoi(name); chain > 0; --chain) check_random_lags(mode_, random_);
+    } else if (command == "\\replace" || command == "\\plan") {
+      replace({.renamed = name, .is_dry_run = command == "\\plan"});
+    } else if (command == "\\trim") {
+      settle();
+      views_.trim(name);
+    } else if (command == "\\edits") {
+      for (int sequence = std::stoi(name); sequence > 0; --sequence) check_random_edits(mode_, random_);
+    } else if (command == "\\planted") {
+      check_planted_bug(name, std::stoi(rest), mode_, random_);
     } else if (command == "\\uncompare") {
       comparisons_.erase(name);
     } else {
@@ -316,6 +349,7 @@ class Script {
   sql::Catalog catalog_;
   Views::Mode mode_;
   Views views_;
+  Pipeline pipeline_{catalog_, views_};
   Prng random_;
   columnar::TimestampUs now_ = time_of("2030-01-01 00:00:00");
   std::map<std::string, std::string> comparisons_;  // the query of each compared view
@@ -331,7 +365,8 @@ bool run_file(const std::string& path, uint64_t first_seed, uint64_t seeds) {
     return false;
   }
   const auto is_random = [](const std::string& line) {
-    return line.starts_with("\\random") || line.starts_with("\\fuzz") || line.starts_with("\\lags");
+    return line.starts_with("\\random") || line.starts_with("\\fuzz") || line.starts_with("\\lags") ||
+           line.starts_with("\\edits");
   };
   for (uint64_t seed = first_seed; seed < first_seed + (std::ranges::any_of(lines, is_random) ? seeds : 1); ++seed) {
     for (const auto& [mode, name] :

@@ -48,6 +48,7 @@ void Views::add_view(streams::ViewDefinition definition) {
 
 void Views::remove(const std::string& name) {
   sources_.erase(name);
+  outputs_.erase(name);
   std::erase_if(members_, [&](const Member& one) { return one.view->name() == name; });
 }
 
@@ -101,16 +102,21 @@ std::vector<Batch> Views::decode(const Source& source, size_t begin, size_t end,
   return batches;
 }
 
-std::vector<Batch> Views::content(const streams::PlanNode& plan, const std::string& input) const {
+std::vector<Batch> Views::content(const streams::PlanNode& plan, const std::string& input, bool has_trimmed) const {
   const auto source = sources_.find(input);
   if (source == sources_.end()) return all_rows(*member(input).view);
-  return decode(source->second, 0, source->second.delivered, streams::columns_read(plan, input));
+  return decode(source->second, has_trimmed ? 0 : source->second.first, source->second.delivered,
+                streams::columns_read(plan, input));
 }
 
 void Views::backfill_new_views() {
   for (Member& one : members_) {
     if (!std::exchange(one.is_new, false)) continue;
     for (const std::string& input : one.view->inputs()) feed(one, input, content(*one.view->definition().plan, input));
+  }
+  for (auto& [name, output] : outputs_) {
+    if (!std::exchange(output.is_new, false)) continue;
+    for (const std::string& input : output.dataflow->inputs()) output.feed(input, content(*output.plan, input));
   }
 }
 
@@ -145,6 +151,7 @@ std::vector<Batch> Views::finish_view(Member& member, const streams::Frontier& a
   member.steps = 0;
   changes.insert(changes.end(), member.view->changes().begin(), member.view->changes().end());
   for (Member& reader : members_) feed(reader, member.view->name(), changes);
+  feed_outputs(member.view->name(), changes);
   return changes;
 }
 
@@ -159,6 +166,7 @@ void Views::hold_epoch() {
       throw Failure{fmt::format("view {} has changed in a held epoch", one.view->name())};
     store(one, one.view->tables());
   }
+  finish_outputs(at);
   if (random_.chance(10)) restart();
 }
 
@@ -181,6 +189,8 @@ void Views::deliver_at_once(const std::string& name, size_t count) {
     if (std::ranges::find(one.view->inputs(), name) == one.view->inputs().end()) continue;
     feed(one, name, decode(source, begin, source.delivered, streams::columns_read(*one.view->definition().plan, name)));
   }
+  for (const auto& [reader, output] : outputs_)
+    output.feed(name, decode(source, begin, source.delivered, streams::columns_read(*output.plan, name)));
 }
 
 streams::Watermark Views::watermark_of(const std::string& input) {
@@ -217,6 +227,7 @@ void Views::finish_epoch(columnar::TimestampUs now) {
     check_properties(*one.view, changes[i]);
     store(one, one.view->tables());
   }
+  finish_outputs(at);
   if (mode_ == Mode::kRestart) restart();
   if (mode_ == Mode::kSpill) {
     for (Member& one : members_) streams::spill_to_memory(one.view->tables());
@@ -256,22 +267,22 @@ void Views::store(Member& member, const std::vector<streams::Table*>& tables) {
   }
 }
 
-void Views::restart() {
-  for (Member& one : members_) {
-    one.late_before_restart += one.view->dropped_rows().late.count;
-    one.view = std::make_unique<streams::View>(one.view->definition());
-    for (streams::Table* const table : one.view->tables()) {
-      for (const auto& [key, row] : one.stored[table->name()]) table->put(key, row);
-      table->take_changes([](std::string_view, std::optional<std::string_view>) {});
-    }
-    one.view->on_restored();
+void Views::restore(Member& member) {
+  member.late_before_restart += member.view->dropped_rows().late.count;
+  member.view = std::make_unique<streams::View>(member.view->definition());
+  for (streams::Table* const table : member.view->tables()) {
+    for (const auto& [key, row] : member.stored[table->name()]) table->put(key, row);
+    table->take_changes([](std::string_view, std::optional<std::string_view>) {});
   }
+  member.view->on_restored();
 }
+
+void Views::restart() { std::ranges::for_each(members_, restore); }
 
 Result<std::vector<Batch>> Views::query(const streams::PlanNode& plan, columnar::TimestampUs now) const {
   streams::Graph graph(plan);
   for (size_t input = 0; input < graph.inputs().size(); ++input) {
-    for (const Batch& batch : content(plan, graph.inputs()[input])) {
+    for (const Batch& batch : content(plan, graph.inputs()[input], true)) {
       while (graph.change(input, batch) == Step::kMoreOutput) {
       }
     }

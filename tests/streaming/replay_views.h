@@ -10,6 +10,8 @@
 #include "weir/base/prng.h"
 #include "weir/sql/prepare.h"
 #include "weir/streams/source/source_rows.h"
+#include "weir/streams/takeover/takeover.h"
+#include "weir/streams/view/view.h"
 
 namespace weir::replay {
 
@@ -28,6 +30,12 @@ void add_rows(const std::vector<columnar::Batch>& batches, size_t columns, RowWe
 struct Failure {
   std::string message;
 };
+
+template <typename T>
+T value_or_throw(Result<T> result) {
+  if (!result) throw Failure{std::string(result.error().message())};
+  return std::move(*result);
+}
 
 class Views {
  public:
@@ -60,11 +68,26 @@ class Views {
   // Applies to all sources, until the next record.
   void set_idle_clock(columnar::TimestampUs time) { idle_clock_ = time; }
 
+  // A new dataflow no longer gets the records that were delivered. Queries still do.
+  void trim(const std::string& source);
+  // In Mode::kHold, delivers the pending records in a held epoch. Returns false in the other modes.
+  bool hold_pending();
+  void redefine_source(const streams::SourceDefinition& definition) { sources_.at(definition.name).definition = definition; }
+  void rebuild_view(const std::string& old_name, streams::ViewDefinition definition);
+  void continue_view(const std::string& old_name, streams::ViewDefinition definition, const streams::Takeover& takeover,
+                     bool keeps_rows);
+  // Call it when the readers of the continued views have been replaced too.
+  void send_differences();
+  // Adds or replaces a sink or an alert, whose output is never sent. Without `takeover`, it starts empty.
+  void set_output(std::unique_ptr<streams::Dataflow> dataflow, streams::PlanPtr plan, const streams::Takeover* takeover);
+  const streams::Dataflow& output(const std::string& name) const;
+
  private:
   struct Source {
     streams::SourceDefinition definition;
     std::vector<Record> records = {};
     size_t delivered = 0;
+    size_t first = 0;  // the earlier records are trimmed
     streams::PartitionWatermark watermark = streams::PartitionWatermark();
   };
   struct Member {
@@ -76,13 +99,20 @@ class Views {
     bool is_new = true;
     size_t steps = 0;  // in this epoch
   };
+  struct Output {
+    void feed(const std::string& input, const std::vector<columnar::Batch>& batches) const;
+
+    std::unique_ptr<streams::Dataflow> dataflow;
+    streams::PlanPtr plan;
+    bool is_new = true;
+  };
 
   const Member& member(const std::string& name) const;
   // The rows of the records in [begin, end) as a plan that reads `source` sees them.
   static std::vector<columnar::Batch> decode(const Source& source, size_t begin, size_t end, std::vector<size_t> columns,
                                              streams::PartitionWatermark* watermark = nullptr);
   // The current content of an input of `plan`.
-  std::vector<columnar::Batch> content(const streams::PlanNode& plan, const std::string& input) const;
+  std::vector<columnar::Batch> content(const streams::PlanNode& plan, const std::string& input, bool has_trimmed = false) const;
   void backfill_new_views();
   streams::Watermark watermark_of(const std::string& input);
   static void check_properties(const streams::View& view, const std::vector<columnar::Batch>& changes);
@@ -93,12 +123,18 @@ class Views {
   std::vector<columnar::Batch> finish_view(Member& member, const streams::Frontier& at);
   void hold_epoch();
   void spill_between_steps(Member& member) const;
+  static void restore(Member& member);
+  Member& replaced_member(const std::string& name);
+  void feed_outputs(const std::string& view, const std::vector<columnar::Batch>& batches);
+  void finish_outputs(streams::Frontier at);
 
   Mode mode_;
   Prng random_;
   columnar::TimestampUs last_now_ = 0;
   std::map<std::string, Source> sources_;
   std::vector<Member> members_;  // in the order of creation
+  std::map<std::string, Output> outputs_;
+  std::map<std::string, std::vector<columnar::Batch>> differences_;  // by continued view
   columnar::TimestampUs least_watermark_ = streams::kNoTime;
   columnar::TimestampUs idle_clock_ = streams::kNoTime;
   uint64_t epoch_ = 0;
