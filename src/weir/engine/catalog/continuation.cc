@@ -221,7 +221,7 @@ class ContinuationPlanner {
             .discards = takeover.is_from_now_on || takeover.has_shorter_limits || !is_reversible(),
             .keeps_rows = !takeover.result.changes_rows && !takeover.result.changes_values,
             .mixes_ages = takeover.mixes_ages,
-            .assumes_no_failed_rows = takeover.is_from_now_on ? takeover.may_retract_unchecked : takeover.drops_checks,
+            .assumes_no_failed_rows = takeover.may_retract_unchecked,
             .takeover = std::make_shared<const Takeover>(std::move(takeover))};
   }
 

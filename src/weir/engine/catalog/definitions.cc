@@ -173,11 +173,15 @@ void Definitions::add(const sql::Prepared& prepared) {
     if (streams::has_error_action(source->source, streams::ErrorPolicy::Action::kDeadLetter))
       add_dataflow({source->object->name, streams::dead_letter_sink(source->source, source->object->dead_letter_topic)});
   } else if (const auto* const view = std::get_if<sql::CreateMaterializedView>(&prepared.what)) {
-    add_dataflow({view->object->name, view->view});
+    add_dataflow({.name = view->object->name,
+                  .definition = view->view,
+                  .keeps_history = view->object->on_change == sql::OnChange::kKeepHistory});
   } else if (const auto* const made = std::get_if<sql::CreateAlert>(&prepared.what)) {
     add_dataflow({made->object->name, alert_of(*made)});
   } else if (const auto* const sink = std::get_if<sql::CreateSink>(&prepared.what)) {
-    add_dataflow({sink->object->name, sink->sink});
+    add_dataflow({.name = sink->object->name,
+                  .definition = sink->sink,
+                  .keeps_history = sink->object->on_change == sql::OnChange::kKeepHistory});
   }
 }
 

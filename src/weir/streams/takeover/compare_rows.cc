@@ -14,7 +14,6 @@ constexpr const char* kUncheckedRows = "a new expression could fail for rows tha
 
 void note_dropped_checks(const ComparedRows& rows, Takeover& takeover) {
   if (values_not_in(rows.old.checks, rows.next.checks).empty()) return;
-  takeover.drops_checks = true;
   takeover.may_retract_unchecked |= !rows.is_append_only && !rows.open;
 }
 

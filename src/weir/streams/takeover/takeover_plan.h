@@ -79,8 +79,8 @@ struct Takeover {
   bool has_new_limits = false;
   bool has_shorter_limits = false;
   bool mixes_ages = false;
-  bool drops_checks = false;           // an expression that can fail is gone, and the rows that it has failed are not stored
-  bool may_retract_unchecked = false;  // and those rows can be retracted
+  // An expression that can fail is gone. The rows for which it has failed are not stored, but can be retracted.
+  bool may_retract_unchecked = false;
   PlantedBug planted = PlantedBug::kNone;
 };
 
