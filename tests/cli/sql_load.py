@@ -30,7 +30,7 @@ class SqlLoad(CommandTest):
         self.load("shop.sql", views("shop", "total"))
         self.eventually(lambda: self.node.rows("total"), ["[10]"])
         self.node.command("topic", "delete-records", "shop", "--before", "6")
-        return self.file("shop.sql", views("shop", "total", total="count(*)"))
+        return self.file("shop.sql", views("shop", "total", total="sum(n * n)"))
 
     def test_files_of_one_name_are_separate_units(self):
         self.load("shop/views.sql", views("shop", "sales"))
@@ -50,8 +50,8 @@ class SqlLoad(CommandTest):
     def test_a_dry_run_lists_the_changes_and_makes_none(self):
         self.load_and_lose_records()
         before = {name: entry["sql"] for name, entry in self.node.objects().items()}
-        output = self.load("shop.sql", views("shop", "total", "more", total="count(*)") + "CREATE TABLE t (n int);", "--dry-run")
-        self.assertIn("materialized view total would be rebuilt from a topic whose older records were deleted\n", output)
+        output = self.load("shop.sql", views("shop", "total", "more", total="max(n)") + "CREATE TABLE t (n int);", "--dry-run")
+        self.assertIn('materialized view total would be rebuilt with loss: topic "shop" lacks offsets 0 to', output)
         self.assertIn("materialized view more would be created", output)
         self.assertIn("materialized view total would be dropped\n", self.load("shop.sql", views("shop"), "--dry-run"))
         self.assertEqual({name: entry["sql"] for name, entry in self.node.objects().items()}, before)
@@ -83,8 +83,16 @@ class SqlLoad(CommandTest):
 
     def test_a_script_gets_a_warning_and_no_prompt(self):
         done = self.node.run("sql", "load", self.load_and_lose_records())
-        self.assertRegex(done.stderr, '^warning: rebuilding materialized view "total"')
+        self.assertRegex(done.stderr, '^warning: materialized view "total" is rebuilt with loss')
         self.assertEqual(done.stdout, "source shop is unchanged\nCREATE MATERIALIZED VIEW\n")
+
+    def test_strict_mode_rejects_loss_and_implied_drops(self):
+        with self.assertRaisesRegex(Exception, '"total" would be rebuilt with loss'):
+            self.node.run("sql", "load", self.load_and_lose_records(), "--strict")
+        with self.assertRaisesRegex(Exception, '"total" would be dropped'):
+            self.load("shop.sql", views("shop"), "--strict")
+        self.assertIn('continues from the state of "total"', self.load("shop.sql", views("shop", "renamed"), "--strict"))
+        self.assertEqual(self.node.rows("renamed"), ["[10]"])
 
     def test_unchanged_objects_are_reported_as_unchanged(self):
         """Property: only a new or changed object prints its tag. Fails if a line is attributed to another statement."""
