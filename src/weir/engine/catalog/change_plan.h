@@ -21,15 +21,16 @@ struct InputFacts;  // input_facts.h
 
 // What a text asks for in addition to its definitions.
 struct EditRequest {
-  InputFacts* facts = nullptr;  // if null, no loss is detected
-  bool has_versions = false;    // dataflows may be continued, saved or made to wait; requires `facts`
-  bool accepts_all = false;     // no sink or alert starts to wait
-  Names accepted = {};          // ALTER ... ACCEPT
-  Names rebuilt = {};           // ALTER ... REBUILD
-  VersionIds reverted = {};     // ALTER ... REVERT: the saved versions to restore
-  Names dropped = {};           // by DROP; they are not saved, even if the text creates them again
-  Names discarded = {};         // the relations whose saved versions and saved dependents are removed
-  bool truncates = false;       // on_change = 'keep_history' does not prevent a rebuild
+  InputFacts* facts = nullptr;    // if null, no loss is detected
+  bool has_versions = false;      // dataflows may be continued, saved or made to wait; requires `facts`
+  bool accepts_all = false;       // no sink or alert starts to wait
+  Names accepted = {};            // ALTER ... ACCEPT
+  Names rebuilt = {};             // ALTER ... REBUILD
+  VersionIds reverted = {};       // ALTER ... REVERT: the saved versions to restore
+  Names dropped = {};             // by DROP; they are not saved, even if the text creates them again
+  Names discarded = {};           // the relations whose saved versions and saved dependents are removed
+  bool truncates = false;         // on_change = 'keep_history' does not prevent a rebuild
+  std::string copied_table = {};  // ALTER TABLE has copied its rows to a new topic
 };
 
 struct ChangePlan {

@@ -252,7 +252,9 @@ std::string EditPlanner::loss_of(const ObjectEntry& old, const ObjectEntry& entr
   const bool needs_history = wanted.is_view() || (wanted.is_alert() ? !streams::is_append_only(*wanted.plan())
                                                                     : effect_of(*before_.dataflow(old), &wanted) ==
                                                                           ObjectChange::Effect::kOverwritesRows);
-  return needs_history ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_}, old, wanted) : "";
+  return needs_history ? find_loss({before_, next_, plan_.new_dataflows, lossy_, *request_.facts, now_us_, request_.copied_table},
+                                   old, wanted)
+                       : "";
 }
 
 void EditPlanner::wait(Subject& subject, VersionIds awaited) {

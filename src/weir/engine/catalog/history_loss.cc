@@ -104,6 +104,11 @@ class LossFinder {
     bool shares_input = std::ranges::find_first_of(old.dataflow.views, next.dataflow.views, {}, &streams::ViewLayout::name,
                                                    &streams::ViewLayout::name) != old.dataflow.views.end();
     for (const streams::SourceDefinition& source : next.dataflow.sources) {
+      const auto was = std::ranges::find(old.dataflow.sources, source.name, &streams::SourceDefinition::name);
+      if (source.name == context_.copied_table && was != old.dataflow.sources.end()) {
+        shares_input = true;
+        if (std::string loss = lost_in_copy(old, *was); !loss.empty()) return loss;
+      }
       if (std::ranges::count(old.dataflow.sources, source.topic, &streams::SourceDefinition::topic) == 0) continue;
       shares_input = true;
       std::string loss =
@@ -123,6 +128,11 @@ class LossFinder {
     if (!is_other_topic && std::equal(now.offsets.begin(), now.offsets.end(), first.offsets.begin(), std::less_equal()))
       return "";
     return fmt::format("view \"{}\" has not read the older records of topic \"{}\"", next.dataflow.name, topic);
+  }
+
+  std::string lost_in_copy(const ComparedDataflow& old, const streams::SourceDefinition& table) {
+    if (table.key.empty() || !needs_every_record(old.dataflow, table)) return lost_records(old, old.dataflow, table);
+    return fmt::format("the copy of table \"{}\" lacks the earlier versions of its rows", table.name);
   }
 
   std::string lost_records(const ComparedDataflow& old, const DataflowDefinition& next, const streams::SourceDefinition& source) {
@@ -200,7 +210,7 @@ class LossFinder {
     std::optional<int64_t> first_ms;
     for (const streams::SourceDefinition& source : lookup_sources(context_.before, old, LookupSide::kRows)) {
       const auto now = std::ranges::find(next.sources, source.name, &streams::SourceDefinition::name);
-      if (now != next.sources.end() && now->topic != source.topic) continue;
+      if (now != next.sources.end() && now->topic != source.topic && source.name != context_.copied_table) continue;
       const TopicFacts& topic = facts_.topic(source.topic);
       if (topic.state == TopicFacts::State::kUnknown) return INT64_MIN;
       for (const TopicFacts::Partition& partition : topic.partitions) {

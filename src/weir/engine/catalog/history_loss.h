@@ -20,6 +20,7 @@ struct LossContext {
   const Names& lossy;          // the views whose loss is known already
   InputFacts& facts;
   int64_t now_us = 0;
+  std::string_view copied_table = {};  // its new topic has only the current rows of the old one
 };
 
 // Returns the reason, or an empty string. `old` is a valid dataflow of `before`, and `wanted` starts without state.

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/continuation.h"
+#include "weir/engine/catalog/dropped_columns.h"
 #include "weir/sql/resolution.h"
 #include "weir/sql/statement_rewrite.h"
 #include "weir/streams/plan_properties.h"
@@ -151,7 +152,10 @@ std::optional<PlanRecipe> recipe_that_keeps_state(const Objects& before, const O
   if (*wanted.plan()->schema != *running->plan()->schema) return std::nullopt;
   const PlanRecipe pinned{before.statements_of(old), unpinned.not_inlined};
   const PlanRecipe current{next.current_statements_of(entry.name), unpinned.not_inlined};
-  if (current_signature(*running, pinned) == current_signature(wanted, current)) return pinned;
+  const std::string signature = current_signature(wanted, current);
+  if (current_signature(*running, pinned) == signature) return pinned;
+  const PlanRecipe reduced = without_dropped_columns(pinned, *running, wanted);
+  if (reduced != pinned && current_signature(*running, reduced) == signature) return pinned;
   return std::nullopt;
 }
 

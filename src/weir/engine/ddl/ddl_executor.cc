@@ -255,7 +255,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(topic.follow(text.prepared));
   options.dry_run = options.dry_run || topic.awaits_copy();
   if (std::ranges::any_of(text.prepared, is_rename)) co_return co_await execute_renames(std::move(sql), &text, &options, caller);
-  const TableRedefinition tables{context_, store_.objects().catalog, rest.catalog, text.prepared, options, chosen};
+  const TableRedefinition tables{context_, *deployment_, rest.catalog, text.prepared, options, chosen};
   WEIR_CO_TRY(const bool is_completed, co_await redefine_tables(tables));
   if (is_completed) {
     rest = without_unit(store_.objects(), options.unit, owner, creates);
@@ -281,6 +281,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   if (options.accepts) edit.accepted = defined;
+  if (topic.keeps_rows) edit.copied_table = topic.replaced->name;
   if (topic.replaced != nullptr && !topic.keeps_rows) add_truncation(store_.objects(), *topic.replaced, edit);
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());

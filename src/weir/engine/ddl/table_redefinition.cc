@@ -60,7 +60,7 @@ class TableRedefiner {
 
   std::optional<Table> current(const std::string& name) const {
     if (const auto changed = tables_.find(name); changed != tables_.end()) return changed->second;
-    const sql::ObjectPtr stored = text_.before.find(name);
+    const sql::ObjectPtr stored = text_.deployment.objects().catalog.find(name);
     return stored == nullptr || stored->table == nullptr ? std::nullopt : std::optional(Table{stored->text, stored->topic});
   }
 
@@ -78,7 +78,7 @@ class TableRedefiner {
   }
 
   void leave_removed_tables() {
-    for (const auto& [name, old] : text_.before.all()) {
+    for (const auto& [name, old] : text_.deployment.objects().catalog.all()) {
       if (old->table == nullptr) continue;
       if (const sql::ObjectPtr now = text_.after.find(name); now == nullptr || now->table == nullptr) leave(name, false);
     }
@@ -196,10 +196,9 @@ class TableRedefiner {
 
   // The table stays in its topic, so that Kafka clients need no change, unless the cleanup policy or the schemas would not fit.
   bool needs_new_topic(const Definition& table) const {
-    if (!choice_.unnamed.contains(table.name)) return false;
     const Result<BoundTable> old = BoundTable::of(table.previous);
     const Result<BoundTable> next = BoundTable::of(table.next.text());
-    if (!text_.may_store_offsets || !old || !next || old->source.key.empty() != next->source.key.empty()) return true;
+    if (!old || !next || old->source.key.empty() != next->source.key.empty()) return true;
     return next->source.format != nullptr && next->source.format->uses_registry() && !has_same_columns(*old, *next);
   }
 
@@ -207,7 +206,8 @@ class TableRedefiner {
     const std::string& topic = table->notes.topic();
     choice_.warnings.erase(table->name);
     Warnings& notices = choice_.notices[table->name];
-    if (needs_new_topic(*table)) {
+    WEIR_CO_TRY(const bool may_store_offsets, co_await text_.deployment.supports_versions());
+    if (choice_.unnamed.contains(table->name) && (!may_store_offsets || needs_new_topic(*table))) {
       const std::string generated = generate_topic_name(context_.env, table->name);
       leave(table->name, false);
       table->notes.set(Fact::kTruncated);

@@ -5,18 +5,18 @@
 #include <vector>
 
 #include "weir/engine/catalog/default_topics.h"
+#include "weir/engine/job/deployment.h"
 #include "weir/engine/statement_result.h"
 
 namespace weir::engine {
 
 struct TableRedefinition {
   EngineContext& context;
-  const sql::Catalog& before;
+  Deployment& deployment;
   const sql::Catalog& after;
   const std::vector<sql::Prepared>& statements;  // those of `choice.sql`; they are authorized
   const ExecuteOptions& options;
   DefaultTopics::Choice& choice;
-  bool may_store_offsets = true;  // false while a member cannot parse the option start_offsets
 };
 
 // Updates `choice`, and returns whether its text has changed. Errors: those of StoredRowsCheck and of the brokers.
