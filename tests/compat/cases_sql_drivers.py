@@ -141,7 +141,7 @@ def sql_sqlalchemy(t):
 
 @case(smoke=False, needs="python")
 def sql_pandas(t):
-    """pandas: read_sql with parameters, read_sql_table, a chunked result."""
+    """pandas: read_sql with parameters, read_sql_table, a chunked result, to_sql that replaces a table."""
     if t.is_kafka:
         return
     wanted = {
@@ -149,6 +149,7 @@ def sql_pandas(t):
         "types": ["str", "int64", "float64", "datetime64[us, UTC]"],
         "table": [["ann", 2, 30.0], ["bob", 3, 37.5], ["cleo", 3, 45.0], ["dan", 2, 25.0]],
         "parts": PAGES,
+        "replaced": [[[1]], [[2]], [["many", 2026]]],
     }
     same(ask_python(t, "pandas"), wanted)
 

@@ -11,11 +11,23 @@ table = pandas.read_sql_table("per_customer", engine, columns=["customer", "sale
 parts = pandas.read_sql_query(
     "SELECT id FROM sales ORDER BY id", engine.connect().execution_options(stream_results=True), chunksize=4
 )
+
+
+def replace(target, **columns):
+    pandas.DataFrame(columns).to_sql("targets", target, if_exists="replace", index=False)
+    return pandas.read_sql_table("targets", target).to_numpy().tolist()
+
+
+emptying = sqlalchemy.create_engine(engine.url, connect_args={"options": "-c weir.recreate_tables_empty=on"})
+replaced = [replace(engine, amount=[1]), replace(engine, amount=[2]), replace(emptying, amount=["many"], year=[2026])]
+with engine.begin() as connection:
+    connection.execute(sqlalchemy.text("DROP TABLE targets"))
 tell(
     {
         "sales": [len(sales), float(sales["price"].sum()), sales["at"].max().isoformat()],
         "types": [str(kind) for kind in table.dtypes],
         "table": table.drop(columns="last_sale").to_numpy().tolist(),
         "parts": [part["id"].tolist() for part in parts],
+        "replaced": replaced,
     }
 )
