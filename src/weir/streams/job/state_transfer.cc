@@ -12,24 +12,8 @@
 namespace weir::streams {
 namespace {
 
-// The source whose offsets `source` continues from. It may have had another name.
-const SourceDefinition* predecessor_of_source(const SourceDefinition& source, const StateTransfer& transfer) {
-  const SourceDefinition* found = nullptr;
-  for (const SourceDefinition& old : transfer.old_sources) {
-    if (old.topic == source.topic && (found == nullptr || old.name == source.name)) found = &old;
-  }
-  return found;
-}
-
-// Gives the sources and dataflows of the new job the names and plans that they have in the origin's log.
-Result<LogCatalog> catalog_in_origin(LogCatalog catalog, const std::vector<SourceDefinition>& sources,
-                                     const StateTransfer& transfer) {
-  for (size_t source = 0; source < sources.size(); ++source) {
-    const SourceDefinition* const old = predecessor_of_source(sources[source], transfer);
-    if (old == nullptr)
-      return fail(ErrorCode::kInvalidArgument, fmt::format("source \"{}\" has no stored offsets", sources[source].name));
-    catalog.sources[source].name = old->name;
-  }
+// Gives the dataflows of the new job the names and plans that they have in the origin's log.
+LogCatalog catalog_in_origin(LogCatalog catalog, const StateTransfer& transfer) {
   for (LogCatalog::DataflowState& dataflow : catalog.dataflows) {
     const auto conversion = transfer.conversions.find(dataflow.name);
     if (conversion == transfer.conversions.end()) continue;
@@ -39,35 +23,24 @@ Result<LogCatalog> catalog_in_origin(LogCatalog catalog, const std::vector<Sourc
   return catalog;
 }
 
-bool keeps_event_time_column(const SourceDefinition& old, const SourceDefinition& next) {
-  if (!old.time_column || !next.time_column || old.time_column == next.time_column) return old.time_column == next.time_column;
-  return old.schema->fields[*old.time_column].name == next.schema->fields[*next.time_column].name;
-}
-
-// A longer delay moves the watermark back. After a shorter one, the next epoch advances it from the times of the partitions.
-void adjust_event_time(const SourceDefinition& old, const SourceDefinition& next, size_t source, EpochHeader& head) {
-  TimestampUs& clock = head.source_watermarks[source];
-  if (clock != kNoTime && next.delay_us > old.delay_us) clock = shifted_time(clock, old.delay_us - next.delay_us);
-  if (keeps_event_time_column(old, next)) return;
-  clock = kNoTime;
-  for (StoredPosition& stored : head.positions) {
-    if (stored.position.source == source) stored.newest = kNoTime;
-  }
-}
-
 Result<EpochHeader> transferred_header(LogCatalog catalog, const std::vector<SourceDefinition>& sources,
                                        const StateTransfer& transfer) {
-  WEIR_TRY(const LogCatalog expected, catalog_in_origin(std::move(catalog), sources, transfer));
-  WEIR_TRY(Recovered last, recovered_from(transfer.origin->progress, expected));
-  EpochHeader head{.epoch = last.epoch,
-                   .now = last.now,
-                   .watermark = last.watermark,
-                   .positions = std::move(last.positions),
-                   .stopped = std::move(last.stopped),
-                   .source_watermarks = std::move(last.source_watermarks)};
-  for (size_t source = 0; source < sources.size(); ++source)
-    adjust_event_time(*predecessor_of_source(sources[source], transfer), sources[source], source, head);
-  return head;
+  WEIR_TRY(Recovered last, recovered_from(transfer.origin->progress, catalog_in_origin(std::move(catalog), transfer)));
+  for (size_t source = 0; source < sources.size(); ++source) {
+    const SourceDefinition& next = sources[source];
+    const auto old = std::ranges::find(transfer.old_sources, next.name, &SourceDefinition::name);
+    if (old == transfer.old_sources.end())
+      return fail(ErrorCode::kInvalidArgument, fmt::format("source \"{}\" has no stored offsets", next.name));
+    // A longer delay moves the watermark back. After a shorter one, the next epoch advances it from the times of the partitions.
+    TimestampUs& clock = last.source_watermarks[source];
+    if (clock != kNoTime && next.delay_us > old->delay_us) clock = shifted_time(clock, old->delay_us - next.delay_us);
+  }
+  return EpochHeader{.epoch = last.epoch,
+                     .now = last.now,
+                     .watermark = last.watermark,
+                     .positions = std::move(last.positions),
+                     .stopped = std::move(last.stopped),
+                     .source_watermarks = std::move(last.source_watermarks)};
 }
 
 Result<const Table*> required_origin_table(const RetainedState& origin, const std::string& dataflow, const Table& like) {
