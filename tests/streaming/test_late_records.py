@@ -172,6 +172,35 @@ class LateRecordsTest(NodeTest):
         send(node, LATE)
         self.eventually(lambda: offsets(node, "other"), {"hours": [503, 506]})
 
+    def test_a_continued_view_keeps_its_late_records(self):
+        """Property: an edited view keeps its unsent late records and their count, and applies a longer delay at once.
+
+        Fails if a running or a paused view loses its outbox, or if the new job keeps the watermark of the old delay.
+        """
+        node = self.start(source(), view("hours", hourly("events")))
+
+        def rename_count(name):
+            node.query(view("hours", hourly("events").replace("AS n", f"AS {name}")).replace("CREATE", "CREATE OR REPLACE"))
+
+        send(node, LATE)
+        self.eventually(lambda: offsets(node), {"hours": [1]})
+        node.command("topic", "delete", "late")
+        send(node, LATE)
+        self.eventually(lambda: "cannot write late records" in node.psql("SELECT * FROM hours").stderr, True)
+        node.command("topic", "delete-records", "events", "--before", "end")
+        rename_count("a")
+        node.query("ALTER MATERIALIZED VIEW hours PAUSE")
+        rename_count("b")
+        node.query(source(", late_topic = 'other'"), "ALTER MATERIALIZED VIEW hours RESUME")
+        self.eventually(lambda: offsets(node, "other"), {"hours": [2]})
+
+        node.query(source(", late_topic = 'other'").replace("1 minute", "1 day"))
+        self.eventually(lambda: node.query("SELECT watermark::date, late_rows FROM weir.views"), ["2024-01-09|2"])
+        node.command("backup", "--to", node.work / "backup")
+        restored = self.start_node()
+        restored.command("restore", node.work / "backup")
+        self.eventually(lambda: restored.query("SELECT b FROM hours"), ["1"])
+
     def test_tables_and_invalid_topics(self):
         """Property: a table reports the record that changes a closed window, and a late topic is validated.
 
