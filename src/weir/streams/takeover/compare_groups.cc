@@ -154,7 +154,8 @@ class GroupComparison {
   }
 
   AggregateOrigin origin_in(size_t old, const Aggregate& next) const {
-    const OriginKind kind = aggregate_conversion(old_.aggregates[old], next, input_.is_append_only);
+    const bool has_append_only_state = input_.is_append_only && (next_.method != nullptr || is_append_only(*next_.inputs[0]));
+    const OriginKind kind = aggregate_conversion(old_.aggregates[old], next, has_append_only_state);
     // A session stores the values of a DISTINCT aggregate with their type.
     const bool has_other_values = next.is_distinct && kind == OriginKind::kState && !is_hash_group(next_) &&
                                   old_.aggregates[old].argument->type() != next.argument->type();

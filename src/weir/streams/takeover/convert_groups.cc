@@ -3,7 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include "weir/base/assert.h"
 #include "weir/streams/ops/aggregate/group.h"
 #include "weir/streams/takeover/passes.h"
 
@@ -81,18 +80,19 @@ class GroupConverter : public std::enable_shared_from_this<GroupConverter> {
     for (const Table* const table : to.tables) passes.claim(*table);
     if (kind == kNone) return;
     const AggregateSlot& from = old_.aggregates[origin];
+    const bool has_same_tables = from.tables.size() == to.tables.size() && (from.distinct_bit == 0) == (to.distinct_bit == 0);
+    if (!has_same_tables || (kind == kState ? from.size != to.size : !to.tables.empty()))
+      return passes.fail("an aggregate is stored in another way");
     if (kind == kResult) {
       casts_.emplace_back(conversion_.steps.old->aggregates[origin], conversion_.steps.next->aggregates[aggregate],
                           OldAndNew<size_t>{from.offset, to.offset});
       return;
     }
-    WEIR_ASSERT(kind == kCount || from.size == to.size, from.size, to.size);
     copies_.push_back({from.offset, to.offset, to.size});
     add_tables(from, to, passes);
   }
 
   void add_tables(const AggregateSlot& from, const AggregateSlot& to, ConversionPasses& passes) {
-    WEIR_ASSERT(from.tables.size() == to.tables.size() && (from.distinct_bit == 0) == (to.distinct_bit == 0));
     const OldAndNew<uint8_t> bits{from.distinct_bit, to.distinct_bit};
     const auto convert = [self = shared_from_this(), bits](std::string_view old_key, std::string_view row, Table& into) {
       const std::optional<std::string> key = self->new_value_key(old_key);
