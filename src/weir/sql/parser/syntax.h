@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "weir/sql/parser/query_syntax.h"
+#include "weir/sql/version_action.h"
 
 namespace weir::sql {
 
