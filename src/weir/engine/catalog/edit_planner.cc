@@ -199,7 +199,7 @@ Result<EditPlanner::Reuse> EditPlanner::find_continuation(const ObjectEntry& old
   }
   WEIR_TRY(Continuation continuation,
            plan_continuation(*running, next_.definitions.for_job(entry.name, recipe.not_inlined), continuations_));
-  if (continuation.assumes_no_failed_rows && request_.facts->dataflow(old.name).has_omissions)
+  if (continuation.assumes_no_failed_rows && request_.facts->dataflow(old.name).has_failed_rows)
     return cannot_continue("it may lack rows that a removed expression could not compute");
   return Reuse{&old, std::move(recipe), std::move(continuation)};
 }
