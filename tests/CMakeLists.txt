@@ -31,6 +31,7 @@ weir_add_python_tests(failover ci failover FOLDER failover EXCEPT mixed)
 weir_add_python_tests(tier ci tier FOLDER tier EXCEPT s3 long)
 weir_add_python_tests(mirror ci mirror FOLDER mirror EXCEPT long)
 weir_add_python_tests(queues ci queues FOLDER queues EXCEPT long)
+weir_add_python_tests(edits ci streaming FOLDER edits)
 weir_add_python_tests(sqltest ci streaming FOLDER sqltest)
 weir_add_test(monitoring ci monitoring COMMAND ${PYTHON3} ${here}/monitoring/run ${WEIR_PROGRAM})
 if(WEIR_SANITIZE)
@@ -88,6 +89,7 @@ weir_add_python_tests(long_failover full failover FOLDER failover ENVIRONMENT WE
 set_tests_properties(long_failover_large_transactions PROPERTIES PROCESSORS 3)
 weir_add_python_tests(long_data full data FOLDER data LIMIT 5400 ENVIRONMENT WEIR_LONG=1 ONLY
   file_source lake lake_catalog lake_credentials lake_types lake_upsert postgres_migrations postgres_pipeline postgres_source_faults)
+weir_add_python_tests(long_edits full streaming FOLDER edits SLOTS 2 LIMIT 10800 ENVIRONMENT WEIR_LONG=1)
 weir_add_test(long_node full unit LIMIT 5400 ENVIRONMENT WEIR_LONG=1 COMMAND weir_node_test)
 foreach(folder data failover)
   weir_add_python_tests(v18_${folder} full postgres18 FOLDER ${folder} STARTING postgres
@@ -148,6 +150,8 @@ weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_failo
   ENVIRONMENT WEIR_PREVIOUS=${releases}/0.2.0 PROPERTIES FIXTURES_REQUIRED release_0.2.0)
 weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_planner
   ENVIRONMENT WEIR_PREVIOUS_PLANNER=${releases}/0.3.0 PROPERTIES FIXTURES_REQUIRED release_0.3.0)
+weir_add_python_tests(failover full upgrade FOLDER failover STARTING mixed_edits
+  ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0)
 weir_add_test(cluster_upgrade full upgrade SLOTS 3 ENVIRONMENT WEIR_PREVIOUS=${releases}/0.4.0 PROPERTIES FIXTURES_REQUIRED release_0.4.0
   COMMAND ${here}/cluster/run --no-skips --only rolling_upgrade)
 

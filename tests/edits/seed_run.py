@@ -1,0 +1,191 @@
+"""Executes the steps of one pipeline, and compares Weir's reports, views, sink and alert with the model and PostgreSQL."""
+
+import contextlib
+import json
+from collections import Counter
+from datetime import datetime
+
+from clients import RejectedError, UnavailableError, parse_json
+from support.waiting import Failure, eventually
+
+POLL_SECONDS = (0.1, 0.5)
+REPORTED_FIELDS = ("action", "from_now_on", "saved", "loss", "effect", "target")
+
+
+def require(condition, message):
+    if not condition:
+        raise Failure(message)
+
+
+def when_available(request):
+    return eventually(lambda: [request()], what="a response", ignoring=UnavailableError, poll_seconds=POLL_SECONDS)[0]
+
+
+def multiset(rows):
+    def cell(name, value):
+        return name, datetime.fromisoformat(value).isoformat() if name == "window_start" else value
+
+    return Counter(tuple(cell(*item) for item in sorted(row.items())) for row in rows)
+
+
+def expect_rows(what, read, rows):
+    def difference():
+        actual = multiset(read())
+        return {"missing": list((expected - actual).elements()), "surplus": list((actual - expected).elements())}
+
+    expected = multiset(rows)
+    eventually(difference, {"missing": [], "surplus": []}, what=what, ignoring=Failure, poll_seconds=POLL_SECONDS)
+
+
+def report_of(response):
+    return {change["name"]: {field: change.get(field) for field in REPORTED_FIELDS} for change in response.get("changes", [])}
+
+
+class SeedRun:
+    """The public methods are the phases of a round."""
+
+    def __init__(self, pipeline, weir, oracle):
+        self.pipeline, self.weir, self.oracle = pipeline, weir, oracle
+        self.unit = f"seed{pipeline.seed}_0"
+        self.log = []
+        self.step, self.report = None, {}
+        self.written, self.appended = [], []  # the records of the sink's topic; the rows that an append-only sink owes
+        self.appends_from = 0  # the first record whose row is not in `appended`
+        self.firings, self.may_notify = set(), True
+
+    def create(self):
+        pipeline = self.pipeline
+        config = {"cleanup.policy": "compact,delete" if pipeline.is_keyed else "delete"}
+        topic = {"name": pipeline.input, "partitions": pipeline.partitions, "config": config}
+        self.weir.request("POST", "/api/topics", json.dumps(topic))
+        for number, text in enumerate(pipeline.files(pipeline.view)):
+            self.log.append(f"-- file {number}\n{text}")
+            self.weir.sql(text, unit=f"seed{pipeline.seed}_{number}")
+
+    def produce(self):
+        def envelope(record):
+            value = None if record["is_deleted"] else {name: record[name] for name in ("id", "k", "x", "y", "at")}
+            return {"key": str(record["id"]), "value": value, "partition": self.pipeline.partition_of(record)}
+
+        records = self.pipeline.next_batch()
+        self.log.append(f"-- records {records[0]['number']} to {records[-1]['number']}")
+        self.oracle.insert("records", records)
+        self.weir.request("POST", f"/topics/{self.pipeline.input}", json.dumps(list(map(envelope, records))), envelope=True)
+
+    def cut(self):
+        offsets = self.pipeline.next_cut()
+        if offsets:
+            self.log.append(f"-- delete the records before {self.pipeline.first_record}: offsets {offsets}")
+        for partition, offset in enumerate(offsets):
+            self.weir.request("DELETE", f"/api/topics/{self.pipeline.input}/records", partition=partition, before_offset=offset)
+
+    def preview(self):
+        pipeline = self.pipeline
+        was_waiting, old_lines = pipeline.waited_on is not None, pipeline.files(pipeline.view)[0].splitlines()
+        step = self.step = pipeline.next_step()
+        self.log.append(f"-- {step.name}{', accepted' if step.accepts else ''}")
+        self.log += [step.statement] if step.statement else [line for line in step.file.splitlines() if line not in old_lines]
+        self.report = when_available(lambda: self._send(dry_run=True))
+        for name, change in self.report.items():
+            if change["action"] != "kept" or change["effect"]:
+                self.log.append(f"--   {name}: { {field: value for field, value in change.items() if value} }")
+        if step.action:
+            self._check_view_report()
+        if not step.is_rejected:
+            self._check_output_reports(was_waiting)
+
+    def apply(self):
+        try:
+            report = self._send()
+        except UnavailableError:
+            self.log.append("-- interrupted")
+            when_available(self._repeat)
+        else:
+            require(report == self.report, f"the change differs from its dry run: {report}")
+
+    def check(self):
+        pipeline, view = self.pipeline, self.pipeline.view
+        query = view.oracle(pipeline.seed)
+        expect_rows("the view", lambda: self.weir.rows(view.name), self.oracle.rows(query))
+        reader_rows = self.oracle.rows(pipeline.reader_query(f"({query}) AS v"))
+        expect_rows("the reader", lambda: self.weir.rows(pipeline.reader), reader_rows)
+        exported = f"({pipeline.exported.oracle(pipeline.seed)}) AS v"
+        self._check_sink(exported)
+        self._check_alert(exported)
+        # An edit from now on must also come after the records that have changed no row.
+        when_available(lambda: self.weir.sql(f"REFRESH MATERIALIZED VIEW {view.name}"))
+
+    def _send(self, dry_run=False):
+        step = self.step
+        try:
+            if step.statement:
+                return report_of(self.weir.sql(step.statement, dry_run=dry_run))
+            report = report_of(self.weir.sql(step.file, unit=self.unit, accept=step.accepts, dry_run=dry_run))
+        except RejectedError as error:
+            if step.is_rejected and "keep_history" in str(error):
+                return {}
+            raise
+        require(not step.is_rejected, f"keep_history was not rejected: {report}")
+        return report
+
+    def _repeat(self):
+        """A file can be loaded twice. A statement is repeated only if its dry run is unchanged."""
+        if not self.step.statement:
+            self._send()
+            return
+        with contextlib.suppress(RejectedError):
+            if self._send(dry_run=True) == self.report:
+                self._send()
+
+    def _check_view_report(self):
+        step, change = self.step, self.report[self.pipeline.view.name]
+        require(change["action"] == step.action, f"the view is {change['action']} instead of {step.action}")
+        for field, expected in (("loss", step.has_loss), ("from_now_on", step.from_now_on), ("saved", step.saves)):
+            require(expected in (None, bool(change[field])), f"the view has {field} = {change[field]}, expected {expected}")
+        if step.has_loss is False:
+            require(not any(one["loss"] for one in self.report.values() if one["action"] != "waiting"), "a loss is reported")
+
+    def _check_output_reports(self, was_waiting):
+        pipeline, step = self.pipeline, self.step
+        sink, alert = (self.report.get(name, {}) for name in (pipeline.sink, pipeline.alert))
+        waits = pipeline.waited_on is not None
+        if not (was_waiting and waits):
+            require(all((one.get("action") == "waiting") == waits for one in (sink, alert)), f"expected waiting = {waits}")
+        if step.has_loss and not was_waiting:
+            require(sink.get("effect") and pipeline.sink in sink["target"], "the effect on the sink's target is not reported")
+            require(alert.get("effect") == "may_notify", "the effect on the alert is not reported")
+        moves = not waits and step.action not in ("continued", "kept")
+        self.may_notify = moves and alert.get("effect") == "may_notify"
+        if moves and sink.get("effect") == "repeats_records":
+            self.appends_from = 0
+
+    def _topic_rows(self):
+        path = f"/api/topics/{self.pipeline.sink}/records"
+        self.written += self.weir.request("GET", path, offset=len(self.written), limit=1000)["records"]
+        newest = {record["offset" if self.pipeline.sink_appends else "key"]: record["value"] for record in self.written}
+        return [parse_json(value) for value in newest.values() if value]
+
+    def _check_sink(self, exported):
+        pipeline = self.pipeline
+        if pipeline.sink_appends:
+            self.appended += self.oracle.rows(f"SELECT id, total FROM {exported} WHERE id >= {self.appends_from}")
+            rows, self.appends_from = self.appended, len(pipeline.records)
+        else:
+            rows = self.oracle.rows(pipeline.reader_query(exported) if pipeline.exports_reader else f"SELECT * FROM {exported}")
+        # A table keeps the columns that its sink no longer writes.
+        target = f"SELECT {', '.join(rows[0])} FROM {pipeline.sink}"
+        expect_rows("the sink", (lambda: self.oracle.rows(target)) if pipeline.target_url else self._topic_rows, rows)
+
+    def _check_alert(self, exported):
+        """The firing for the last batch follows any that the edit has caused."""
+
+        def has_fired():
+            firings = self.weir.request("GET", "/api/firings", alert=self.pipeline.alert)["firings"]
+            new.update((firing["id"], firing["row"]) for firing in firings if firing["id"] not in self.firings)
+            return expected in new.values()
+
+        new, (expected,) = {}, self.oracle.rows(self.pipeline.alert_query(exported))
+        eventually(has_fired, what=lambda: f"the firing {expected} in {new}", ignoring=Failure, poll_seconds=POLL_SECONDS)
+        require(self.may_notify or len(new) == 1, f"the alert has fired for more than {expected}: {new}")
+        self.firings.update(new)
+        self.may_notify = False

@@ -1,0 +1,56 @@
+"""Edits during a rolling upgrade from $WEIR_PREVIOUS, the program of a release that cannot continue or save a view."""
+
+import os
+import signal
+
+from support.cluster import Cluster, ClusterTest
+from support.server import weir_program
+from support.waiting import Failure
+from test_upgrade import SOURCE, numbers
+
+
+def total(column, options="", least=0):
+    return f"CREATE OR REPLACE MATERIALIZED VIEW total {options} AS SELECT sum(n) AS {column} FROM events WHERE n > {least}"
+
+
+KEEPING = total("kept", "WITH (on_change = 'keep_history')", least=5)
+
+
+class EditUpgradeTest(ClusterTest):
+    def upgrade(self, node):
+        self.assertEqual(node.stop(signal.SIGTERM), 0)
+        node.weir = weir_program()
+        node.start()
+        node.command("cluster", "wait")
+
+    def expect_total(self, column, value):
+        self.expect(lambda: [node.query(f"SELECT {column} FROM total") for node in self.cluster.members], [[str(value)]] * 3)
+
+    def test_edits_continue_only_after_the_upgrade(self):
+        """Fails if an edit stores what a node of the previous release cannot run, or loses history without a warning."""
+        cluster = self.cluster = self.manage(Cluster(weir=os.environ["WEIR_PREVIOUS"])).grow(3)
+        node = cluster[0]
+        node.command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
+        node.produce_lines("events", numbers(1, 3))
+        node.sql(SOURCE + total("original"))
+        self.expect_total("original", 6)
+        node.command("topic", "delete-records", "events", "--before", "2")
+        self.upgrade(node)
+        self.upgrade(cluster[1])
+
+        self.assertRaisesRegex(Failure, "upgrade", node.sql, KEEPING)
+        response = node.request("/sql", total("rebuilt"))
+        (change,) = response["changes"]
+        self.assertEqual((change["action"], change["loses_records"], bool(change.get("saved"))), ("rebuilt", True, False))
+        self.assertIn("total", response["results"][-1]["warning"])
+        cluster[2].sql("ALTER JOB total MOVE TO 3")
+        node.produce_lines("events", numbers(4, 4))
+        self.expect_total("rebuilt", 3 + 4)
+
+        node.command("topic", "delete-records", "events", "--before", "4")
+        self.upgrade(cluster[2])
+        self.expect(lambda: node.request("/sql?dry_run=true", total("kept"))["changes"][0]["action"], "continued")
+        node.sql(total("kept"))
+        node.sql(KEEPING)
+        node.produce_lines("events", numbers(5, 6))
+        self.expect_total("kept", 3 + 4 + 6)
