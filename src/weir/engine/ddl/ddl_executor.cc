@@ -370,7 +370,8 @@ Task<Result<VersionIds>> DdlExecutor::expand_revert(const std::string* sql, Chec
   if (privileges_.is_restricted(*caller) && !std::ranges::all_of(reversion.origins, is_own))
     co_return fail(ErrorCode::kTopicAuthorizationFailed, "permission denied: the saved statements belong to another user");
   reversion.sql += *sql;
-  Result<CheckedText> expanded = co_await check_text(&reversion.sql, rest, caller, options->request.get());
+  const TopicSwitch none;
+  Result<CheckedText> expanded = co_await check_text(&reversion.sql, rest, caller, options->request.get(), &none);
   if (!expanded) co_return fail(sql::without_position(expanded.error()).within("cannot revert; load the previous file instead"));
   text->with_implicit = std::move(expanded->with_implicit);
   for (sql::Prepared& one : text->with_implicit) one.is_implicit = &one != &text->with_implicit.back();
