@@ -11,6 +11,7 @@
 #include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/state_reuse.h"
+#include "weir/streams/takeover/step_values.h"
 
 namespace weir::engine {
 namespace {
@@ -34,9 +35,7 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.recipe = std::move(recipe);
 }
 
-std::unexpected<Error> cannot_continue(std::string reason) {
-  return fail(SqlState::kObjectNotInPrerequisiteState, std::move(reason));
-}
+using streams::cannot_continue;
 
 }  // namespace
 
