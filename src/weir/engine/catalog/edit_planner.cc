@@ -35,7 +35,7 @@ void take_state_of(const ObjectEntry& old, PlanRecipe recipe, ObjectEntry& entry
   entry.recipe = std::move(recipe);
 }
 
-using streams::cannot_reuse;
+using streams::cannot_continue;
 
 }  // namespace
 
@@ -85,7 +85,7 @@ Result<bool> EditPlanner::reuse_state(Subject& subject) {
   const std::optional<PlanRecipe> kept = old == nullptr ? std::nullopt : kept_recipe(*old, entry);
   const std::optional<Reuse> saved = find_saved_version(subject, kept.has_value());
   if (!saved && request_.reverted.contains(entry.name))
-    return cannot_reuse(
+    return cannot_continue(
         fmt::format("cannot revert materialized view \"{}\", because an object that it reads has changed since; revert that "
                     "first, or load the previous file",
                     entry.name));
@@ -95,7 +95,7 @@ Result<bool> EditPlanner::reuse_state(Subject& subject) {
         const auto moved = continuations_.find(view.name);
         return moved != continuations_.end() && before_.entry(moved->second.old_name)->job == old->job;
       });
-  Result<Reuse> continued = cannot_reuse("it is unchanged");
+  Result<Reuse> continued = cannot_continue("it is unchanged");
   if (!kept || should_move) continued = old == nullptr ? find_renamed_view(entry) : find_continuation(*old, entry);
   if (saved && !(continued && prefers_continuation(subject, *continued, *saved->version))) {
     restore(subject, *saved);
@@ -112,7 +112,7 @@ Result<bool> EditPlanner::reuse_state(Subject& subject) {
         !request_.reverted.empty() || !request_.rebuilt.empty() || (old->frozen && subject.is_accepted) ||
         std::ranges::none_of(defined_, has_same_owner))
       return false;
-    return cannot_reuse(fmt::format(
+    return cannot_continue(fmt::format(
         "cannot keep the history of {} \"{}\": {}; to rebuild it, remove on_change = 'keep_history', or add {} to this request",
         name_of(entry.kind), entry.name, continued.error().message(), alter_statement(entry, "REBUILD")));
   }
@@ -180,26 +180,26 @@ std::optional<EditPlanner::Reuse> EditPlanner::find_saved_version(const Subject&
 }
 
 Result<EditPlanner::Reuse> EditPlanner::find_continuation(const ObjectEntry& old, const ObjectEntry& entry) const {
-  if (!request_.has_versions) return cannot_reuse("a node of the cluster has yet to be upgraded");
+  if (!request_.has_versions) return cannot_continue("a node of the cluster has yet to be upgraded");
   const DataflowDefinition* const running = before_.dataflow(old);
   if (running == nullptr || (!is_view_entry(old) && !is_output_entry(old)) || old.has_dropped_input() ||
       request_.dropped.contains(old.name))
-    return cannot_reuse("its state is not available");
+    return cannot_continue("its state is not available");
   Names inputs = inlined_by(old);
   for (const streams::ViewLayout& view : running->views) inputs.insert(view.name);
   for (const std::string& view : inputs) {
     if (sees_change(old, view, continuations_.contains(view) || is_renamed(view) ? Names() : replaced_))
-      return cannot_reuse("a view that it reads is rebuilt");
+      return cannot_continue("a view that it reads is rebuilt");
   }
   PlanRecipe recipe{.not_inlined = old.recipe.not_inlined};
   if (recipe.not_inlined) {
     for (const auto& [name, view] : continuations_) std::ranges::replace(*recipe.not_inlined, view.old_name, name);
-    if (is_too_large_to_inline(next_, entry.name, *recipe.not_inlined)) return cannot_reuse("its plan is too large");
+    if (is_too_large_to_inline(next_, entry.name, *recipe.not_inlined)) return cannot_continue("its plan is too large");
   }
   WEIR_TRY(Continuation continuation,
            plan_continuation(*running, next_.definitions.for_job(entry.name, recipe.not_inlined), continuations_));
   if (continuation.assumes_no_failed_rows && request_.facts->dataflow(old.name).has_failed_rows)
-    return cannot_reuse("it may lack rows that a removed expression could not compute");
+    return cannot_continue("it may lack rows that a removed expression could not compute");
   return Reuse{&old, std::move(recipe), std::move(continuation)};
 }
 
@@ -212,7 +212,7 @@ Result<EditPlanner::Reuse> EditPlanner::find_renamed_view(const ObjectEntry& ent
     if (match && match->continuation.kind == Continuation::Kind::kExact) matches.push_back(std::move(*match));
   }
   if (matches.size() > 1) std::erase_if(matches, [](const Reuse& match) { return match.continuation.discards; });
-  if (matches.size() != 1) return cannot_reuse("it is new");
+  if (matches.size() != 1) return cannot_continue("it is new");
   return std::move(matches.front());
 }
 
