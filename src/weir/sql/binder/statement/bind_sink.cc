@@ -147,8 +147,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const CreateSin
   WEIR_CHECK(named_key != nullptr ? set_named_sink_key(context, *named_key, *object, query)
                                   : derive_sink_key(context, statement.query.at, *object, connector == nullptr, query));
   // Otherwise the key only partitions the records, and a later row does not replace an earlier one.
-  const bool has_unique_key = query.is_keyed && named_key == nullptr &&
-                              !(object->is_append_only && streams::repeats_expired_keys(*object->physical_plan));
+  const bool has_unique_key =
+      query.is_keyed && named_key == nullptr && !(object->is_append_only && streams::has_final_top_n(*object->physical_plan));
   std::optional<size_t> value;
   if (where.is_text) {
     WEIR_TRY(value, text_column(text, query, where.format_at));

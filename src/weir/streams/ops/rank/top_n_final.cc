@@ -226,8 +226,6 @@ class FinalTopNMethod final : public StepMethod {
  public:
   explicit FinalTopNMethod(FinalTopNSpec spec) : spec_(std::move(spec)) {}
 
-  bool retracts() const { return spec_.retracts; }
-
   std::string stored_text(const PlanNode&) const override {
     return fmt::format("final top 1 retracts {:d} column {} {}", spec_.retracts, spec_.time_column, spec_.closing.stored_text());
   }
@@ -259,9 +257,9 @@ std::shared_ptr<const StepMethod> make_final_top_n(FinalTopNSpec spec) {
   return std::make_shared<FinalTopNMethod>(std::move(spec));
 }
 
-bool repeats_expired_keys(const PlanNode& plan) {
-  if (const auto* const method = dynamic_cast<const FinalTopNMethod*>(plan.method.get())) return !method->retracts();
-  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return repeats_expired_keys(*input); });
+bool has_final_top_n(const PlanNode& plan) {
+  if (dynamic_cast<const FinalTopNMethod*>(plan.method.get()) != nullptr) return true;
+  return std::ranges::any_of(plan.inputs, [](const PlanPtr& input) { return has_final_top_n(*input); });
 }
 
 }  // namespace weir::streams

@@ -18,7 +18,7 @@ struct FinalTopNSpec {
 // For a kRank with a limit and a TTL. Its input must be append-only, and hold each row until `spec.closing`.
 std::shared_ptr<const StepMethod> make_final_top_n(FinalTopNSpec spec);
 
-// Whether `plan` has such a step that does not retract, so that the key of a partition can occur again after it has expired.
-bool repeats_expired_keys(const PlanNode& plan);
+// Whether `plan` has such a step. Unless it retracts, the key of a partition can occur again after it has expired.
+bool has_final_top_n(const PlanNode& plan);
 
 }  // namespace weir::streams
