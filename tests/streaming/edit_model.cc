@@ -118,8 +118,9 @@ std::optional<Outcome> EditModel::edit_names(Prng& random) {
   if (random.chance(30)) name_ = "view_" + new_name();
   if (random.chance(30) && shape_->is_grouped()) rotate_randomly(keys_, random);
   if (random.chance(40)) {
-    source_columns_.push_back(new_name() + " text");
-    rotate_randomly(source_columns_, random);
+    source_columns_.insert(source_columns_.begin() + random.between(0, 5), new_name() + " text");
+    // A join and a Top-N store columns in the order of the source.
+    if (shape_->kind != ShapeKind::kStoredRows) rotate_randomly(source_columns_, random);
   }
   return Outcome::kExact;
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "weir/streams/operator.h"
@@ -17,7 +18,8 @@ struct AggregateSlot {
   size_t offset = 0;  // in the row of a group
   size_t size = 0;
   std::vector<Table*> tables = {};
-  uint8_t distinct_bit = 0;  // if not 0, its only table is that of a SharedDistinct
+  uint8_t distinct_bit = 0;          // if not 0, its only table is that of a SharedDistinct
+  const Table* key_table = nullptr;  // see Accumulator::key_table()
 };
 
 // A row of `states` has `header_size` bytes, then the aggregates up to `state_size`, and then bytes that do not depend on them.
@@ -39,6 +41,18 @@ class GroupingOperator {
 
  protected:
   ~GroupingOperator() = default;
+};
+
+// A Top-N, which has its input rows in its first table.
+class RankingOperator {
+ public:
+  // Takes and returns a row in the format of rank/rank_row.h.
+  using Recode = FunctionRef<std::string(std::string_view row)>;
+  // Stores a row of that table of another operator. `recode` must preserve the order of the rows.
+  virtual void put_recoded(std::string_view key, std::string_view row, Recode recode) = 0;
+
+ protected:
+  ~RankingOperator() = default;
 };
 
 // An operator that keeps whole rows until a time.

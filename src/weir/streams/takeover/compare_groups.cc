@@ -26,7 +26,7 @@ std::string aggregate_function_text(Aggregate one) {
 }
 
 bool aggregate_same_rows(const Aggregate& old, const Aggregate& next) {
-  return is_same_or_wider(old.argument, next.argument) && is_same_value(old.filter, next.filter);
+  return is_same_or_wider(old.argument, next.argument) && is_same_or_wider(old.filter, next.filter);
 }
 
 // How `next` gets the state of `old`. They are the same function, or else `old` is sum or avg, and `next` is sum, avg or count.
@@ -62,13 +62,15 @@ SchemaPtr group_key_schema(const PlanNode& group) {
 
 // Its keys and aggregates are over symbols.
 PlanNode group_over(PlanNode group, StepValues& input) {
-  for (ExpressionPtr& key : group.columns) key = value_over(key, input.columns);
+  const auto rebase = [&](ExpressionPtr& part) {
+    const bool can_fail = part != nullptr && part->can_fail();
+    part = value_over(part, input.columns);
+    if (can_fail) input.checks.push_back(part);
+  };
+  std::ranges::for_each(group.columns, rebase);
   for (Aggregate& aggregate : group.aggregates) {
-    for (ExpressionPtr* const part : {&aggregate.argument, &aggregate.filter}) {
-      const bool can_fail = *part != nullptr && (*part)->can_fail();
-      *part = value_over(*part, input.columns);
-      if (can_fail) input.checks.push_back(*part);
-    }
+    rebase(aggregate.argument);
+    rebase(aggregate.filter);
   }
   return group;
 }

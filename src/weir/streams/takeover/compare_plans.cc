@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/time/time_steps.h"
 #include "weir/streams/source/source_columns.h"
 #include "weir/streams/takeover/comparison.h"
@@ -126,12 +127,17 @@ std::string step_identity(PlanNode step, const InputColumns& inputs) {
   return text + step_text_of(step);
 }
 
+bool is_top_n_step(const PlanNode& step) {
+  return step.kind == StepKind::kRank && step.method != nullptr &&
+         dynamic_cast<const RankingOperator*>(step.method->make_operator(step, "").get()) != nullptr;
+}
+
 std::string state_identity(const PlanNode& step, const MethodLayout& layout, const InputColumns& inputs) {
   std::string text = fmt::format("{}\n{} {}", step_identity(step, inputs), layout.text, layout.limits_us.size());
   for (const auto& [input, value] : layout.values)
     text += fmt::format("\n{} {}", input, value_text(value_over(value, inputs[input])));
   const bool stores_rows = step.kind == StepKind::kJoin || step.kind == StepKind::kRank || step.kind == StepKind::kMatch;
-  if (!stores_rows || layout.stores_only_values) return text;
+  if (!stores_rows || layout.stores_only_values || is_top_n_step(step)) return text;
   for (const Expressions& input : inputs) {
     for (const ExpressionPtr& column : input) text += "\n" + value_text(column);
   }
@@ -249,7 +255,7 @@ class PlanComparison {
         forget_open_rows(inputs[0]);
         add_own_columns(*steps.next, inputs[0]);
         return std::move(inputs[0]);
-      default: return combined_rows(steps, inputs);
+      default: return is_top_n_step(*steps.next) ? top_rows(steps, inputs[0], step) : combined_rows(steps, inputs);
     }
   }
 
@@ -295,6 +301,17 @@ class PlanComparison {
       rows.next.columns.push_back(one->substitute(rows.old.columns));
       if (one->can_fail()) rows.next.checks.push_back(rows.next.columns.back());
     }
+    return rows;
+  }
+
+  Result<ComparedRows> top_rows(const StepPair& steps, const ComparedRows& input, StepTakeover& step) {
+    WEIR_CHECK(compare_conditions(input, comparison_));
+    step.top_n = compare_top_n_rows(steps, input);
+    if (!step.top_n) return step_differs(*steps.next);
+    ComparedRows rows;
+    rows.old.columns = input.old.columns;
+    rows.next.columns = input.next.columns;
+    add_own_columns(*steps.next, rows);
     return rows;
   }
 

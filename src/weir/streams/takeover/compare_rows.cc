@@ -12,8 +12,17 @@ namespace {
 constexpr const char* kOtherConditions = "its conditions differ";
 constexpr const char* kUncheckedRows = "a new expression could fail for rows that it has already used";
 
+// The width of an integer counts here, because it decides which rows overflow.
+Expressions checks_only_in(const StepValues& values, const StepValues& others) {
+  std::set<std::string> texts;
+  for (const ExpressionPtr& check : others.checks) texts.insert(check->text());
+  Expressions rest = values.checks;
+  std::erase_if(rest, [&](const ExpressionPtr& check) { return texts.contains(check->text()); });
+  return rest;
+}
+
 void note_dropped_checks(const ComparedRows& rows, Takeover& takeover) {
-  if (values_not_in(rows.old.checks, rows.next.checks).empty()) return;
+  if (checks_only_in(rows.old, rows.next).empty()) return;
   takeover.may_retract_unchecked |= !rows.is_append_only && !rows.open;
 }
 
@@ -63,7 +72,7 @@ class StoredRowComparison {
     WEIR_CHECK(map_checks());
     if (!is_exact_) result_.recomputed = rows_.open;
     comparison_.takeover.is_from_now_on |= !is_exact_ && !is_recomputable_;
-    if (rows_.open && !values_not_in(rows_.old.checks, rows_.next.checks).empty()) {
+    if (rows_.open && !checks_only_in(rows_.old, rows_.next).empty()) {
       result_.recomputed = rows_.open;
       result_.changes_rows = true;
     }
@@ -137,7 +146,7 @@ class StoredRowComparison {
 
   Result<void> map_checks() {
     result_.changes_rows |= std::ranges::any_of(result_.mapping.columns, &columnar::Expression::can_fail);
-    for (const ExpressionPtr& check : values_not_in(rows_.next.checks, rows_.old.checks)) {
+    for (const ExpressionPtr& check : checks_only_in(rows_.next, rows_.old)) {
       const ExpressionPtr stored = keeps_results_ && !is_exact_ ? nullptr : computed(check);
       if (stored != nullptr) result_.mapping.checks.push_back(stored);
       if (stored == nullptr && !rows_.is_append_only) WEIR_CHECK(accept_difference(kUncheckedRows));
@@ -167,7 +176,7 @@ Result<void> compare_conditions(const ComparedRows& rows, Comparison& comparison
     if (!rows.may_differ || !rows.is_append_only) return cannot_continue(kOtherConditions);
     comparison.takeover.is_from_now_on = true;
   }
-  if (!rows.is_append_only && !values_not_in(rows.next.checks, rows.old.checks).empty()) return cannot_continue(kUncheckedRows);
+  if (!rows.is_append_only && !checks_only_in(rows.next, rows.old).empty()) return cannot_continue(kUncheckedRows);
   ComparedRows consumed = rows;
   consumed.open.reset();
   note_dropped_checks(consumed, comparison.takeover);

@@ -20,6 +20,9 @@ Result<RowConversion> compare_stored_rows(const ComparedRows& rows, const OldAnd
 // For the input of a step that cannot remove rows from its state: both plans must pass the same rows, or differ from now on.
 Result<void> compare_conditions(const ComparedRows& rows, Comparison& comparison);
 
+// compare_top_n.cc: the mapping of the stored input rows; nullopt if there is none that keeps their order.
+std::optional<RowMapping> compare_top_n_rows(const OldAndNew<PlanPtr>& steps, const ComparedRows& input);
+
 // For each column of a step, the ways in which named columns above it use it. An aggregate whose argument changes continues the
 // one that was used in the same way.
 using ColumnUses = std::vector<std::set<std::string>>;

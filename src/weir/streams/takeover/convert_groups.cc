@@ -94,9 +94,10 @@ class GroupConverter : public std::enable_shared_from_this<GroupConverter> {
 
   void add_tables(const AggregateSlot& from, const AggregateSlot& to, ConversionPasses& passes) {
     const OldAndNew<uint8_t> bits{from.distinct_bit, to.distinct_bit};
-    const auto convert = [self = shared_from_this(), bits](std::string_view old_key, std::string_view row, Table& into) {
+    const auto convert = [self = shared_from_this(), bits, key_table = to.key_table](std::string_view old_key,
+                                                                                     std::string_view row, Table& into) {
       const std::optional<std::string> key = self->new_value_key(old_key);
-      if (key && bits.old == 0) into.put(*key, row);
+      if (key && bits.old == 0) into.put(*key, &into == key_table ? *self->new_value_key(row) : row);
       if (key && bits.old != 0 && (row.front() & bits.old) != 0) into.edit(*key, 1).row.front() |= static_cast<char>(bits.next);
       return Result<void>();
     };

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "weir/columnar/expression/conjuncts.h"
+#include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/functions/function.h"
 
 namespace weir::streams {
@@ -19,6 +20,24 @@ std::vector<size_t> symbols_in(const columnar::Expression& value) {
   std::vector<size_t> symbols;
   value.collect_columns(symbols);
   return symbols;
+}
+
+// Ignores the width of integers where it affects only overflow. A wider column adds and removes casts of the other operands.
+std::string text_without_widths(const columnar::Expression& value) {
+  constexpr std::string_view kOperators[] = {"+",  "-", "*",  "/",   "%",  "=",   "<>",           "<",
+                                             "<=", ">", ">=", "and", "or", "not", columnar::kCast};
+  if (value.literal() != nullptr && is_integer(value.type().kind)) return literal_text_without_cast(*value.literal());
+  if (std::ranges::count(kOperators, value.function()) == 0) return value.text();
+  const bool is_cast = value.function() == columnar::kCast;
+  if (is_cast && is_wider_integer(value.operands()[0]->type(), value.type())) return text_without_widths(*value.operands()[0]);
+  // Other calls may depend on a time zone or a planner version, which only their own text has.
+  const auto is_plain = [](const ExpressionPtr& one) {
+    return is_number(one->type().kind) || one->type().kind == columnar::TypeKind::kBoolean;
+  };
+  if (!std::ranges::all_of(value.operands(), is_plain)) return value.text();
+  std::string text = fmt::format("{}{}(", value.function(), is_cast ? name_of(value.type()) : "");
+  for (const ExpressionPtr& operand : value.operands()) text += text_without_widths(*operand) + ",";
+  return text + ")";
 }
 
 Result<ExpressionPtr> bounded_value_over(const ExpressionPtr& expression, const Expressions& columns) {
@@ -101,8 +120,9 @@ bool is_same_value(const ExpressionPtr& old, const ExpressionPtr& next) {
 }
 
 bool is_same_or_wider(const ExpressionPtr& old, const ExpressionPtr& next) {
-  if (old == nullptr || next == nullptr || !is_wider_integer(old->type(), next->type())) return is_same_value(old, next);
-  return old->text() == next->text() || is_same_value(columnar::make_cast(old, next->type()).value_or(nullptr), next);
+  if (old == nullptr || next == nullptr) return old == next;
+  return (old->type() == next->type() || is_wider_integer(old->type(), next->type())) &&
+         text_without_widths(*old) == text_without_widths(*next);
 }
 
 ExpressionPtr value_over(const ExpressionPtr& expression, const Expressions& columns) {
@@ -111,10 +131,10 @@ ExpressionPtr value_over(const ExpressionPtr& expression, const Expressions& col
 
 Expressions values_not_in(const Expressions& values, const Expressions& others) {
   std::vector<std::string> texts;
-  for (const ExpressionPtr& other : others) texts.push_back(other->text());
+  for (const ExpressionPtr& other : others) texts.push_back(text_without_widths(*other));
   std::ranges::sort(texts);
   Expressions rest = values;
-  std::erase_if(rest, [&](const ExpressionPtr& value) { return std::ranges::binary_search(texts, value->text()); });
+  std::erase_if(rest, [&](const ExpressionPtr& value) { return std::ranges::binary_search(texts, text_without_widths(*value)); });
   return rest;
 }
 

@@ -5,6 +5,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/streams/ops/convertible.h"
+#include "weir/streams/ops/rank/rank_row.h"
 #include "weir/streams/ops/time/event_time.h"
 #include "weir/streams/result_buffer.h"
 #include "weir/streams/takeover/passes.h"
@@ -53,6 +55,21 @@ TableConversion project_stored_rows(const RowMapping& mapping) {
   };
 }
 
+TableConversion project_top_n_rows(const RowMapping& mapping, RankingOperator& top) {
+  const auto recode = [&mapping, from = RankRowCodec(mapping.from), to = RankRowCodec(mapping.to)](std::string_view row) {
+    columnar::BatchBuilder one(mapping.from);
+    from.read(row, one);
+    one.end_row();
+    std::string bytes;
+    to.append(bytes, mapping.project(one.finish()), 0);
+    return bytes;
+  };
+  return [&top, recode](std::string_view key, std::string_view row, Table&) {
+    top.put_recoded(key, row, recode);
+    return Result<void>();
+  };
+}
+
 void add_step_passes(const StepTakeover& step, OldAndNew<Graph*> graphs, PlantedBug planted, ConversionPasses& passes) {
   const OldAndNew<Operator*> operators{graphs.old->operator_at(step.lines.old), graphs.next->operator_at(step.lines.next)};
   const OldAndNew<std::vector<Table*>> tables{operators.old->tables(), operators.next->tables()};
@@ -61,6 +78,10 @@ void add_step_passes(const StepTakeover& step, OldAndNew<Graph*> graphs, Planted
   if (step.schedule) add_schedule_passes(step, graphs, passes);
   if (step.upsert && !step.upsert->is_identity())
     passes.add(*tables.old.front(), *tables.next.front(), project_stored_rows(*step.upsert));
+  if (step.top_n && !step.top_n->is_identity()) {
+    passes.add(*tables.old.front(), *tables.next.front(),
+               project_top_n_rows(*step.top_n, dynamic_cast<RankingOperator&>(*operators.next)));
+  }
   TableConversions conversions;
   if (!step.watermark_table.empty() && planted != PlantedBug::kReopenedWindow)
     conversions.emplace(step.watermark_table, shift_stored_watermark(step.longer_us));

@@ -52,7 +52,7 @@ struct RowConversion {
   bool changes_rows = false;    // it may add or remove rows
 };
 
-// The tables of a step are copied, except for those that `group`, `schedule` or `upsert` converts.
+// The tables of a step are copied, except for those that `group`, `schedule`, `upsert` or `top_n` converts.
 struct StepTakeover {
   OldAndNew<size_t> lines;                // in the text of the plans
   int64_t longer_us = 0;                  // the change of its time limits
@@ -61,6 +61,7 @@ struct StepTakeover {
   std::optional<GroupConversion> group = {};
   std::optional<RowConversion> schedule = {};
   std::optional<RowMapping> upsert = {};
+  std::optional<RowMapping> top_n = {};
 };
 
 // Writes the new form of one row of a table to `into`.

@@ -29,6 +29,7 @@ class PercentileCursor final : public Accumulator {
 
   size_t size() const override { return sizeof(State); }
   std::vector<Table*> tables() override { return {&values_.table(), &cursors_}; }
+  const Table* key_table() const override { return &cursors_; }
 
   void add(const ColumnPtr& values, const GroupedRows& rows, const GroupStates& groups) override {
     for (size_t i = 0; i < rows.rows.size(); ++i) {

@@ -51,6 +51,8 @@ class Accumulator {
   virtual void finish(const GroupStates& groups, ColumnBuilder& into, RowErrors& errors) const = 0;
   // The key of each row of these tables begins with the key of its group.
   virtual std::vector<Table*> tables() { return {}; }
+  // One of them whose rows also begin with that key, or null.
+  virtual const Table* key_table() const { return nullptr; }
 
   // Whether merge() and erase() are implemented. make_mergeable() adds them to any aggregate.
   virtual bool can_merge() const { return false; }

@@ -328,6 +328,7 @@ GroupLayout Group::group_layout() {
     for (const auto& values : distinct_) {
       if (const uint8_t bit = values->bit_of(*result.accumulator)) slot = {slot.offset, slot.size, {&values->table()}, bit};
     }
+    slot.key_table = result.accumulator->key_table();
     layout.aggregates.push_back(std::move(slot));
   }
   return layout;

@@ -7,6 +7,7 @@
 #include "weir/base/assert.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/streams/ops/map.h"
+#include "weir/streams/ops/rank/rank_row.h"
 
 namespace weir::streams {
 namespace {
@@ -85,6 +86,12 @@ TimestampUs RankInput::advance(TimestampUs watermark, std::optional<TimestampUs>
   const TimestampUs until = std::min(shifted_time(watermark, -closing_.delay_us), kNeverClosed - 1);
   if (has_ttl()) expired_keys_.advance(std::max(until, closed_until()));
   return progress_->advance(until, std::exchange(has_read_, false) || (earliest && *earliest <= until));
+}
+
+size_t RankInput::partition_size(std::string_view key) const {
+  size_t size = 0;
+  for (const ExpressionPtr& value : partition_) size += key_size_of_value(key.substr(size), value->type());
+  return size;
 }
 
 void RankInput::add_tables(std::vector<Table*>& tables) {

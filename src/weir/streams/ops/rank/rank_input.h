@@ -65,6 +65,8 @@ class RankInput {
     if (has_ttl()) expired_keys_.restore(closed_until());
   }
   void add_tables(std::vector<Table*>& tables);
+  // The size of the key of the partition at the start of `key`.
+  size_t partition_size(std::string_view key) const;
 
  private:
   void skip_late_rows(Output& out);

@@ -16,6 +16,7 @@
 #include "weir/base/prefetch.h"
 #include "weir/streams/operator.h"
 #include "weir/streams/ops/aggregate/group_numbers.h"
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/rank/rank_input.h"
 #include "weir/streams/ops/rank/rank_operators.h"
@@ -54,7 +55,7 @@ class PackedTopNReader {
   PackedTopNEntry entry_;
 };
 
-class PackedTopN final : public Operator {
+class PackedTopN final : public Operator, public RankingOperator {
  public:
   PackedTopN(const PlanNode& step, const std::string& name, TopNLimit limit, RankClosing closing)
       : last_(limit.last), input_(step, name, closing), difference_(step, limit), table_(name + ".top", Table::Order::kHashed) {
@@ -95,6 +96,16 @@ class PackedTopN final : public Operator {
     pending_bytes_ = 0;
     output.flush(out);
     return output.end_step(!expiry_ || expire(at.watermark, out) ? Step::kDone : Step::kMoreOutput, out);
+  }
+
+  void put_recoded(std::string_view key, std::string_view row, Recode recode) override {
+    std::string entries(row.substr(0, expiry_ ? kSortedTimeBytes : 0));
+    for (PackedTopNReader old(row.substr(entries.size())); !old.is_done(); old.next()) {
+      append_count(entries, static_cast<uint64_t>(old.entry().copies));
+      append_count(entries, old.entry().order_size);
+      append_sized(entries, std::string(old.entry().order()) + recode(old.entry().row()));
+    }
+    table_.put(key, entries);
   }
 
   std::vector<Table*> tables() override {

@@ -17,6 +17,7 @@
 
 #include "weir/base/assert.h"
 #include "weir/streams/operator.h"
+#include "weir/streams/ops/convertible.h"
 #include "weir/streams/ops/key_list.h"
 #include "weir/streams/ops/rank/rank_changes.h"
 #include "weir/streams/ops/rank/rank_input.h"
@@ -48,7 +49,7 @@ Prefix top_n_prefix_of(std::string_view row) {
   return prefix;
 }
 
-class SortedTopN final : public Operator {
+class SortedTopN final : public Operator, public RankingOperator {
  public:
   SortedTopN(const PlanNode& step, const std::string& name, TopNLimit limit, RankClosing closing, bool is_append_only)
       : limit_(limit),
@@ -75,6 +76,11 @@ class SortedTopN final : public Operator {
     changes_.clear();
     output.flush(out);
     return output.end_step(!expiry_ || expire(at.watermark, out) ? Step::kDone : Step::kMoreOutput, out);
+  }
+
+  void put_recoded(std::string_view key, std::string_view row, Recode recode) override {
+    const size_t size = input_.partition_size(key) + top_n_prefix_of<SortedTopNCount>(row).order_size;
+    rows_.put(std::string(key.substr(0, size)) + recode(key.substr(size)), row);
   }
 
   std::vector<Table*> tables() override {
