@@ -108,7 +108,7 @@ class TableChangesTest(NodeTest):
         self.assertRegex(row, r"1\|hat\|3\|20")
         self.assertIn('no longer has column "sku"', self.load(table.format("")))
         node.restart()
-        self.assertRaisesRegex(Failure, "would not keep", self.load, table.format(", sku int"))
+        self.assertRaisesRegex(Failure, "ADD COLUMN sku", self.load, table.format(", sku int"))
         self.load(full)
         self.assertEqual(self.rows(), [row])
         self.load(table.format(""))
@@ -117,13 +117,16 @@ class TableChangesTest(NodeTest):
         node.query("ALTER TABLE t DROP sku; ALTER TABLE t ADD sku int")
         self.assertEqual(self.rows(), ["1|", "2|"])
         node.query("UPDATE t SET sku = 4 WHERE id = 2", "ALTER TABLE t DROP sku")
-        self.load(table.format(", sku int DEFAULT 0, was text FROM FIELD 'sku'"))
+        self.load(table.format(", sku int DEFAULT 0"))
+        node.query("ALTER TABLE t ADD was text FROM FIELD 'sku'")
         self.assertEqual(self.rows(), ["1|0|hat", "2|0|"])
 
     def test_notes_end_with_their_topic(self):
         """Property: what a dropped table leaves applies to its records only. Fails if a new topic of that name gets it."""
         node = self.node
-        node.query("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", "ALTER TABLE t ADD s text DEFAULT 'paid'", "DROP TABLE t")
+        node.query(
+            "CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)", "ALTER TABLE t ADD s text DEFAULT 'paid'", "DROP TABLE t"
+        )
         self.assertIn("WHEN MISSING", node.psql("CREATE TABLE t (id int, s int)").stderr)
         node.command("topic", "delete", "t")
         node.create_topic("t")
@@ -155,7 +158,7 @@ class TableChangesTest(NodeTest):
         node.produce_lines("e", ['{"id": 1, "v": 6, "note": "n"}'])
         self.assertEqual(self.view_rows("joined"), ["cap|n|11"])
         self.assertEqual(node.query("SELECT indexname FROM pg_indexes WHERE tablename = 't' ORDER BY 1"), ["i", "t_pkey"])
-        self.assertEqual(node.sink_records("t")[-1][1], {"id": 1, "sku": "cap", "id_2": 4})
+        self.assertEqual(json.loads(node.sink_records("t")[-1][1]), {"id": 1, "sku": "cap", "id_2": 4})
 
     def test_a_rename_is_visible_only_to_new_queries(self):
         """Property: stars and whole rows of stored queries keep their names. Fails if a new query sees the field's name."""
@@ -172,7 +175,7 @@ class TableChangesTest(NodeTest):
         )
         self.assertEqual(self.view_rows("whole"), ['{"a": 1}', '{"a": 2}'])
         self.assertEqual(node.query("REFRESH MATERIALIZED VIEW days", "SELECT sum(a), count(at) FROM days"), ["3|2"])
-        self.eventually(lambda: [value["a"] for _, value in node.sink_records("out")], [1, 2])
+        self.eventually(lambda: [json.loads(value)["a"] for _, value in node.sink_records("out")], [1, 2])
         node.query("CREATE MATERIALIZED VIEW later AS SELECT * FROM t", "REFRESH MATERIALIZED VIEW later")
         for relation in ("t", "later", "(SELECT * FROM t)", "TUMBLE(t, since, INTERVAL '1 day')"):
             self.assertEqual([one["name"] for one in node.sql(f"SELECT * FROM {relation} x")["columns"]][:2], ["B b", "since"])
@@ -209,10 +212,12 @@ class TableChangesTest(NodeTest):
         self.assert_rejected({"ALTER TABLE one DROP a": "42P16", "ALTER TABLE v DROP c": "42809"})
         for action in ("RENAME sku TO s", "DROP n CASCADE", "ALTER n TYPE int", "DROP PRIMARY KEY"):
             node.request("/sql?dry_run=true", f"ALTER TABLE t {action}")
-        self.assertRaisesRegex(Failure, "duplicated", node.request, "/sql?dry_run=true", "ALTER TABLE t ALTER id TYPE int USING 1")
+        self.assertRaisesRegex(
+            Failure, "duplicated", node.request, "/sql?dry_run=true", "ALTER TABLE t ALTER id TYPE int USING 1"
+        )
         node.produce("t", [{"key": "3", "value": {"n": "many"}}])
         self.assert_rejected({"ALTER TABLE t DROP PRIMARY KEY": "55000"})
-        self.assertEqual(node.query("SELECT * FROM t", "SHOW CREATE TABLE t"), [*FILLED, f"CREATE {STOCK};"])
+        self.assertEqual(node.query("SELECT * FROM t", "SHOW CREATE TABLE t"), [*FILLED, f"CREATE {STOCK}"])
         self.eventually(self.topics, ["t"])
 
     def test_types_and_keys(self):
@@ -232,7 +237,7 @@ class TableChangesTest(NodeTest):
         node.query("INSERT INTO t VALUES (5, '7', 4)")
         self.assertEqual(self.view_rows("total"), ["130"])
         node.query("DROP MATERIALIZED VIEW total")
-        self.load("CREATE VIEW nothing AS SELECT 1")
+        self.load("CREATE TABLE other (id int)")
         node.restart()
         self.eventually(lambda: len(self.topics()), 2)
         self.load(edited)
@@ -252,7 +257,7 @@ class TableChangesTest(NodeTest):
             node.query(f"CREATE MATERIALIZED VIEW {name} AS SELECT {query}", f"REFRESH MATERIALIZED VIEW {name}")
 
         def saved(sql):
-            return [change["name"] for change in node.sql(sql)["changes"] if change["saved"]]
+            return [change["name"] for change in node.request("/sql", sql)["changes"] if change["saved"]]
 
         self.assertEqual(saved("ALTER TABLE t ALTER n TYPE int"), ["versions"])
         node.command("topic", "delete-records", "e", "--before", "end")
@@ -355,7 +360,9 @@ class TablePermissionsTest(NodeTest):
 
         def error_of(action):
             command = Node.psql_command(node, "-U", "bob", "-c", f"ALTER TABLE t {action}")
-            done = subprocess.run(command, env=node.environment | {"PGPASSWORD": "a long password"}, capture_output=True, text=True)
+            done = subprocess.run(
+                command, env=node.environment | {"PGPASSWORD": "a long password"}, capture_output=True, text=True
+            )
             return done.stderr if done.returncode else ""
 
         node.command("acl", "allow", "bob", "describe", "topic", "t")

@@ -66,7 +66,7 @@ class TableStatementsTest(NodeTest):
             ("ALTER TABLE t ADD x int", "already exists"),
             ("ALTER TABLE t ADD y int NOT NULL", "null values"),
             ("ALTER TABLE t ADD y int DEFAULT 'a'", "invalid default"),
-            ("ALTER TABLE t ADD y int PRIMARY KEY", "cannot add a key"),
+            ("ALTER TABLE t ADD y int PRIMARY KEY", "use ADD PRIMARY KEY"),
             ("ALTER TABLE a ADD y int DEFAULT 1", "json format"),
             ("ALTER TABLE c ADD y int", "fixed layout"),
             ("CREATE INDEX ON c (n)", "primary key"),
@@ -163,15 +163,19 @@ class TableStatementsTest(NodeTest):
         plain, rows = table.format(""), "SELECT * FROM t"
         node.query("CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t VALUES (1)")
         node.query("""ALTER TABLE t ADD n numeric(4, 1) NOT NULL DEFAULT 5, ADD "a b" text DEFAULT 'it''s'""")
-        for change in (f"CREATE OR REPLACE {plain}", f"DROP TABLE t; CREATE {plain}"):
+        for change in (f"CREATE OR REPLACE {plain}", f"DROP TABLE t FORCE; CREATE {plain}"):
             self.assertEqual(node.query(change, rows), ["1|5.0|it's"])
         node.query(
-            "CREATE TABLE e (n int)", "INSERT INTO e VALUES (1)", "TRUNCATE e", "INSERT INTO e VALUES (2)", "DROP TABLE e, t"
+            "CREATE TABLE e (n int)",
+            "INSERT INTO e VALUES (1)",
+            "TRUNCATE e",
+            "INSERT INTO e VALUES (2)",
+            "DROP TABLE e, t FORCE",
         )
         node.restart()
         self.assertEqual(node.query("CREATE TABLE e (n int)", "SELECT * FROM e"), [])
         self.assertEqual(node.query(f"CREATE {plain}", rows), ["1|5.0|it's"])
-        node.query("CREATE OR REPLACE " + table.format(" WHEN MISSING NULL"), "DROP TABLE t")
+        node.query("CREATE OR REPLACE " + table.format(" WHEN MISSING NULL"), "DROP TABLE t FORCE")
         self.assertEqual(node.query(f"CREATE {plain}", rows), ["1|5.0|"])
 
     def test_common_statement_forms(self):

@@ -123,10 +123,10 @@ Task<Result<void>> StoredRowsCheck::check_column(ColumnPair column) {
                         Tombstones::kSkip));
   }
   if (!differs) co_return Result<void>();
-  const std::string action = type != old_type
-                                 ? fmt::format("ALTER COLUMN {} TYPE {} USING expression", sql::print_name(name), type)
-                             : gains_key ? add_key_action()
-                                         : "";
+  std::string action = gains_key ? add_key_action() : "";
+  if (type != old_type) action = fmt::format("ALTER COLUMN {} TYPE {} USING expression", sql::print_name(name), type);
+  if (column.old + old_->omitted >= old_->text.columns().size())
+    action = fmt::format("ADD COLUMN {} {}", sql::print_name(name), type);
   co_return fail(query_error(
       SqlState::kDatatypeMismatch,
       fmt::format("existing rows of table \"{}\" would not keep their values in column \"{}\"", next_.source.name, name),

@@ -6,6 +6,7 @@
 
 #include "weir/base/text.h"
 #include "weir/engine/query_error.h"
+#include "weir/sql/parser/lexer.h"
 #include "weir/sql/parser/print.h"
 #include "weir/sql/prepare.h"
 #include "weir/sql/stored_columns.h"
@@ -27,14 +28,14 @@ std::vector<std::string> taken_fields_of(const sql::TableText& next, const sql::
   return taken;
 }
 
+std::string declared_column_name(const std::string& declaration) { return sql::tokens_of(declaration).front().text; }
+
 }  // namespace
 
 sql::TableText with_omitted_columns(const std::string& definition, const TopicNotes& notes) {
   sql::TableText known(definition);
   for (const auto& [field, declaration] : notes.all(TableTopic::Fact::kOmittedColumn)) {
-    const sql::TableText alone(fmt::format("CREATE TABLE t ({})", declaration));
-    if (!alone.columns().empty() && known.column(alone.columns().front().name.text) == nullptr &&
-        known.column_of_field(field) == nullptr)
+    if (known.column(declared_column_name(declaration)) == nullptr && known.column_of_field(field) == nullptr)
       known.add(declaration);
   }
   return known;
@@ -99,6 +100,18 @@ std::vector<std::string> note_omitted_columns(const sql::TableText& old, const s
     names.push_back(column.name.text);
   }
   return names;
+}
+
+void note_present_columns(const sql::TableText& next, TopicNotes& notes) {
+  using Fact = TableTopic::Fact;
+  for (const auto& [field, declaration] : notes.all(Fact::kOmittedColumn)) {
+    if (next.column(declared_column_name(declaration)) == nullptr && next.column_of_field(field) == nullptr) continue;
+    notes.erase(Fact::kOmittedColumn, field);
+    notes.set(Fact::kDroppedField, field);
+  }
+  for (const auto& [field, unused] : notes.all(Fact::kDroppedField)) {
+    if (next.column_of_field(field) != nullptr) notes.erase(Fact::kDroppedField, field);
+  }
 }
 
 Result<BoundTable> BoundTable::of(const std::string& statement) {

@@ -21,6 +21,9 @@ Result<void> assign_missing_values(sql::TableText& next, const sql::TableText& k
                                    const sql::SourceText& request);
 // Notes the columns of `old` that `next` lacks, and returns their names.
 std::vector<std::string> note_omitted_columns(const sql::TableText& old, const sql::TableText& next, TopicNotes& notes);
+// Removes the notes about the fields that `next` reads. An omitted column whose name it gives to another field is dropped for
+// good.
+void note_present_columns(const sql::TableText& next, TopicNotes& notes);
 
 // A definition with its meaning.
 struct BoundTable {
@@ -28,6 +31,7 @@ struct BoundTable {
 
   sql::TableText text;
   streams::SourceDefinition source;
+  size_t omitted = 0;  // the last columns, which come from with_omitted_columns()
 };
 
 // Whether the columns, their constraints, the event time and the format are the same.

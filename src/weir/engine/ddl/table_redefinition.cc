@@ -134,11 +134,7 @@ class TableRedefiner {
     tables_[table.name] = Table{table.next.text(), topic};
     TopicNotes notes(choice_.topics, topic);
     for (const Fact fact : {Fact::kDefinition, Fact::kReplaceable}) notes.erase(fact, table.name);
-    for (const sql::ColumnDeclaration& column : table.next.columns()) {
-      for (const Fact fact : {Fact::kOmittedColumn, Fact::kDroppedField}) {
-        if (!table.previous.empty()) notes.erase(fact, sql::field_name_of(column));
-      }
-    }
+    if (!table.previous.empty()) note_present_columns(table.next, notes);
     // A later table of this name succeeds this one, not the one that was moved.
     if (!table.is_new) return;
     std::erase_if(choice_.topics, [&](const TableTopic& one) {
@@ -263,6 +259,7 @@ class TableRedefiner {
       co_return Result<void>();
     Result<BoundTable> old = BoundTable::of(known.text());
     if (!old) old = BoundTable::of(table->previous);
+    if (old) old->omitted = old->text.columns().size() - sql::TableText(table->previous).columns().size();
     StoredRowsCheck check(context_, *text_.options.request, old ? &*old : nullptr, next, !table->is_replacement);
     if (old && !has_same_key(*old, next)) {
       WEIR_CO_TRY(const bool is_empty, co_await check.has_only_deleted_rows());

@@ -1,5 +1,6 @@
 // Binds CREATE TABLE. A table is a source that Weir writes to; its primary key, if any, is the record key.
 #include <algorithm>
+#include <set>
 
 #include <fmt/format.h>
 
@@ -70,8 +71,14 @@ Result<void> bind_missing_values(const SourceText& text, const CreateTableStatem
 // FROM FIELD: the source has the names of the fields.
 Result<columnar::SchemaPtr> bind_table_fields(const SourceText& text, const CreateTableStatement& statement) {
   std::vector<ColumnDeclaration> fields = statement.columns;
+  std::set<std::string> names;
   for (ColumnDeclaration& field : fields) {
     field.name = field.field.value_or(field.name);
+    if (!names.insert(field.name.text).second) {
+      return text.error_at(field.name.at, SqlState::kDuplicateColumn,
+                           fmt::format("two columns have the field \"{}\"", field.name.text),
+                           "give one of them another field with FROM FIELD");
+    }
     if (field.name.text.empty()) return text.error_at(field.name.at, SqlState::kInvalidName, "a field name cannot be empty");
   }
   return bind_columns(text, statement.name, fields);
