@@ -7,7 +7,7 @@ file(GLOB scripts CONFIGURE_DEPENDS scripts/*.test)
 weir_add_test(streaming_scripts quick streaming COMMAND weir_replay ${scripts})
 weir_add_test(more_streaming_scripts ${WEIR_REPETITIONS} streaming COMMAND weir_replay --seed 2 --seeds 2 ${scripts})
 set(random_edits ${CMAKE_CURRENT_SOURCE_DIR}/scripts/edit_random.test)
-weir_add_test(streaming_random_edits ci streaming COMMAND weir_replay --seed 4 --seeds 30 ${random_edits})
+weir_add_test(streaming_random_edits ci streaming COMMAND weir_replay --seed 4 --seeds 20 ${random_edits})
 weir_add_test(long_streaming_random_edits full streaming COMMAND weir_replay --seeds 2000 ${random_edits})
 
 weir_add_python_tests(streaming ci streaming QUICK alert_examples)
