@@ -42,7 +42,7 @@ class EditTest(NodeTest):
         return self.change(f"ALTER MATERIALIZED VIEW {view} REBUILD", query="dry_run=true")[view]["loss"]
 
     def written(self, topic="out"):
-        return [value and value["total"] for _, value in self.node.sink_records(topic)]
+        return [value and json.loads(value)["total"] for _, value in self.node.sink_records(topic)]
 
     def await_written(self, total):
         self.eventually(lambda: self.written()[-1:], [total])
@@ -77,7 +77,7 @@ class LossTest(EditTest):
         options = ["cleanup.policy=compact", "segment.ms=1", "min.compaction.lag.ms=0", "min.cleanable.dirty.ratio=0"]
         self.node.command("topic", "alter", "e", *(word for option in options for word in ("--config", option)))
         self.assertIsNone(self.loss())
-        self.eventually(lambda: self.send(1) or self.node.sink_records("e")[0][1]["v"], 1)
+        self.eventually(lambda: self.send(1) or json.loads(self.node.sink_records("e")[0][1])["v"], 1)
         self.assertIn("compaction", self.loss())
         self.assertIsNone(self.loss("by_key"))
 
@@ -262,7 +262,7 @@ class OtherUserTest(NodeTest):
 
         def insert_and_await(v, total):
             self.ask("alice", f"INSERT INTO alice_t VALUES (1, {v})")
-            self.eventually(lambda: [value for _, value in node.sink_records("bob_out")[-1:]], [{"k": 1, "total": total}])
+            self.eventually(lambda: [json.loads(value)["total"] for _, value in node.sink_records("bob_out")[-1:]], [total])
 
         insert_and_await(100, 100)
         node.command("topic", "delete-records", "alice_t", "--before", "end")
