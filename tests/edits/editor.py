@@ -66,7 +66,9 @@ class Editor:
     def change_output_condition(self):
         if self.view.least_total is not None and not self.never_closes:
             return None
-        return self._edit(Rule.CONTINUED, not self.never_closes, least_total=self.random.randrange(20, 120))
+        return self._edit(
+            Rule.CONTINUED, self.view.shape in (Shape.WINDOWS, Shape.ROWS), least_total=self.random.randrange(20, 120)
+        )
 
     def remove_having(self):
         return self._edit(Rule.CONTINUED, least_total=None) if self.never_closes else None
@@ -87,7 +89,9 @@ class Editor:
         return self._edit(Rule.NEW_LIMITS, limit_hours=self.view.limit_hours + self.unique) if has_limit else None
 
     def widen_integer(self):
-        return None if self.pipeline.is_keyed else self._edit(Rule.NEW_LIMITS, integer_type="bigint")
+        # A condition that can fail runs after the join, which therefore stores the column.
+        rule = Rule.REBUILT if self.view.shape is Shape.JOINED else Rule.NEW_LIMITS
+        return None if self.pipeline.is_keyed else self._edit(rule, integer_type="bigint")
 
     def change_where(self):
         return self._edit(Rule.NEW_LOGIC, condition=Expression(condition_text(self.unique), self.now, self.view.condition))
@@ -112,5 +116,7 @@ class Editor:
 
 
 EDITS = [method for name, method in vars(Editor).items() if not name.startswith("_")]
+# These change no value that the sink and the alert have seen, and add no expression that could fail.
+WITHOUT_EFFECT = (Editor.rename_column, Editor.reorder_columns, Editor.rename_view, Editor.add_count, Editor.lengthen_delay)
 # Only a rebuild makes sinks wait, so those edits are more frequent.
 EDITS += [Editor.change_where] * 3 + [Editor.change_expression, Editor.change_keys]

@@ -4,7 +4,7 @@ import random
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 
-from editor import EDITS, Editor, Rule, condition_text
+from editor import EDITS, WITHOUT_EFFECT, Editor, Rule, condition_text
 from views import Column, Expression, Shape, View
 
 FIRST_TIME = datetime(2024, 1, 1, tzinfo=UTC)
@@ -27,6 +27,7 @@ class Step:
     has_loss: bool | None = False
     from_now_on: bool | None = False
     saves: bool | None = None
+    may_have_effect: bool = True  # on the sink or the alert
 
     @property
     def outcome(self):
@@ -60,6 +61,10 @@ class Pipeline:
     @property
     def exported(self):
         return self.waited_on or self.view
+
+    @property
+    def would_lose(self):
+        return self.first_record > self.view.first_record or self.view.has_edit_from_now_on
 
     def reader_query(self, view):
         key = "id" if self.view.shape is Shape.ROWS else "part"
@@ -121,7 +126,7 @@ class Pipeline:
         elif self.waited_on and self.chance(0.4):
             step = self._accept()
         elif self.chance(0.04):
-            step = Step("reload", "kept", saves=False)
+            step = Step("reload", "kept", saves=False, may_have_effect=False)
         elif self.chance(0.04):
             step = self._rebuild(Step("REBUILD", "rebuilt", self._alter("REBUILD")), self.view)
         else:
@@ -135,8 +140,8 @@ class Pipeline:
     def _undo(self):
         edited = self.view
         (self.view, self.waited_on), self.previous = self.previous, None
-        has_same_source = (edited.delay_seconds, edited.integer_type) == (self.view.delay_seconds, self.view.integer_type)
-        if edited.rebuilt(0) == self.view.rebuilt(0) or (has_same_source and self.chance(0.5)):
+        # With keep_history, the previous file would be another edit from now on.
+        if edited.rebuilt(0) == self.view.rebuilt(0) or self.view.keeps_history or self.chance(0.5):
             return Step("REVERT", "restored", self._alter("REVERT"))
         return Step("previous_file", "restored")
 
@@ -152,14 +157,16 @@ class Pipeline:
             edit = method(Editor(self))
             if edit and edit.view.rebuilt(0) not in self.definitions:
                 self.definitions.add(edit.view.rebuilt(0))
-                return method.__name__, edit
+                return method, edit
 
     def _edit(self):
-        name, edit = self._new_edit()
+        method, edit = self._new_edit()
+        name = method.__name__
         if edit.rule is Rule.CONTINUED:
-            return self._continue(Step(name, "continued", saves=edit.must_save or None), edit.view)
+            step = Step(name, "continued", saves=edit.must_save or None, may_have_effect=method not in WITHOUT_EFFECT)
+            return self._continue(step, edit.view)
         from_now_on = Step(name, "continued", from_now_on=True, saves=True)
-        if edit.rule is Rule.NEW_LIMITS and self.first_record > self.view.first_record:
+        if edit.rule is Rule.NEW_LIMITS and self.would_lose:
             return self._continue(from_now_on, edit.view)
         can_keep = edit.rule is Rule.NEW_LOGIC and not self.is_keyed and self.view.shape is not Shape.JOINED
         keeping = replace(edit.view, keeps_history=True)
@@ -171,11 +178,11 @@ class Pipeline:
 
     def _continue(self, step, view):
         self.previous = (self.view, self.waited_on) if step.saves else None
-        self.view = view
+        self.view = replace(view, has_edit_from_now_on=view.has_edit_from_now_on or step.from_now_on)
         return step
 
     def _rebuild(self, step, view):
-        has_loss = self.first_record > self.view.first_record
+        has_loss = self.would_lose
         self.previous = (self.view, self.waited_on) if has_loss else None
         if has_loss and not step.accepts:
             self.waited_on = self.exported

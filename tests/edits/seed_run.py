@@ -28,13 +28,17 @@ def multiset(rows):
     return Counter(tuple(cell(*item) for item in sorted(row.items())) for row in rows)
 
 
+def expect_no_difference(what, difference):
+    eventually(difference, {"missing": [], "surplus": []}, what=what, ignoring=Failure, poll_seconds=POLL_SECONDS)
+
+
 def expect_rows(what, read, rows):
     def difference():
         actual = multiset(read())
         return {"missing": list((expected - actual).elements()), "surplus": list((actual - expected).elements())}
 
     expected = multiset(rows)
-    eventually(difference, {"missing": [], "surplus": []}, what=what, ignoring=Failure, poll_seconds=POLL_SECONDS)
+    expect_no_difference(what, difference)
 
 
 def report_of(response):
@@ -48,9 +52,9 @@ class SeedRun:
         self.pipeline, self.weir, self.oracle = pipeline, weir, oracle
         self.unit = f"seed{pipeline.seed}_0"
         self.log = []
-        self.step, self.report = None, {}
-        self.written, self.appended = [], []  # the records of the sink's topic; the rows that an append-only sink owes
-        self.appends_from = 0  # the first record whose row is not in `appended`
+        self.step, self.report, self.job = None, {}, None
+        self.written, self.may_repeat = [], False  # the records of the sink's topic
+        self.permitted = Counter()  # how often an append-only sink may have written each row
         self.firings, self.may_notify = set(), True
 
     def create(self):
@@ -86,6 +90,7 @@ class SeedRun:
         self.log.append(f"-- {step.name}{', accepted' if step.accepts else ''}")
         self.log += [step.statement] if step.statement else [line for line in step.file.splitlines() if line not in old_lines]
         self.report = when_available(lambda: self._send(dry_run=True))
+        self.job = step.statement and when_available(self._job_of_view)
         for name, change in self.report.items():
             if change["action"] != "kept" or change["effect"]:
                 self.log.append(f"--   {name}: { {field: value for field, value in change.items() if value} }")
@@ -110,7 +115,7 @@ class SeedRun:
         reader_rows = self.oracle.rows(pipeline.reader_query(f"({query}) AS v"))
         expect_rows("the reader", lambda: self.weir.rows(pipeline.reader), reader_rows)
         exported = f"({pipeline.exported.oracle(pipeline.seed)}) AS v"
-        self._check_sink(exported)
+        (self._check_appended if pipeline.sink_appends else self._check_target)(exported)
         self._check_alert(exported)
         # An edit from now on must also come after the records that have changed no row.
         when_available(lambda: self.weir.sql(f"REFRESH MATERIALIZED VIEW {view.name}"))
@@ -129,17 +134,21 @@ class SeedRun:
         return report
 
     def _repeat(self):
-        """A file can be loaded twice. A statement is repeated only if its dry run is unchanged."""
+        """A file can be loaded twice. A statement is repeated only if its dry run and the job of the view are unchanged."""
         if not self.step.statement:
             self._send()
             return
         with contextlib.suppress(RejectedError):
-            if self._send(dry_run=True) == self.report:
+            if self._send(dry_run=True) == self.report and self._job_of_view() == self.job:
                 self._send()
+
+    def _job_of_view(self):
+        return next(one["job"] for one in self.weir.request("GET", "/views")["objects"] if one["name"] == self.pipeline.view.name)
 
     def _check_view_report(self):
         step, change = self.step, self.report[self.pipeline.view.name]
-        require(change["action"] == step.action, f"the view is {change['action']} instead of {step.action}")
+        action = "kept" if change["action"] == "replaced" else change["action"]  # only the wording differs
+        require(action == step.action, f"the view is {action} instead of {step.action}")
         for field, expected in (("loss", step.has_loss), ("from_now_on", step.from_now_on), ("saved", step.saves)):
             require(expected in (None, bool(change[field])), f"the view has {field} = {change[field]}, expected {expected}")
         if step.has_loss is False:
@@ -154,24 +163,36 @@ class SeedRun:
         if step.has_loss and not was_waiting:
             require(sink.get("effect") and pipeline.sink in sink["target"], "the effect on the sink's target is not reported")
             require(alert.get("effect") == "may_notify", "the effect on the alert is not reported")
+        require(waits or step.may_have_effect or not (sink.get("effect") or alert.get("effect")), "an effect is reported")
         moves = not waits and step.action not in ("continued", "kept")
         self.may_notify = moves and alert.get("effect") == "may_notify"
-        if moves and sink.get("effect") == "repeats_records":
-            self.appends_from = 0
+        self.may_repeat = moves and sink.get("effect") == "repeats_records"
 
-    def _topic_rows(self):
+    def _sink_records(self):
         path = f"/api/topics/{self.pipeline.sink}/records"
         self.written += self.weir.request("GET", path, offset=len(self.written), limit=1000)["records"]
-        newest = {record["offset" if self.pipeline.sink_appends else "key"]: record["value"] for record in self.written}
+        return self.written
+
+    def _topic_rows(self):
+        newest = {record["key"]: record["value"] for record in self._sink_records()}
         return [parse_json(value) for value in newest.values() if value]
 
-    def _check_sink(self, exported):
+    def _check_appended(self, exported):
+        """The topic has each row of the view. It gets no other row, and a row again only if that was announced."""
+        rows = multiset(self.oracle.rows(f"SELECT id, total FROM {exported}"))
+        if self.may_repeat:
+            self.permitted += rows
+        self.permitted |= rows
+
+        def difference():
+            actual = multiset(parse_json(record["value"]) for record in self._sink_records())
+            return {"missing": list(rows - actual), "surplus": list(actual - self.permitted)}
+
+        expect_no_difference("the sink", difference)
+
+    def _check_target(self, exported):
         pipeline = self.pipeline
-        if pipeline.sink_appends:
-            self.appended += self.oracle.rows(f"SELECT id, total FROM {exported} WHERE id >= {self.appends_from}")
-            rows, self.appends_from = self.appended, len(pipeline.records)
-        else:
-            rows = self.oracle.rows(pipeline.reader_query(exported) if pipeline.exports_reader else f"SELECT * FROM {exported}")
+        rows = self.oracle.rows(pipeline.reader_query(exported) if pipeline.exports_reader else f"SELECT * FROM {exported}")
         # A table keeps the columns that its sink no longer writes.
         target = f"SELECT {', '.join(rows[0])} FROM {pipeline.sink}"
         expect_rows("the sink", (lambda: self.oracle.rows(target)) if pipeline.target_url else self._topic_rows, rows)
@@ -188,4 +209,4 @@ class SeedRun:
         eventually(has_fired, what=lambda: f"the firing {expected} in {new}", ignoring=Failure, poll_seconds=POLL_SECONDS)
         require(self.may_notify or len(new) == 1, f"the alert has fired for more than {expected}: {new}")
         self.firings.update(new)
-        self.may_notify = False
+        self.may_notify = self.may_repeat = False

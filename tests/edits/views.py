@@ -49,6 +49,7 @@ class View:
     integer_type: str = "int"  # of the source's column y
     keeps_history: bool = False
     first_record: int = 0
+    has_edit_from_now_on: bool = False
 
     @property
     def total(self):
@@ -56,7 +57,13 @@ class View:
 
     def rebuilt(self, first_record):
         columns = tuple(replace(column, argument=Expression(column.argument.text)) for column in self.columns)
-        return replace(self, columns=columns, condition=Expression(self.condition.text), first_record=first_record)
+        return replace(
+            self,
+            columns=columns,
+            condition=Expression(self.condition.text),
+            first_record=first_record,
+            has_edit_from_now_on=False,
+        )
 
     def statement(self, source):
         options = ["on_change = 'keep_history'"] if self.keeps_history else []

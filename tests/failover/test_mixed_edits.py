@@ -14,6 +14,8 @@ def total(column, options="", least=0):
 
 
 KEEPING = total("kept", "WITH (on_change = 'keep_history')", least=5)
+DEDUPLICATING = """CREATE SINK once AS SELECT DISTINCT ON (n) n FROM events ORDER BY n, _timestamp
+    EMIT ON WINDOW CLOSE WITH (ttl = '1 day')"""
 
 
 class EditUpgradeTest(ClusterTest):
@@ -27,7 +29,7 @@ class EditUpgradeTest(ClusterTest):
         self.expect(lambda: [node.query(f"SELECT {column} FROM total") for node in self.cluster.members], [[str(value)]] * 3)
 
     def test_edits_continue_only_after_the_upgrade(self):
-        """Fails if an edit stores what a node of the previous release cannot run, or loses history without a warning."""
+        """Fails if an edit stores what a node of the previous release cannot run, or loses history unasked."""
         cluster = self.cluster = self.manage(Cluster(weir=os.environ["WEIR_PREVIOUS"])).grow(3)
         node = cluster[0]
         node.command("topic", "create", "events", "--partitions", "1", "--replicas", "3")
@@ -38,8 +40,9 @@ class EditUpgradeTest(ClusterTest):
         self.upgrade(node)
         self.upgrade(cluster[1])
 
-        self.assertRaisesRegex(Failure, "upgrade", node.sql, KEEPING)
-        response = node.request("/sql", total("rebuilt"))
+        for statement in (KEEPING, DEDUPLICATING, total("rebuilt")):
+            self.assertRaisesRegex(Failure, "yet to be upgraded", node.sql, statement)
+        response = node.request("/sql?accept=true", total("rebuilt"))
         (change,) = response["changes"]
         self.assertEqual((change["action"], change["loses_records"], bool(change.get("saved"))), ("rebuilt", True, False))
         self.assertIn("total", response["results"][-1]["warning"])
@@ -52,5 +55,6 @@ class EditUpgradeTest(ClusterTest):
         self.expect(lambda: node.request("/sql?dry_run=true", total("kept"))["changes"][0]["action"], "continued")
         node.sql(total("kept"))
         node.sql(KEEPING)
+        node.sql(DEDUPLICATING)
         node.produce_lines("events", numbers(5, 6))
         self.expect_total("kept", 3 + 4 + 6)

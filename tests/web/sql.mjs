@@ -19,6 +19,7 @@ const type = async (page, sql) => {
   await page.keyboard.down('Control');
   await page.keyboard.press('a');
   await page.keyboard.up('Control');
+  await page.keyboard.press('Backspace'); // typing over highlighted text makes the browser try an inline style
   await page.keyboard.sendCharacter(sql); // all at once, like an input method
 };
 const run = async (page) => {
