@@ -79,8 +79,11 @@ class StateMovesSim : public SqlGroupSim, public testing::WithParamInterface<Sta
     delete_records("visits");
   }
   void add_visits(int count) {
-    execute(0,
-            fmt::format("INSERT INTO visits SELECT md5(n::text) || md5((-n)::text) FROM generate_series(1, {}) AS g(n)", count));
+    constexpr int kInsertedRowsMax = 5000;  // a statement has the memory limit of a view
+    for (int done = 0; done < count; done += kInsertedRowsMax) {
+      execute(0, fmt::format("INSERT INTO visits SELECT md5(n::text) || md5((-n)::text) FROM generate_series({}, {}) AS g(n)",
+                             done + 1, std::min(count, done + kInsertedRowsMax)));
+    }
   }
   void sell() {
     execute(0, "INSERT INTO sales VALUES ('north', 1)");
@@ -240,7 +243,8 @@ TEST_P(StateMovesSim, a_failed_takeover_keeps_the_state) {
     EXPECT_THAT(lines_of(*edit).front(), testing::HasSubstr("load the previous definition"));
     crash_all();
     world_.run_for(20s);
-    EXPECT_THAT(ask(0, "SELECT * FROM totals").front(), testing::HasSubstr("load the previous definition"));
+    EXPECT_THAT(ask(0, "SELECT * FROM totals").front(), testing::HasSubstr("cannot be read"));
+    EXPECT_THAT(ask(0, "SHOW JOBS"), testing::Contains(testing::HasSubstr("load the previous definition")));
   } else {
     runtime::SimDisk& disk = machines_[0]->disk();
     const uint64_t capacity = std::exchange(disk.options().capacity_bytes, disk.used_bytes());
