@@ -232,7 +232,7 @@ class SavedVersionTest(EditTest):
             self.change(sums(1), sums(1, "other"))
             self.assertEqual(self.saved_count(), 2)
             self.node.stop(signal.SIGTERM)
-            path = self.node.work / "data/state/objects"
+            [path] = (self.node.work / "data/state").rglob("objects")
             since = json.loads(path.read_text())["saved"][0]["frozen"]["since"]
             path.write_text(path.read_text().replace(str(since), str(since - 31 * 86400 * 10**6)))
             self.node.start()
