@@ -143,7 +143,8 @@ VersionIds EditPlanner::awaited_edits(Subject& subject) const {
              (edits.contains(one) && edits.at(one) == since_us && dependencies_of(next_.catalog, view).contains(one));
     };
     if (!is_released && std::ranges::none_of(accepted, covers)) awaited.emplace(view, since_us);
-    subject.must_rebuild = subject.must_rebuild || inlined.contains(view);
+    // A view that is no longer an input may be inlined under a new name.
+    subject.must_rebuild = subject.must_rebuild || inlined.contains(view) || (!inputs.contains(view) && !inlined.empty());
   }
   subject.is_accepted = subject.is_accepted || !accepted.empty();
   return awaited;
