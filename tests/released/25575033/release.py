@@ -35,7 +35,7 @@ FACTS = {
     "incomplete columns": r"lacks the values of columns? (.*?) in earlier rows",
     "skipped records": r"up to (\d+) records? that the sink skipped",
     "missed records": r"lacks up to (\d+) records that followed",
-    "truncated rows": r"has the rows of a truncated table",
+    "truncated rows": r"has the rows of a truncated (?:or rewritten )?table",
     "dropped rows": r"has the rows of the dropped table",
     "undecoded separator": r"[\x1e\x00]|%1[eE]",
 }
