@@ -97,6 +97,7 @@ describe('alerts and inbox', () => {
     await click(page, 'Edit');
     await fill(page, 'Delay', '2 minutes');
     await click(page, 'Save alert');
+    await click(page, 'Apply'); // the rebuilt alert may send notifications
     await act(page, 'Pause');
     assert.deepEqual(await definition('full_one'), { ...saved, delay: '2 minutes' });
     await shows(page, /paused/);

@@ -77,6 +77,7 @@ describe('firing now', () => {
     for (const delay of ['1 hour', '2 hours']) {
       await node.sql(`CREATE OR REPLACE ${kAlert} DELAY '${delay}'`);
       await click(page, 'Save alert');
+      if (delay === '2 hours') await click(page, 'Apply'); // the first attempt is a plain CREATE, which needs no review
       await until(
         page,
         (delay) => document.querySelector('[aria-label="Stored definition"]').textContent.includes(delay),
@@ -87,6 +88,7 @@ describe('firing now', () => {
       await fill(page, 'Overwrite the other change', true);
     }
     await click(page, 'Save alert');
+    await click(page, 'Apply');
     await shows(page, /1 alert is firing/);
     assert.deepEqual((await definition()).options, { time_zone: 'Asia/Tokyo' });
     await node.kill();
