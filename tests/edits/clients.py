@@ -66,11 +66,6 @@ class Oracle:
     def close(self):
         self.connection.close()
 
-    def reset(self):
-        self.sql("""DROP SCHEMA public CASCADE; CREATE SCHEMA public;
-            CREATE TABLE records (seed int, number int, id int, is_deleted boolean, k int, x int, y int, at timestamptz,
-                                  PRIMARY KEY (seed, number))""")
-
     def sql(self, text):
         with self.lock:
             outcome = self.connection.run(text)

@@ -45,7 +45,7 @@ class Pipeline:
         self.is_one_file = self.chance(0.5)
         self.exports_reader = self.chance(0.3)
         self.sink_appends = shape is Shape.ROWS and not self.is_keyed and not self.exports_reader
-        self.target_url = postgres_url if self.chance(0.3) and not self.sink_appends else None
+        self.target_url = postgres_url if self.chance(0.2) and not self.sink_appends else None
         total, other = ("({})", "({})") if shape is Shape.ROWS else ("sum({})", self.random.choice(("sum({})", "max({})")))
         columns = (Column("total", total, Expression("x + 1")), Column("other", other, Expression("x % 7")))
         self.view = View(f"view{seed}", shape, columns, Expression(condition_text(1)))

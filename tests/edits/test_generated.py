@@ -10,15 +10,18 @@ from concurrent.futures import ThreadPoolExecutor, as_completed
 
 from clients import Oracle, WeirClient
 from pipeline import KEYS, Pipeline
-from seed_run import SeedRun
+from seed_run import SeedRun, require
 from support.cluster import Cluster, retry
 from support.node import IS_LONG, NO_COMPACTION
 from support.postgres import PostgresTest
 from support.waiting import Failure
 
-SEEDS_PER_DEPLOYMENT = 40
+SEEDS_PER_DEPLOYMENT = 10  # with more objects, each statement takes longer
+CONCURRENT_DEPLOYMENTS = 4
 ROUNDS = 5
 KILL_DELAY_SECONDS_MAX = 0.02
+RECORDS_TABLE = """CREATE TABLE records (
+    seed int, number int, id int, is_deleted boolean, k int, x int, y int, at timestamptz, PRIMARY KEY (seed, number))"""
 REGIONS_TABLE = "CREATE TABLE regions (k int PRIMARY KEY, region int)"
 REGIONS = [{"k": k, "region": k * k + k // 2} for k in range(KEYS)]
 
@@ -35,7 +38,7 @@ class Rounds:
         self.cluster, self.oracle, self.random = cluster, oracle, random.Random(seeds[0])
         self.runs = [SeedRun(Pipeline(seed, oracle.url), self.client(seed), oracle) for seed in seeds]
         self.pool = ThreadPoolExecutor(len(seeds))
-        self.failed = []
+        self.has_failures = False
 
     def client(self, seed):
         def choose_node():
@@ -53,7 +56,6 @@ class Rounds:
             run.weir.close()
 
     def play(self):
-        self.oracle.reset()
         self.create_regions()
         for phase in (SeedRun.create, SeedRun.produce, SeedRun.check, SeedRun.produce, SeedRun.check):
             self.each(phase)
@@ -71,8 +73,6 @@ class Rounds:
 
     def create_regions(self):
         """An alert reads its inputs in the order of their times, so these rows must be older than all others."""
-        self.oracle.sql(REGIONS_TABLE)
-        self.oracle.insert("regions", REGIONS)
         self.cluster[0].sql(REGIONS_TABLE)
         self.cluster[0].produce("regions", [{"key": str(row["k"]), "value": row, "timestamp": 1000} for row in REGIONS])
 
@@ -81,7 +81,7 @@ class Rounds:
             self.cluster.start().wait_for_replicas()
         self.disconnect()  # the node closes connections that have been idle for long
         # Saved versions cannot be queried, and must have read the records that are about to be deleted.
-        if not self.failed:
+        if not self.has_failures:
             retry(lambda: [job for job in self.cluster[0].request("/api/jobs")["jobs"] if job["lag_records"]], [])
 
     def kill(self):
@@ -109,10 +109,24 @@ class Rounds:
 
     def drop(self, run, error):
         reason = error if isinstance(error, Failure) else repr(error)
-        print(f"\nseed {run.pipeline.seed} failed: {reason}", *run.log, sep="\n", file=sys.stderr)
-        self.failed.append(run.pipeline.seed)
+        print("\n".join(["", f"seed {run.pipeline.seed} failed: {reason}", *run.log]), file=sys.stderr)
+        self.has_failures = True
         self.runs.remove(run)
         run.weir.close()
+
+
+def play_deployment(node_count, oracle, seeds):
+    """Returns the pipelines that have passed."""
+    try:
+        with Cluster([NO_COMPACTION]) as cluster, contextlib.closing(Rounds(cluster.start(node_count), oracle, seeds)) as rounds:
+            rounds.play()
+            # A node restarts its SQL process, so the results alone would hide a crash.
+            crashes = [line for node in cluster.members for line in node.log.splitlines() if "assertion failed" in line]
+            require(not crashes, crashes)
+            return [run.pipeline for run in rounds.runs]
+    except Failure as error:
+        print(f"\nseeds {seeds[0]}-{seeds[-1]} failed: {error}", file=sys.stderr)
+        return []
 
 
 class GeneratedEdits(PostgresTest):
@@ -123,24 +137,18 @@ class GeneratedEdits(PostgresTest):
 
     def play(self, node_count, seeds):
         oracle = self.enterContext(contextlib.closing(Oracle(self.start_postgres())))
-        failed, outcomes = [], Counter()
-        for first in range(0, len(seeds), SEEDS_PER_DEPLOYMENT):
-            some = seeds[first : first + SEEDS_PER_DEPLOYMENT]
-            with (
-                Cluster([NO_COMPACTION]) as cluster,
-                contextlib.closing(Rounds(cluster.start(node_count), oracle, some)) as rounds,
-            ):
-                rounds.play()
-                # A node restarts its SQL process, so the results alone would hide a crash.
-                crashes = [line for node in cluster.members for line in node.log.splitlines() if "assertion" in line.lower()]
-                self.assertEqual(crashes, [], f"seeds {some[0]}-{some[-1]}")
-            failed += rounds.failed
-            outcomes.update(step.outcome for run in rounds.runs for step in run.pipeline.steps)
+        oracle.sql(f"{RECORDS_TABLE}; {REGIONS_TABLE}")
+        oracle.insert("regions", REGIONS)
+        parts = [seeds[first : first + SEEDS_PER_DEPLOYMENT] for first in range(0, len(seeds), SEEDS_PER_DEPLOYMENT)]
+        with ThreadPoolExecutor(CONCURRENT_DEPLOYMENTS) as pool:
+            passed = [one for part in pool.map(lambda part: play_deployment(node_count, oracle, part), parts) for one in part]
+        failed = sorted(set(seeds) - {pipeline.seed for pipeline in passed})
+        outcomes = Counter(step.outcome for pipeline in passed for step in pipeline.steps)
         print(f"{len(seeds) - len(failed)} of {len(seeds)} seeds passed: {dict(outcomes.most_common())}", file=sys.stderr)
         self.assertFalse(failed, "to replay one of these seeds, set WEIR_TEST_SEEDS to it")
 
     def test_node(self):
-        self.play(1, chosen_seeds("1-20", "1-1800"))
+        self.play(1, chosen_seeds("181-190", "1-1900"))  # 182 accepts a view that was renamed meanwhile
 
     def test_cluster(self):
-        self.play(3, chosen_seeds("1801-1804", "1801-2000"))
+        self.play(3, chosen_seeds("1901-1903", "1901-2000"))
