@@ -90,8 +90,8 @@ class FunctionsTest(NodeTest):
         self.assertNotIn("copied", node.psql(create.format("$1")).stderr)
         for change in (create.format("n + 1"), "CREATE OR REPLACE VIEW v AS SELECT f(-n) FROM t"):
             warnings = node.psql(change).stderr
-            self.assertIn('append-only sink "copied"', warnings)
-            self.assertNotIn('append-only sink "counted"', warnings)
+            self.assertIn('WARNING:  sink "copied" is rebuilt; it may write records again', warnings)
+            self.assertNotIn('WARNING:  sink "counted"', warnings)
 
     def test_functions_in_patterns(self):
         """Property: inlining loses neither a pattern variable nor the watermark, and no function replaces FIRST or LAST."""

@@ -107,6 +107,30 @@ class LossTest(EditTest):
         self.assertIsNone(self.loss("hourly"))
         self.assertIn("lacks offsets 1 to 1", self.loss("long"))
 
+    def test_other_topic(self):
+        """Property: a wrong topic name can be undone, and counts as loss only if the old topic is incomplete."""
+        self.node.create_topic("typo")
+        wrong = (SOURCE.replace("'e'", "'typo'"), sums(0))
+        self.load(sums(0))
+        self.assertIsNone(self.change(*wrong, query="unit=shop&dry_run=true")["sums"]["loss"])
+        self.load_and_trim()
+        self.assertIn("no longer reads", self.change(*wrong, query="unit=shop")["sums"]["loss"])
+        self.load(sums(0))
+        self.assertEqual(self.read(), ["1|100"])
+
+    def test_truncate(self):
+        """Property: TRUNCATE removes the history of its table, but that of another topic only if it is accepted."""
+        self.node.query("CREATE TABLE t (k int, v int); CREATE TABLE keys (k int)", "INSERT INTO t VALUES (1, 1)")
+        self.load(sums(0, source="e LEFT JOIN keys USING (k)"), sums(0, "own", source="t"))
+        self.assertEqual((self.read(), self.read("own")), (["1|100"], ["1|1"]))
+        self.trim()
+        self.node.command("topic", "delete-records", "t", "--before", "end")
+        self.node.query("TRUNCATE t")
+        self.assertIn('"sums" would be rebuilt with loss', self.node.psql("TRUNCATE keys").stderr)
+        self.assertEqual((self.read(), self.read("own")), (["1|100"], []))
+        self.change("TRUNCATE keys", query="accept=true")
+        self.assertEqual((self.read(), self.saved_count()), ([], 0))
+
     def test_restored_backup(self):
         """Property: a backup has the saved versions, and its renumbered topics neither hide a loss nor invent one."""
         self.load_and_trim()
@@ -207,17 +231,62 @@ class SavedVersionTest(EditTest):
             self.node.query(f"ALTER SINK out {action}")
         self.await_written(10)
 
+    def test_dropped_sink(self):
+        """Property: a sink that a load drops returns with its totals, and no new sink overwrites them unasked."""
+        sink = "CREATE SINK {} AS SELECT k, sum(v) AS total FROM e GROUP BY k WITH (topic = 'out')"
+        self.load(sink.format("out"))
+        self.await_written(100)
+        self.trim()
+        self.assertRaisesRegex(Failure, "lacks history", self.load, sink.format("renamed"))
+        self.assertTrue(self.load()["out"]["saved"])
+        self.assertRaisesRegex(Failure, "lacks history", self.load, sink.format("renamed"))
+        self.node.restart()
+        self.send(5)
+        self.assertEqual(self.load(sink.format("out"))["out"]["action"], "restored")
+        self.await_written(105)
+
     def test_keep_history(self):
         """Property: each edit applies from its offsets on, even one that returns to an earlier formula, or is rejected."""
         keep = "WITH (on_change = 'keep_history')"
-        self.load_and_trim()
+        alert = "CREATE ALERT high AS SELECT k FROM sums WHERE total > 50"
+        self.load_and_trim(alert)
+        self.eventually(lambda: len(self.node.firings("high")), 1)
         for above, total, offset in ((5, 110, 1), (0, 121, 3)):
-            self.assertTrue(self.load(sums(above, options=keep), query="strict=true")["sums"]["from_now_on"])
+            self.assertTrue(self.load(sums(above, options=keep), alert, query="strict=true")["sums"]["from_now_on"])
             self.send(1, 10)
             self.assertEqual(self.read(), [f"1|{total}"])
             self.assertIn(f'--   topic "e", partition 0: from offset {offset}', self.node.query("DESCRIBE sums"))
+        self.assertEqual(len(self.node.firings("high")), 1)
         self.assertEqual(self.load(sums(0, options=keep))["sums"]["action"], "kept")
         self.assertIn("cannot keep the history", self.node.psql(sums(0, options=keep) + ", v").stderr)
+
+    def test_repeated_mistakes(self):
+        """Fails if an attempt to correct a mistake drops the last good version."""
+        self.load_and_trim()
+        for above in (1, 50, 60):
+            self.load(sums(above, options="WITH (on_change = 'keep_history')"))
+            self.send(1, 10)
+            self.read()
+        self.node.query(*["ALTER MATERIALIZED VIEW sums REVERT"] * 2)
+        self.assertEqual(self.read(), ["1|130"])
+
+    def test_shorter_ttl(self):
+        """Property: rows that a shorter ttl removes stay in the target until ACCEPT, and return with the previous file."""
+        file = """CREATE MATERIALIZED VIEW sums WITH (ttl = '{} days') AS
+            SELECT window_start, sum(v) AS total FROM TUMBLE(e, _timestamp, INTERVAL '1 day') GROUP BY window_start;
+            CREATE SINK out FROM sums"""
+        self.trim()
+        self.node.produce("e", [{"timestamp": int(time.time() - days * 86400) * 1000, "value": {"v": 1}} for days in (9, 8, 0)])
+        self.load(file.format(90))
+        self.eventually(lambda: len(self.node.sink_rows("out")), 3)
+        self.trim()
+        self.assertRaisesRegex(Failure, "a shorter ttl", self.load, file.format(2), query="strict=true")
+        self.assertEqual(self.load(file.format(2))["out"]["action"], "waiting")
+        self.node.query("ALTER MATERIALIZED VIEW sums ACCEPT")
+        self.eventually(lambda: len(self.read()), 1)
+        self.eventually(lambda: len(self.node.sink_rows("out")), 1)
+        self.load(file.format(90))
+        self.eventually(lambda: len(self.node.sink_rows("out")), 3)
 
     if not SHARES_SQL:
 
@@ -269,6 +338,7 @@ class OtherUserTest(NodeTest):
         said = self.ask("alice", sums(1, "alice_sums", source="alice_t"))
         self.assertIn("with loss", said)
         self.assertNotIn("bob", said)
+        self.assertIn("not authorized to describe", said)
         insert_and_await(5, 105)
         for action in ("ACCEPT", "REVERT", "REBUILD", "DISCARD"):
             self.assertIn("permission denied", self.ask("bob", f"ALTER MATERIALIZED VIEW alice_sums {action}"))

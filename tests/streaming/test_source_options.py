@@ -32,7 +32,7 @@ class SourceOptions(NodeTest):
         self.eventually(sums, ["15|14|12|0"])
         ad_hoc = ["timed", "timed WHERE _offset >= 0", "late", "topics.e"]
         self.assertEqual(node.query(*(f"SELECT sum(n) FROM {relation}" for relation in ad_hoc)), ["14", "14", "15", "15"])
-        rebuilt = node.psql("CREATE OR REPLACE MATERIALIZED VIEW late_sum AS SELECT count(*) AS n FROM late")
+        rebuilt = node.psql("CREATE OR REPLACE MATERIALIZED VIEW late_sum AS SELECT max(n) AS n FROM late")
         self.assertIn("has start = 'latest'", rebuilt.stderr)
         self.assertIn("ambiguous", node.psql(f"CREATE SOURCE dotted (n int) {WITH}, start = '04.03.2026')").stderr)
 

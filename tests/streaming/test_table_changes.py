@@ -245,7 +245,7 @@ class TableChangesTest(NodeTest):
         self.assertEqual(self.rows(), ["1|hat|126", "5|7|4", "5|7|4"])
 
     def test_a_copy_reports_lost_history(self):
-        """Property: a view that a copy cannot reproduce is saved. Fails if the new topic hides the loss, or invents one."""
+        """Property: a copy that cannot reproduce a view must be accepted. Fails if the new topic hides the loss, or invents one."""
         node = self.node
         node.query(f"CREATE {STOCK}", FILL, "CREATE TABLE e (id int)", "INSERT INTO e VALUES (1)")
         views = {
@@ -256,12 +256,13 @@ class TableChangesTest(NodeTest):
         for name, query in views.items():
             node.query(f"CREATE MATERIALIZED VIEW {name} AS SELECT {query}", f"REFRESH MATERIALIZED VIEW {name}")
 
-        def saved(sql):
-            return [change["name"] for change in node.request("/sql", sql)["changes"] if change["saved"]]
+        def lost(sql):
+            self.assertIn("would be rebuilt with loss", node.psql(sql).stderr)
+            return [change["name"] for change in node.request("/sql?accept=true", sql)["changes"] if change["loses_records"]]
 
-        self.assertEqual(saved("ALTER TABLE t ALTER n TYPE int"), ["versions"])
+        self.assertEqual(lost("ALTER TABLE t ALTER n TYPE int"), ["versions"])
         node.command("topic", "delete-records", "e", "--before", "end")
-        self.assertIn("counted", saved("ALTER TABLE e ALTER id TYPE smallint"))
+        self.assertIn("counted", lost("ALTER TABLE e ALTER id TYPE smallint"))
 
     def test_other_formats(self):
         """Property: every action works in every format, in the session's time zone. Fails if a schema or a row ID is lost."""

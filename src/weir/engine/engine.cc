@@ -144,7 +144,7 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
     WEIR_CO_TRY(const StatementResult result, co_await std::move(running));
     co_return std::vector(1, result);
   }
-  const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl};
+  const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl, options.accepts};
   if (std::ranges::any_of(queries.statements, rebuilds_table)) co_return co_await rebuild_table(parts, queries);
   options.request = queries.request;
   if (const auto table = queries.statements.empty() && options.unit.empty() ? table_to_rewrite(sql) : std::nullopt)

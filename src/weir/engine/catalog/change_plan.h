@@ -21,16 +21,18 @@ struct InputFacts;  // input_facts.h
 
 // What a text asks for in addition to its definitions.
 struct EditRequest {
-  InputFacts* facts = nullptr;    // if null, no loss is detected
-  bool has_versions = false;      // dataflows may be continued, saved or made to wait; requires `facts`
-  bool accepts_all = false;       // no sink or alert starts to wait
-  Names accepted = {};            // ALTER ... ACCEPT
-  Names rebuilt = {};             // ALTER ... REBUILD
-  VersionIds reverted = {};       // ALTER ... REVERT: the saved versions to restore
-  Names dropped = {};             // by DROP; they are not saved, even if the text creates them again
-  Names discarded = {};           // the relations whose saved versions and saved dependents are removed
-  bool truncates = false;         // on_change = 'keep_history' does not prevent a rebuild
-  std::string copied_table = {};  // ALTER TABLE has copied its rows to a new topic
+  InputFacts* facts = nullptr;       // if null, no loss is detected
+  bool has_versions = false;         // dataflows may be continued, saved or made to wait; requires `facts`
+  bool accepts_all = false;          // no sink or alert starts to wait
+  Names accepted = {};               // ALTER ... ACCEPT
+  Names rebuilt = {};                // ALTER ... REBUILD
+  VersionIds reverted = {};          // ALTER ... REVERT: the saved versions to restore
+  Names dropped = {};                // by DROP; they are not saved, even if the text creates them again
+  Names discarded = {};              // the relations whose saved versions and saved dependents are removed
+  std::string truncated_table = {};  // TRUNCATE has given it a new topic
+  std::string copied_table = {};     // ALTER TABLE has copied its rows to a new topic
+
+  bool switches_table() const { return !truncated_table.empty() || !copied_table.empty(); }
 };
 
 struct ChangePlan {
@@ -39,6 +41,7 @@ struct ChangePlan {
   std::vector<ObjectChange> changes;  // one for each object that the text names or affects
   bool is_planner_limited = false;    // new dataflows do not get the current planner version
   Names mixed_ages = {};              // see Continuation::mixes_ages
+  Names evicted = {};                 // the views that lose an older saved version
 };
 
 // `file` holds the statements after the change. `defined` names the objects that the text creates or replaces.

@@ -55,6 +55,7 @@ class EditPlanner {
   // Returns false if the dataflow has to be rebuilt.
   Result<bool> reuse_state(Subject& subject);
 
+  Result<void> check_new_sink(const ObjectEntry& entry) const;
   VersionIds awaited_edits(Subject& subject) const;
   std::optional<PlanRecipe> kept_recipe(const ObjectEntry& version, const ObjectEntry& entry) const;
   std::optional<Reuse> find_saved_version(const Subject& subject, bool can_keep) const;
@@ -72,6 +73,7 @@ class EditPlanner {
   void start_fresh(ObjectEntry& entry, const ObjectEntry* old);
   uint64_t new_job_for(const ObjectEntry& entry, const ObjectEntry* old);
   std::optional<std::vector<std::string>> not_inlined_by(const ObjectEntry& entry, uint64_t job) const;
+  bool rereads_same_rows(const Subject& subject, const DataflowDefinition& wanted) const;
   void note_loss(Subject& subject, std::string loss);
 
   // Whether `reader` gets another version of the view than the one that it has read. `changed` has the candidates.
@@ -80,6 +82,7 @@ class EditPlanner {
   // Those of `views` that the object reads directly or indirectly.
   std::vector<std::string> upstream_among(const std::string& name, const Names& views) const;
   Names inlined_by(const ObjectEntry& old) const;
+  bool shortens_ttl(const ObjectEntry& old, const ObjectEntry& entry) const;
   bool keeps_history(const ObjectEntry& entry) const;
 
   const Objects& before_;
@@ -90,7 +93,8 @@ class EditPlanner {
   Objects& next_ = plan_.next;
   const VersionEdit edit_{before_, next_, now_us_};
   std::vector<const ObjectEntry*> implied_drops_;  // the views that a file no longer defines
-  // Views, by what the edit does to them. Each set includes the previous one.
+  std::vector<const ObjectEntry*> dropped_sinks_;  // likewise
+  // Views, by what the edit does to them. From `differing_` on, each set includes those above it.
   Names lossy_;      // they lack history, for a reason of their own
   Names replaced_;   // see is_replaced()
   Names differing_;  // their rows may change now

@@ -233,7 +233,8 @@ void apply_pauses(const std::vector<sql::Prepared>& prepared, ObjectsFile& file)
       entry->pause = Pause{Pause::Cause::kUser, fmt::format("paused by a user; {} resumes it", resume_statement(*entry))};
     }
     for (ObjectEntry& saved : file.saved) {
-      if (saved.name == entry->name && !saved.has_dropped_input() && !entry->has_dropped_input()) saved.pause = entry->pause;
+      if (saved.name == entry->name && saved.is_view() && !saved.has_dropped_input() && !entry->has_dropped_input())
+        saved.pause = entry->pause;
     }
   }
 }

@@ -120,6 +120,19 @@ class LossFinder {
     return changed_lookup(old, next.dataflow);
   }
 
+  std::string abandoned_history(const ComparedDataflow& old, const std::vector<ComparedDataflow>& later) {
+    for (const streams::SourceDefinition& source : old.dataflow.sources) {
+      const auto reads_it = [&](const ComparedDataflow& next) {
+        return std::ranges::count(next.dataflow.sources, source.topic, &streams::SourceDefinition::topic) > 0;
+      };
+      if (source.name == context_.copied_table || source.name == context_.truncated_table || std::ranges::any_of(later, reads_it))
+        continue;
+      if (old.history->edited_us != 0 || !lost_records(old, old.dataflow, source).empty())
+        return fmt::format("it no longer reads topic \"{}\", from which its results cannot be computed again", source.topic);
+    }
+    return "";
+  }
+
  private:
   static std::string later_start(const ComparedDataflow& old, const ComparedDataflow& next, const std::string& topic) {
     const TopicOffsets now = offsets_of_topic(next.history->first, topic, 0);
@@ -243,7 +256,7 @@ std::string find_loss(const LossContext& context, const ObjectEntry& old, const 
       if (std::string loss = finder.compare(was, next); !loss.empty()) return loss;
     }
   }
-  return "";
+  return old.has_dropped_input() ? "" : finder.abandoned_history(earlier.front(), later);
 }
 
 std::vector<streams::SourceDefinition> lookup_sources(const Objects& objects, const DataflowDefinition& dataflow,

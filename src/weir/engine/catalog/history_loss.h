@@ -1,7 +1,7 @@
 // Detects that a rebuilt dataflow would lack results that its old version has. Doubt counts as loss. Pure.
 //
-// Both versions are compared topic by topic, together with the views below them. A topic that only one of them reads loses
-// nothing, so TRUNCATE and a changed topic are exempt.
+// Both versions are compared topic by topic, together with the views below them. A topic that the new version no
+// longer reads counts only if the old version could not be rebuilt from it.
 #pragma once
 
 #include <string>
@@ -21,6 +21,7 @@ struct LossContext {
   InputFacts& facts;
   int64_t now_us = 0;
   std::string_view copied_table = {};  // its new topic has only the current rows of the old one
+  std::string_view truncated_table = {};
 };
 
 // Returns the reason, or an empty string. `old` is a valid dataflow of `before`, and `wanted` starts without state.

@@ -390,7 +390,7 @@ Result<ObjectsFile> parse_objects(const codec::JsonValue& json) {
   if (const codec::JsonValue* const saved = json.field("saved")) {
     for (const codec::JsonValue& object : saved->items) {
       WEIR_TRY(file.saved.emplace_back(), parse_entry(object, version));
-      if (!file.saved.back().is_saved()) return fail(ErrorCode::kMalformedFile, "a saved version is not a frozen view");
+      if (!file.saved.back().is_saved()) return fail(ErrorCode::kMalformedFile, "a saved version is not frozen");
     }
   }
   if (const codec::JsonValue* const topics = json.field("table_topics")) {

@@ -130,7 +130,9 @@ struct ObjectEntry {
 
   // The job that serves reads.
   uint64_t serving_job() const { return previous ? previous->job : job; }
-  bool is_saved() const { return frozen && kind == sql::ObjectKind::kMaterializedView; }
+  bool is_view() const { return kind == sql::ObjectKind::kMaterializedView; }
+  bool is_output() const { return kind == sql::ObjectKind::kSink || kind == sql::ObjectKind::kAlert; }
+  bool is_saved() const { return frozen && frozen->awaited.empty(); }
   bool has_dropped_input() const { return pause && pause->cause == Pause::Cause::kDroppedInput; }
   friend bool operator==(const ObjectEntry&, const ObjectEntry&) = default;
 };
@@ -163,7 +165,7 @@ struct ObjectsFile {
   uint64_t next_job = 1;
   std::vector<ObjectEntry> objects;
   std::vector<TableTopic> table_topics = {};  // oldest first
-  std::vector<ObjectEntry> saved = {};        // the saved versions of views, oldest first. Each is frozen
+  std::vector<ObjectEntry> saved = {};        // frozen versions of views, and of dropped sinks; oldest first
 
   bool is_empty() const { return objects.empty() && saved.empty(); }
 };

@@ -31,9 +31,12 @@ ObjectEntry VersionEdit::frozen(const ObjectEntry& old, FrozenVersion::Cause cau
 }
 
 void VersionEdit::save(const ObjectEntry& old, FrozenVersion::Cause cause) const {
-  WEIR_ASSERT(old.kind == sql::ObjectKind::kMaterializedView && !old.frozen, old.name);
-  if (before.dataflow(old) != nullptr && next.saved_version(old.name, id) == nullptr)
-    next.file.saved.push_back(frozen(old, cause));
+  WEIR_ASSERT(old.is_view() || cause == FrozenVersion::Cause::kDropped, old.name);
+  if (before.dataflow(old) == nullptr || next.saved_version(old.name, id) != nullptr) return;
+  ObjectEntry& saved = next.file.saved.emplace_back(frozen(old, cause));
+  if (old.is_view()) return;
+  saved.frozen = {.since_us = id, .cause = cause, .inputs = saved.frozen->inputs, .edited = saved.frozen->edited};
+  saved.pause = Pause{Pause::Cause::kUser, "paused: its file no longer defines it"};
 }
 
 void VersionEdit::save_inputs(FunctionRef<bool(const std::string& view)> is_changed) const {
@@ -104,7 +107,8 @@ std::set<const ObjectEntry*> retained_versions(const Objects& objects, int64_t n
   using Cause = FrozenVersion::Cause;
   if (objects.file.saved.empty()) return {};
   struct Retained {
-    const ObjectEntry* newest = nullptr;
+    std::vector<const ObjectEntry*> newest;
+    const ObjectEntry* reverted = nullptr;
     const ObjectEntry* oldest = nullptr;
     const ObjectEntry* before_loss = nullptr;
   };
@@ -113,12 +117,20 @@ std::set<const ObjectEntry*> retained_versions(const Objects& objects, int64_t n
     const Cause cause = saved.frozen->cause;
     if (cause == Cause::kInput || now_us - saved.frozen->since_us >= kSavedVersionUs) continue;
     Retained& view = views[saved.name];
-    view.newest = &saved;
-    if (view.oldest == nullptr && cause != Cause::kReverted) view.oldest = &saved;
+    if (cause == Cause::kReverted) {
+      view.reverted = &saved;
+      continue;
+    }
+    if (view.newest.size() == kNewestVersionsMax) view.newest.erase(view.newest.begin());
+    view.newest.push_back(&saved);
+    if (view.oldest == nullptr) view.oldest = &saved;
     if (view.before_loss == nullptr && (cause == Cause::kRebuilt || cause == Cause::kDropped)) view.before_loss = &saved;
   }
   std::vector<const ObjectEntry*> readers = waiting_outputs(objects);
-  for (const auto& [name, view] : views) readers.insert(readers.end(), {view.newest, view.oldest, view.before_loss});
+  for (const auto& [name, view] : views) {
+    readers.insert(readers.end(), view.newest.begin(), view.newest.end());
+    readers.insert(readers.end(), {view.reverted, view.oldest, view.before_loss});
+  }
   return needed_versions(objects, std::move(readers));
 }
 

@@ -16,6 +16,7 @@
 namespace weir::engine {
 
 inline constexpr int64_t kSavedVersionDays = 30;
+inline constexpr size_t kNewestVersionsMax = 3;  // a mistake and two attempts to correct it can be undone
 inline constexpr int64_t kSavedVersionUs = kSavedVersionDays * 24 * 3600 * 1'000'000;
 
 // One edit. `next` has the statements after it.
@@ -24,7 +25,7 @@ struct VersionEdit {
 
   // Returns `old` as it keeps running after this edit.
   ObjectEntry frozen(const ObjectEntry& old, FrozenVersion::Cause cause) const;
-  // Does nothing if the view is invalid, or if this edit has saved it already.
+  // Does nothing if the dataflow is invalid, or if this edit has saved it already. A saved sink is paused.
   void save(const ObjectEntry& old, FrozenVersion::Cause cause) const;
   // Saves the changed views that frozen dataflows read, and makes these read the saved versions.
   void save_inputs(FunctionRef<bool(const std::string& view)> is_changed) const;
@@ -43,7 +44,8 @@ void discard_saved_versions(const Names& names, ObjectsFile& file);
 // The saved versions that `readers` need, directly or through others, and those among `readers`.
 std::set<const ObjectEntry*> needed_versions(const Objects& objects, std::vector<const ObjectEntry*> readers);
 std::vector<const ObjectEntry*> waiting_outputs(const Objects& objects);
-// The saved versions that have not expired. Of each view, they are the newest, the oldest, and the oldest before a loss.
+// The saved versions that have not expired. Of each view, they are the kNewestVersionsMax newest, the oldest, the oldest before a
+// loss, and the last one that was reverted.
 std::set<const ObjectEntry*> retained_versions(const Objects& objects, int64_t now_us);
 void expire_saved_versions(Objects& objects, int64_t now_us);
 

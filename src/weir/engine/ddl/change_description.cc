@@ -53,7 +53,7 @@ class ChangeWording {
   std::string effect() const {
     const std::string_view subject = change_.action == Action::kWaiting ? "accepting" : "it";
     const std::string target = change_.target.empty() ? "its target" : change_.target;
-    const std::string bound = change_.rows_max < 0 ? "" : fmt::format("up to {} ", change_.rows_max);
+    const std::string bound = change_.rows_max <= 0 ? "" : fmt::format("up to {} ", change_.rows_max);
     const std::string_view plural = change_.rows_max == 1 ? "" : "s";
     if (change_.effect == ObjectChange::Effect::kMayNotify) return fmt::format("{} may send notifications", subject);
     if (change_.effect == ObjectChange::Effect::kOverwritesRows)
@@ -113,12 +113,23 @@ void describe_changes(const ChangePlan& plan, bool is_dry_run, StatementResult& 
     if (is_warning || (is_notice && !is_dry_run))
       append_warning(is_warning ? result.warnings : result.notices,
                      change_summary(change, is_dry_run) + warning_line(change_remedy(change)));
+    if (change.is_saved && plan.evicted.contains(change.name)) {
+      change.description.emplace_back("this replaces one of its older saved versions");
+      if (!is_dry_run)
+        append_warning(result.notices, warning_line(fmt::format("an older saved version of \"{}\" is dropped", change.name)));
+    }
     if (!plan.mixed_ages.contains(change.name)) continue;
     append_warning(result.warnings,
                    warning_line(fmt::format(
                        "{} \"{}\" combines aggregates that started at different times: a new aggregate lacks the earlier records",
                        name_of(change.kind), change.name)));
   }
+}
+
+std::string hidden_effects_warning(const std::vector<ObjectChange>& all, const std::vector<ObjectChange>& visible) {
+  const auto has_effect = [](const ObjectChange& change) { return change.effect != ObjectChange::Effect::kNone; };
+  if (std::ranges::count_if(all, has_effect) == std::ranges::count_if(visible, has_effect)) return "";
+  return "the change also affects sinks or alerts that you are not authorized to describe";
 }
 
 bool is_rejected_if_strict(const Objects& before, const ObjectChange& change, const Names& dropped) {

@@ -281,8 +281,7 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   WEIR_CO_CHECK(apply_silences(text.prepared, owner, context_.env.clock.wall_ms() * 1000, rest.file));
   apply_pauses(text.prepared, rest.file);  // RESUME lets an invalid object be planned again
   if (options.accepts) edit.accepted = defined;
-  if (topic.keeps_rows) edit.copied_table = topic.replaced->name;
-  if (topic.replaced != nullptr && !topic.keeps_rows) add_truncation(store_.objects(), *topic.replaced, edit);
+  if (topic.replaced != nullptr) add_table_switch(store_.objects(), *topic.replaced, topic.keeps_rows, edit);
   WEIR_CO_CHECK(add_version_statements(store_.objects(), text.with_implicit, rest.file, edit));
   Result<ChangePlan> plan = co_await plan_edit(&context_, &*deployment_, &rest, &defined, edit, options.request.get());
   if (!plan) co_return fail(privileges_.is_restricted(*caller) ? redacted_plan_error(plan.error()) : plan.error());
@@ -293,8 +292,13 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
 
   estimate_affected_rows(*deployment_, plan->changes);
   if (options.is_strict) WEIR_CO_CHECK(co_await check_strict(plan->changes, &edit.dropped, caller));
-  co_await hide_changes(&plan->changes, caller);
+  std::vector<ObjectChange> visible = plan->changes;
+  co_await hide_changes(&visible, caller);
+  WEIR_CO_CHECK(check_table_switch(store_.objects(), *plan, visible, edit));
+  const std::string hidden = hidden_effects_warning(plan->changes, visible);
+  plan->changes = std::move(visible);
   report_change(*plan, text.prepared, options, text.results);
+  append_warning(text.results.back().warnings, hidden);
   append_warning(text.results.back().warnings, unit.warning);
   WEIR_CO_CHECK(co_await plan_resumes({context_, *deployment_, privileges_, caller}, &text.prepared, &*plan, &text.results));
   for (size_t i = 0; i < text.prepared.size(); ++i)

@@ -144,7 +144,7 @@ Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deploymen
       WEIR_CO_TRY(edit.has_versions, co_await deployment->supports_versions());
       if (!edit.has_versions) continue;
     }
-    if (!edit.has_versions && !edit.accepts_all && !edit.truncates &&
+    if (!edit.has_versions && !edit.accepts_all && !edit.switches_table() &&
         std::ranges::any_of(plan->changes, &ObjectChange::loses_records)) {
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      "the edit would lose history, which cannot be saved while a node of the cluster has yet to be upgraded; "

@@ -88,7 +88,7 @@ Task<Result<StatementResults>> truncate_table(TableRebuild* engine, const Prepar
   }
   const bool keeps_old_topic = !old->is_generated && generated_topic_prefix(table.topic).empty();
   const std::string topic = generate_topic_name(engine->context.env, table.name);
-  const ExecuteOptions options{.request = queries->request};
+  const ExecuteOptions options{.request = queries->request, .accepts = engine->accepts};
   sql::TableText moved(sql::with_table_topic(table.text, topic));
   moved.drop_option(streams::kTableStartOption);
   const std::string definition = sql::as_table_replacement(moved.text());

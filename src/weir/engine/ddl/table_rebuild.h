@@ -15,6 +15,7 @@ struct TableRebuild {
   Privileges& privileges;
   QueryService& queries;
   DdlExecutor& ddl;
+  bool accepts = false;  // see ExecuteOptions
 };
 
 bool rebuilds_table(const sql::Prepared& prepared);

@@ -31,7 +31,9 @@ const ObjectEntry* version_to_revert_to(const Objects& objects, const std::strin
   const auto is_reverted = [](const ObjectEntry& saved) { return saved.frozen->cause == FrozenVersion::Cause::kReverted; };
   const ObjectEntry* found = nullptr;
   for (const ObjectEntry& saved : objects.file.saved) {
-    if (saved.name == name && (found == nullptr || is_reverted(*found) || !is_reverted(saved))) found = &saved;
+    if (saved.name == name && (current == nullptr || saved.is_view()) &&
+        (found == nullptr || is_reverted(*found) || !is_reverted(saved)))
+      found = &saved;
   }
   return found;
 }
@@ -71,7 +73,7 @@ Result<void> discard_versions(const Objects& before, const sql::ChangeVersion& d
                               ObjectsFile& file) {
   if (before.entry(discard.name) == nullptr && !discard.if_exists &&
       std::ranges::count(file.saved, discard.name, &ObjectEntry::name) == 0)
-    return fail(SqlState::kUndefinedTable, fmt::format("materialized view \"{}\" does not exist", discard.name));
+    return fail(SqlState::kUndefinedTable, fmt::format("relation \"{}\" does not exist", discard.name));
   for (const ObjectEntry* const needed : needed_versions(before, waiting_outputs(before))) {
     if (needed->name != discard.name || request.accepted.contains(discard.name)) continue;
     return fail(
@@ -144,8 +146,8 @@ Result<void> add_version_statements(const Objects& before, const std::vector<sql
   return {};
 }
 
-void add_truncation(const Objects& before, const sql::Object& table, EditRequest& request) {
-  request.truncates = true;
+void add_table_switch(const Objects& before, const sql::Object& table, bool keeps_rows, EditRequest& request) {
+  (keeps_rows ? request.copied_table : request.truncated_table) = table.name;
   request.discarded.insert(table.name);
   // No history is left to protect for an output that reads only this table.
   for (const ObjectEntry* const waiting : waiting_outputs(before)) {
@@ -154,8 +156,33 @@ void add_truncation(const Objects& before, const sql::Object& table, EditRequest
       const sql::ObjectPtr input = before.catalog.find(name);
       return name != table.name && (input == nullptr || !input->topic.empty());
     };
-    if (inputs.contains(table.name) && std::ranges::none_of(inputs, is_other_topic)) request.accepted.insert(waiting->name);
+    if (inputs.contains(table.name) && (request.accepts_all || std::ranges::none_of(inputs, is_other_topic)))
+      request.accepted.insert(waiting->name);
   }
+}
+
+Result<void> check_table_switch(const Objects& before, const ChangePlan& plan, const std::vector<ObjectChange>& visible,
+                                const EditRequest& request) {
+  if (!request.switches_table() || request.accepts_all) return {};
+  const bool is_copy = !request.copied_table.empty();
+  const auto reject = [&](const std::string& reason) {
+    return fail(SqlState::kObjectNotInPrerequisiteState,
+                fmt::format("cannot {} table \"{}\", because {}, and that could not be reverted; {}, or accept the loss with "
+                            "weir sql load --yes -e STATEMENT",
+                            is_copy ? "rewrite" : "truncate", is_copy ? request.copied_table : request.truncated_table, reason,
+                            is_copy ? "add a column instead" : "use a table with a primary key"));
+  };
+  const auto loses_results = [](const ObjectChange& change) {
+    return change.loses_records && change.kind != sql::ObjectKind::kAlert;
+  };
+  if (const auto lossy = std::ranges::find_if(visible, loses_results); lossy != visible.end()) {
+    return reject(fmt::format("{} \"{}\" would be rebuilt with loss{}", name_of(lossy->kind), lossy->name,
+                              lossy->loss.empty() ? "" : " (" + lossy->loss + ")"));
+  }
+  if (std::ranges::any_of(plan.changes, loses_results)) return reject("an object that reads it would be rebuilt with loss");
+  if (is_copy && plan.next.file.saved.size() < before.file.saved.size())
+    return reject("saved versions that read it would be discarded");
+  return {};
 }
 
 }  // namespace weir::engine

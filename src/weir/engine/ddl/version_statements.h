@@ -24,6 +24,10 @@ Result<Reversion> plan_reversion(const Objects& objects, const sql::ChangeVersio
 // `file` has the statements after the text.
 Result<void> add_version_statements(const Objects& before, const std::vector<sql::Prepared>& prepared, ObjectsFile& file,
                                     EditRequest& request);
-void add_truncation(const Objects& before, const sql::Object& table, EditRequest& request);
+// For a table that gets a new topic, with or without its rows. A version that reads the old topic can never be restored.
+void add_table_switch(const Objects& before, const sql::Object& table, bool keeps_rows, EditRequest& request);
+// Rejects such a switch if it loses history without being asked to. `visible` has the changes that the caller may see.
+Result<void> check_table_switch(const Objects& before, const ChangePlan& plan, const std::vector<ObjectChange>& visible,
+                                const EditRequest& request);
 
 }  // namespace weir::engine

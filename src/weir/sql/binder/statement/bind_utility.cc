@@ -68,19 +68,19 @@ Result<Prepared> bind_statement(const StatementContext& context, const RenameSta
 Result<Prepared> bind_statement(const StatementContext& context, const VersionStatement& statement) {
   Prepared prepared{fmt::format("ALTER {}", ascii_upper(statement.kind)),
                     ChangeVersion{statement.name.text, statement.action, statement.if_exists}};
-  // Only the engine knows the saved versions of a view that a load has dropped.
+  // Only the engine knows the saved versions of a view or a sink that a load has dropped.
   const bool may_be_dropped = (statement.action == VersionAction::kRevert || statement.action == VersionAction::kDiscard) &&
-                              parse_object_kind(statement.kind) == ObjectKind::kMaterializedView;
+                              (parse_object_kind(statement.kind) == ObjectKind::kMaterializedView ||
+                               parse_object_kind(statement.kind) == ObjectKind::kSink);
   if (may_be_dropped && context.catalog.find(statement.name.text) == nullptr) return prepared;
   WEIR_TRY(const ObjectPtr object, object_of_listed_kind(context, statement.name, statement.kind, statement.if_exists, "ALTER"));
   prepared.is_skipped = object == nullptr;
   if (object == nullptr || object->kind == ObjectKind::kMaterializedView) return prepared;
   const bool is_output = object->kind == ObjectKind::kSink || object->kind == ObjectKind::kAlert;
-  if (is_output && statement.action != VersionAction::kDiscard) return prepared;
-  return context.text.error_at(
-      statement.name.at, SqlState::kWrongObjectType,
-      fmt::format("{} \"{}\" has no saved versions", name_of(object->kind), object->name),
-      "ACCEPT, REVERT and REBUILD apply to materialized views, sinks and alerts, and DISCARD to materialized views");
+  if (is_output) return prepared;
+  return context.text.error_at(statement.name.at, SqlState::kWrongObjectType,
+                               fmt::format("{} \"{}\" has no saved versions", name_of(object->kind), object->name),
+                               "only materialized views, sinks and alerts have versions");
 }
 
 Result<Prepared> bind_statement(const StatementContext& context, const CommentStatement& statement) {
