@@ -244,8 +244,9 @@ TEST_P(StateMovesSim, a_failed_takeover_keeps_the_state) {
     crash_all();
     world_.run_for(20s);
     EXPECT_THAT(ask(0, "SELECT * FROM totals").front(), testing::HasSubstr("cannot be read"));
-    EXPECT_THAT(ask(0, "SHOW CREATE MATERIALIZED VIEW totals"),
-                testing::Contains(testing::HasSubstr("load the previous definition")));
+    const auto shown =
+        world_.run(*machines_[0], lives_[0]->engine.execute("SHOW CREATE MATERIALIZED VIEW totals", engine::ExecuteOptions()));
+    EXPECT_THAT(shown.value().back().text, testing::HasSubstr("load the previous definition"));
   } else {
     runtime::SimDisk& disk = machines_[0]->disk();
     const uint64_t capacity = std::exchange(disk.options().capacity_bytes, disk.used_bytes());
