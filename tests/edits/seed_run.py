@@ -55,7 +55,8 @@ class SeedRun:
         self.step, self.report, self.job = None, {}, None
         self.written, self.may_repeat = [], False  # the records of the sink's topic
         self.permitted = Counter()  # how often an append-only sink may have written each row
-        self.firings, self.may_notify = set(), True
+        self.last_exported = None
+        self.firings, self.may_notify = Counter(), True
 
     def create(self):
         pipeline = self.pipeline
@@ -117,8 +118,11 @@ class SeedRun:
         exported = f"({pipeline.exported.oracle(pipeline.seed)}) AS v"
         (self._check_appended if pipeline.sink_appends else self._check_target)(exported)
         self._check_alert(exported)
-        # An edit from now on must also come after the records that have changed no row.
-        when_available(lambda: self.weir.sql(f"REFRESH MATERIALIZED VIEW {view.name}"))
+        when_available(self._refresh)
+
+    def _refresh(self):
+        """The model applies an edit from now on after all records, including those that change no row."""
+        self.weir.sql(f"REFRESH MATERIALIZED VIEW {self.pipeline.view.name}")
 
     def _send(self, dry_run=False):
         step = self.step
@@ -135,6 +139,8 @@ class SeedRun:
 
     def _repeat(self):
         """A file can be loaded twice. A statement is repeated only if its dry run and the job of the view are unchanged."""
+        if self.step.from_now_on:
+            self._refresh()
         if not self.step.statement:
             self._send()
             return
@@ -181,8 +187,11 @@ class SeedRun:
         """The topic has each row of the view. It gets no other row, and a row again only if that was announced."""
         rows = multiset(self.oracle.rows(f"SELECT id, total FROM {exported}"))
         if self.may_repeat:
+            # A sink in another job follows the replaced version until the new one has caught up.
+            self.permitted |= multiset(self.oracle.rows(f"SELECT id, total FROM {self.last_exported}"))
             self.permitted += rows
         self.permitted |= rows
+        self.last_exported = exported
 
         def difference():
             actual = multiset(parse_json(record["value"]) for record in self._sink_records())
@@ -198,15 +207,18 @@ class SeedRun:
         expect_rows("the sink", (lambda: self.oracle.rows(target)) if pipeline.target_url else self._topic_rows, rows)
 
     def _check_alert(self, exported):
-        """The firing for the last batch follows any that the edit has caused."""
+        """The firing for the last batch follows any that the edit has caused.
 
-        def has_fired():
+        Firings are counted by row: one without a message is listed before it is durable, and may get another ID after a kill.
+        """
+
+        def new_firings():
             firings = self.weir.request("GET", "/api/firings", alert=self.pipeline.alert)["firings"]
-            new.update((firing["id"], firing["row"]) for firing in firings if firing["id"] not in self.firings)
-            return expected in new.values()
+            new = multiset(firing["row"] for firing in firings) - self.firings
+            return expected <= new and new
 
-        new, (expected,) = {}, self.oracle.rows(self.pipeline.alert_query(exported))
-        eventually(has_fired, what=lambda: f"the firing {expected} in {new}", ignoring=Failure, poll_seconds=POLL_SECONDS)
-        require(self.may_notify or len(new) == 1, f"the alert has fired for more than {expected}: {new}")
-        self.firings.update(new)
+        expected = multiset(self.oracle.rows(self.pipeline.alert_query(exported)))
+        new = eventually(new_firings, what=f"the firing {expected}", ignoring=Failure, poll_seconds=POLL_SECONDS)
+        require(self.may_notify or new == expected, f"the alert has fired for {new - expected}")
+        self.firings += new
         self.may_notify = self.may_repeat = False

@@ -19,6 +19,8 @@ from support.waiting import Failure
 SEEDS_PER_DEPLOYMENT = 10  # with more objects, each statement takes longer
 CONCURRENT_DEPLOYMENTS = 4
 ROUNDS = 5
+# After a kill, a job reads the records of its last second again, so they must be retained for longer than that.
+RETENTION_SECONDS = 2.5
 KILL_DELAY_SECONDS_MAX = 0.02
 RECORDS_TABLE = """CREATE TABLE records (
     seed int, number int, id int, is_deleted boolean, k int, x int, y int, at timestamptz, PRIMARY KEY (seed, number))"""
@@ -62,6 +64,8 @@ class Rounds:
         during_edits, during_records = self.random.sample(range(ROUNDS), 2)
         for number in range(ROUNDS):
             self.prepare_round()
+            if number in (during_edits, during_records):
+                time.sleep(RETENTION_SECONDS)
             self.each(SeedRun.cut)
             self.each(SeedRun.preview)
             self.each(SeedRun.apply, kills=number == during_edits)
