@@ -105,11 +105,12 @@ TEST(ObjectsFile, keeps_the_topic_notes_of_0_4_0) {
       "\n";
   const auto file = parse_objects_file(stored);
   ASSERT_TRUE(file) << file.error().message();
-  const TopicNotes notes = notes_of_topic(file->table_topics, "t");
+  std::vector<TableTopic> entries = file->table_topics;
+  const TopicNotes notes(entries, "t");
   const std::map<std::string, std::string> values{{R"(a "b" 'c)", R"(it's "x")"}, {"n", ""}};
-  EXPECT_EQ(notes.missing_values, values);
-  EXPECT_FALSE(notes.is_truncated);
-  EXPECT_TRUE(notes_of_topic(file->table_topics, "u").is_truncated);
+  EXPECT_EQ(notes.all(TableTopic::Fact::kMissingValue), values);
+  EXPECT_EQ(notes.find(TableTopic::Fact::kTruncated), nullptr);
+  EXPECT_NE(TopicNotes(entries, "u").find(TableTopic::Fact::kTruncated), nullptr);
   EXPECT_EQ(find_table_topic(file->table_topics, {"u"}), nullptr);
   EXPECT_EQ(find_table_topic(file->table_topics, {"u-0123456789ab"}), &file->table_topics[2]);
   EXPECT_EQ(text_of(*file), stored);
