@@ -14,7 +14,8 @@ PASSWORD = "a long password"
 
 
 def sums(above, name="sums", options="", source="e"):
-    return f"CREATE OR REPLACE MATERIALIZED VIEW {name} {options} AS SELECT k, sum(v) AS total FROM {source} WHERE v > {above} GROUP BY k"
+    query = f"SELECT k, sum(v) AS total FROM {source} WHERE v > {above} GROUP BY k"
+    return f"CREATE OR REPLACE MATERIALIZED VIEW {name} {options} AS {query}"
 
 
 class EditTest(NodeTest):
@@ -259,6 +260,25 @@ class SavedVersionTest(EditTest):
         self.assertEqual(len(self.node.firings("high")), 1)
         self.assertEqual(self.load(sums(0, options=keep))["sums"]["action"], "kept")
         self.assertIn("cannot keep the history", self.node.psql(sums(0, options=keep) + ", v").stderr)
+
+    def test_crash_after_rebuild(self):
+        """Fails if the old version is dropped before the backfill of the new one is durable."""
+        self.load(sums(0))
+        self.read()
+        self.load(sums(1))
+        self.read()
+        self.trim()
+        self.node.restart()
+        self.assertEqual(self.read(), ["1|100"])
+
+    def test_column_that_fails(self):
+        """Property: a stored row on which a new column fails returns with the previous file."""
+        view = "CREATE MATERIALIZED VIEW plain AS SELECT k, v{} FROM e"
+        self.load_and_trim(view.format(""))
+        self.load(sums(0), view.format(", v / (k - 1) AS ratio"))
+        self.assertEqual(self.read("plain"), [])
+        self.load(sums(0), view.format(""))
+        self.assertEqual(self.read("plain"), ["1|100"])
 
     def test_repeated_mistakes(self):
         """Fails if an attempt to correct a mistake drops the last good version."""

@@ -245,7 +245,7 @@ class TableChangesTest(NodeTest):
         self.assertEqual(self.rows(), ["1|hat|126", "5|7|4", "5|7|4"])
 
     def test_a_copy_reports_lost_history(self):
-        """Property: a copy that cannot reproduce a view must be accepted. Fails if the new topic hides the loss, or invents one."""
+        """Property: a copy that cannot reproduce a view must be accepted. Fails if it hides the loss, or invents one."""
         node = self.node
         node.query(f"CREATE {STOCK}", FILL, "CREATE TABLE e (id int)", "INSERT INTO e VALUES (1)")
         views = {

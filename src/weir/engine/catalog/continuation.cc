@@ -214,11 +214,14 @@ class ContinuationPlanner {
   Continuation continuation_of(Takeover takeover) const {
     using enum Continuation::Kind;
     const bool has_new_limits = takeover.has_new_limits || has_new_delay_;
+    // A new expression may fail on a stored row, which only an open group could produce again.
+    const std::optional<streams::OpenRows>& open = takeover.result.recomputed;
+    const bool may_drop_rows = takeover.result.changes_rows && !(open && open->are_all);
     return {.kind = takeover.is_from_now_on ? kFromNowOn
                     : has_new_limits        ? kNewLimits
                                             : kExact,
             .old_name = old_.name,
-            .discards = takeover.is_from_now_on || takeover.has_shorter_limits || !is_reversible(),
+            .discards = takeover.is_from_now_on || takeover.has_shorter_limits || may_drop_rows || !is_reversible(),
             .keeps_rows = !takeover.result.changes_rows && !takeover.result.changes_values,
             .mixes_ages = takeover.mixes_ages,
             .assumes_no_failed_rows = takeover.may_retract_unchecked,

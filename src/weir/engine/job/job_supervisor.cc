@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/engine/catalog/saved_versions.h"
+#include "weir/streams/job/durable_epoch_tracker.h"
 #include "weir/streams/source/error_policy.h"
 #include "weir/streams/step_limit.h"
 
@@ -77,6 +78,7 @@ std::optional<uint64_t> JobSupervisor::job_to_reopen() {
 std::optional<Objects> JobSupervisor::next_objects() {
   std::optional<Objects> next;
   const auto changed = [&]() -> Objects& { return next ? *next : next.emplace(store_.objects()); };
+  std::erase_if(caught_up_epochs_, [&](const auto& one) { return !jobs_.jobs().contains(one.first); });
   std::erase_if(handled_failures_, [&](uint64_t id) { return !jobs_.jobs().contains(id) || !jobs_.jobs().at(id)->has_failed(); });
   for (const auto& [id, job] : jobs_.jobs()) {
     if (!jobs_.has_failed_job()) break;
@@ -187,12 +189,21 @@ bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
 }
 
 // The views of one job replace their previous versions together, so that they are consistent at every read.
-bool JobSupervisor::is_replacement_ready(uint64_t id) const {
-  const auto job = jobs_.jobs().find(id);
-  if (job == jobs_.jobs().end()) return false;
-  return std::ranges::all_of(store_.objects().file.objects, [&](const ObjectEntry& entry) {
-    return entry.job != id || !entry.previous || job->second->has_caught_up(entry.name);
-  });
+// The backfill must be durable first: after a crash, its records might be gone.
+bool JobSupervisor::is_replacement_ready(uint64_t id) {
+  const RunningJob* const job = jobs_.find(id);
+  if (job == nullptr) return false;
+  uint64_t changed_epoch = 0;
+  for (const ObjectEntry& entry : store_.objects().file.objects) {
+    if (entry.job != id || !entry.previous) continue;
+    if (!job->has_caught_up(entry.name)) return false;
+    changed_epoch = std::max(changed_epoch, job->view(entry.name)->changed_epoch());
+  }
+  // A job that was reopened may be at an earlier epoch.
+  const uint64_t epoch = std::min(changed_epoch, caught_up_epochs_.try_emplace(id, changed_epoch).first->second);
+  streams::DurableEpochTracker& tracker = *job->job().durable_epoch_tracker();
+  tracker.request(epoch);
+  return tracker.durable_epoch() >= epoch;
 }
 
 }  // namespace weir::engine

@@ -39,7 +39,7 @@ class JobSupervisor {
   // Whether a memory limit stopped the object and the per-object limit now allows it to run.
   bool is_waiting_for_budget(const ObjectEntry& entry) const;
   bool can_resume(const ObjectEntry& entry) const;
-  bool is_replacement_ready(uint64_t id) const;
+  bool is_replacement_ready(uint64_t id);
 
   EngineContext& context_;
   const ObjectStore& store_;
@@ -48,6 +48,7 @@ class JobSupervisor {
   std::set<uint64_t> handled_failures_;                      // failed jobs that cannot be split further
   std::map<std::string, Backoff, std::less<>> resumptions_;  // the backoff of each object that a memory limit stopped
   std::map<uint64_t, Backoff> reopenings_;                   // the backoff of each job that a full disk keeps from opening
+  std::map<uint64_t, uint64_t> caught_up_epochs_;            // of the jobs whose replacements wait to become durable
   MonoTime retry_at_;                                        // when to retry a change that could not be stored
 };
 
