@@ -38,7 +38,7 @@ class SqlLoad(CommandTest):
         self.assertEqual(self.units(), {"sales": "views.sql", "bills": "billing/views.sql"})
         # Each file still replaces its own unit: by another spelling of its path, and after it has moved.
         self.assertRegex(self.load("shop/../billing/views.sql", views("other", "debts")), 'dropping .*view "bills"')
-        self.assertRegex(self.load("moved/views.sql", views("shop", "orders")), 'dropping .*view "sales"')
+        self.assertRegex(self.load("moved/views.sql", views("shop", "orders")), 'from the state of "sales"')
         self.assertEqual(self.units(), {"orders": "views.sql", "debts": "billing/views.sql"})
 
     def test_a_named_unit_is_replaced_and_drops_are_listed(self):

@@ -246,6 +246,23 @@ class SavedVersionTest(EditTest):
         self.assertEqual(self.load(sink.format("out"))["out"]["action"], "restored")
         self.await_written(105)
 
+    def test_empty_file(self):
+        """Property: after an empty file and the previous one, no sink repeats a record, and no alert fires again."""
+        others = (
+            "CREATE MATERIALIZED VIEW plain AS SELECT v AS total FROM e",
+            "CREATE SINK out FROM plain WITH (transactional = true, partitions = 1)",
+            "CREATE ALERT each AS SELECT total FROM plain",
+        )
+        self.load_and_trim(*others)
+        self.await_written(100)
+        self.eventually(lambda: len(self.node.firings("each")), 1)
+        self.change("-- nothing", query="unit=shop")
+        self.send(5)
+        changes = self.load(sums(0), *others, query="strict=true")
+        self.assertEqual({changes[name]["action"] for name in ("sums", "plain", "out", "each")}, {"restored"})
+        self.eventually(self.written, [100, 5])
+        self.eventually(lambda: len(self.node.firings("each")), 2)
+
     def test_keep_history(self):
         """Property: each edit applies from its offsets on, even one that returns to an earlier formula, or is rejected."""
         keep = "WITH (on_change = 'keep_history')"

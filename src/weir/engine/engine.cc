@@ -43,9 +43,10 @@ bool was_target_altered(const PreparedQueries& queries, const sql::Catalog& cata
   const auto* const rows = std::get_if<sql::InsertRows>(&queries.statements.front().what);
   if (rows == nullptr || queries.statements.size() > 1 || rows->kind == sql::InsertRows::Kind::kCopy) return false;
   const sql::ObjectPtr now = catalog.find(rows->table->name);
-  // The topic is empty if the caller may not see it.
+  // The topic is empty if the caller may not see it. A rewrite moves the table to a generated one.
   return now != nullptr && now->table != nullptr && !rows->table->topic.empty() &&
-         (now->topic != rows->table->topic || *now->plan->schema != *rows->table->plan->schema);
+         (now->topic == rows->table->topic ? *now->plan->schema != *rows->table->plan->schema
+                                           : !generated_topic_prefix(now->topic).empty());
 }
 
 }  // namespace

@@ -27,9 +27,9 @@ EditPlanner::EditPlanner(const Objects& before, const Names& defined, const Edit
   discard_saved_versions(request.discarded, next_.file);
   for (size_t i = 0; request.has_versions && i < before.file.objects.size(); ++i) {
     const ObjectEntry& old = before.file.objects[i];
-    if ((!old.is_view() && old.kind != sql::ObjectKind::kSink) || request.dropped.contains(old.name)) continue;
+    if ((!old.is_view() && !old.is_output()) || request.dropped.contains(old.name)) continue;
     const ObjectEntry* const now = std::as_const(next_).entry(old.name, i);
-    if (now == nullptr || now->kind != old.kind) (old.is_view() ? implied_drops_ : dropped_sinks_).push_back(&old);
+    if (now == nullptr || now->kind != old.kind) (old.is_view() ? implied_drops_ : dropped_outputs_).push_back(&old);
   }
 }
 
@@ -106,7 +106,7 @@ Result<bool> EditPlanner::reuse_state(Subject& subject) {
 
 // A new sink has no version to wait on, so it must not overwrite the history that a dropped one has written.
 Result<void> EditPlanner::check_new_sink(const ObjectEntry& entry) const {
-  std::vector<const ObjectEntry*> earlier = dropped_sinks_;
+  std::vector<const ObjectEntry*> earlier = dropped_outputs_;
   for (const ObjectEntry& saved : before_.file.saved) {
     if (saved.is_output() && saved.owner == entry.owner) earlier.push_back(&saved);
   }

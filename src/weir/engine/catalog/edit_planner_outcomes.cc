@@ -6,7 +6,6 @@
 
 #include "weir/engine/catalog/edit_planner.h"
 #include "weir/engine/catalog/expiring_windows.h"
-#include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/state_reuse.h"
 
@@ -58,8 +57,10 @@ void EditPlanner::restore(Subject& subject, const Reuse& reuse) {
   const ObjectEntry& saved = *reuse.version;
   ObjectEntry& entry = subject.entry;
   take_state_of(saved, reuse.recipe, entry);
-  if (entry.is_output()) entry.pause.reset();
-  entry.since_us = now_us_;
+  if (entry.is_view())
+    entry.since_us = now_us_;
+  else
+    entry.pause.reset();
   if (request_.reverted.contains(entry.name)) {
     std::tie(entry.owner, entry.host, entry.user) = std::tie(saved.owner, saved.host, saved.user);
     std::tie(entry.unit, entry.origin) = std::tie(saved.unit, saved.origin);
@@ -230,13 +231,12 @@ void EditPlanner::finish() {
     reshaped_.insert(dropped->name);
     if (!is_renamed(dropped->name)) edit_.save(*dropped, FrozenVersion::Cause::kDropped);
   }
-  for (const ObjectEntry* const sink : dropped_sinks_) {
-    const DataflowDefinition* const running = before_.dataflow(*sink);
-    if (running == nullptr || sink->has_dropped_input() || effect_of(*running, running) != ObjectChange::Effect::kOverwritesRows)
-      continue;
-    if (sink->frozen || !find_loss({before_, before_, {}, {}, *request_.facts, now_us_}, *sink, *running).empty())
-      edit_.save(*sink, FrozenVersion::Cause::kDropped);
+  for (const ObjectEntry* const output : dropped_outputs_) {
+    if (!output->has_dropped_input()) edit_.save(*output, FrozenVersion::Cause::kDropped);
   }
+  // The state of a saved sink or alert is outdated once another one of its name has run.
+  std::erase_if(next_.file.saved,
+                [&](const ObjectEntry& saved) { return saved.is_output() && plan_.new_dataflows.contains(saved.name); });
   edit_.save_inputs([&](const std::string& view) { return reshaped_.contains(view) || request_.dropped.contains(view); });
   std::erase_if(next_.file.saved, [&](const ObjectEntry& saved) {
     return request_.dropped.contains(saved.name) && request_.discarded.contains(saved.name);

@@ -21,7 +21,8 @@ class EditedPipeline {
     const auto prepared = sql::prepare(sql, rest.catalog);
     ASSERT_TRUE(prepared) << prepared.error().message();
     const Names defined = apply_statements(*prepared, {.unit = unit}, {}, rest);
-    InputFacts facts{[](const std::string&) { return DataflowFacts(); }};
+    const auto no_issues = [](const std::string&) { return DataflowFacts(); };
+    InputFacts facts{no_issues};
     facts.topics["e"] = {TopicFacts::State::kPresent, {}, {{deleted_, deleted_ + 1}}};
     const EditRequest request{
         .facts = &facts, .has_versions = true, .accepts_all = accepts, .accepted = accepts ? defined : Names()};

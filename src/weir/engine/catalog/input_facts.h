@@ -3,13 +3,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "weir/base/function_ref.h"
 #include "weir/base/uuid.h"
 #include "weir/streams/watermark.h"
 
@@ -37,7 +37,7 @@ struct DataflowFacts {
 };
 
 struct InputFacts {
-  std::function<DataflowFacts(const std::string& name)> dataflow;
+  FunctionRef<DataflowFacts(const std::string& name)> dataflow;
   std::map<std::string, TopicFacts> topics = {};
   std::map<std::string, bool> compacted = {};  // whether compaction may have removed records of the topic
   std::set<std::string> wanted_topics = {};

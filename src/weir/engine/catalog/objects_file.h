@@ -165,7 +165,7 @@ struct ObjectsFile {
   uint64_t next_job = 1;
   std::vector<ObjectEntry> objects;
   std::vector<TableTopic> table_topics = {};  // oldest first
-  std::vector<ObjectEntry> saved = {};        // frozen versions of views, and of dropped sinks; oldest first
+  std::vector<ObjectEntry> saved = {};        // frozen versions of views, and dropped outputs; oldest first
 
   bool is_empty() const { return objects.empty() && saved.empty(); }
 };

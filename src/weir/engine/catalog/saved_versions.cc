@@ -49,7 +49,9 @@ void VersionEdit::save_inputs(FunctionRef<bool(const std::string& view)> is_chan
       for (const streams::ViewLayout& view : running->views) {
         const ObjectEntry* const input = before.entry(view.name);
         if (input == nullptr || input->kind != sql::ObjectKind::kMaterializedView || !is_changed(view.name)) continue;
-        if ((*entries)[i].frozen->inputs.emplace(view.name, id).second) save(*input, FrozenVersion::Cause::kInput);
+        // A dropped sink or alert does not run, so no view is kept running for it.
+        const bool is_dropped = (*entries)[i].is_saved() && (*entries)[i].is_output();
+        if ((*entries)[i].frozen->inputs.emplace(view.name, id).second && !is_dropped) save(*input, FrozenVersion::Cause::kInput);
       }
     }
   }

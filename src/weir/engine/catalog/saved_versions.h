@@ -25,7 +25,7 @@ struct VersionEdit {
 
   // Returns `old` as it keeps running after this edit.
   ObjectEntry frozen(const ObjectEntry& old, FrozenVersion::Cause cause) const;
-  // Does nothing if the dataflow is invalid, or if this edit has saved it already. A saved sink is paused.
+  // Does nothing if the dataflow is invalid, or if this edit has saved it already. A saved sink or alert is paused.
   void save(const ObjectEntry& old, FrozenVersion::Cause cause) const;
   // Saves the changed views that frozen dataflows read, and makes these read the saved versions.
   void save_inputs(FunctionRef<bool(const std::string& view)> is_changed) const;

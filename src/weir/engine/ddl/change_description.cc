@@ -75,8 +75,9 @@ std::string change_remedy(const ObjectChange& change) {
       .unit = {}, .name = change.old_name.empty() ? change.name : change.old_name, .kind = change.kind, .sql = {}};
   if (change.action == ObjectChange::Action::kWaiting)
     return fmt::format("; to accept, run {}", alter_statement(entry, "ACCEPT"));
-  if (change.is_saved) return fmt::format("; to return to it, run {}", alter_statement(entry, "REVERT"));
-  return change.effect == ObjectChange::Effect::kRepeatsRecords
+  if (change.is_saved && change.action != ObjectChange::Action::kRestored)
+    return fmt::format("; to return to it, run {}", alter_statement(entry, "REVERT"));
+  return change.action == ObjectChange::Action::kRebuilt && change.effect == ObjectChange::Effect::kRepeatsRecords
              ? "; with on_change = 'keep_history', a sink writes only new records"
              : "";
 }

@@ -127,7 +127,8 @@ void add_topic_offsets(const std::string& topic, const TopicFacts& facts, bool i
 
 Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deployment, const RemainingObjects* rest,
                                    const Names* defined, EditRequest edit, const Request* request) {
-  InputFacts facts{[deployment](const std::string& name) { return facts_of_dataflow(*deployment, name); }};
+  const auto dataflow_facts = [deployment](const std::string& name) { return facts_of_dataflow(*deployment, name); };
+  InputFacts facts{dataflow_facts};
   edit.facts = &facts;
   edit.has_versions = true;
   for (;;) {  // each round adds a fact about one of the topics, or finds an earlier release

@@ -136,17 +136,16 @@ TEST_F(SqlJobsSim, an_unused_column_keeps_the_state) {
   execute("INSERT INTO shops VALUES ('north', 'Oslo'); INSERT INTO sales VALUES ('north', 100)");
   expect_soon("SELECT * FROM totals", {"Oslo|100"});
   delete_all_records("sales");
-  EXPECT_THAT(engine::warnings_text(load(file("note text,", "sum")).warnings), Not(HasSubstr("rebuilding")));
+  EXPECT_THAT(engine::warnings_text(load(file("note text,", "sum")).warnings), Not(HasSubstr("rebuilt")));
   restart();
   execute("INSERT INTO shops VALUES ('moved', 'north', 'Bergen'); INSERT INTO sales VALUES ('x', 'north', 1)");
   expect_soon("SELECT * FROM totals", {"Bergen|101"});
 
   const engine::StatementResult preview = execute(file("note text,", "max"), {.unit = "file", .dry_run = true});
-  EXPECT_THAT(engine::warnings_text(preview.warnings), HasSubstr("rebuilding materialized view \"totals\""));
+  EXPECT_THAT(engine::warnings_text(preview.warnings), HasSubstr("\"totals\" would be rebuilt with loss"));
   world_.run_for(2s);
   EXPECT_THAT(ask("SELECT * FROM totals"), ElementsAre("Bergen|101"));
-  EXPECT_THAT(engine::warnings_text(load(file("note text,", "max")).warnings),
-              HasSubstr("rebuilding materialized view \"totals\""));
+  EXPECT_THAT(engine::warnings_text(load(file("note text,", "max")).warnings), HasSubstr("\"totals\" is rebuilt with loss"));
   expect_soon("SELECT * FROM totals", {"Bergen|1"});
 }
 

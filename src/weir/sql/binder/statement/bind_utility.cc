@@ -68,10 +68,8 @@ Result<Prepared> bind_statement(const StatementContext& context, const RenameSta
 Result<Prepared> bind_statement(const StatementContext& context, const VersionStatement& statement) {
   Prepared prepared{fmt::format("ALTER {}", ascii_upper(statement.kind)),
                     ChangeVersion{statement.name.text, statement.action, statement.if_exists}};
-  // Only the engine knows the saved versions of a view or a sink that a load has dropped.
-  const bool may_be_dropped = (statement.action == VersionAction::kRevert || statement.action == VersionAction::kDiscard) &&
-                              (parse_object_kind(statement.kind) == ObjectKind::kMaterializedView ||
-                               parse_object_kind(statement.kind) == ObjectKind::kSink);
+  // Only the engine knows the saved versions of an object that a load has dropped.
+  const bool may_be_dropped = statement.action == VersionAction::kRevert || statement.action == VersionAction::kDiscard;
   if (may_be_dropped && context.catalog.find(statement.name.text) == nullptr) return prepared;
   WEIR_TRY(const ObjectPtr object, object_of_listed_kind(context, statement.name, statement.kind, statement.if_exists, "ALTER"));
   prepared.is_skipped = object == nullptr;
