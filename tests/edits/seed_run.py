@@ -169,7 +169,10 @@ class SeedRun:
         if step.has_loss and not was_waiting:
             require(sink.get("effect") and pipeline.sink in sink["target"], "the effect on the sink's target is not reported")
             require(alert.get("effect") == "may_notify", "the effect on the alert is not reported")
-        require(waits or step.may_have_effect or not (sink.get("effect") or alert.get("effect")), "an effect is reported")
+        # A PostgreSQL sink that gets other columns replaces the rows of its table.
+        replaces_table = sink.get("action") == "rebuilt" and sink["target"] == f'table "{pipeline.sink}"'
+        has_effect = alert.get("effect") or (sink.get("effect") and not replaces_table)
+        require(waits or step.may_have_effect or not has_effect, "an effect is reported")
         moves = not waits and step.action not in ("continued", "kept")
         self.may_notify = moves and alert.get("effect") == "may_notify"
         self.may_repeat = moves and sink.get("effect") == "repeats_records"
