@@ -197,7 +197,7 @@ class ContinuationPlanner {
     return {};
   }
 
-  bool is_reversible() const {
+  bool is_reversible(const Takeover& forward) const {
     streams::PlanEdit back{.plans = {next_.plan(), old_.plan()}, .has_unread_columns = edit_.has_unread_columns};
     for (size_t i = 0; i < inputs_.size(); ++i) {
       const streams::EditedInput& input = edit_.inputs[i];
@@ -208,20 +208,20 @@ class ContinuationPlanner {
       }
       back.inputs.push_back({{input.names.next, input.names.old}, std::move(origins)});
     }
-    return streams::compare_plans(back).has_value();
+    const Result<Takeover> backward = streams::compare_plans(back);
+    // A new expression may fail on a stored row, which only a group that never closes could produce again.
+    const auto has_all_groups = [](const Takeover& one) { return one.result.recomputed && one.result.recomputed->are_all; };
+    return backward && (!forward.result.changes_rows || has_all_groups(forward) || has_all_groups(*backward));
   }
 
   Continuation continuation_of(Takeover takeover) const {
     using enum Continuation::Kind;
     const bool has_new_limits = takeover.has_new_limits || has_new_delay_;
-    // A new expression may fail on a stored row, which only an open group could produce again.
-    const std::optional<streams::OpenRows>& open = takeover.result.recomputed;
-    const bool may_drop_rows = takeover.result.changes_rows && !(open && open->are_all);
     return {.kind = takeover.is_from_now_on ? kFromNowOn
                     : has_new_limits        ? kNewLimits
                                             : kExact,
             .old_name = old_.name,
-            .discards = takeover.is_from_now_on || takeover.has_shorter_limits || may_drop_rows || !is_reversible(),
+            .discards = takeover.is_from_now_on || takeover.has_shorter_limits || !is_reversible(takeover),
             .keeps_rows = !takeover.result.changes_rows && !takeover.result.changes_values,
             .mixes_ages = takeover.mixes_ages,
             .assumes_no_failed_rows = takeover.may_retract_unchecked,
