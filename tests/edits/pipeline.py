@@ -52,6 +52,7 @@ class Pipeline:
         self.waited_on = None  # the saved version that the sink and the alert stay on
         self.previous = None  # the last two fields before the last edit, if that has saved a version
         self.definitions = {self.view.rebuilt(0)}
+        self.saved_by_rebuild = set()
         self.records, self.batch_starts, self.steps = [], [], []
         self.first_record = 0  # that the topic still has
 
@@ -129,6 +130,8 @@ class Pipeline:
             step = Step("reload", "kept", saves=False, may_have_effect=False)
         elif self.chance(0.04):
             step = self._rebuild(Step("REBUILD", "rebuilt", self._alter("REBUILD")), self.view)
+            if step.saves:
+                self.saved_by_rebuild.add(self.view.rebuilt(0))
         else:
             step = self._edit()
         self.steps.append(replace(step, file=step.file or self.files(self.view)[0]))
@@ -141,7 +144,9 @@ class Pipeline:
         edited = self.view
         (self.view, self.waited_on), self.previous = self.previous, None
         # With keep_history, the previous file would be another edit from now on.
-        if edited.rebuilt(0) == self.view.rebuilt(0) or self.view.keeps_history or self.chance(0.5):
+        reverts = edited.rebuilt(0) == self.view.rebuilt(0) or self.view.keeps_history or self.chance(0.5)
+        # After REBUILD, the file matches two saved versions, and would restore the one with the longer history.
+        if reverts or self.view.rebuilt(0) in self.saved_by_rebuild:
             return Step("REVERT", "restored", self._alter("REVERT"))
         return Step("previous_file", "restored")
 

@@ -297,6 +297,18 @@ class SavedVersionTest(EditTest):
         self.load(sums(0), view.format(""))
         self.assertEqual(self.read("plain"), ["1|100"])
 
+    def test_longest_history(self):
+        """Property: of two saved versions that match a file, the one with the longer history is restored."""
+        self.load_and_trim()
+        self.change("ALTER MATERIALIZED VIEW sums REBUILD")
+        self.send(5)
+        self.assertEqual(self.read(), ["1|5"])
+        self.eventually(lambda: [job for job in self.node.request("/api/jobs")["jobs"] if job["lag_records"] != 0], [])
+        self.trim()
+        self.load(sums(1))
+        self.load(sums(0))
+        self.assertEqual(self.read(), ["1|105"])
+
     def test_repeated_mistakes(self):
         """Fails if an attempt to correct a mistake drops the last good version."""
         self.load_and_trim()
