@@ -65,7 +65,7 @@ configure_file(demo/shop_sql.cc.in ${WEIR_GENERATED_demo} @ONLY)
 weir_read_floors()
 weir_finish_protocol()
 weir_add_test(runtime_page_cache ci unit COMMAND weir_runtime_test --gtest_filter=${page_cache_tests})
-foreach(module cli node raft replication storage)
+foreach(module cli engine node raft replication storage)
   weir_add_test(more_${module} ${WEIR_REPETITIONS} unit ENVIRONMENT WEIR_ROBUST_ROUNDS=1 COMMAND weir_${module}_test)
 endforeach()
 
