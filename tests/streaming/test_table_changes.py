@@ -44,9 +44,9 @@ class TableChangesTest(NodeTest):
         self.node.query(f"REFRESH MATERIALIZED VIEW {view}")
         return self.rows(view)
 
-    def load(self, text):
+    def load(self, text, option="--yes"):
         (self.node.work / "shop.sql").write_text(text)
-        done = self.node.run("sql", "load", self.node.work / "shop.sql", "--yes")
+        done = self.node.run("sql", "load", self.node.work / "shop.sql", option)
         return done.stdout + done.stderr
 
     def assert_rejected(self, cases, prefix=""):
@@ -106,6 +106,8 @@ class TableChangesTest(NodeTest):
         self.load(full)
         (row,) = self.rows()
         self.assertRegex(row, r"1\|hat\|3\|20")
+        self.assertRaisesRegex(Failure, 'column "sku" of table "t" would be dropped', self.load, table.format(""), "--strict")
+        self.assertEqual(self.rows(), [row])
         self.assertIn('no longer has column "sku"', self.load(table.format("")))
         node.restart()
         self.assertRaisesRegex(Failure, "ADD COLUMN sku", self.load, table.format(", sku int"))

@@ -249,6 +249,21 @@ class TableRedefiner {
     return assigned;
   }
 
+  static Result<void> check_no_omitted_column(const Definition& table) {
+    const sql::TableText old(table.previous);
+    for (const sql::ColumnDeclaration& column : old.columns()) {
+      const auto succeeds_it = [&](const sql::ColumnDeclaration& next) {
+        return next.name.text == column.name.text || sql::field_name_of(next) == sql::field_name_of(column);
+      };
+      if (std::ranges::any_of(table.next.columns(), succeeds_it)) continue;
+      return fail(SqlState::kObjectNotInPrerequisiteState,
+                  fmt::format("strict mode rejects this change, and nothing was changed:\ncolumn \"{}\" of table \"{}\" would be "
+                              "dropped; first drop or rename it with ALTER TABLE",
+                              column.name.text, table.name));
+    }
+    return {};
+  }
+
   Task<Result<void>> keep_rows(Definition* table) {
     const sql::TableText known = with_omitted_columns(table->previous, table->notes);
     WEIR_CO_CHECK(complete(*table, known));
@@ -266,6 +281,7 @@ class TableRedefiner {
       if (is_empty) co_return co_await start_empty(table);
     }
     WEIR_CO_CHECK(co_await check.run());
+    if (text_.options.is_strict && table->is_replacement) WEIR_CO_CHECK(check_no_omitted_column(*table));
     if (!table->has_optional_fields) co_return Result<void>();
     for (const std::string& name : note_omitted_columns(sql::TableText(table->previous), table->next, table->notes)) {
       append_warning(choice_.warnings[table->name],
