@@ -81,6 +81,24 @@ class LossTest(EditTest):
         self.eventually(lambda: self.send(1) or json.loads(self.node.sink_records("e")[0][1])["v"], 1)
         self.assertIn("compaction", self.loss())
         self.assertIsNone(self.loss("by_key"))
+        self.node.command("topic", "alter", "e", "--config", "min.compaction.lag.ms=3600000")
+        self.node.restart()  # ends a compaction that is in progress
+        self.change(sums(0, "young"))
+        self.node.restart()
+        self.assertIsNone(self.loss("young"))
+        self.node.command("topic", "alter", "e", "--config", "min.compaction.lag.ms=0")
+        self.eventually(lambda: self.send(2) or json.loads(self.node.sink_records("e")[0][1])["v"], 2)
+        self.assertIn("compaction", self.loss("young"))
+
+    def test_column_that_can_fail(self):
+        """Property: a new column has an effect on a sink only if it fails for a row of the view."""
+        sink = "CREATE SINK out FROM sums"
+        self.load_and_trim(sink)
+        self.await_written(100)
+        ratio = sums(0).replace(" FROM", ", 1000 / (sum(v) - {}) AS ratio FROM")
+        self.assertEqual(self.load(ratio.format(100), sink, query="dry_run=true")["out"]["effect"], "overwrites_rows")
+        self.load(ratio.format(90), sink, query="strict=true")
+        self.assertEqual(self.read(), ["1|100|100"])
 
     def test_lookup(self):
         """Property: a lookup loses history only if its table has changed after the first row was looked up."""

@@ -58,6 +58,7 @@ bool has_all_records(const BackupTopic& topic, const engine::TopicOffsets& first
 
 void move_to_restored_topic(const OffsetMaps& offsets, Uuid id, engine::TopicOffsets& at) {
   at.id = id;
+  at.compacted = 0;
   for (size_t i = 0; i < at.offsets.size(); ++i) {
     const auto map = offsets.find({at.topic, static_cast<int32_t>(i)});
     at.offsets[i] = map == offsets.end() ? 0 : map->second.to_new(at.offsets[i]);

@@ -223,6 +223,8 @@ class ContinuationPlanner {
             .old_name = old_.name,
             .discards = takeover.is_from_now_on || takeover.has_shorter_limits || !is_reversible(takeover),
             .keeps_rows = !takeover.result.changes_rows && !takeover.result.changes_values,
+            .only_adds_checks = !takeover.is_from_now_on && !takeover.result.changes_values && !takeover.result.recomputed &&
+                                takeover.result.mapping.conditions.empty(),
             .mixes_ages = takeover.mixes_ages,
             .assumes_no_failed_rows = takeover.may_retract_unchecked,
             .takeover = std::make_shared<const Takeover>(std::move(takeover))};

@@ -24,9 +24,10 @@ struct Continuation {
   };
   Kind kind = Kind::kExact;
   std::string old_name;
-  bool discards = false;    // the old version could not be continued back from the new one
-  bool keeps_rows = false;  // the same rows, with the same values in the columns that both have: readers need no difference
-  bool mixes_ages = false;  // an expression combines aggregates that started at different times
+  bool discards = false;          // the old version could not be continued back from the new one
+  bool keeps_rows = false;        // the same rows, with the same values in the columns that both have: readers need no difference
+  bool only_adds_checks = false;  // it keeps the rows unless a new expression over the stored columns fails
+  bool mixes_ages = false;        // an expression combines aggregates that started at different times
   // It removes an expression that can fail. If the old version has failed rows, they would stay missing: rebuild it instead.
   bool assumes_no_failed_rows = false;
   std::shared_ptr<const streams::Takeover> takeover;

@@ -39,7 +39,7 @@ Result<ObjectChange> EditPlanner::place(ObjectEntry& entry, const ObjectEntry* o
   entry.frozen.reset();
   WEIR_CHECK(decide(subject));
   if (subject.change.effect != ObjectChange::Effect::kNone) subject.change.target = target_name_of(*subject.running);
-  if (replaced_.contains(entry.name)) differing_.insert(entry.name);
+  if (replaced_.contains(entry.name) && !continuations_.contains(entry.name)) differing_.insert(entry.name);
   if (differing_.contains(entry.name)) diverging_.insert(entry.name);
   if (diverging_.contains(entry.name)) reshaped_.insert(entry.name);
   return std::move(subject.change);

@@ -94,7 +94,7 @@ class EditPlanner {
   const VersionEdit edit_{before_, next_, now_us_};
   std::vector<const ObjectEntry*> implied_drops_;    // the views that a file no longer defines
   std::vector<const ObjectEntry*> dropped_outputs_;  // likewise
-  // Views, by what the edit does to them. From `differing_` on, each set includes those above it.
+  // Views, by what the edit does to them. Each of the last two sets includes those above it.
   Names lossy_;      // they lack history, for a reason of their own
   Names replaced_;   // see is_replaced()
   Names differing_;  // their rows may change now

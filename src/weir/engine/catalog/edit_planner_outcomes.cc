@@ -124,8 +124,10 @@ void EditPlanner::take_over(Subject& subject, const Reuse& reuse) {
     if (!loss_of(old, entry).empty()) note_loss(subject, "a shorter ttl removes rows that cannot be computed again");
   }
   if (old.name != entry.name) subject.change.old_name = old.name;
+  const bool has_same_rows = continuation.keeps_rows || (continuation.only_adds_checks && &old == before_.entry(old.name) &&
+                                                         !old.previous && request_.facts->is_computable(continuation));
   for (const std::string& name : {old.name, entry.name}) {
-    if (!continuation.keeps_rows) differing_.insert(name);
+    if (!has_same_rows) differing_.insert(name);
     if (!is_exact || !continuation.keeps_rows) diverging_.insert(name);
   }
   if (!continuation.keeps_rows) replaced_.insert(entry.name);

@@ -138,7 +138,8 @@ class LossFinder {
     const TopicOffsets now = offsets_of_topic(next.history->first, topic, 0);
     const TopicOffsets first = offsets_of_topic(old.history->first, topic, now.offsets.size());
     const bool is_other_topic = !first.id.is_zero() && first.id != now.id && next.history->built_us > old.history->built_us;
-    if (!is_other_topic && std::equal(now.offsets.begin(), now.offsets.end(), first.offsets.begin(), std::less_equal()))
+    if (!is_other_topic && now.compacted <= first.compacted &&
+        std::equal(now.offsets.begin(), now.offsets.end(), first.offsets.begin(), std::less_equal()))
       return "";
     return fmt::format("view \"{}\" has not read the older records of topic \"{}\"", next.dataflow.name, topic);
   }
@@ -157,17 +158,19 @@ class LossFinder {
     if (topic.state == TopicFacts::State::kAbsent)
       return first.id.is_zero() && !running.has_read ? "" : fmt::format("topic \"{}\" does not exist", source.topic);
     if (!first.id.is_zero() && first.id != topic.id) return fmt::format("topic \"{}\" was recreated or restored", source.topic);
+    int64_t unread = first.compacted;
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const TopicFacts::Partition& partition = topic.partitions[i];
       if (source.range.starts_at_log_end && partition.end > first.offsets[i])
         return fmt::format("source \"{}\" has start = 'latest'", source.name);
       if (partition.start <= first.offsets[i]) continue;
+      unread = 0;  // they may have been among the deleted offsets
       if (partition.first_ms && are_unneeded(old.dataflow, source.topic, *partition.first_ms, running)) continue;
       return fmt::format("topic \"{}\" lacks offsets {} to {}{}", source.topic, first.offsets[i], partition.start - 1,
                          topic.partitions.size() == 1 ? "" : fmt::format(" of partition {}", i));
     }
     if (running.has_gap) return "a topic that it reads has lost records, or was recreated";
-    if (needs_every_record(next, source) && facts_.is_compacted(source.topic))
+    if (needs_every_record(next, source) && facts_.is_compacted({source.topic, unread}))
       return fmt::format("compaction may have removed records of topic \"{}\"", source.topic);
     return "";
   }

@@ -11,6 +11,7 @@
 
 #include "weir/base/function_ref.h"
 #include "weir/base/uuid.h"
+#include "weir/engine/catalog/continuation.h"
 #include "weir/streams/watermark.h"
 
 namespace weir::engine {
@@ -37,19 +38,28 @@ struct DataflowFacts {
 };
 
 struct InputFacts {
+  using TopicAndCount = std::pair<std::string, int64_t>;
+
   FunctionRef<DataflowFacts(const std::string& name)> dataflow;
   std::map<std::string, TopicFacts> topics = {};
-  std::map<std::string, bool> compacted = {};  // whether compaction may have removed records of the topic
+  std::map<TopicAndCount, bool> compacted = {};  // whether compaction may have removed more records than these
+  std::map<std::string, bool> computable = {};   // by view: whether its new columns can be computed for all of its rows
   std::set<std::string> wanted_topics = {};
-  std::set<std::string> wanted_compacted = {};
+  std::set<TopicAndCount> wanted_compacted = {};
+  std::map<std::string, std::shared_ptr<const streams::Takeover>> wanted_computable = {};
 
   const TopicFacts& topic(const std::string& name) {
     if (!topics.contains(name)) wanted_topics.insert(name);
     return topics[name];
   }
-  bool is_compacted(const std::string& name) {
-    if (!compacted.contains(name)) wanted_compacted.insert(name);
-    return compacted[name];
+  bool is_compacted(const TopicAndCount& known) {
+    if (!compacted.contains(known)) wanted_compacted.insert(known);
+    return compacted[known];
+  }
+  bool is_computable(const Continuation& view) {
+    const auto found = computable.find(view.old_name);
+    if (found == computable.end()) wanted_computable[view.old_name] = view.takeover;
+    return found != computable.end() && found->second;
   }
 };
 

@@ -70,6 +70,7 @@ struct TopicOffsets {
   std::string topic;
   Uuid id = {};
   std::vector<int64_t> offsets = {};  // by partition; 0 for those after the last
+  int64_t compacted = 0;              // compaction had already removed at least this many of the later records
   friend bool operator==(const TopicOffsets&, const TopicOffsets&) = default;
 };
 

@@ -22,8 +22,11 @@ const codec::JsonValue& optional_field(const codec::JsonValue& object, std::stri
 void write_topic_offsets(std::string_view key, const std::vector<TopicOffsets>& topics, codec::JsonWriter& json) {
   if (topics.empty()) return;
   json.key(key).begin_array();
-  for (const TopicOffsets& one : topics)
-    json.begin_object().field("topic", one.topic).field("id", one.id.text()).key("offsets").array(one.offsets).end_object();
+  for (const TopicOffsets& one : topics) {
+    json.begin_object().field("topic", one.topic).field("id", one.id.text()).key("offsets").array(one.offsets);
+    if (one.compacted > 0) json.field("compacted", one.compacted);
+    json.end_object();
+  }
   json.end_array();
 }
 
@@ -31,6 +34,7 @@ std::vector<TopicOffsets> parse_topic_offsets(const codec::JsonValue& list) {
   std::vector<TopicOffsets> topics;
   for (const codec::JsonValue& item : list.items) {
     topics.push_back({optional_field(item, "topic").text, Uuid::parse(optional_field(item, "id").text).value_or(Uuid())});
+    topics.back().compacted = optional_field(item, "compacted").whole.value_or(0);
     for (const codec::JsonValue& offset : optional_field(item, "offsets").items)
       topics.back().offsets.push_back(offset.whole.value_or(0));
   }

@@ -12,6 +12,9 @@
 #include "weir/engine/request.h"
 #include "weir/sql/planning_cancel.h"
 #include "weir/streams/ops/rank/top_n_final.h"
+#include "weir/streams/takeover/takeover_plan.h"
+#include "weir/streams/view/snapshot_cursor.h"
+#include "weir/streams/view/view_snapshot.h"
 
 namespace weir::engine {
 namespace {
@@ -47,15 +50,63 @@ Task<TopicFacts> read_topic_facts(client::Cluster* cluster, std::string topic, c
   co_return std::move(*facts);
 }
 
-Task<bool> may_be_compacted(client::Cluster* cluster, std::string topic, client::Patience patience) {
+Task<CompactedRecords> find_compacted_records(client::Cluster* cluster, std::string topic, int64_t count_max,
+                                              client::Patience patience) {
   client::Admin admin(*cluster);
   const auto configs = co_await admin.describe_configs({client::ResourceType::kTopic, topic}, patience);
   const auto compacts = [](const client::ConfigEntry& entry) {
     return entry.name == "cleanup.policy" && entry.value.value_or("").contains("compact");
   };
-  if (configs && std::ranges::none_of(*configs, compacts)) co_return false;
-  const Result<bool> found = co_await has_compacted_records(cluster, std::move(topic), patience);
-  co_return found.value_or(true);
+  if (configs && std::ranges::none_of(*configs, compacts)) co_return CompactedRecords{.is_complete = true};
+  const Result<CompactedRecords> found = co_await count_compacted_records(cluster, std::move(topic), count_max, patience);
+  co_return found.value_or(CompactedRecords());
+}
+
+// Reads the next batch, and returns whether `mapping` fails for none of its rows.
+bool are_next_rows_computable(const streams::RowMapping& mapping, streams::SnapshotCursor& cursor) {
+  const Result<columnar::Batch> rows = cursor.next();
+  streams::Output mapped;
+  if (rows) mapping.apply(*rows, mapped);
+  return rows && mapped.failed_rows.empty();
+}
+
+// Doubt counts as failure.
+Task<bool> are_rows_computable(EngineContext* context, Deployment* deployment, std::string name,
+                               const streams::RowMapping* mapping, runtime::StopToken stop) {
+  co_await deployment->load({name}, kShortLoadTimeMax, stop);
+  const RunningJob* const job = deployment->serving(name);
+  const streams::View* const view = job == nullptr ? nullptr : job->view(name);
+  if (view == nullptr || view->schema() != *mapping->from) co_return false;
+  const streams::SnapshotSourcePtr source = view->snapshots();
+  co_await streams::prepare_snapshot(&context->env, source, name, stop);
+  const streams::ViewSnapshotPtr snapshot = source->pin()->find(name);
+  if (snapshot == nullptr) co_return false;
+  for (streams::SnapshotCursor cursor(snapshot, {}); !cursor.is_done();) {
+    const bool are_computable =
+        co_await context->env.offload.run(context->env.executor, [&] { return are_next_rows_computable(*mapping, cursor); });
+    if (!are_computable || stop.stop_requested()) co_return false;
+  }
+  co_return true;
+}
+
+// Returns whether it has added a fact. The rows of views only decide whether an effect is reported.
+Task<bool> read_wanted_facts(EngineContext* context, Deployment* deployment, InputFacts* facts, bool has_effects,
+                             runtime::StopToken stop) {
+  const auto topics = std::exchange(facts->wanted_topics, {});
+  const auto compacted = std::exchange(facts->wanted_compacted, {});
+  const auto views = std::exchange(facts->wanted_computable, {});
+  const client::Patience patience = context->patience(kOffsetsTimeMax);
+  for (const std::string& topic : topics) facts->topics[topic] = co_await read_topic_facts(&context->cluster, topic, patience);
+  for (const auto& [topic, known] : compacted) {
+    const CompactedRecords found =
+        co_await find_compacted_records(&context->cluster, topic, known, context->patience(kCompactionSearchTimeMax));
+    facts->compacted[{topic, known}] = !found.is_complete || found.count > known;
+  }
+  if (!topics.empty() || !compacted.empty()) co_return true;
+  if (!has_effects) co_return false;
+  for (const auto& [view, takeover] : views)
+    facts->computable[view] = co_await are_rows_computable(context, deployment, view, &takeover->result.mapping, stop);
+  co_return !views.empty();
 }
 
 DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::string& name) {
@@ -123,6 +174,24 @@ void add_topic_offsets(const std::string& topic, const TopicFacts& facts, bool i
     *known = std::move(added);
 }
 
+// Call it after the first offsets are known. A count that is too low can only report a loss that is none.
+Task<void> record_compacted_records(EngineContext* context, ChangePlan* plan, client::Patience patience) {
+  std::map<std::string, CompactedRecords> topics;
+  for (const std::string& name : plan->new_dataflows) {
+    const DataflowDefinition* const dataflow = plan->next.dataflow(name);
+    if (dataflow == nullptr) continue;
+    for (TopicOffsets& first : plan->next.entry(name)->history.first) {
+      const auto needs_all = [&](const streams::SourceDefinition& source) {
+        return source.topic == first.topic && !source.range.starts_at_log_end && needs_every_record(*dataflow, source);
+      };
+      if (first.id.is_zero() || std::ranges::none_of(dataflow->sources, needs_all)) continue;
+      if (!topics.contains(first.topic))
+        topics[first.topic] = co_await find_compacted_records(&context->cluster, first.topic, INT64_MAX, patience);
+      first.compacted = topics[first.topic].count;
+    }
+  }
+}
+
 }  // namespace
 
 Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deployment, const RemainingObjects* rest,
@@ -131,15 +200,12 @@ Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deploymen
   InputFacts facts{dataflow_facts};
   edit.facts = &facts;
   edit.has_versions = true;
-  for (;;) {  // each round adds a fact about one of the topics, or finds an earlier release
+  for (;;) {  // each round adds a fact about a topic or a view, or finds an earlier release
     Result<ChangePlan> plan = plan_cancelable(*context, *rest, *defined, edit, *request);
-    const std::set<std::string> topics = std::exchange(facts.wanted_topics, {});
-    const std::set<std::string> compacted = std::exchange(facts.wanted_compacted, {});
-    const client::Patience patience = context->patience(kOffsetsTimeMax);
-    for (const std::string& topic : topics) facts.topics[topic] = co_await read_topic_facts(&context->cluster, topic, patience);
-    for (const std::string& topic : compacted)
-      facts.compacted[topic] = co_await may_be_compacted(&context->cluster, topic, context->patience(kCompactionSearchTimeMax));
-    if (!topics.empty() || !compacted.empty()) continue;
+    const auto has_effect = [](const ObjectChange& change) { return change.effect != ObjectChange::Effect::kNone; };
+    const bool has_new_facts = co_await read_wanted_facts(
+        context, deployment, &facts, plan && std::ranges::any_of(plan->changes, has_effect), request->stop.token());
+    if (has_new_facts) continue;
     if (!plan) co_return plan;
     if (edit.has_versions && needs_version_4(plan->next.file) && !needs_version_4(rest->before->file)) {
       WEIR_CO_TRY(edit.has_versions, co_await deployment->supports_versions());
@@ -191,6 +257,7 @@ Task<void> record_first_offsets(EngineContext* context, ChangePlan* plan) {
       }
     }
   }
+  co_await record_compacted_records(context, plan, patience);
 }
 
 }  // namespace weir::engine

@@ -298,7 +298,7 @@ Task<void> JobReplica::close() {
     services_.needs_rebalance = true;
   }
   if (!is_owner()) previous_lease_end_.reset();
-  // Whoever takes the job over after this release knows these seeds, so it stores no epoch while they exist.
+  // The next owner of the job reads these seeds from the catalog, so it stores no epoch while they exist.
   const JobIds seeded = has_taken_over() ? services_.topics.jobs_seeded_from(id_) : JobIds();
   co_await job_->release();
   retained_ = job_->job().retain_state();

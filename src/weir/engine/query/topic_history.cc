@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -31,7 +32,7 @@ std::unexpected<Error> replay_error(const std::string& topic, std::string_view r
 struct PartitionHistory {
   Offset next;
   bool has_later_record = false;
-  bool has_gap = false;
+  int64_t removed = 0;
   bool ends_with_gap = false;  // no record follows the last gap
 };
 
@@ -77,10 +78,10 @@ Result<void> add_to_history(ByteView bytes, columnar::TimestampUs as_of_us, Part
     const record::BatchView* const batch = found->v2();
     if (batch == nullptr) return fail(ErrorCode::kUnsupportedForMessageFormat);
     if (batch->next_offset() <= history.next) continue;
-    const bool has_gap = batch->next_offset().value() - history.next.value() > batch->record_count();
+    const int64_t removed = std::max<int64_t>(batch->next_offset().value() - history.next.value() - batch->record_count(), 0);
     const bool has_records = batch->record_count() > 0 && !batch->is_control();
-    history.has_gap = history.has_gap || has_gap;
-    history.ends_with_gap = !has_records && (has_gap || history.ends_with_gap);
+    history.removed += removed;
+    history.ends_with_gap = !has_records && (removed > 0 || history.ends_with_gap);
     history.has_later_record = history.has_later_record || (has_records && batch->max_timestamp() > as_of_us / 1000);
     history.next = batch->next_offset();
   }
@@ -94,7 +95,8 @@ Task<Result<PartitionHistory>> read_history(client::Cluster* cluster, std::strin
     WEIR_CO_TRY(const SharedBytes bytes, co_await fetch_batches(cluster, topic, start.partition, from, stop));
     WEIR_CO_CHECK(add_to_history(bytes.view(), as_of_us, history));
     if (history.next > from) continue;
-    history.has_gap = history.ends_with_gap = true;
+    history.removed += end.value() - from.value();
+    history.ends_with_gap = true;
     break;
   }
   co_return history;
@@ -137,7 +139,7 @@ Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::
                 co_await read_history(cluster, topic, starts[i], ends[i].offset, as_of_us, patience.stop));
     // Records that were removed from the end may have been later ones.
     needs_all_records = needs_all_records || history.has_later_record || history.ends_with_gap;
-    if (history.has_gap) compacted = starts[i].partition;
+    if (history.removed > 0) compacted = starts[i].partition;
     if (!compacted || !needs_all_records) continue;
     co_return replay_error(topic, fmt::format("compaction has removed records of partition {}", *compacted),
                            "Raise min.compaction.lag.ms on topics that must be replayed.");
@@ -145,20 +147,23 @@ Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::
   co_return Result<void>();
 }
 
-Task<Result<bool>> has_compacted_records(client::Cluster* cluster, std::string topic, client::Patience patience) {
+Task<Result<CompactedRecords>> count_compacted_records(client::Cluster* cluster, std::string topic, int64_t count_max,
+                                                       client::Patience patience) {
   client::Admin admin(*cluster);
   WEIR_CO_TRY(const auto starts, co_await admin.list_offsets(topic, {}, client::kEarliest, patience));
   WEIR_CO_TRY(const auto ends, co_await admin.list_offsets(topic, {}, client::kLatest, patience));
+  int64_t count = 0;
   for (size_t i = 0; i < std::min(starts.size(), ends.size()); ++i) {
     for (PartitionHistory history{.next = starts[i].offset}; history.next < ends[i].offset;) {
-      if (cluster->environment().executor.now() >= patience.deadline.when) co_return fail(ErrorCode::kDeadlineExceeded);
+      if (count > count_max || cluster->environment().executor.now() >= patience.deadline.when) co_return CompactedRecords{count};
       const Offset from = history.next;
       WEIR_CO_TRY(const SharedBytes bytes, co_await fetch_batches(cluster, topic, starts[i].partition, from, patience.stop));
       WEIR_CO_CHECK(add_to_history(bytes.view(), 0, history));
-      if (history.has_gap || history.next == from) co_return true;
+      if (history.next == from) co_return CompactedRecords{count};
+      count += std::exchange(history.removed, 0);
     }
   }
-  co_return false;
+  co_return CompactedRecords{count, true};
 }
 
 }  // namespace weir::engine

@@ -20,7 +20,13 @@ runtime::Task<Result<void>> check_log_starts(client::Cluster* cluster, const str
 // The deadline of `patience` applies only until the reading starts.
 runtime::Task<Result<void>> check_not_compacted(client::Cluster* cluster, const streams::SourceDefinition* source,
                                                 columnar::TimestampUs as_of_us, client::Patience patience);
-// Whether compaction has removed any record. It reads the topic up to the first one, or until the deadline of `patience`.
-runtime::Task<Result<bool>> has_compacted_records(client::Cluster* cluster, std::string topic, client::Patience patience);
+
+struct CompactedRecords {
+  int64_t count = 0;
+  bool is_complete = false;
+};
+// Counts the records that compaction has removed. It stops above `count_max`, and at the deadline of `patience`.
+runtime::Task<Result<CompactedRecords>> count_compacted_records(client::Cluster* cluster, std::string topic, int64_t count_max,
+                                                                client::Patience patience);
 
 }  // namespace weir::engine
