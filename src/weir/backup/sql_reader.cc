@@ -38,8 +38,8 @@ class SqlReader {
       if (log_ != nullptr) co_await std::exchange(log_, nullptr)->close();
       if (done) co_return std::move(snapshot_);
       const ErrorCode code = done.error().code();
-      const bool has_changed =
-          code == ErrorCode::kUnavailable || code == ErrorCode::kUnknownTopicId || code == ErrorCode::kOffsetOutOfRange;
+      const bool has_changed = code == ErrorCode::kUnavailable || code == ErrorCode::kUnknownTopicId ||
+                               code == ErrorCode::kOffsetOutOfRange || code == ErrorCode::kProducerFenced;
       if (!has_changed) co_return fail(done.error());
       const Result<void> waited = co_await context_.cluster.back_off(attempt, done.error(), settling);
       if (!waited) co_return fail(context_.stop.stop_requested() ? waited.error() : done.error());
