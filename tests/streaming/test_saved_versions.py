@@ -264,6 +264,17 @@ class SavedVersionTest(EditTest):
         self.assertEqual(self.load(sink.format("out"))["out"]["action"], "restored")
         self.await_written(105)
 
+    def test_gap_of_dropped_sink(self):
+        """Property: records that were deleted while a saved version was paused are a loss."""
+        sink = "CREATE SINK out AS SELECT v AS total FROM e"
+        self.load(sink)
+        self.await_written(100)
+        self.load()
+        self.send(5)
+        self.trim()
+        self.eventually(lambda: "lacks offsets 1 to 1" in (self.load(sink, query="dry_run=true")["out"]["loss"] or ""))
+        self.assertRaisesRegex(Failure, "strict mode", self.load, sink, query="strict=true")
+
     def test_empty_file(self):
         """Property: after an empty file and the previous one, no sink repeats a record, and no alert fires again."""
         others = (
@@ -375,6 +386,34 @@ class SavedVersionTest(EditTest):
             self.eventually(self.saved_count, 1)
             self.send(5)
             self.await_written(110)
+
+
+class MemoryTest(EditTest):
+    def setUp(self):
+        self.node = self.start_node("weir.sql.memory.budget=12000000", "weir.sql.spill.max=0")
+        self.node.create_topic("e")
+
+    def test_reverted_view_gets_the_memory(self):
+        """Property: if only one of two versions fits, the current one runs, before and after REVERT."""
+
+        def large(above):
+            return sums(above).replace("sum(v)", "count(DISTINCT repeat('x', 1000) || v)")
+
+        def await_total(total):
+            self.eventually(lambda: self.node.query("SELECT total FROM sums"), [str(total)], ignoring=Failure)
+
+        self.send(*range(1, 501))
+        self.load(large(0))
+        await_total(500)
+        self.trim()
+        self.load(large(1))
+        for sent in range(500, 6000, 500):
+            self.send(*range(sent + 1, sent + 501))
+            await_total(sent)
+        self.assertIn("paused for lack of memory", "".join(self.node.query("DESCRIBE sums")))
+        self.trim("1000")
+        self.change("ALTER MATERIALIZED VIEW sums REVERT")
+        await_total(6000)
 
 
 class OtherUserTest(NodeTest):

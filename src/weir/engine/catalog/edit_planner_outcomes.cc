@@ -6,6 +6,7 @@
 
 #include "weir/engine/catalog/edit_planner.h"
 #include "weir/engine/catalog/expiring_windows.h"
+#include "weir/engine/catalog/history_loss.h"
 #include "weir/engine/catalog/output_effects.h"
 #include "weir/engine/catalog/state_reuse.h"
 
@@ -68,6 +69,11 @@ void EditPlanner::restore(Subject& subject, const Reuse& reuse) {
   subject.change.action = ObjectChange::Action::kRestored;
   restored_[entry.name] = saved.frozen->since_us;
   replaced_.insert(entry.name);
+  if (std::string gap = request_.facts == nullptr ? "" : find_gap(before_, saved, *request_.facts); !gap.empty()) {
+    note_loss(subject, std::move(gap));
+    if (subject.running != nullptr) edit_.save(*subject.old, FrozenVersion::Cause::kRebuilt);
+    return;
+  }
   if (subject.running == nullptr) return;
   const StateHistory& current = subject.old->history;
   if (current == saved.history && plan_continuation(*before_.dataflow(saved), *subject.running, {})) return;

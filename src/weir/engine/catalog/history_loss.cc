@@ -95,6 +95,11 @@ std::optional<int64_t> lifetime_us(const columnar::Expression& time, const PlanN
   return std::nullopt;
 }
 
+std::string missing_offsets_text(const std::string& name, const TopicFacts& topic, size_t partition, int64_t from) {
+  return fmt::format("topic \"{}\" lacks offsets {} to {}{}", name, from, topic.partitions[partition].start - 1,
+                     topic.partitions.size() == 1 ? "" : fmt::format(" of partition {}", partition));
+}
+
 class LossFinder {
  public:
   explicit LossFinder(const LossContext& context) : context_(context), facts_(context.facts) {}
@@ -166,8 +171,7 @@ class LossFinder {
       if (partition.start <= first.offsets[i]) continue;
       unread = 0;  // they may have been among the deleted offsets
       if (partition.first_ms && are_unneeded(old.dataflow, source.topic, *partition.first_ms, running)) continue;
-      return fmt::format("topic \"{}\" lacks offsets {} to {}{}", source.topic, first.offsets[i], partition.start - 1,
-                         topic.partitions.size() == 1 ? "" : fmt::format(" of partition {}", i));
+      return missing_offsets_text(source.topic, topic, i, first.offsets[i]);
     }
     if (running.has_gap) return "a topic that it reads has lost records, or was recreated";
     if (needs_every_record(next, source) && facts_.is_compacted({source.topic, unread}))
@@ -242,6 +246,22 @@ class LossFinder {
 };
 
 }  // namespace
+
+std::string find_gap(const Objects& objects, const ObjectEntry& saved, InputFacts& facts) {
+  const auto positions = facts.stopped.find(saved.job);
+  if (positions == facts.stopped.end()) return "";
+  for (const streams::SourceDefinition& source : objects.dataflow(saved)->sources) {
+    const TopicFacts& topic = facts.topic(source.topic);
+    const TopicOffsets first = offsets_of_topic(saved.history.first, source.topic, topic.partitions.size());
+    for (size_t i = 0; i < topic.partitions.size(); ++i) {
+      const auto position = positions->second.find({topic.id, i});
+      const int64_t next = position == positions->second.end() ? first.offsets[i] : position->second;
+      if (next < topic.partitions[i].start)
+        return missing_offsets_text(source.topic, topic, i, next) + ", which were deleted while it was paused";
+    }
+  }
+  return "";
+}
 
 std::string find_loss(const LossContext& context, const ObjectEntry& old, const DataflowDefinition& wanted) {
   const std::vector<ComparedDataflow> earlier = old_dataflows(context.before, old);

@@ -27,6 +27,9 @@ struct LossContext {
 // Returns the reason, or an empty string. `old` is a valid dataflow of `before`, and `wanted` starts without state.
 std::string find_loss(const LossContext& context, const ObjectEntry& old, const DataflowDefinition& wanted);
 
+// The same for a saved version that was stopped while records were deleted.
+std::string find_gap(const Objects& objects, const ObjectEntry& saved, InputFacts& facts);
+
 // The sources below one side of the joins FOR SYSTEM_TIME AS OF now() of `dataflow`.
 enum class LookupSide : uint8_t { kRows, kTable };
 std::vector<streams::SourceDefinition> lookup_sources(const Objects& objects, const DataflowDefinition& dataflow,

@@ -37,10 +37,14 @@ struct DataflowFacts {
   streams::TimestampUs watermark = streams::kNoTime;
 };
 
+// The next offset that a saved version reads, by topic ID and partition.
+using SavedPositions = std::map<std::pair<Uuid, size_t>, int64_t>;
+
 struct InputFacts {
   using TopicAndCount = std::pair<std::string, int64_t>;
 
   FunctionRef<DataflowFacts(const std::string& name)> dataflow;
+  std::map<uint64_t, SavedPositions> stopped = {};  // by job: the saved versions that do not run
   std::map<std::string, TopicFacts> topics = {};
   std::map<TopicAndCount, bool> compacted = {};  // whether compaction may have removed more records than these
   std::map<std::string, bool> computable = {};   // by view: whether its new columns can be computed for all of its rows

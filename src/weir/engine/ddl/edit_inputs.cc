@@ -127,6 +127,22 @@ DataflowFacts facts_of_dataflow(const DeploymentStatus& deployment, const std::s
   return facts;
 }
 
+std::map<uint64_t, SavedPositions> stopped_saved_versions(const DeploymentStatus& deployment) {
+  std::map<uint64_t, SavedPositions> jobs;
+  for (const ObjectEntry& saved : deployment.objects().file.saved) {
+    streams::JobStatus status;
+    if (const ObjectReport* const remote = deployment.published(saved.job, saved.name))
+      status = remote->status;
+    else if (const RunningJob* const job = deployment.jobs().find(saved.job))
+      status = job->status(saved.name);
+    if (!saved.pause && !status.failure) continue;
+    for (const streams::Position& at : status.frontier.positions) {
+      if (at.next != kNoOffset) jobs[saved.job][{at.topic, static_cast<size_t>(at.partition.value())}] = at.next.value();
+    }
+  }
+  return jobs;
+}
+
 // An existing view may have windows that its topics can no longer provide. A new sink then reads it instead of inlining it.
 Task<void> follow_views_without_history(EngineContext* context, ChangePlan* plan) {
   Objects& next = plan->next;
@@ -197,7 +213,7 @@ Task<void> record_compacted_records(EngineContext* context, ChangePlan* plan, cl
 Task<Result<ChangePlan>> plan_edit(EngineContext* context, Deployment* deployment, const RemainingObjects* rest,
                                    const Names* defined, EditRequest edit, const Request* request) {
   const auto dataflow_facts = [deployment](const std::string& name) { return facts_of_dataflow(*deployment, name); };
-  InputFacts facts{dataflow_facts};
+  InputFacts facts{dataflow_facts, stopped_saved_versions(*deployment)};
   edit.facts = &facts;
   edit.has_versions = true;
   for (;;) {  // each round adds a fact about a topic or a view, or finds an earlier release

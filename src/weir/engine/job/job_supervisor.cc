@@ -93,6 +93,8 @@ std::optional<Objects> JobSupervisor::next_objects() {
       context_.env.log.info("{} \"{}\" resumed: {}", name_of(entry.kind), entry.name,
                             is_waiting_for_budget(entry) ? "enough memory is available" : "its state may spill to disk");
       changed().entry(entry.name)->pause.reset();
+    } else if (is_waiting_for_budget(entry) && fits_without_saved_versions(entry)) {
+      pause_saved_versions(changed());
     } else if (is_waiting_for_budget(entry) && resumptions_.try_emplace(entry.name).second) {
       // It stopped before this start, possibly at another limit.
       changed().entry(entry.name)->pause->reason =
@@ -180,12 +182,28 @@ bool JobSupervisor::can_resume(const ObjectEntry& entry) const {
   }
   const auto backoff = resumptions_.find(entry.name);
   if (backoff != resumptions_.end() && context_.env.executor.now() < backoff->second.next) return false;
+  return bytes_to_resume(entry) <= context_.budget.available();
+}
+
+bool JobSupervisor::fits_without_saved_versions(const ObjectEntry& entry) const {
+  const Objects& objects = store_.objects();
+  const std::set<const ObjectEntry*> needed = needed_versions(objects, waiting_outputs(objects));
+  uint64_t freed = 0;
+  for (const ObjectEntry& saved : objects.file.saved) {
+    const RunningJob* const job = jobs_.find(saved.job);
+    if (job != nullptr && !saved.pause && !needed.contains(&saved)) freed += job->status(saved.name).state_bytes;
+  }
+  const uint64_t wanted = bytes_to_resume(entry);
+  return wanted > context_.budget.available() && wanted - context_.budget.available() <= freed;
+}
+
+uint64_t JobSupervisor::bytes_to_resume(const ObjectEntry& entry) const {
   // Require a margin, or the object would stop again at once.
   const uint64_t wanted = entry.pause->bytes + entry.pause->bytes / 4;
   const streams::JobStatus status =
       entry.is_saved() ? jobs_.find(entry.job)->status(entry.name) : deployment_->status(entry.name);
   const uint64_t held = status.state_bytes;  // already counted in the budget
-  return wanted - std::min(wanted, held) <= context_.budget.available();
+  return wanted - std::min(wanted, held);
 }
 
 // The views of one job replace their previous versions together, so that they are consistent at every read.

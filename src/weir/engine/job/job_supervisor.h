@@ -39,6 +39,8 @@ class JobSupervisor {
   // Whether a memory limit stopped the object and the per-object limit now allows it to run.
   bool is_waiting_for_budget(const ObjectEntry& entry) const;
   bool can_resume(const ObjectEntry& entry) const;
+  bool fits_without_saved_versions(const ObjectEntry& entry) const;
+  uint64_t bytes_to_resume(const ObjectEntry& entry) const;
   bool is_replacement_ready(uint64_t id);
 
   EngineContext& context_;
