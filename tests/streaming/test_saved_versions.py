@@ -407,13 +407,13 @@ class MemoryTest(EditTest):
         await_total(500)
         self.trim()
         self.load(large(1))
-        for sent in range(500, 6000, 500):
+        for sent in range(500, 7000, 500):
             self.send(*range(sent + 1, sent + 501))
             await_total(sent)
         self.assertIn("paused for lack of memory", "".join(self.node.query("DESCRIBE sums")))
         self.trim("1000")
         self.change("ALTER MATERIALIZED VIEW sums REVERT")
-        await_total(6000)
+        await_total(7000)
 
 
 class OtherUserTest(NodeTest):
