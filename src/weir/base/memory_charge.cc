@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "weir/base/work_scope.h"
+
 namespace weir {
 namespace {
 
@@ -17,6 +19,7 @@ ChargeScope::ChargeScope(MemoryLimit& limit) : limit_(limit), outer_(charge_scop
 ChargeScope::~ChargeScope() { charge_scope_of_thread = outer_; }
 
 bool charge_memory(uint64_t bytes, uint64_t count) {
+  if (is_work_interrupted()) return false;
   ChargeScope* const scope = charge_scope_of_thread;
   if (scope == nullptr) return true;
   if (scope->is_denied_) return false;
