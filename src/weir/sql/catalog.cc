@@ -39,6 +39,13 @@ std::string kind_with_article(ObjectKind kind) {
   return (kind == ObjectKind::kAlert || kind == ObjectKind::kIndex ? "an " : "a ") + std::string(name_of(kind));
 }
 
+ObjectPtr with_denial(const ObjectPtr& object, std::shared_ptr<const Error> denial) {
+  if (denial == nullptr) return object;
+  auto denied = std::make_shared<Object>(*object);
+  denied->denial = std::move(denial);
+  return denied;
+}
+
 std::shared_ptr<Object> invalidated(const Object& object) {
   auto rest = std::make_shared<Object>();
   if (object.kind == ObjectKind::kMaterializedView) {

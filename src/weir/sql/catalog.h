@@ -83,11 +83,15 @@ struct Object {
   streams::PlanPtr ordered_plan = {};               // `plan` with the further columns that `order` needs; null if it needs none
   // Its statement cannot be planned, so `reads` is unknown. Of all objects, only an index may read it.
   bool is_invalid = false;
+  // Of a function or a plain view in the catalog of a user: why the user may not use it. Planning would evaluate its constants.
+  std::shared_ptr<const Error> denial = {};
 };
 using ObjectPtr = std::shared_ptr<const Object>;
 
 // What remains of `object` without the objects that it reads. A materialized view can still be queried.
 std::shared_ptr<Object> invalidated(const Object& object);
+// Returns `object` itself if `denial` is null.
+ObjectPtr with_denial(const ObjectPtr& object, std::shared_ptr<const Error> denial);
 
 struct SessionContext;
 
@@ -106,6 +110,11 @@ class Catalog {
   // The resolutions of the statements that are being prepared. If it is null, statements that need one fail.
   const std::shared_ptr<Resolutions>& resolutions() const { return resolutions_; }
   void set_resolutions(std::shared_ptr<Resolutions> resolutions) { resolutions_ = std::move(resolutions); }
+  // Errors: Object::denial, except while the dependents of a changed object are bound again.
+  Result<void> check_usable(const Object& object) const {
+    return object.denial == nullptr || is_rebinding_ ? Result<void>() : fail(*object.denial);
+  }
+  void set_rebinding(bool is_rebinding) { is_rebinding_ = is_rebinding; }
 
   // Finds an object by name. Unlike the other member functions, it includes system tables (system_tables.h), and accepts the
   // name of a replayed source (replayed_source.h).
@@ -126,6 +135,7 @@ class Catalog {
 
  private:
   int planner_version_ = kPlannerVersion;
+  bool is_rebinding_ = false;
   std::string user_ = "weir";
   std::shared_ptr<SessionContext> session_;
   std::shared_ptr<Resolutions> resolutions_;

@@ -162,6 +162,22 @@ Task<VisibleObjects> Privileges::visible_objects(const auth::Caller* caller) {
   co_return visible;
 }
 
+Task<sql::Catalog> Privileges::with_denials(const auth::Caller* caller, sql::Catalog visible, sql::Catalog all) {
+  std::vector<RequiredPrivilege> required;
+  std::vector<sql::ObjectPtr> objects;  // one for each of `required`
+  for (const auto& [name, object] : visible.all()) {
+    if (object->kind != sql::ObjectKind::kFunction && object->kind != sql::ObjectKind::kView) continue;
+    std::ranges::move(read_privileges(name, all), std::back_inserter(required));
+    objects.resize(required.size(), object);
+  }
+  const std::vector<bool> may = co_await are_allowed(caller, &required);
+  for (size_t i = 0; i < may.size(); ++i) {
+    if (may[i] || visible.find(objects[i]->name)->denial != nullptr) continue;
+    visible.add(sql::with_denial(objects[i], std::make_shared<const Error>(permission_denied(*caller, required[i]))));
+  }
+  co_return visible;
+}
+
 Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* caller) {
   sql::Catalog catalog = store_.objects().catalog;
   if (is_restricted(*caller)) {
@@ -171,7 +187,7 @@ Task<sql::Catalog> Privileges::catalog_for(const auth::Caller* caller) {
       catalog = cached->second;
     } else {
       const VisibleObjects visible = co_await visible_objects(caller);
-      catalog = visible.filter(catalog);
+      catalog = co_await with_denials(caller, visible.filter(catalog), catalog);
       if (before && before == version(*caller)) catalogs_.emplace(cache_key_of(*caller), catalog);
     }
   }

@@ -44,6 +44,8 @@ class Privileges {
  private:
   // Authorizer::are_allowed(), with a cache.
   Task<std::vector<bool>> are_allowed(const auth::Caller* caller, const std::vector<RequiredPrivilege>* required);
+  // Sets Object::denial in `visible`, which is a part of `all`.
+  Task<sql::Catalog> with_denials(const auth::Caller* caller, sql::Catalog visible, sql::Catalog all);
   // Empties the caches that are outdated or too large. Returns the version of the authorizer.
   std::optional<uint64_t> expire_caches();
   Task<Unauthorized> check_owners(const Objects* objects);

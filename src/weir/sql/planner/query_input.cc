@@ -139,6 +139,7 @@ Result<QueryPlanner::Input> QueryPlanner::plan_named_relation(const Identifier& 
                           fmt::format("cannot select from \"{}\" because it is {}", name.text, kind_with_article(object->kind)),
                           "create a view with the same query");
   }
+  WEIR_CHECK(catalog_.check_usable(*object));
   if (is_view_ && object->kind == ObjectKind::kSystemTable && !is_system_view(object->name)) {
     return text_.error_at(name.at, SqlState::kFeatureNotSupported, "system tables can only be used in ad hoc queries",
                           "join it when querying the view");

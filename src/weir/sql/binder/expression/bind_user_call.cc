@@ -74,6 +74,7 @@ Result<ExpressionPtr> Binder::scoped_call(const Expr& expr, std::vector<Expressi
   if (scope == nullptr) return nullptr;
   const Identifier& name = expr.words[0];
   const Result<ObjectPtr> callee = scope->resolve(name.text, arguments);
+  if (!callee && callee.error().code() == ErrorCode::kTopicAuthorizationFailed) return fail(callee.error());
   if (!callee) return text_.error_at(name.at, callee.error());
   const UserFunction* const function = *callee == nullptr ? nullptr : (*callee)->function.get();
   if (function == nullptr && (name.text != "random" || !arguments.empty())) return nullptr;

@@ -83,6 +83,7 @@ Result<ObjectPtr> FunctionScope::resolve(std::string_view name, const std::vecto
                                     fmt::format("function {} {}", signature, best.empty() ? "does not exist" : "is not unique"),
                                     "add explicit type casts; " + overloads_hint(overloads));
   }
+  WEIR_CHECK(catalog_.check_usable(*overloads[best[0]]));
   if (inlined_ == nullptr) calls_.by_signature[signature] = {overloads[best[0]], std::move(types)};
   return overloads[best[0]];
 }

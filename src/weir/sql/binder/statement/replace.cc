@@ -14,6 +14,17 @@
 #include "weir/sql/resolution.h"
 
 namespace weir::sql {
+namespace {
+
+// The error of such a reader may quote a value that the user may not compute.
+std::shared_ptr<const Error> denial_of_reader(const Object& reader, const Catalog& catalog) {
+  for (const std::string& name : reader.reads) {
+    if (const ObjectPtr read = catalog.find(name); read != nullptr && read->denial != nullptr) return read->denial;
+  }
+  return nullptr;
+}
+
+}  // namespace
 
 ObjectPtr object_of(const Prepared& prepared) {
   if (const auto* source = std::get_if<CreateSource>(&prepared.what)) return source->object;
@@ -50,6 +61,7 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
   const std::string source = is_resolved_source ? object->name : object->parent;
   const std::shared_ptr<Resolutions> current = catalog.resolutions();
   catalog.set_resolutions(stored);
+  catalog.set_rebinding(true);
   for (size_t i = 0; i < order.size(); ++i) {
     SourceText text(previous[i]->text);
     text.set_budget(context.text.budget());
@@ -58,16 +70,20 @@ Result<void> replace(const StatementContext& context, const ObjectPtr& object, C
     WEIR_TRY(const std::optional<Statement> statement, parse_first_statement(text));
     const StatementContext again{text, catalog, statement->at};
     const Result<Prepared> bound = bind_with_topics(again, *statement);
-    catalog.add(bound ? object_of(*bound) : previous[i]);
+    const std::shared_ptr<const Error> denial = denial_of_reader(*previous[i], catalog);
+    catalog.add(bound ? with_denial(object_of(*bound), previous[i]->denial) : previous[i]);
     if (bound) {
       invalid.causes.erase(order[i]);
       continue;
     }
     const std::string reader = fmt::format("\"{}\" depends on \"{}\" and would become invalid", order[i], object->name);
-    const Error error = without_position(bound.error()).within(reader).with(SqlState::kDependentObjectsStillExist);
+    const Error error = (denial != nullptr ? *denial : without_position(bound.error()))
+                            .within(reader)
+                            .with(SqlState::kDependentObjectsStillExist);
     invalid.causes.emplace(order[i], InvalidDependents::Cause{error, invalid.statement, source});
   }
   catalog.set_resolutions(current);
+  catalog.set_rebinding(false);
   return {};
 }
 
