@@ -26,7 +26,8 @@ class Graph;
 class OriginLog;  // late/origin_log.h
 
 // The calls of a dataflow that may run on a worker thread.
-enum class WorkerCalls : uint8_t { kNone, kChange, kChangeAndFinish };
+// With kAlways, both run on a worker even if they have been short so far.
+enum class WorkerCalls : uint8_t { kNone, kChange, kChangeAndFinish, kAlways };
 
 enum class DataflowKind : uint8_t {
   kView,       // a View

@@ -7,13 +7,17 @@
 #include <ranges>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "weir/base/activity.h"
 #include "weir/base/memory_charge.h"
+#include "weir/base/work_scope.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/job/unreadable_keys.h"
 #include "weir/streams/state/spill.h"
+#include "weir/streams/step_limit.h"
 #include "weir/streams/worker_slice.h"
 
 namespace weir::streams {
@@ -25,6 +29,27 @@ namespace {
 // A handoff costs two thread wakeups, so less work than this stays on the shard.
 constexpr Duration kHandoffWorkMin = 1ms;
 constexpr Duration kSnapshotStatisticsAgeMax = 200ms;
+// Below the time after which the process is aborted, so that only the dataflow stops.
+constexpr Duration kJobStepTimeMax = 20s;
+
+class StepTimeLimit {
+ public:
+  // Without a clock, there is no limit.
+  StepTimeLimit(const runtime::WorkerPool* clock, MonoTime began) : clock_(clock), checked_(began) {}
+
+  bool has_time() {
+    constexpr Duration kIntervalMax = 5s;  // the process may have been suspended
+    if (clock_ == nullptr) return true;
+    const MonoTime now = clock_->precise_now();
+    spent_ += std::min<Duration>(now - std::exchange(checked_, now), kIntervalMax);
+    return spent_ < kJobStepTimeMax;
+  }
+
+ private:
+  const runtime::WorkerPool* clock_;
+  MonoTime checked_;
+  Duration spent_ = {};
+};
 
 }  // namespace
 
@@ -67,7 +92,7 @@ Task<void> JobDataflows::run_calls() {
       co_await time_slice_.wait(room);
       continue;
     }
-    if (inline_calls == 0) inline_calls = count_inline_calls();
+    if (inline_calls == 0 || member.dataflow->worker_calls() == WorkerCalls::kAlways) inline_calls = count_inline_calls();
     if (inline_calls == 0) {
       co_await run_slice_on_worker();
       time_slice_.restart();
@@ -92,7 +117,7 @@ Task<void> JobDataflows::run_calls() {
 
 bool JobDataflows::can_run_on_worker(const Call& call) const {
   const WorkerCalls allowed = members_[call.dataflow].dataflow->worker_calls();
-  return allowed == WorkerCalls::kChangeAndFinish || (allowed == WorkerCalls::kChange && call.rows != nullptr);
+  return allowed >= WorkerCalls::kChangeAndFinish || (allowed == WorkerCalls::kChange && call.rows != nullptr);
 }
 
 size_t JobDataflows::count_inline_calls() const {
@@ -102,7 +127,7 @@ size_t JobDataflows::count_inline_calls() const {
   for (; count < calls_.size() && can_run_on_worker(calls_[count]); ++count) {
     const Member& member = members_[calls_[count].dataflow];
     expected += calls_[count].rows != nullptr ? member.change_time : member.finish_time;
-    if (expected >= kHandoffWorkMin) return 0;
+    if (expected >= kHandoffWorkMin || member.dataflow->worker_calls() == WorkerCalls::kAlways) return 0;
   }
   return std::max<size_t>(count, 1);
 }
@@ -111,6 +136,9 @@ Duration JobDataflows::make_step() {
   const Call call = calls_.front();
   Member& member = members_[call.dataflow];
   const MonoTime began = workers_ != nullptr ? workers_->precise_now() : MonoTime();
+  StepTimeLimit limit(workers_, began);
+  const auto has_time = [&limit](uint64_t) { return limit.has_time(); };
+  const WorkScope work(has_time);
   Step step = Step::kDone;
   if (call.rows != nullptr) {
     step = member.dataflow->change(call.input, *call.rows);
@@ -119,6 +147,9 @@ Duration JobDataflows::make_step() {
     finishing_.inputs = member.watermarks.inputs;
     step = member.dataflow->finish_epoch(finishing_);
   }
+  if (work.is_interrupted())
+    throw StepLimitExceeded(
+        fmt::format("its expressions take more than {} s to compute for one batch of rows", kJobStepTimeMax / 1s));
   const Duration took = workers_ != nullptr ? workers_->precise_now() - began : Duration();
   call_time_ += took;
   Duration& recent = call.rows != nullptr ? member.change_time : member.finish_time;
