@@ -27,7 +27,7 @@ struct EngineContext {
   streams::MemoryBudget budget{options.budget_bytes};
   streams::SnapshotRetention snapshots{env.executor, budget, options.spill_max};
   std::unique_ptr<runtime::WorkerPool> workers = runtime::make_worker_pool(env, options.workers);  // may be null
-  QueryPool query_pool{env, workers.get(), options.workers.work_time_max};
+  QueryPool query_pool{env, workers.get()};
   connect::Context connectors{env, options.sender.outbound, options.connector_access, options.sender.proxy};
   ChangeNotifier notifier = {};
   RegistryClient schemas{*this};

@@ -148,8 +148,12 @@ Task<Result<std::vector<StatementResult>>> Engine::execute(std::string sql, Exec
   const TableRebuild parts{state_->context, state_->store, state_->privileges, state_->queries, state_->ddl, options.accepts};
   if (std::ranges::any_of(queries.statements, rebuilds_table)) co_return co_await rebuild_table(parts, queries);
   options.request = queries.request;
-  if (const auto table = queries.statements.empty() && options.unit.empty() ? table_to_rewrite(sql) : std::nullopt)
-    co_return co_await rewrite_table(parts, *table, std::move(sql), std::move(options));
+  std::optional<std::string> table;
+  const auto find_table = [&] { table = table_to_rewrite(sql); };
+  if (queries.statements.empty() && options.unit.empty())
+    WEIR_CO_CHECK(
+        co_await state_->context.query_pool.parse(caller.principal.text(), sql, find_table, queries.request->stop.token()));
+  if (table) co_return co_await rewrite_table(parts, *table, std::move(sql), std::move(options));
   if (queries.statements.empty()) co_return co_await state_->ddl.execute(std::move(sql), std::move(options), &caller);
   auto results = co_await state_->queries.execute_all(&queries, queries.request->stop.token());
   // The table was altered while the statement waited, and no row was written.
@@ -173,7 +177,8 @@ Task<Result<StatementDescription>> Engine::describe(std::string sql, std::vector
 }
 
 Task<GenericPlanPtr> Engine::plan(std::string sql, size_t parameters, RequestPtr request) {
-  return make_generic_plan(&state_->store, &state_->privileges, &state_->queries, std::move(sql), parameters, std::move(request));
+  return make_generic_plan(&state_->context.query_pool, &state_->store, &state_->privileges, &state_->queries, std::move(sql),
+                           parameters, std::move(request));
 }
 
 bool Engine::is_current(const GenericPlan& plan) const {

@@ -41,6 +41,9 @@ void QueryControl::cancel_on(const runtime::StopToken& token) {
 
 Result<void> QueryControl::check() const {
   if (!is_stopped()) return {};
+  if (has_slow_step_)
+    return fail(SqlState::kProgramLimitExceeded,
+                "the expressions of this statement take too long to compute for one batch of rows");
   const std::optional<streams::MemoryOverrun>& overrun = account_.overrun() ? account_.overrun() : read_ahead_.overrun();
   if (!overrun) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (!overrun->is_budget_limit)
@@ -56,20 +59,32 @@ runtime::Task<Result<void>> QueryControl::yield_and_check() {
   co_return check();
 }
 
-void QueryControl::end_scan() {
-  if (std::exchange(scan_began_, std::nullopt)) pool_->scans().release();
+void QueryControl::set_pool(QueryPool& pool, const auth::Caller& caller) {
+  pool_ = &pool;
+  user_ = caller.principal.text();
+  workers_ = pool.workers_for(user_);
+}
+
+// Without threads, the whole query runs in such steps.
+bool QueryControl::allows_step_work(uint64_t units) {
+  constexpr uint64_t kShardStepUnitsMax = 2'000'000'000;
+  if (workers_ == nullptr || units <= kShardStepUnitsMax) return true;
+  has_slow_step_ = true;
+  cancel();
+  return false;
 }
 
 runtime::Task<void> QueryControl::wait_for_scan_turn() {
   // A scan that holds much memory keeps its turn, unless there is room for several more like it.
   constexpr uint64_t kRoomFactor = 16;
   streams::MemoryBudget* const budget = account_.limits().budget;
-  if (scan_began_ && (env_.executor.now() < *scan_began_ + kScanTurnTime ||
-                      (budget != nullptr && budget->available() / kRoomFactor < account_.bytes())))
+  if (scan_ != nullptr && (env_.executor.now() < scan_began_ + kScanTurnTime ||
+                           (budget != nullptr && budget->available() / kRoomFactor < account_.bytes())))
     co_return;
   end_scan();
-  const Result<void> admitted = co_await pool_->scans().acquire(env_.executor, 1, Deadline::never(), token());
-  if (admitted) scan_began_ = env_.executor.now();
+  Result<runtime::FairSemaphore::Permit> admitted = co_await pool_->scans().acquire(&env_.executor, user_, token());
+  if (admitted) scan_ = std::move(*admitted);
+  scan_began_ = env_.executor.now();
 }
 
 bool QueryControl::has_memory_headroom() const {
@@ -86,7 +101,7 @@ runtime::Task<Result<void>> QueryControl::run_slice(FunctionRef<bool()> next) {
   }
   const bool is_scan = slices_time_ >= kShortTimeMax;
   if (is_scan) co_await wait_for_scan_turn();
-  const runtime::WorkerPool* const clock = pool_->workers();
+  const runtime::WorkerPool* const clock = workers();
   const bool has_headroom = has_memory_headroom();
   const uint64_t value_bytes_max = bytes_max();
   const bool is_inline = std::exchange(skips_handoff_, false);
@@ -106,7 +121,7 @@ runtime::Task<Result<void>> QueryControl::run_slice(FunctionRef<bool()> next) {
   if (is_inline)
     work();
   else
-    (void)co_await pool_->submit(is_scan ? QueryPool::Priority::kScan : QueryPool::Priority::kShort, work, token());
+    (void)co_await pool_->submit(user_, is_scan ? QueryPool::Priority::kScan : QueryPool::Priority::kShort, work, token());
   co_return check();
 }
 

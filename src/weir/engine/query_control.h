@@ -8,18 +8,22 @@
 // - Every loop of a query calls check() or yield_and_check() between two steps, and every wait takes token().
 // - After a failed check, the output of the last step is discarded.
 //
-// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; kCancelled (57014).
+// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; 54000 if step() computed for too long; kCancelled (57014).
 #pragma once
 
 #include <list>
 #include <memory>
-#include <optional>
+#include <string>
 #include <string_view>
 
 #include "weir/base/callback.h"
 #include "weir/base/function_ref.h"
+#include "weir/base/work_scope.h"
+#include "weir/engine/authorizer.h"
 #include "weir/runtime/environment.h"
+#include "weir/runtime/fair_semaphore.h"
 #include "weir/runtime/stop.h"
+#include "weir/runtime/worker_pool.h"
 #include "weir/streams/memory_budget.h"
 
 namespace weir::engine {
@@ -30,21 +34,21 @@ class QueryControl {
  public:
   // `text` outlives this object. `on_stop` is called once, possibly in the middle of a step.
   QueryControl(runtime::Environment& env, streams::MemoryLimits limits, std::string_view text, Callback<> on_stop = {});
-  ~QueryControl() { end_scan(); }
 
   // Without a pool, slices run on the shard.
-  void set_pool(QueryPool& pool) { pool_ = &pool; }
+  void set_pool(QueryPool& pool, const auth::Caller& caller);
   // Calls `next` on a thread of the pool, under the limits, until it returns false or the slice is over. It must not use this
   // object, nor anything else that the shard uses meanwhile. After kShortTimeMax in slices the query is a scan, and first waits
   // for its turn among the scans.
   runtime::Task<Result<void>> run_slice(FunctionRef<bool()> next);
   // Lets another scan begin. Call it before a wait of unknown length.
-  void end_scan();
+  void end_scan() { scan_.reset(); }
   // Makes the following work count as a new, short query.
   void begin_statement() { slices_time_ = {}; }
   // Runs the next slice on the shard, for at most kInlineTime. The caller limits how many statements do so at once.
   void skip_handoff() { skips_handoff_ = true; }
-  QueryPool* pool() const { return pool_; }
+  // For the job of the query. Null without threads.
+  runtime::WorkerPool* workers() const { return workers_.get(); }
 
   void cancel();
   void cancel_on(const runtime::StopToken& token);
@@ -54,10 +58,12 @@ class QueryControl {
   // Yields to the shard, then checks.
   runtime::Task<Result<void>> yield_and_check();
 
-  // Runs synchronous work under the limits.
+  // Runs synchronous work on the shard, under the limits.
   template <typename Call>
   auto step(Call call) {
     const streams::StepScope scope(account_);
+    const auto is_short = [this](uint64_t units) { return allows_step_work(units); };
+    const WorkScope work(is_short);
     return call();
   }
   // The memory of the running query: input, operator state and rows that were not taken yet.
@@ -92,12 +98,17 @@ class QueryControl {
 
   runtime::Task<void> wait_for_scan_turn();
   bool has_memory_headroom() const;
+  bool allows_step_work(uint64_t units);
 
   runtime::Environment& env_;
   QueryPool* pool_ = nullptr;
+  std::string user_;
+  std::unique_ptr<runtime::WorkerPool> workers_;
   Duration slices_time_ = {};
   bool skips_handoff_ = false;
-  std::optional<MonoTime> scan_began_;  // set while the query holds a permit of QueryPool::scans()
+  runtime::FairSemaphore::Permit scan_;
+  MonoTime scan_began_;
+  bool has_slow_step_ = false;
   Callback<> on_stop_;
   runtime::StopSource stop_;
   std::list<Link> links_;

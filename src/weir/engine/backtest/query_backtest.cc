@@ -232,10 +232,9 @@ Task<Result<void>> read_backtest_cuts(client::Cluster* cluster, BacktestState* s
 
 Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
                                   QueryControl* control) {
-  runtime::Semaphore& replays = context_.query_pool.replays();
-  const Result<void> admitted = co_await replays.acquire(context_.env.executor, 1, Deadline::never(), control->token());
-  if (!admitted) co_return control->check();
-  std::optional<runtime::HeldPermit> permit(replays);
+  auto permit =
+      co_await context_.query_pool.replays().acquire(&context_.env.executor, queries->caller.principal.text(), control->token());
+  if (!permit) co_return control->check();
   bool hides_secrets = false;
   if (!statement->unsaved && privileges_.is_restricted(queries->caller)) {
     const VisibleObjects visible = co_await privileges_.visible_objects(&queries->caller);
@@ -286,7 +285,7 @@ Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statemen
   if (std::ranges::any_of(state->cuts, [](const auto& one) { return one.second.has_rows_without_cut(); }))
     query->warn("the transaction boundaries of older records are no longer known, so firings may show a part of a transaction");
   for (const columnar::Batch& rows : batches) query->feed(0, rows);
-  permit.reset();
+  permit->reset();
   co_return co_await query->finish();
 }
 

@@ -70,6 +70,17 @@ std::optional<std::string> moved_topic_of(const Objects& objects, const sql::Cre
   return is_unit || last.syntax().key.empty() == table.key.empty() ? std::optional(move->name) : std::nullopt;
 }
 
+std::vector<sql::Statement> drops_and_tables_in(const sql::SourceText& text) {
+  std::vector<sql::Statement> found;
+  sql::TokenStream in(text);
+  for (auto next = sql::parse_statement(in); next && *next; next = sql::parse_statement(in)) {
+    const auto& what = (*next)->what;
+    if (std::holds_alternative<sql::DropStatement>(what) || std::holds_alternative<sql::CreateTableStatement>(what))
+      found.push_back(std::move(**next));
+  }
+  return found;
+}
+
 }  // namespace
 
 std::string generate_topic_name(runtime::Environment& env, std::string_view table) {
@@ -122,13 +133,14 @@ Task<std::string> DefaultTopics::choose_new(std::string table, OldRows old_rows,
 
 Task<DefaultTopics::Choice> DefaultTopics::choose(std::string sql, const sql::Catalog* remaining, bool is_unit) {
   const sql::SourceText text(sql);
-  sql::TokenStream in(text);
+  std::vector<sql::Statement> statements;
+  const auto parse = [&] { statements = drops_and_tables_in(text); };
+  (void)co_await context_.query_pool.parse(kDdlLockHolder, sql, parse, {});
   Choice choice{.sql = {}, .topics = store_.objects().file.table_topics};
   size_t copied = 0;
   std::set<std::string> gone;                 // the names that the text has dropped or renamed so far
   std::map<std::string, std::string> topics;  // of the tables that it has created so far
-  for (auto next = sql::parse_statement(in); next && *next; next = sql::parse_statement(in)) {
-    const sql::Statement& statement = **next;
+  for (const sql::Statement& statement : statements) {
     if (const auto* const drop = std::get_if<sql::DropStatement>(&statement.what)) {
       for (const sql::Identifier& name : drop->names) gone.insert(name.text);
     }

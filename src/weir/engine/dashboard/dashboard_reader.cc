@@ -117,12 +117,13 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
   if (!reading->query.draft.empty()) {
     // The topics are added to the catalog, so that the statement needs no resolution.
     sql::Catalog catalog = *reading->catalog;
-    const sql::Outline outline = sql::outline_of(reading->query.draft);
+    WEIR_CO_TRY(const sql::Outline outline,
+                co_await outline_on_pool(&context_.query_pool, caller->principal.text(), reading->query.draft, {}));
     WEIR_CO_CHECK(co_await queries_.add_topics(outline.topics, &catalog, caller));
     if (outline.creates.size() == 1) catalog.remove(outline.creates.front());
     const Request request;
     WEIR_CO_TRY(const std::vector<sql::Prepared> prepared,
-                co_await deployment_->prepare(reading->query.draft, &catalog, caller, &request));
+                co_await deployment_->prepare(reading->query.draft, &catalog, caller, &request, {.use = PlanningUse::kDraft}));
     reading->object = prepared.size() == 1 ? sql::object_of(prepared.front()) : nullptr;
     if (reading->object != nullptr && reading->object->dashboard != nullptr) co_return Result<void>();
     co_return fail(ErrorCode::kInvalidArgument, "expected a single CREATE DASHBOARD statement");
@@ -190,8 +191,13 @@ Task<Result<void>> DashboardReader::prepare(Reading* reading, Run* run) {
   WEIR_CO_TRY(queries.topics, co_await queries_.add_topics(std::move(topics), &catalog, &reading->caller, reading->object.get()));
   if (!dashboard.time_zone.empty()) queries.request->session.settings["timezone"] = dashboard.time_zone;
   catalog.set_session({queries.request, &queries.request->session});
-  WEIR_CO_TRY(run->panel, sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,
-                                             reading->now_ms * 1000));
+  const auto plan = [&]() -> Result<void> {
+    WEIR_TRY(run->panel, sql::prepare_panel(dashboard, query, selection_of(reading->query, dashboard, reading->now_ms), catalog,
+                                            reading->now_ms * 1000));
+    return {};
+  };
+  WEIR_CO_CHECK(co_await plan_on_pool(&context_.query_pool,
+                                      {query.sql, &reading->caller, queries.request.get(), PlanningUse::kDraft}, plan));
   queries.statements.push_back(run->panel.statement);
   if (!privileges_.is_restricted(reading->caller)) co_return Result<void>();
   co_return co_await privileges_.require(&reading->caller, required_privileges(queries.statements, store_.objects().catalog));
@@ -230,7 +236,7 @@ Task<void> DashboardReader::execute(DashboardReader* self, Reading* reading, Run
         append_warning(run->result.warnings, local_time_warning(*run->panel.logical_plan, selection, reading->now_ms * 1000));
       }
     };
-    (void)co_await self->context_.query_pool.submit(QueryPool::Priority::kShort, format, {});
+    (void)co_await self->context_.query_pool.submit(reading->caller.principal.text(), QueryPool::Priority::kShort, format, {});
   } else {
     run->result.is_timed_out = reading->stop.stop_requested();
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(reading->query.time_max).count();

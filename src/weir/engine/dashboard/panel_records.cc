@@ -188,7 +188,7 @@ Task<Result<PanelRecords::Found>> PanelRecords::find(const sql::SelectedRow* row
     }
     found.results = std::move(counted);
   };
-  WEIR_CO_CHECK(co_await context_.query_pool.submit(QueryPool::Priority::kShort, complete, {}));
+  WEIR_CO_CHECK(co_await context_.query_pool.submit(queries_.caller.principal.text(), QueryPool::Priority::kShort, complete, {}));
   co_return found;
 }
 
@@ -246,7 +246,7 @@ Task<Result<std::string>> PanelRecords::read_until_stopped(sql::SelectedRow row)
     found.planned.notes.insert(result.rows->warnings.begin(), result.rows->warnings.end());
   std::string json;
   const auto format = [&] { json = source_records_json(found.results, topics, found.planned.notes, row.column.has_value()); };
-  WEIR_CO_CHECK(co_await context_.query_pool.submit(QueryPool::Priority::kShort, format, {}));
+  WEIR_CO_CHECK(co_await context_.query_pool.submit(queries_.caller.principal.text(), QueryPool::Priority::kShort, format, {}));
   co_return json;
 }
 

@@ -247,7 +247,9 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute_once(std::string
   }
   const UnitChoice unit = choose_unit(store_.objects().file.objects, {owner, options.unit, options.origin, sql});
   options.unit = unit.name;
-  const std::vector<std::string> creates = options.unit.empty() ? std::vector<std::string>() : sql::outline_of(sql).creates;
+  WEIR_CO_TRY(const sql::Outline outline, co_await outline_on_pool(&context_.query_pool, kDdlLockHolder,
+                                                                   options.unit.empty() ? std::string_view() : sql, {}));
+  const std::vector<std::string>& creates = outline.creates;
   RemainingObjects rest = without_unit(store_.objects(), options.unit, owner, creates);
   DefaultTopics::Choice chosen = co_await default_topics_.choose(sql, &rest.catalog, !options.unit.empty());
   WEIR_CO_TRY(CheckedText text, co_await check_text(&chosen.sql, &rest, caller, options.request.get(), &topic));
@@ -427,9 +429,13 @@ Task<std::string> DdlExecutor::text_result(const sql::TextResult* result, const 
 
 Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql, ExecuteOptions options,
                                                                 const auth::Caller* caller, TopicSwitch topic) {
+  // Each user has one statement in the queue of the lock.
+  const std::string user = caller->principal.text();
+  WEIR_CO_TRY(auto turn, co_await context_.query_pool.ddl_turns().acquire(&context_.env.executor, user, context_.stop.token()));
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
   co_await selector_.before_change();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));
+  turn.reset();
   WEIR_CO_CHECK(co_await deployment_->end(results && !results->empty() ? &results->back() : nullptr));
   co_return results;
 }

@@ -26,7 +26,8 @@ Task<Result<std::vector<sql::Prepared>>> StatementResolver::prepare(std::string_
   std::optional<Error> missing_column;
   for (;;) {
     resolutions->dropped.clear();
-    Result<std::vector<sql::Prepared>> prepared = co_await deployment_->prepare(sql, catalog, caller, request);
+    Result<std::vector<sql::Prepared>> prepared =
+        co_await deployment_->prepare(sql, catalog, caller, request, {.use = PlanningUse::kDefinition});
     const std::unique_ptr<sql::ResolveRequest> wanted = std::move(resolutions->pending);
     if (prepared) co_return prepared;
     if (wanted == nullptr) {

@@ -25,7 +25,7 @@ Result<std::vector<sql::Prepared>> StoredRowsCheck::prepare(const std::string& f
 Task<Result<bool>> StoredRowsCheck::exists(std::string from, Tombstones tombstones) {
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, prepare(from));
   QueryControl control(context_.env, {context_.options.memory_max, &context_.budget}, from);
-  control.set_pool(context_.query_pool);
+  control.set_pool(context_.query_pool, request_.caller);
   control.cancel_on(request_.stop.token());
   control.cancel_on(context_.stop.token());
   QueryRun query(context_.env, std::get<sql::SelectRows>(prepared.back().what), control, {.prefers_log_order = false});

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "weir/base/sql_state.h"
-#include "weir/sql/planning_cancel.h"
 
 namespace weir::engine {
 
@@ -21,13 +20,15 @@ Error with_redirect(const Error& error, const Redirects& redirects) {
 
 Task<Result<std::vector<sql::Prepared>>> DeploymentReads::prepare(std::string_view sql, sql::Catalog* catalog,
                                                                   const auth::Caller* caller, const Request* request,
-                                                                  std::vector<columnar::Type>* parameters,
-                                                                  columnar::TimestampUs now) {
-  Result<std::vector<sql::Prepared>> prepared = [&] {
-    const sql::PlanningCancelScope cancel(request->is_cancelled);
-    return sql::prepare(sql, *catalog, parameters, now);
-  }();
-  if (prepared || prepared.error().sql_state() != SqlState::kUndefinedTable) co_return prepared;
+                                                                  PrepareOptions options) {
+  std::vector<sql::Prepared> statements;
+  const auto plan = [&]() -> Result<void> {
+    WEIR_TRY(statements, sql::prepare(sql, *catalog, options.parameters, options.now));
+    return {};
+  };
+  const Result<void> prepared = co_await plan_on_pool(&context_.query_pool, {sql, caller, request, options.use}, plan);
+  if (prepared) co_return statements;
+  if (prepared.error().sql_state() != SqlState::kUndefinedTable) co_return fail(prepared.error());
   const Redirects redirects = co_await redirects_for(caller);
   co_return fail(with_redirect(prepared.error(), redirects));
 }

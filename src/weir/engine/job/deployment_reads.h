@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "weir/engine/job/deployment_status.h"
+#include "weir/engine/planning.h"
 #include "weir/engine/request.h"
 
 namespace weir::engine {
@@ -22,6 +23,12 @@ using Redirects = std::map<std::string, std::string, std::less<>>;
 // If `error` reports an undefined relation that another node owns, replaces its summary and hint with the redirect and keeps the
 // quoted line and caret. Returns any other error unchanged.
 Error with_redirect(const Error& error, const Redirects& redirects);
+
+struct PrepareOptions {
+  PlanningUse use = PlanningUse::kQuery;
+  std::vector<columnar::Type>* parameters = nullptr;
+  columnar::TimestampUs now = 0;
+};
 
 class DeploymentReads : public DeploymentStatus {
  public:
@@ -40,10 +47,9 @@ class DeploymentReads : public DeploymentStatus {
   virtual Task<bool> should_bind_again(uint64_t /*revision*/, Error* /*error*/) { co_return false; }
   // The objects of other nodes, as far as the caller may describe them. Empty if the cluster does not respond in time.
   virtual Task<Redirects> redirects_for(const auth::Caller* caller) = 0;
-  // Calls sql::prepare, which `request` can cancel, and adds a redirect to its error.
+  // Calls sql::prepare on the query pool, and adds a redirect to its error.
   Task<Result<std::vector<sql::Prepared>>> prepare(std::string_view sql, sql::Catalog* catalog, const auth::Caller* caller,
-                                                   const Request* request, std::vector<columnar::Type>* parameters = nullptr,
-                                                   columnar::TimestampUs now = 0);
+                                                   const Request* request, PrepareOptions options = {});
 
   // Reading rows.
   //

@@ -2,12 +2,11 @@
 
 #include "weir/engine/query/result_columns.h"
 #include "weir/sql/generic_plan.h"
-#include "weir/sql/planning_cancel.h"
 
 namespace weir::engine {
 
-Task<GenericPlanPtr> make_generic_plan(const ObjectStore* store, Privileges* privileges, QueryService* service, std::string sql,
-                                       size_t parameters, RequestPtr request) {
+Task<GenericPlanPtr> make_generic_plan(QueryPool* pool, const ObjectStore* store, Privileges* privileges, QueryService* service,
+                                       std::string sql, size_t parameters, RequestPtr request) {
   const auto plan = std::make_shared<GenericPlan>();
   const std::optional<uint64_t> version = privileges->version(request->caller);
   if (!version) co_return nullptr;
@@ -16,11 +15,13 @@ Task<GenericPlanPtr> make_generic_plan(const ObjectStore* store, Privileges* pri
   sql::Catalog catalog = co_await privileges->catalog_for(&request->caller);
   if (privileges->version(request->caller) != version) co_return nullptr;
   catalog.set_session({request, &request->session});
-  std::optional<sql::Prepared> prepared = [&] {
-    const sql::PlanningCancelScope cancel(request->is_cancelled);
-    return sql::prepare_generic(sql, catalog, plan->parameters);
-  }();
-  if (!prepared) co_return nullptr;
+  std::optional<sql::Prepared> prepared;
+  const auto prepare = [&] {
+    prepared = sql::prepare_generic(sql, catalog, plan->parameters);
+    return Result<void>();
+  };
+  const Result<void> planned = co_await plan_on_pool(pool, {sql, &request->caller, request.get(), PlanningUse::kDraft}, prepare);
+  if (!planned || !prepared || privileges->version(request->caller) != version) co_return nullptr;
   plan->columns = select_columns(std::get<sql::SelectRows>(prepared->what));
   plan->request = std::make_shared<Request>();
   plan->request->caller = request->caller;

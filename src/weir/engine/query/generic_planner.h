@@ -9,7 +9,7 @@
 namespace weir::engine {
 
 // As Engine::plan().
-Task<GenericPlanPtr> make_generic_plan(const ObjectStore* store, Privileges* privileges, QueryService* service, std::string sql,
-                                       size_t parameters, RequestPtr request);
+Task<GenericPlanPtr> make_generic_plan(QueryPool* pool, const ObjectStore* store, Privileges* privileges, QueryService* service,
+                                       std::string sql, size_t parameters, RequestPtr request);
 
 }  // namespace weir::engine

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "weir/base/is_among.h"
+#include "weir/base/work_scope.h"
 #include "weir/engine/query/map_steps.h"
 #include "weir/engine/query_error.h"
 #include "weir/streams/plan_properties.h"
@@ -42,7 +43,7 @@ class QueryJob::Query final : public streams::Dataflow {
   bool reads_column(size_t input, size_t column) const override {
     return std::ranges::binary_search(streams::columns_read(*statement_.plan, inputs()[input]), column);
   }
-  streams::WorkerCalls worker_calls() const override { return streams::WorkerCalls::kChangeAndFinish; }
+  streams::WorkerCalls worker_calls() const override { return streams::WorkerCalls::kAlways; }
   streams::IdleDefault idle_default() const override { return statement_.idle_default; }
   runtime::WaitQueue* backpressure() override {
     return owner_.is_waiting_for_client() && !is_stopped_ ? &owner_.taken_ : nullptr;
@@ -50,12 +51,16 @@ class QueryJob::Query final : public streams::Dataflow {
 
   streams::Step change(size_t input, const columnar::Batch& delta) override {
     const ActivityScope activity(Activity::Kind::kStatement, text_);
+    const auto is_wanted = [this](uint64_t) { return !is_stopped_; };
+    const WorkScope work(is_wanted);
     return is_stopped_ ? streams::Step::kDone : graph_.change(input, delta);
   }
 
   streams::Step finish_epoch(const streams::Frontier& at) override {
     if (is_stopped_) return streams::Step::kDone;
     const ActivityScope activity(Activity::Kind::kStatement, text_);
+    const auto is_wanted = [this](uint64_t) { return !is_stopped_; };
+    const WorkScope work(is_wanted);
     has_caught_up_ = has_caught_up_ || (!at.is_held && std::ranges::all_of(at.inputs, &streams::Watermark::has_caught_up));
     streams::Frontier own = at;
     own.is_held = at.is_held || (holds_initial_rows_ && !has_caught_up_);
@@ -118,7 +123,7 @@ QueryJob::QueryJob(EngineContext& context, Definition definition, Callback<> on_
                               .memory_max = bytes_max == UINT64_MAX ? 0 : bytes_max,
                               .inputs = inputs_.is_empty() ? nullptr : &inputs_,
                               .schemas = &context.schemas,
-                              .workers = context.query_pool.workers(),
+                              .workers = definition.workers,
                               .on_published = [this] { on_published(); }};
   job_ = std::make_unique<streams::Job>(context.env, context.cluster, std::move(definition.sources), std::move(dataflows),
                                         std::move(options));

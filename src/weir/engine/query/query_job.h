@@ -23,8 +23,9 @@ namespace weir::engine {
 class QueryJob {
  public:
   struct Definition {
-    const sql::Subscribe& statement;  // outlives the job, like `text`
+    const sql::Subscribe& statement;  // outlives the job, like `text` and `workers`
     std::string_view text;
+    runtime::WorkerPool* workers = nullptr;
     std::vector<streams::SourceDefinition> sources = {};
     std::vector<streams::ViewLayout> views = {};
   };

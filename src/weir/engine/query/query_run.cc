@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include "weir/client/reaction.h"
-#include "weir/engine/query_pool.h"
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/task_group.h"
 #include "weir/sql/replayed_source.h"
@@ -247,7 +246,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   const std::string name = consumer->name();
   dataflows.push_back(std::move(consumer));
   streams::Job job(env_, *cluster, std::move(sources), std::move(dataflows),
-                   {.dir = "", .schemas = schemas, .workers = control_.pool() != nullptr ? control_.pool()->workers() : nullptr});
+                   {.dir = "", .schemas = schemas, .workers = control_.workers()});
   WEIR_CO_CHECK(co_await job.open());
   runtime::StopSource enough;
   runtime::TaskGroup reading(env_.executor);

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "weir/base/is_among.h"
+#include "weir/engine/query/map_steps.h"
 #include "weir/engine/query/query_results.h"
 #include "weir/engine/query/query_run.h"
 #include "weir/engine/query/read_your_writes.h"
@@ -63,10 +64,12 @@ Task<Result<StatementDescription>> QueryService::describe_once(std::string sql, 
   sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
   if (request == nullptr) request = std::make_shared<Request>();
   catalog.set_session(session_of(request));
-  WEIR_CO_CHECK(co_await add_topics(sql::outline_of(sql).topics, &catalog, &caller));
+  WEIR_CO_TRY(const sql::Outline outline,
+              co_await outline_on_pool(&context_.query_pool, caller.principal.text(), sql, request->stop.token()));
+  WEIR_CO_CHECK(co_await add_topics(outline.topics, &catalog, &caller));
   StatementDescription described{.columns = std::nullopt, .parameters = std::move(parameters)};
   catalog.set_resolutions(std::make_shared<sql::Resolutions>());
-  auto bound = co_await deployment_->prepare(sql, &catalog, &caller, request.get(), &described.parameters);
+  auto bound = co_await deployment_->prepare(sql, &catalog, &caller, request.get(), {.parameters = &described.parameters});
   if (catalog.resolutions()->pending != nullptr) co_return described;  // DDL is resolved only when it is executed
   WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, std::move(bound));
   for (columnar::Type& type : described.parameters) {
@@ -143,19 +146,24 @@ Task<Result<PreparedQueries>> QueryService::prepare_queries_once(std::string sql
   PreparedQueries queries;
   queries.request = request != nullptr ? std::move(request) : std::make_shared<Request>();
   queries.request->caller = *caller;
-  const sql::Outline outline = sql::outline_of(sql);
+  WEIR_CO_TRY(const sql::Outline outline,
+              co_await outline_on_pool(&context_.query_pool, caller->principal.text(), sql, queries.request->stop.token()));
   if (!outline.has_query) co_return queries;
   queries.text = sql;
   queries.caller = *caller;
+  const sql::Catalog before = store_.objects().catalog;
   sql::Catalog catalog = co_await privileges_.catalog_for(caller);
   catalog.set_session(session_of(queries.request));
   WEIR_CO_TRY(queries.topics, co_await add_topics(outline.topics, &catalog, caller));
-  WEIR_CO_TRY(queries.statements, co_await deployment_->prepare(sql, &catalog, caller, queries.request.get(), nullptr,
-                                                                context_.env.clock.wall_ms() * 1000));
+  WEIR_CO_TRY(queries.statements, co_await deployment_->prepare(sql, &catalog, caller, queries.request.get(),
+                                                                {.now = context_.env.clock.wall_ms() * 1000}));
   if (privileges_.is_restricted(*caller)) {
+    // An object may have been replaced during planning, and both definitions then count.
+    const std::vector<RequiredPrivilege> planned = required_privileges(queries.statements, before);
     sql::Catalog all = store_.objects().catalog;
     for (const streams::SourceDefinition& topic : queries.topics) all.add(object_of(topic));
     queries.request->required = required_privileges(queries.statements, all);
+    if (planned != queries.request->required) WEIR_CO_CHECK(co_await privileges_.require(caller, planned));
     WEIR_CO_CHECK(co_await authorize(queries.request));
   }
   const auto is_query = [](const sql::Prepared& one) {
@@ -193,7 +201,7 @@ Task<Result<void>> QueryService::check_read_only(std::string_view sql, const Pre
 
 Task<Result<std::vector<StatementResult>>> QueryService::execute_all(const PreparedQueries* queries, runtime::StopToken cancel) {
   QueryControl control(context_.env, limits(), queries->text);
-  control.set_pool(context_.query_pool);
+  control.set_pool(context_.query_pool, queries->caller);
   control.cancel_on(cancel);
   control.cancel_on(context_.stop.token());
   std::vector<StatementResult> results;
@@ -349,7 +357,7 @@ Task<void> QueryService::read_caches(QueryRun* query, std::vector<streams::Sourc
   computation.set_plan(with_cached_tables(computation.plan(), names));
   std::erase_if(*sources, [&](const streams::SourceDefinition& source) { return is_among(names, source.name); });
   // UPDATE and DELETE hold the lock of their table, and usually read one row.
-  if (ticket != 0 && query->inputs().size() == 1 && !tables.front().rows->summary().is_spilled) control->skip_handoff();
+  if (ticket != 0 && has_cheap_steps(*computation.plan()) && !tables.front().rows->summary().is_spilled) control->skip_handoff();
 }
 
 Task<Result<void>> QueryService::read_sources(QueryRun* query, std::vector<streams::SourceDefinition> sources,
@@ -395,87 +403,6 @@ Task<Result<void>> QueryService::finish_effects(sql::SessionContext* session, Qu
   runtime::Executor& executor = context_.env.executor;
   (void)co_await runtime::sleep_until(executor, executor.now() + std::chrono::ceil<Duration>(length), control->token());
   co_return control->check();
-}
-
-Task<void> QueryService::run_cursor(QueryService* self, Cursor* cursor) {
-  const PreparedQueries& queries = cursor->queries();
-  cursor->end(co_await self->run(&cursor->query(), &std::get<sql::SelectRows>(queries.statements.front().what), &queries,
-                                 &cursor->control()));
-}
-
-Task<void> QueryService::run_subscription(QueryService* self, Subscription* subscription) {
-  const bool has_job = subscription->needs_job();
-  co_await subscription->run();
-  if (has_job) self->query_jobs_.release();
-}
-
-Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait) { return fetch(id, max_wait, false); }
-
-Task<Result<FetchedRows>> QueryService::fetch(uint64_t id, Duration max_wait, bool is_authorized) {
-  const auto found = cursors_.find(id);
-  if (found == cursors_.end())
-    co_return fail(Error(ErrorCode::kNotFound, "cursor does not exist; the query has ended").with(SqlState::kInvalidCursorName));
-  const std::shared_ptr<RowStream> cursor = found->second;
-  const Deadline deadline =
-      max_wait == Duration::max() ? Deadline::never() : Deadline::at(context_.env.executor.now() + max_wait);
-  Result<ResultChunk> rows = co_await cursor->fetch(deadline);
-  if (rows && !is_authorized) {
-    const Result<void> allowed = co_await authorize(cursor->request());
-    if (!allowed) rows = fail(allowed.error());
-  }
-  const bool is_last = !rows || rows->is_last;
-  if (is_last) co_await close_cursor(id);
-  if (!rows) co_return fail(rows.error());
-  co_return FetchedRows{std::move(*rows), is_last ? 0 : id};
-}
-
-Task<void> QueryService::close_cursor(uint64_t id) {
-  const auto found = cursors_.find(id);
-  if (found == cursors_.end()) co_return;
-  const std::shared_ptr<RowStream> cursor = std::move(found->second);
-  cursors_.erase(found);
-  co_await cursor->close();
-}
-
-Task<Result<FetchedRows>> QueryService::open_cursor(std::string sql, bool prefers_log_order, Duration max_wait,
-                                                    auth::Caller caller, RequestPtr request) {
-  constexpr size_t kCursorsMax = 10'000;
-  if (cursors_.size() >= kCursorsMax)
-    co_return fail(Error(ErrorCode::kUnavailable, fmt::format("too many open queries (limit {})", kCursorsMax))
-                       .with(SqlState::kConfigurationLimitExceeded));
-  uint64_t version = store_.version();
-  WEIR_CO_TRY(PreparedQueries queries, co_await prepare_queries(sql, &caller, std::move(request)));
-  if (queries.statements.empty()) {  // the text is invalid, or is DDL
-    sql::Catalog catalog = co_await privileges_.catalog_for(&caller);
-    WEIR_CO_CHECK(co_await deployment_->prepare(sql, &catalog, &caller, queries.request.get()));
-  }
-  const bool is_single = queries.statements.size() == 1;
-  const bool subscribes = is_single && std::holds_alternative<sql::Subscribe>(queries.statements.front().what);
-  if (!subscribes && !(is_single && std::holds_alternative<sql::SelectRows>(queries.statements.front().what)))
-    co_return fail(ErrorCode::kInvalidArgument, "expected a single query");
-  while (subscribes && std::exchange(version, store_.version()) != store_.version()) {
-    WEIR_CO_TRY(queries, co_await prepare_queries(sql, &caller, queries.request));
-  }
-  // Random, so that a client cannot guess the cursor of another; 53 bits, so that it is exact as a JSON number.
-  uint64_t id = 0;
-  while (id == 0 || cursors_.contains(id)) id = context_.env.random.word() >> 11;
-  if (subscribes) {
-    queries.request->is_subscription = true;
-    const auto subscription = std::make_shared<Subscription>(context_, store_, privileges_, deployment_, std::move(queries));
-    if (subscription->needs_job() && !query_jobs_.try_acquire()) {
-      co_return fail(
-          SqlState::kConfigurationLimitExceeded,
-          fmt::format("too many subscriptions to queries (limit {}); subscribe to a materialized view", kQueryJobsMax));
-    }
-    cursors_.emplace(id, subscription);
-    tasks_.spawn(&QueryService::run_subscription, this, subscription.get());
-  } else {
-    const auto cursor = std::make_shared<Cursor>(context_.env, std::move(queries), limits(), prefers_log_order);
-    cursor->control().set_pool(context_.query_pool);
-    cursors_.emplace(id, cursor);
-    tasks_.spawn(&QueryService::run_cursor, this, cursor.get());
-  }
-  co_return co_await fetch(id, max_wait, true);
 }
 
 Task<void> QueryService::close() {

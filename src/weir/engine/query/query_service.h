@@ -63,7 +63,13 @@ class QueryService final : private SelectRunner {
   Task<void> close();
 
  private:
-  static constexpr int64_t kQueryJobsMax = 100;
+  static constexpr int64_t kQueryJobsPerUser = 100;
+  static constexpr int64_t kCursorsPerUser = 10'000;
+
+  struct OpenCursor {
+    std::shared_ptr<RowStream> rows;  // shared with a fetch that is waiting
+    runtime::FairSemaphore::Permit place;
+  };
 
   // These two use the objects that this process knows now.
   Task<Result<PreparedQueries>> prepare_queries_once(std::string sql, const auth::Caller* caller, RequestPtr request);
@@ -92,7 +98,7 @@ class QueryService final : private SelectRunner {
   // Checks the recorded effects, and waits for the time that pg_sleep requested.
   Task<Result<void>> finish_effects(sql::SessionContext* session, QueryControl* control);
   static Task<void> run_cursor(QueryService* self, Cursor* cursor);
-  static Task<void> run_subscription(QueryService* self, Subscription* subscription);
+  static Task<void> run_subscription(Subscription* subscription, runtime::FairSemaphore::Permit job);
   Task<Result<FetchedRows>> fetch(uint64_t id, Duration max_wait, bool is_authorized);
 
   EngineContext& context_;
@@ -107,8 +113,9 @@ class QueryService final : private SelectRunner {
   TableCaches caches_{context_, store_};
   TableWriter writer_{context_, deployment_, caches_, *this};
   ServedViews served_{context_, store_, privileges_, deployment_, caches_};
-  runtime::Semaphore query_jobs_{kQueryJobsMax};
-  std::map<uint64_t, std::shared_ptr<RowStream>> cursors_;  // shared with a fetch that is waiting
+  runtime::FairSemaphore query_jobs_{2 * kQueryJobsPerUser, kQueryJobsPerUser};
+  runtime::FairSemaphore open_cursors_{2 * kCursorsPerUser, kCursorsPerUser};
+  std::map<uint64_t, OpenCursor> cursors_;
   runtime::TaskGroup tasks_{context_.env.executor};
 };
 

@@ -4,6 +4,7 @@
 #include <mutex>
 #include <utility>
 
+#include "weir/base/work_scope.h"
 #include "weir/engine/query/map_steps.h"
 #include "weir/engine/query/query_rows.h"
 #include "weir/engine/query/view_pins.h"
@@ -19,6 +20,7 @@ namespace {
 constexpr uint32_t kDirectRowsPerStep = 128;
 constexpr size_t kDirectStepsMax = 16;
 constexpr size_t kDirectBytesMax = size_t{256} << 10;
+constexpr uint64_t kDirectWorkUnitsMax = 1'000'000;
 constexpr int64_t kDirectTimeMaxMs = 1;
 
 class DirectMemoryLimit final : public MemoryLimit {
@@ -72,6 +74,8 @@ class ServedViews::Read final : public DirectRead {
     const ActivityScope activity(Activity::Kind::kStatement, text_);
     const ChargeScope charges(limit);
     const columnar::ValueLimitScope values(columnar::ValueLimit{kDirectBytesMax, kDirectBytesMax});
+    const auto is_short = [](uint64_t units) { return units <= kDirectWorkUnitsMax; };
+    const WorkScope work(is_short);
     QueryRows rows = no_rows_;
     if (!read_rows(served, rows)) return std::nullopt;
     while (rows.finish() == streams::Step::kMoreOutput) {

@@ -72,7 +72,7 @@ Subscription::Subscription(EngineContext& context, const ObjectStore& store, Pri
       columns_(subscription_columns(*statement().schema)),
       dependencies_(queries_.statements.front().reads, store.objects().catalog),
       control_(context.env, {context.options.memory_max, &context.budget}, queries_.text, [this] { changed_.notify_all(); }) {
-  control_.set_pool(context.query_pool);
+  control_.set_pool(context.query_pool, queries_.caller);
   control_.cancel_on(queries_.request->stop.token());
   control_.cancel_on(context_.stop.token());
   if (!needs_job()) access_ = sql::plan_access({.plan = statement().plan});
@@ -114,7 +114,7 @@ void Subscription::add_snapshot(const streams::View& view) {
 
 Task<Result<void>> Subscription::start() {
   const streams::PlanNode& plan = *statement().plan;
-  QueryJob::Definition definition{statement(), queries_.text};
+  QueryJob::Definition definition{statement(), queries_.text, control_.workers()};
   std::set<std::string> names;
   add_leaf_names(plan, names);
   const std::vector<std::string> relations(names.begin(), names.end());
@@ -136,9 +136,9 @@ Task<Result<void>> Subscription::start() {
   }
   co_await deployment_->load(views, kLoadTimeMax, control_.token());
   if (needs_job()) {
-    runtime::Semaphore& replays = context_.query_pool.replays();
-    const Result<void> admitted = co_await replays.acquire(context_.env.executor, 1, Deadline::never(), control_.token());
-    if (admitted) replay_.emplace(replays);
+    auto admitted = co_await context_.query_pool.replays().acquire(&context_.env.executor, queries_.caller.principal.text(),
+                                                                   control_.token());
+    if (admitted) replay_ = std::move(*admitted);
   }
   const bool pins = !needs_job() && statement().has_snapshot;
   WEIR_CO_CHECK(co_await wait_for_views(&context_, deployment_, &plan, views, pins, &control_));

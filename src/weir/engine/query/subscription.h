@@ -105,11 +105,11 @@ class Subscription final : public RowStream {
   std::deque<Input> inputs_;
   std::vector<sql::ObjectPtr> sources_;
   std::unique_ptr<QueryJob> job_;
-  std::optional<runtime::HeldPermit> replay_;  // while job_ reads the existing rows
-  uint64_t changed_epoch_ = 0;                 // the last that the client gets; a new owner may repeat epoch numbers
-  streams::ViewSnapshotPtr remembered_;        // the last rows of a view whose job is reopened from its topic
-  std::set<std::string> warned_;               // the current warnings, without their details and numbers
-  Warnings warnings_;                          // not fetched yet
+  runtime::FairSemaphore::Permit replay_;  // while job_ reads the existing rows
+  uint64_t changed_epoch_ = 0;             // the last that the client gets; a new owner may repeat epoch numbers
+  streams::ViewSnapshotPtr remembered_;    // the last rows of a view whose job is reopened from its topic
+  std::set<std::string> warned_;           // the current warnings, without their details and numbers
+  Warnings warnings_;                      // not fetched yet
 
   std::deque<columnar::Batch> ready_;
   std::optional<PendingEpoch> current_;  // used only by compute()

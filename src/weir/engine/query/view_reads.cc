@@ -37,12 +37,13 @@ Result<streams::ViewSnapshotPtr> pin_for_read(const DeploymentReads& deployment,
 
 }  // namespace
 
-Task<Result<ViewRows>> ViewReads::read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned) {
+Task<Result<ViewRows>> ViewReads::read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned,
+                                                const auth::Caller* caller) {
   WEIR_CO_TRY(streams::ViewSnapshotPtr snapshot, std::move(pinned));
   WEIR_CO_TRY(const sql::SelectRows statement, select_rows_of(snapshot->layout(), *query));
   std::vector<size_t> key = snapshot->layout().key;
   QueryControl control(context_.env, {context_.options.memory_max, &context_.budget}, query->view);
-  control.set_pool(context_.query_pool);
+  control.set_pool(context_.query_pool, *caller);
   control.cancel_on(context_.stop.token());
   QueryRun reading(context_.env, statement, control, {});
   reading.computation().add_snapshot(0, std::move(snapshot));
@@ -82,7 +83,7 @@ Task<std::vector<Result<ViewRows>>> ViewReads::read_all(std::vector<Engine::Read
   const std::vector<std::vector<std::string>> warnings = co_await warnings_.lines(subjects, &caller);
   std::vector<Result<ViewRows>> found;
   for (size_t i = 0; i < queries.size(); ++i) {
-    Result<ViewRows> rows = co_await read_snapshot(&queries[i], std::move(pins[i]));
+    Result<ViewRows> rows = co_await read_snapshot(&queries[i], std::move(pins[i]), &caller);
     if (rows) {
       rows->frontier = std::move(subjects[i].status.frontier);
       append_warnings(rows->warnings, warnings[i]);

@@ -20,7 +20,8 @@ class ViewReads {
   Task<std::vector<Result<ViewRows>>> read_all(std::vector<Engine::ReadQuery> queries, auth::Caller caller);
 
  private:
-  Task<Result<ViewRows>> read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned);
+  Task<Result<ViewRows>> read_snapshot(const Engine::ReadQuery* query, Result<streams::ViewSnapshotPtr> pinned,
+                                       const auth::Caller* caller);
 
   EngineContext& context_;
   const ObjectStore& store_;
