@@ -1,0 +1,104 @@
+"""Slow or forbidden statements of one user, beside the statements of another."""
+
+import subprocess
+
+from support.node import Node, NodeTest
+from support.secure_node import AuthenticatingNode
+from support.waiting import WAIT_SECONDS, Failure
+
+PASSWORD = "a long password"
+
+
+def slow(number):
+    """Takes a fraction of a second for each value of `number`."""
+    return f"regexp_count(repeat('a', 15000 + {number} % 7), 'a*b|a')"
+
+
+# Each of these takes many minutes in one step.
+SLOW_CONSTANT = f"SELECT ARRAY[{', '.join(slow(i) for i in range(2000))}] AS x"
+SLOW_BATCH = f"SELECT {slow('i')} + {slow('-i')} AS x FROM generate_series(1, 2000) AS i"
+
+
+class IsolationTest(NodeTest):
+    def setUp(self):
+        self.node = node = self.start_node("weir.sql.threads=1", node_class=AuthenticatingNode)
+        (node.work / "password").write_text(PASSWORD)
+        node.command("user", "add", "eve", "--password-file", node.work / "password")
+        self.eventually(lambda: self.ask("SELECT 1"), "1")
+
+    def start(self, *statements):
+        command = Node.psql_command(self.node, "-q", "-U", "eve", *(word for sql in statements for word in ("-c", sql)))
+        environment = self.node.environment | {"PGPASSWORD": PASSWORD}
+        session = subprocess.Popen(command, env=environment, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.enterContext(session)
+        self.addCleanup(session.kill)
+        return session
+
+    def ask(self, *statements):
+        return self.start(*statements).communicate(timeout=WAIT_SECONDS)[0].strip()
+
+    def await_active(self, count):
+        active = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'eve' AND state = 'active'"
+        self.eventually(lambda: self.node.query(active), [str(count)])
+
+    def test_other_users_continue(self):
+        """Property: more slow statements than threads stop no other user, and all of them can be canceled."""
+        sessions = [self.start(sql) for sql in (SLOW_CONSTANT, SLOW_BATCH, f"SUBSCRIBE ({SLOW_BATCH})") * 5]
+        self.await_active(len(sessions))
+        self.node.query("CREATE TABLE t (v int); CREATE MATERIALIZED VIEW total AS SELECT sum(v) FROM t")
+        self.node.query("INSERT INTO t VALUES (7)", "REFRESH MATERIALIZED VIEW total")
+        self.assertEqual(self.node.query("SELECT * FROM total"), ["7"])
+        self.node.query("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE usename = 'eve'")
+        for session in sessions:
+            self.assertIn("canceling statement", session.communicate(timeout=WAIT_SECONDS)[0])
+        self.assertEqual(self.ask("SELECT 1"), "1")
+
+    def test_own_queries_continue(self):
+        """Property: one slow step does not keep the only thread of its user."""
+        self.start(SLOW_BATCH)
+        self.await_active(1)
+        self.assertIn("statement timeout", self.ask("SET statement_timeout = 300", SLOW_CONSTANT))
+        self.assertEqual(self.ask("SELECT 1"), "1")
+
+    def test_slow_definition(self):
+        """Property: no definition is stored whose planning would stall each start of the node."""
+        self.assertRaisesRegex(Failure, "take too long", self.node.query, f"CREATE VIEW v AS {SLOW_CONSTANT}")
+
+    def test_slow_view(self):
+        """Property: a view whose step does not end stops alone, and the process keeps running."""
+        self.node.query(
+            f"CREATE TABLE t (i int); CREATE MATERIALIZED VIEW slow AS SELECT {slow('i')} AS x FROM t;"
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM t",
+            "INSERT INTO t SELECT generate_series(1, 2000)",
+        )
+        self.eventually(lambda: self.node.query("SELECT * FROM total"), ["2000"], ignoring=Failure)
+        self.assertIn('"slow" has stopped: its expressions take more than 20 s', self.node.log)
+        self.assertEqual(self.node.log.count("started the SQL process"), 1)
+
+    def test_nothing_is_evaluated_without_permission(self):
+        """Property: no error quotes a value of a function or a view that the user may only describe."""
+        self.node.query(
+            "CREATE FUNCTION salt() RETURNS text LANGUAGE sql RETURN 'pepper';"
+            "CREATE FUNCTION known_f(x text) RETURNS text LANGUAGE sql RETURN x || salt();"
+            "CREATE VIEW known_v AS SELECT salt() AS s; CREATE TABLE known_t (i int);"
+            "CREATE FUNCTION known_g() RETURNS text LANGUAGE sql RETURN NULL;"
+            "CREATE VIEW known_w AS SELECT known_f(known_g())::int AS i"
+        )
+        self.node.command("acl", "allow", "eve", "describe", "topic", "known_*")
+        self.eventually(lambda: "permission denied" in self.ask("SELECT known_f('a')"))
+        for sql in (
+            "SELECT known_f('a')::int",
+            "SELECT 1 LIMIT known_f('a')::int",
+            "SELECT date_trunc(known_f('a'), now())",
+            "SELECT s::int FROM known_v",
+            "EXPLAIN SELECT known_f('a')::int",
+            "PREPARE p AS SELECT known_f('a')::int",
+            "INSERT INTO known_t VALUES (known_f('a')::int)",
+            "CREATE VIEW mine AS SELECT known_f('a')::int",
+            "CREATE FUNCTION mine() RETURNS int LANGUAGE sql RETURN known_f('a')::int",
+            "CREATE OR REPLACE FUNCTION known_g() RETURNS text LANGUAGE sql RETURN 'a'",
+        ):
+            with self.subTest(sql):
+                said = self.ask(sql)
+                self.assertIn("permission denied", said)
+                self.assertNotIn("pepper", said)
