@@ -81,6 +81,15 @@ runtime::Task<Result<void>> run_node(runtime::RealProcess* process, const node::
   co_return co_await node.run(stop);
 }
 
+// HTTP's descriptors come from the cache of log files, which works at any size. Returns how many `files` remain.
+uint64_t reserve_http_descriptors(http::Limits& limits, uint64_t files) {
+  constexpr uint64_t kFilesMin = 2048;
+  const uint64_t kept = std::min(files, kFilesMin);
+  const auto available = static_cast<int64_t>((files - kept) / 8 * 9);  // the cache lends an eighth more
+  limits.fit_descriptors(available);
+  return kept + static_cast<uint64_t>(std::max<int64_t>(0, available - limits.descriptors())) / 9 * 8;
+}
+
 // Log files and connections share the descriptors, so that neither can take the other's: a log that cannot open its file cannot
 // acknowledge. What is left over is for pages, directories, the runtime, and files that answers to slow clients still hold.
 void share_descriptors(node::NodeOptions& options, size_t shards, uint64_t limit) {
@@ -88,7 +97,8 @@ void share_descriptors(node::NodeOptions& options, size_t shards, uint64_t limit
   constexpr uint64_t kPerShard = 3;
   const uint64_t files = limit / 8 * 5;
   const uint64_t others = std::min<uint64_t>(256, limit / 8) + storage::FileCache::lend_max(files) + kPerShard * (shards - 1);
-  options.logs.open_files_max = std::clamp<size_t>(files, 1, options.logs.open_files_max);
+  const uint64_t cached = options.http ? reserve_http_descriptors(options.http->limits, files) : files;
+  options.logs.open_files_max = std::clamp<size_t>(cached, 1, options.logs.open_files_max);
   options.server.connections_possible = limit > files + others ? limit - files - others : 1;
 }
 

@@ -139,6 +139,7 @@ int run_file(RunArgs args) {
                                      .unit = unit,
                                      .process = &around,
                                      .host_name = configuration->input.host_name};
+  options.http.limits.fit_descriptors(static_cast<int64_t>(command::raise_descriptor_limit() / 2));
   options.engine.group = args.group.value_or("");
   options.engine.member = args.member.value_or("");
   options.engine.dir = state_dir;

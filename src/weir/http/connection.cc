@@ -13,6 +13,7 @@ namespace {
 
 constexpr size_t kReadStepBytes = 8 << 10;
 constexpr size_t kBodyStepBytes = 64 << 10;  // read size for a streamed body
+constexpr size_t kDiscardStepBytes = 1 << 10;
 constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 // How long the rest of a rejected request is drained. Closing a socket with unread data resets it, which can discard the
 // response.
@@ -70,8 +71,44 @@ Connection::Connection(Server& server, std::unique_ptr<runtime::Stream> stream)
     : server_(server),
       executor_(server.environment_.executor),
       stream_(std::move(stream)),
-      parser_(Server::kHeaderBytesMax, kBodyBytesMax, &server.handler_),
-      buffer_(kReadStepBytes) {}
+      parser_(Server::kHeaderBytesMax, kBodyBytesMax, &server.handler_) {}
+
+Connection::~Connection() {
+  clear_idle();
+  clear_partial();
+}
+
+std::optional<MonoTime> Connection::idle_since() const { return idle_ ? std::optional((*idle_)->first) : std::nullopt; }
+
+void Connection::evict() {
+  is_evicted_ = true;
+  clear_idle();
+  clear_partial();
+  close();
+}
+
+void Connection::set_idle(MonoTime since) {
+  clear_idle();
+  if (!is_evicted_) idle_ = server_.idle_.emplace_hint(server_.idle_.end(), since, this);
+}
+
+void Connection::clear_idle() {
+  if (idle_) server_.idle_.erase(*idle_);
+  idle_.reset();
+}
+
+void Connection::add_partial(size_t bytes) {
+  if (!partial_) partial_ = server_.partial_.emplace(executor_.now(), this);
+  partial_bytes_ += bytes;
+  server_.partial_bytes_ += bytes;
+  while (server_.partial_bytes_ > Server::kPartialBytesMax) server_.partial_.begin()->second->evict();
+}
+
+void Connection::clear_partial() {
+  if (partial_) server_.partial_.erase(*partial_);
+  partial_.reset();
+  server_.partial_bytes_ -= std::exchange(partial_bytes_, 0);
+}
 
 Task<void> Connection::serve() {
   co_await serve_requests();
@@ -80,11 +117,20 @@ Task<void> Connection::serve() {
   (void)co_await reading_ahead_.join();
 }
 
-Task<Result<size_t>> Connection::read_some() {
+Task<Result<size_t>> Connection::read_some(size_t bytes_max) {
+  buffer_ = Bytes();
   if (ahead_.empty() && !reading_ahead_.empty()) (void)co_await reading_ahead_.join();
-  if (ahead_.empty()) co_return co_await stream_->read_some(buffer_);
-  std::ranges::copy(ahead_, buffer_.begin());
-  co_return std::exchange(ahead_, {}).size();
+  if (!ahead_.empty()) {
+    buffer_.swap(ahead_);
+    co_return buffer_.size();
+  }
+  WEIR_CO_CHECK(co_await stream_->readable());
+  buffer_.resize(bytes_max);
+  co_return co_await stream_->read_some(buffer_);
+}
+
+void Connection::watch_while_handling() {
+  if (!std::exchange(is_handling_, true)) reading_ahead_.spawn(&Connection::read_ahead, this, handled_);
 }
 
 // A disconnect can only be detected by reading. Any bytes read are the start of the next request.
@@ -110,10 +156,10 @@ Task<void> Connection::serve_requests() {
     const bool is_unread =
         exchange.is_rejected || (exchange.in_pieces && (parser_.error_status() != 0 || !parser_.is_complete()));
     if (is_unread) exchange.keeps_alive = false;
-    if (response.is_for_anybody) idle_since_ = executor_.now();
+    if (response.is_for_anybody || exchange.is_rejected) set_idle(executor_.now());
     continues = co_await send(std::move(response), exchange);
     if (is_unread) co_await drain();
-    idle_since_.reset();
+    clear_idle();
     if (continues && exchange.in_pieces) parser_.end_body();
   }
 }
@@ -121,42 +167,44 @@ Task<void> Connection::serve_requests() {
 // Reads until a request is ready or rejected. Returns false if the peer has disconnected.
 Task<bool> Connection::receive() {
   executor_.arm(*this, executor_.now() + Server::kIdleTimeout);
-  idle_since_ = executor_.now();
+  set_idle(executor_.now());
   has_sent_continue_ = false;
   while (parser_.error_status() == 0 && !parser_.is_ready()) {
-    const bool received = co_await read_more();
+    const bool received = co_await read_more(kReadStepBytes);
     if (!received) co_return false;
   }
   disarm();
-  idle_since_.reset();
+  clear_idle();
+  clear_partial();
   body_progress_ = {};
-  co_return true;
+  co_return !is_evicted_;
 }
 
-Task<bool> Connection::read_more() {
+Task<bool> Connection::read_more(size_t bytes_max) {
   if (!has_sent_continue_ && parser_.awaits_continue()) {
     const ByteView part = as_bytes(kContinue);
     const Result<void> sent = co_await stream_->write_all({&part, 1});
     if (!sent) co_return false;
     has_sent_continue_ = true;
   }
-  const Result<size_t> count = co_await read_some();
+  const Result<size_t> count = co_await read_some(bytes_max);
   if (!count || *count == 0) {
-    idle_since_.reset();
+    clear_idle();
     co_return false;
   }
   (void)parser_.feed(as_text(ByteView(buffer_).first(*count)));
+  buffer_ = Bytes();
+  if (parser_.error_status() == 0 && !parser_.is_ready()) add_partial(*count);
   co_return true;
 }
 
 Task<Result<std::string>> Connection::next() {
   executor_.arm(*this, executor_.now() + Server::kIdleTimeout);
-  if (buffer_.size() < kBodyStepBytes) buffer_.resize(kBodyStepBytes);
   while (parser_.error_status() == 0 && !parser_.has_piece() && !parser_.is_complete()) {
     const MonoTime began = executor_.now();
-    idle_since_ = began + (kStalledBodyGrace - body_progress_.waited);
-    const bool received = co_await read_more();
-    idle_since_.reset();
+    set_idle(began + (kStalledBodyGrace - body_progress_.waited));
+    const bool received = co_await read_more(kBodyStepBytes);
+    clear_idle();
     body_progress_.waited += executor_.now() - began;
     if (!received) co_return fail(ErrorCode::kConnectionClosed);
   }
@@ -168,6 +216,7 @@ Task<Result<std::string>> Connection::next() {
   std::string piece = parser_.take_piece();
   body_progress_.bytes += piece.size();
   if (body_progress_.bytes >= kBodyProgressBytes) body_progress_ = {};
+  if (piece.empty()) watch_while_handling();
   co_return piece;
 }
 
@@ -184,18 +233,14 @@ Task<Response> Connection::respond(Exchange& exchange) {
   if (exchange.in_pieces) request.reader = this;
   exchange.sends_body = request.method != "HEAD";
   runtime::StopSource handled;
-  is_handling_ = !exchange.in_pieces;
-  if (is_handling_) {
-    request.gone = disconnected_.token();
-    reading_ahead_.spawn(&Connection::read_ahead, this, handled.token());
-  }
+  handled_ = handled.token();
+  request.gone = disconnected_.token();
+  request.connection = this;
+  if (!exchange.in_pieces) watch_while_handling();
   Response response = co_await handle_decoded(&executor_, &server_.handler_, std::move(request), server_.shards_);
   is_handling_ = false;
   handled.request_stop();
-  if (response.source != nullptr && exchange.sends_body && server_.streams_ >= Server::kStreamsMax) {
-    co_return json_error(
-        503, fmt::format("too many streaming responses (limit {}); close a browser tab or try again later", Server::kStreamsMax));
-  }
+  handled_ = {};
   co_return response;
 }
 
@@ -203,7 +248,7 @@ Task<Response> Connection::respond(Exchange& exchange) {
 Task<bool> Connection::send(Response response, const Exchange& exchange) {
   const bool streams = response.source != nullptr && exchange.sends_body;
   const bool in_chunks = response.source != nullptr && exchange.takes_chunks;
-  const bool keeps_alive = exchange.keeps_alive && !streams && !server_.stopping_;
+  const bool keeps_alive = exchange.keeps_alive && !streams && !server_.stopping_ && !server_.is_over_limit();
   const std::string head = response_head(response, keeps_alive, in_chunks);
   const ByteView parts[] = {as_bytes(head), exchange.sends_body ? as_bytes(response.body) : ByteView()};
   const bool sent = co_await write(parts);
@@ -212,7 +257,6 @@ Task<bool> Connection::send(Response response, const Exchange& exchange) {
 }
 
 Task<void> Connection::send_stream(BodySource& source, bool in_chunks) {
-  ++server_.streams_;
   runtime::StopSource gone;
   runtime::TaskGroup watching(executor_);
   watching.spawn(&Connection::watch, this, &gone);
@@ -228,13 +272,12 @@ Task<void> Connection::send_stream(BodySource& source, bool in_chunks) {
   }
   close();
   (void)co_await watching.join();
-  --server_.streams_;
 }
 
 // Detects a disconnect while there is nothing to send. Anything that the client sends is discarded.
 Task<void> Connection::watch(Connection* self, runtime::StopSource* gone) {
   Result<size_t> count = 1;
-  while (count && *count > 0) count = co_await self->read_some();
+  while (count && *count > 0) count = co_await self->read_some(kDiscardStepBytes);
   gone->request_stop();
 }
 
@@ -246,9 +289,10 @@ Task<bool> Connection::write(std::span<const ByteView> parts) {
 }
 
 Task<void> Connection::drain() {
+  set_idle(executor_.now());
   executor_.arm(*this, executor_.now() + kDrainTime);
   Result<size_t> count = 1;
-  while (count && *count > 0) count = co_await read_some();
+  while (count && *count > 0) count = co_await read_some(kReadStepBytes);
 }
 
 }  // namespace weir::http

@@ -10,19 +10,15 @@
 namespace weir::http {
 
 // Closes its stream when the peer has been idle for too long.
-class Connection final : public ListHook, runtime::Timer, BodyReader {
+class Connection final : public ListHook, runtime::Timer, BodyReader, Evictable {
  public:
   Connection(Server& server, std::unique_ptr<runtime::Stream> stream);
+  ~Connection() override;
 
   runtime::Task<void> serve();
   void close() { stream_->close(); }
-  // The time since which the connection has been waiting for a complete request or a stalled body, or sending a response
-  // that needs no authentication. Nullopt while it does anything else, or is closed.
-  std::optional<MonoTime> idle_since() const { return idle_since_; }
-  void make_room() {
-    idle_since_.reset();
-    close();
-  }
+  std::optional<MonoTime> idle_since() const override;
+  void evict() override;
 
  private:
   // How the response to the current request must be sent.
@@ -40,12 +36,17 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   };
   void on_fire() override { stream_->close(); }
   runtime::Task<Result<std::string>> next() override;
+  void set_idle(MonoTime since);
+  void clear_idle();
+  void add_partial(size_t bytes);
+  void clear_partial();
+  void watch_while_handling();
   runtime::Task<void> serve_requests();
   // Reads into buffer_. All reads must go through this function, because read_ahead() may have a read pending.
-  runtime::Task<Result<size_t>> read_some();
+  runtime::Task<Result<size_t>> read_some(size_t bytes_max);
   static runtime::Task<void> read_ahead(Connection* self, runtime::StopToken handled);
   runtime::Task<bool> receive();
-  runtime::Task<bool> read_more();
+  runtime::Task<bool> read_more(size_t bytes_max);
   runtime::Task<Response> respond(Exchange& exchange);
   runtime::Task<bool> send(Response response, const Exchange& exchange);
   runtime::Task<void> send_stream(BodySource& source, bool in_chunks);
@@ -57,11 +58,15 @@ class Connection final : public ListHook, runtime::Timer, BodyReader {
   runtime::Executor& executor_;
   std::unique_ptr<runtime::Stream> stream_;
   RequestParser parser_;
-  Bytes buffer_;
-  std::optional<MonoTime> idle_since_;
+  Bytes buffer_;  // empty while there is nothing to read
+  std::optional<Server::ConnectionsByTime::iterator> idle_;
+  std::optional<Server::ConnectionsByTime::iterator> partial_;
+  size_t partial_bytes_ = 0;
+  bool is_evicted_ = false;
+  runtime::StopToken handled_;  // stops when the current handler returns
   BodyProgress body_progress_;
   bool has_sent_continue_ = false;  // 100 Continue was sent for this request
-  Bytes ahead_;                     // bytes from read_ahead(); never larger than buffer_
+  Bytes ahead_;                     // bytes from read_ahead()
   bool is_handling_ = false;        // a handler that watches Request::gone is running
   bool is_reading_ahead_ = false;
   runtime::StopSource disconnected_;

@@ -91,6 +91,7 @@ runtime::Task<Response> handle_decoded(runtime::Executor* executor, Handler* han
   GzipBodyReader reader(*executor, shards, request,
                         is_streamed ? rule.bytes_max : std::min<uint64_t>(rule.bytes_max, kBodyBytesMax));
   std::erase_if(request.fields, [](const Field& field) { return equals_ignore_case(field.name, kContentEncoding); });
+  request.body_bytes.reset();
   if (is_streamed) request.reader = &reader;
   for (bool is_complete = is_streamed; !is_complete;) {
     const Result<std::string> piece = co_await reader.next();

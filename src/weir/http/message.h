@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,6 +29,18 @@ class BodyReader {
   virtual runtime::Task<Result<std::string>> next() = 0;
 };
 
+// A connection that can be closed in favor of another.
+class Evictable {
+ public:
+  // The time since which it has been waiting for a complete request or a stalled body, or sending a response that needs no
+  // admission. It is in the future while a body is only late. Nullopt while it does anything else, or is closed.
+  virtual std::optional<MonoTime> idle_since() const = 0;
+  virtual void evict() = 0;
+
+ protected:
+  ~Evictable() = default;
+};
+
 struct Request {
   std::string method;  // "GET"
   std::string target;  // "/metrics?x=1", as sent
@@ -39,9 +52,11 @@ struct Request {
   bool is_encrypted = false;            // nobody on the way could read it
   std::vector<Field> parameters = {};   // of the query, decoded: a Router fills these in
   std::vector<Field> path_values = {};  // what stands in the place of a route's {names}, decoded: likewise
-  // Stops when the client disconnects while the handler runs; not before the handler has run for a second, and never with `reader`.
+  // Stops when the client disconnects while the handler runs; at the earliest a second after the body was read.
   runtime::StopToken gone = {};
   std::string base_path = {};  // "/weir" if a reverse proxy publishes the server below that path; not part of `target`
+  std::optional<uint64_t> body_bytes = 0;  // nullopt if the body is chunked or compressed
+  Evictable* connection = nullptr;         // outlives the response
 
   // The target without its query.
   std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }
@@ -72,6 +87,7 @@ struct Response {
   std::string body;
   std::unique_ptr<BodySource> source = nullptr;  // instead of `body`; the connection ends behind it
   bool is_for_anybody = false;                   // whoever takes it slowly makes room for others
+  std::shared_ptr<void> permits = nullptr;       // from Admission; held until the response has been sent
 };
 
 }  // namespace weir::http

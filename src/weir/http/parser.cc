@@ -78,6 +78,8 @@ bool RequestParser::awaits_continue() const {
 Request RequestParser::take() {
   WEIR_ASSERT(is_ready());
   Request request = head_of_message(state_->parser.get());
+  request.body_bytes = state_->parser.content_length().value_or(0);
+  if (state_->parser.chunked()) request.body_bytes.reset();
   if (is_in_pieces()) return request;
   request.body = take_piece();
   begin_next();
@@ -95,6 +97,7 @@ void RequestParser::end_body() {
 
 void RequestParser::begin_next() {
   state_.reset();
+  if (pending_.empty()) pending_.shrink_to_fit();
   (void)parse();
 }
 
@@ -131,6 +134,9 @@ bool RequestParser::parse() {
     const size_t used = state_->parser.put(boost::asio::buffer(pending_), error);
     pending_.erase(0, used);
     if (state_->parser.is_header_done() && !state_->body_is_checked && !check_body()) return false;
+    if (error == beast::http::error::need_more && state_->body_is_checked && pending_.size() > header_bytes_max_) {
+      return refuse(431, fmt::format("a chunk header or trailer exceeds the limit of {} bytes", header_bytes_max_));
+    }
     if (error == beast::http::error::need_more) break;
     if (error == beast::http::error::header_limit) {
       return refuse(431, fmt::format("request headers exceed the limit of {} bytes", header_bytes_max_));

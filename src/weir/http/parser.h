@@ -18,6 +18,7 @@ namespace weir::http {
 struct BodyRule {
   uint64_t bytes_max = 1 << 20;
   bool in_pieces = false;  // the body is taken while it arrives
+  bool is_live = false;    // the response continues until the client leaves
 };
 
 // Says how a body is taken once the head of its request is there.

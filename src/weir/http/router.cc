@@ -108,7 +108,7 @@ BodyRule Router::body_rule(const Request& head) const {
   const Match found = match(head);
   if (found.route == nullptr && fallback_ != nullptr) return fallback_->body_rule(head);
   const RouteOptions options = found.route == nullptr ? RouteOptions() : found.route->options;
-  return {.bytes_max = options.body_bytes_max, .in_pieces = options.streams_body};
+  return {.bytes_max = options.body_bytes_max, .in_pieces = options.streams_body, .is_live = options.is_live};
 }
 
 Task<Response> Router::handle(Request request) {

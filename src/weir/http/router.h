@@ -29,6 +29,7 @@ struct RouteOptions {
   std::span<const std::string_view> content_types = {};
   uint64_t body_bytes_max = 64 << 10;
   bool streams_body = false;  // the handler reads the body from Request::reader
+  bool is_live = false;       // the response continues until the client leaves
 };
 
 class Router final : public Handler {

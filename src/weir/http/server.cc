@@ -10,8 +10,9 @@ namespace {
 constexpr Duration kAcceptPause = 50ms;  // after running out of descriptors
 }
 
-Server::Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards)
-    : environment_(environment), handler_(handler), shards_(shards), connections_(environment.executor) {}
+Server::Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards, size_t connections_max)
+    : environment_(environment), handler_(handler), shards_(shards), connections_max_(connections_max),
+      connections_(environment.executor) {}
 
 Server::~Server() = default;
 
@@ -34,8 +35,9 @@ Task<void> Server::serve() {
       (void)co_await runtime::sleep_until(environment_.executor, environment_.executor.now() + kAcceptPause);
       continue;
     }
-    if (connections_.size() >= kConnectionsMax && !make_room()) continue;  // dropping the stream closes it
+    if (connections_.size() >= connections_max_ && !make_room()) continue;  // dropping the stream closes it
     connections_.spawn(&Server::serve_connection, this, std::move(*stream));
+    if (is_over_limit()) co_await runtime::yield(environment_.executor);  // it reads its request before others can replace it
   }
   (void)co_await connections_.join();
 }
@@ -46,15 +48,13 @@ void Server::request_stop() {
   open_.for_each([](Connection& connection) { connection.close(); });
 }
 
-// Whether a connection with nothing to do was closed for a new one.
+// Returns whether a new connection can be served, in place of an idle one or as a spare one.
 bool Server::make_room() {
-  Connection* longest = nullptr;
-  open_.for_each([&](Connection& connection) {
-    if (connection.idle_since() && (longest == nullptr || *connection.idle_since() < *longest->idle_since()))
-      longest = &connection;
-  });
-  if (longest == nullptr || environment_.executor.now() - *longest->idle_since() < kIdleMin) return false;
-  longest->make_room();
+  const bool has_spare = connections_.size() < connections_max_ + Limits::kSpareConnections;
+  if (idle_.empty()) return has_spare;
+  const auto [since, longest] = *idle_.begin();
+  if (environment_.executor.now() - since < (has_spare ? kIdleMin : Duration(0))) return has_spare;
+  longest->evict();
   return true;
 }
 

@@ -216,9 +216,9 @@ TEST_F(ServerTest, a_silent_client_is_let_go) {
   EXPECT_LT(patience, Server::kIdleTimeout + 1s);
 }
 
-// Property: of more clients than kConnectionsMax the last are turned away at once, and the others still served.
+// Property: of more clients than the limit and the spare connections, the first are closed, and the others still served.
 TEST_F(ServerTest, connections_are_bounded) {
-  for (size_t i = 0; i < Server::kConnectionsMax + 3; ++i) {
+  for (int64_t i = 0; i < Limits::kBaseConnections + Limits::kSpareConnections + 3; ++i) {
     client.spawn(
         [](Environment env, int* ended) -> Task<void> {
           (void)co_await ask(env, "GET / HTTP/1.1\r\nHo");
@@ -234,7 +234,7 @@ TEST_F(ServerTest, connections_are_bounded) {
 // Property: clients that begin a request and never end it give way to those that come. Fails when a few hundred of them shut the
 // server.
 TEST_F(ServerTest, half_requests_make_room) {
-  for (size_t i = 0; i < Server::kConnectionsMax; ++i) {
+  for (int64_t i = 0; i < Limits::kBaseConnections + Limits::kSpareConnections; ++i) {
     client.spawn([](Environment env) -> Task<void> { (void)co_await ask(env, "G"); }, client.environment());
     world.run_for(2ms);
   }

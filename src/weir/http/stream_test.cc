@@ -158,28 +158,12 @@ TEST_F(StreamTest, a_source_is_notified_of_a_disconnect) {
   EXPECT_EQ(handler.sources.alive, 0);
 }
 
-// Property: at most kStreamsMax streams are open, the next one gets 503, and ordinary requests still succeed. Fails if streams
-// can use all connections and block health checks.
-TEST_F(StreamTest, streams_leave_connections_for_other_requests) {
-  std::vector<std::unique_ptr<runtime::Stream>> watching;
-  for (size_t i = 0; i < Server::kStreamsMax; ++i) watching.push_back(open("/silent"));
-  const std::string rejected = answer_to("/silent", "1.0");
-  EXPECT_THAT(rejected, StartsWith("HTTP/1.1 503 Service Unavailable\r\n"));
-  EXPECT_THAT(rejected, HasSubstr("Retry-After: "));
-  EXPECT_THAT(answer_to("/plain", "1.0"), EndsWith("plain"));
-  watching.pop_back();
-  world.run_for(1s);
-  watching.push_back(open("/silent"));
-  world.run_for(1s);
-  EXPECT_EQ(handler.sources.alive, static_cast<int>(Server::kStreamsMax));
-}
-
 // Property: idle keep-alive connections are closed for new ones, oldest first, and active connections remain. Fails if a few
 // browsers' idle connections block the health check.
 TEST_F(StreamTest, idle_connections_are_evicted) {
   std::vector<std::unique_ptr<runtime::Stream>> open_ones;
   open_ones.push_back(open("/silent"));
-  while (open_ones.size() < Server::kConnectionsMax) open_ones.push_back(open("/plain"));
+  while (open_ones.size() < size_t{Limits::kBaseConnections}) open_ones.push_back(open("/plain"));
   world.run_for(2s);
   EXPECT_THAT(answer_to("/plain", "1.0"), EndsWith("plain"));
   EXPECT_EQ(handler.sources.alive, 1);

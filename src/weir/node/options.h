@@ -18,6 +18,7 @@
 #include "weir/coordinator/options.h"
 #include "weir/coordinator/txn/options.h"
 #include "weir/engine/engine_options.h"
+#include "weir/http/limits.h"
 #include "weir/http/proxy_options.h"
 #include "weir/metadata/service.h"
 #include "weir/metadata/static_config.h"
@@ -66,6 +67,7 @@ struct HttpOptions {
   bool is_encrypted = false;    // speaks TLS from the first byte; SQL's clients ask for it later
   std::string told_host = {};   // by which people reach it, where it is not that of `bind`
   http::ProxyOptions proxy = {};
+  http::Limits limits = {};
 };
 
 // Where views and alerts run: on a shard of their own, so that a heavy query does not hold up sessions.

@@ -48,6 +48,7 @@ class ServiceListenerChooser {
     read_proxy();
     chosen_.http = choose(kHttp);
     add_proxy();
+    if (chosen_.http) chosen_.http->limits = http_limits();
     chosen_.postgres = choose(kPostgres);
     chosen_.registry = choose(kRegistryListener);
     chosen_.mqtt = choose(kMqttListener);
@@ -65,6 +66,16 @@ class ServiceListenerChooser {
   void reject(std::string_view option, std::string_view value, std::string_view reason) {
     problems_.push_back(
         problem_at(where_set(settings_, option), fmt::format("invalid value \"{}\" for {}: {}", value, option, reason)));
+  }
+
+  http::Limits http_limits() const {
+    const int64_t connections = number_of(settings_, "weir.http.max.connections");
+    return {.connections = connections,
+            .streams = number_of(settings_, "weir.http.max.streams"),
+            .requests = number_of(settings_, "weir.http.max.requests"),
+            .uploads = number_of(settings_, "weir.http.max.uploads"),
+            .user_percent = number_of(settings_, "weir.http.max.user.percent"),
+            .clients = connections};
   }
 
   void read_proxy() {

@@ -19,6 +19,9 @@ namespace {
 constexpr Duration kStatusInterval = 1s;
 // The feed of a dashboard has its own pace, to which an event about another panel must not add a whole interval.
 constexpr Duration kDashboardEventIntervalMin = 10ms;
+// Limits all browsers together to 10,000 events per second, because this shard also serves Kafka clients.
+constexpr Duration kEventIntervalPerStream = std::chrono::microseconds(100);
+constexpr Duration kSubscriptionSweepInterval = 1s;
 
 std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
   return time == streams::kNoTime || time == 0 ? std::nullopt : std::optional(time / 1000);
@@ -29,8 +32,11 @@ std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
 class Live::Browser final : public http::EventFeed {
  public:
   Browser(Live& live, ClientPanels shown, ClientDashboards dashboards, uint64_t seen)
-      : live_(live), shown_(std::move(shown)), dashboards_(std::move(dashboards)), seen_(seen) {}
+      : live_(live), shown_(std::move(shown)), dashboards_(std::move(dashboards)), seen_(seen) {
+    ++live_.streams_;
+  }
   ~Browser() override {
+    --live_.streams_;
     for (const auto& [id, subscription] : shown_) live_.unsubscribe(*subscription);
     for (const auto& [id, feed] : dashboards_) live_.dashboards_.unsubscribe(*feed);
     live_.browsers_ -= dashboards_.size();
@@ -41,6 +47,10 @@ class Live::Browser final : public http::EventFeed {
     const Duration interval = dashboards_.empty() ? kEventIntervalMin : kDashboardEventIntervalMin;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, sent_at_ + interval, gone));
     for (;;) {
+      if (const Duration pace = kEventIntervalPerStream * live_.streams_; pace > interval) {
+        WEIR_CO_CHECK(co_await runtime::sleep_until(executor, checked_at_ + pace, gone));
+      }
+      checked_at_ = executor.now();
       codec::JsonWriter panels;
       panels.begin_object().key("panels").begin_object();
       bool has_changes = false;
@@ -69,6 +79,7 @@ class Live::Browser final : public http::EventFeed {
   ClientDashboards dashboards_;
   uint64_t seen_;
   MonoTime sent_at_;
+  MonoTime checked_at_;
   std::string head_;
 };
 
@@ -84,7 +95,9 @@ Live::Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const 
 
 Live::~Live() = default;
 
-void Live::add_routes(http::Router& router) { router.add("GET", "/api/live", *this, &Live::open); }
+void Live::add_routes(http::Router& router) {
+  router.add("GET", "/api/live", *this, &Live::open, {.body_bytes_max = 1 << 10, .is_live = true});
+}
 
 void Live::list_changed(std::string_view name) { lists_due_.at(name).set(); }
 
@@ -126,9 +139,12 @@ Task<http::Response> Live::open(http::Request request) {
 
 Live::SubscriptionPtr Live::subscribe(const PanelSpec& spec) {
   const MonoTime now = env_.executor.now();
-  std::erase_if(subscriptions_, [&](const auto& subscription) {
-    return subscription.second->browsers == 0 && now - subscription.second->unsubscribed_at > kPanelRetention;
-  });
+  if (now - swept_at_ >= kSubscriptionSweepInterval) {
+    swept_at_ = now;
+    std::erase_if(subscriptions_, [&](const auto& subscription) {
+      return subscription.second->browsers == 0 && now - subscription.second->unsubscribed_at > kPanelRetention;
+    });
+  }
   SubscriptionPtr& subscription = subscriptions_[spec.text];
   if (subscription == nullptr)
     subscription = std::make_shared<Subscription>(

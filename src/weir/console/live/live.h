@@ -6,7 +6,8 @@
 // - Nothing is read while there are no subscribers.
 // - Browsers with identical panels share one subscription, which is read once per change.
 // - Events are not queued per browser. Each event carries all changes since the previous one, and is sent at most once per
-//   kEventIntervalMin, or more often if the browser shows a dashboard.
+//   kEventIntervalMin, or more often if the browser shows a dashboard. With hundreds of browsers, the interval grows with their
+//   number.
 // - Reading for all browsers takes at most a fifth of the engine's time.
 #pragma once
 
@@ -98,6 +99,8 @@ class Live {
   std::map<std::string, SubscriptionPtr> subscriptions_;                 // by PanelSpec::text
   size_t browsers_ = 0;                                                  // summed over all subscriptions
   std::map<std::string, std::vector<std::string>, std::less<>> inputs_;  // of the objects that are not in health_
+  int64_t streams_ = 0;
+  MonoTime swept_at_;  // when expired subscriptions were last removed
   std::vector<Health> health_;
   MonoTime health_read_;
   uint64_t health_change_ = 0;  // the engine change that health_ reflects

@@ -71,7 +71,6 @@ std::optional<std::string_view> credentials_of(const http::Request& request, std
 http::Response authentication_error(const http::Request& request, const Error& why) {
   if (why.code() != ErrorCode::kSaslAuthenticationFailed) return http::json_error(why);
   http::Response response = http::json_error(401, why.message());
-  response.is_for_anybody = true;
   if (!is_from_console(request)) response.fields.push_back({"WWW-Authenticate", "Basic realm=\"weir\", charset=\"UTF-8\""});
   response.fields.push_back({"WWW-Authenticate", "Bearer realm=\"weir\""});
   response.fields.push_back({"Cache-Control", "no-store"});
@@ -119,7 +118,7 @@ class AuthHandler::RevocableBody final : public http::BodySource {
 
 AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
                          AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider,
-                         RevokedLogins* revoked, std::span<const Asset> assets, SingleSignOn* sign_on)
+                         RevokedLogins* revoked, std::span<const Asset> assets, SingleSignOn* sign_on, const http::Limits& limits)
     : env_(env),
       access_control_(access_control),
       inner_(inner),
@@ -128,6 +127,7 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
       guard_(guard),
       tickets_(access_control.credentials()),
       passwords_(env, access_control.credentials()),
+      admission_(env.executor, limits),
       revoked_(revoked),
       sign_on_(sign_on),
       pages_(assets, fallback_),
@@ -145,22 +145,37 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
 }
 
 Task<http::Response> AuthHandler::handle(http::Request request) {
-  if (!public_routes_.has_route_for(request)) co_return co_await dispatch(std::move(request));
-  http::Response response = co_await public_routes_.handle(std::move(request));
-  if (response.source == nullptr) response.is_for_anybody = true;
+  const bool is_public = public_routes_.has_route_for(request);
+  Task<http::Response> handling = is_public ? public_routes_.handle(std::move(request)) : dispatch(std::move(request));
+  http::Response response = co_await std::move(handling);
+  if (response.source == nullptr && response.permits == nullptr) response.is_for_anybody = true;
   co_return response;
 }
 
 http::BodyRule AuthHandler::body_rule(const http::Request& head) const {
   if (public_routes_.has_route_for(head)) return public_routes_.body_rule(head);
   http::BodyRule rule = inner_.body_rule(head);
-  // The body is not read until the caller has authenticated.
-  if (access_control_.requires_authentication()) rule.in_pieces = true;
+  rule.in_pieces = true;  // the body is not read until the request has been admitted
   return rule;
 }
 
-Task<Result<void>> AuthHandler::read_body(http::Request* request) const {
-  if (request->reader == nullptr || inner_.body_rule(*request).in_pieces) co_return Result<void>();
+Task<http::Response> AuthHandler::admit_and_handle(auth::Caller caller, http::Request request) {
+  const http::BodyRule rule = inner_.body_rule(request);
+  http::RequestKind kind = rule.is_live ? http::RequestKind::kLive : http::RequestKind::kFinite;
+  if (request.path() == "/metrics") kind = http::RequestKind::kMetrics;
+  std::string user = caller.is_owner ? std::string() : caller.principal.text();
+  Result<std::shared_ptr<void>> permits = co_await admission_.admit(&request, kind, std::move(user));
+  if (!permits) co_return http::json_error(permits.error());
+  if (request.reader != nullptr && !rule.in_pieces) {
+    const Result<void> read = co_await read_body(&request);
+    if (!read) co_return http::json_error(read.error());
+  }
+  http::Response response = co_await inner_.handle_as(std::move(caller), std::move(request));
+  response.permits = std::move(*permits);
+  co_return response;
+}
+
+Task<Result<void>> AuthHandler::read_body(http::Request* request) {
   for (;;) {
     WEIR_CO_TRY(const std::string piece, co_await request->reader->next());
     if (piece.empty()) break;
@@ -185,13 +200,11 @@ Task<http::Response> AuthHandler::dispatch(http::Request request) {
     const Result<void> named = check_host(request);
     if (!named) co_return http::json_error(named.error());
     auth::Caller owner{.principal = {}, .host = request.peer.host, .is_owner = true};
-    co_return co_await inner_.handle_as(std::move(owner), std::move(request));
+    co_return co_await admit_and_handle(std::move(owner), std::move(request));
   }
   Result<Identity> identity = co_await identify(&request);
   if (!identity) co_return authentication_error(request, identity.error());
-  const Result<void> read = co_await read_body(&request);
-  if (!read) co_return http::json_error(read.error());
-  http::Response response = co_await inner_.handle_as(identity->caller, std::move(request));
+  http::Response response = co_await admit_and_handle(identity->caller, std::move(request));
   if (response.source != nullptr) {
     response.source = std::make_unique<RevocableBody>(*this, std::move(*identity), std::move(response.source));
   }

@@ -36,6 +36,7 @@
 #include "weir/console/login/single_sign_on.h"
 #include "weir/console/login/ticket.h"
 #include "weir/console/static_pages.h"
+#include "weir/http/admission.h"
 #include "weir/http/router.h"
 
 namespace weir::console {
@@ -59,11 +60,15 @@ class AuthHandler final : public http::Handler {
   // other nodes. The pointers may be null.
   AuthHandler(runtime::Environment& env, const auth::AccessControl& access_control, http::CsrfGuard guard,
               AuthenticatedHandler& inner, http::Handler& plain, auth::BearerTokenValidator* provider = nullptr,
-              RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets(), SingleSignOn* sign_on = nullptr);
+              RevokedLogins* revoked = nullptr, std::span<const Asset> assets = built_assets(), SingleSignOn* sign_on = nullptr,
+              const http::Limits& limits = {});
 
   Task<http::Response> handle(http::Request request) override;
   http::BodyRule body_rule(const http::Request& head) const override;
-  void request_stop() { passwords_.request_stop(); }
+  void request_stop() {
+    passwords_.request_stop();
+    admission_.request_stop();
+  }
 
  private:
   // An authenticated caller, and the conditions under which it stays valid.
@@ -93,8 +98,8 @@ class AuthHandler final : public http::Handler {
   Task<http::Response> health(http::Request request);
   Task<http::Response> dispatch(http::Request request);
   Result<void> check_host(const http::Request& request) const;
-  // Reads the request body. Call only after authentication.
-  Task<Result<void>> read_body(http::Request* request) const;
+  Task<http::Response> admit_and_handle(auth::Caller caller, http::Request request);
+  static Task<Result<void>> read_body(http::Request* request);
 
   // Errors: kSaslAuthenticationFailed; kUnavailable after too many failures.
   Task<Result<auth::Caller>> check(std::string user, std::string password, std::string host);
@@ -116,6 +121,7 @@ class AuthHandler final : public http::Handler {
   const http::CsrfGuard guard_;
   Tickets tickets_;
   PasswordVerifier passwords_;
+  http::Admission admission_;
   std::map<std::string, TimestampMs, std::less<>> revoked_locally_;  // the expiry time of each revoked session
   RevokedLogins* revoked_;
   SingleSignOn* sign_on_;

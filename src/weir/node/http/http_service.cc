@@ -32,15 +32,17 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
       ready_(options.ready),
       history_(environment_, options.history_dir),
       users_({environment_, options.access_control, options.backends, sampler_, options.fallback, allowed_host_names(options),
-              options.state, history_, options.shards}),
+              options.state, history_, options.shards},
+             options.limits),
       registry_routes_(options.registry, http::CsrfGuard(allowed_host_names(options)), authenticated_handler(options.quotas)),
       auth_handler_(environment_, options.access_control, http::CsrfGuard(allowed_host_names(options)), registry_routes_,
-                    options.fallback, options.provider, options.revoked_logins, console::built_assets(), options.sign_on),
+                    options.fallback, options.provider, options.revoked_logins, console::built_assets(), options.sign_on,
+                    options.limits),
       start_gate_(start_gate_for(options, auth_handler_)),
       owner_start_gate_(start_gate_for(options, owner_handler_)),
       registry_errors_(start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
       proxied_(options.proxy, registry_errors_),
-      server_(listener_environment_, proxied_, options.shards),
+      server_(listener_environment_, proxied_, options.shards, static_cast<size_t>(options.limits.connections)),
       serving_(environment.executor) {}
 
 console::AuthenticatedHandler& HttpService::authenticated_handler(server::Services* quotas) {
@@ -49,6 +51,8 @@ console::AuthenticatedHandler& HttpService::authenticated_handler(server::Servic
 }
 
 Task<Result<void>> HttpService::listen(HttpOptions options) {
+  if (options.limits.lacks_descriptors)
+    environment_.log.info("the file descriptor limit (ulimit -n) allows {} HTTP connections", options.limits.connections);
   co_return co_await server_.listen(co_await free_endpoint(&environment_, std::move(options)));
 }
 

@@ -38,6 +38,7 @@ struct HttpServiceOptions {
   registry::Registry* registry = nullptr;
   console::SingleSignOn* sign_on = nullptr;
   runtime::ShardPool* shards = nullptr;  // they decompress and parse large bodies
+  http::Limits limits = {};
 };
 
 class HttpService {

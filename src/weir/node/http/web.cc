@@ -74,7 +74,8 @@ Task<Result<void>> Web::open() {
                                                                    .tls_network = tls_network(*options.http),
                                                                    .registry = &*registry_,
                                                                    .sign_on = sign_on_.get(),
-                                                                   .shards = options.server.shards});
+                                                                   .shards = options.server.shards,
+                                                                   .limits = options.http->limits});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (options.registry)
     WEIR_CO_CHECK(co_await http_service_->listen_for_registry(options.registry->bind, tls_network(*options.registry)));

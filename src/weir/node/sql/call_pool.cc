@@ -11,8 +11,15 @@ Error sql_process_lost() {
 }
 
 Task<Result<std::unique_ptr<runtime::Stream>>> CallPool::acquire() {
+  // A burst of requests can open streams faster than the other process accepts them.
+  constexpr int kRetriesMax = 25;
+  constexpr Duration kRetryDelay = 20ms;
   if (idle_.empty()) {
     Result<std::unique_ptr<runtime::Stream>> opened = co_await link_.connect();
+    for (int retries = 0; !opened && opened.error().code() == ErrorCode::kUnavailable && retries < kRetriesMax; ++retries) {
+      (void)co_await runtime::sleep_until(executor_, executor_.now() + kRetryDelay);
+      opened = co_await link_.connect();
+    }
     if (!opened && opened.error().code() != ErrorCode::kUnavailable) co_return fail(sql_process_lost());
     co_return opened;
   }

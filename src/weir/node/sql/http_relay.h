@@ -19,7 +19,7 @@ class SqlSupervisor;
 class HttpRelay final : public console::SqlRoutes {
  public:
   // The maximum number of requests that may wait for an unresponsive SQL process. Further requests are rejected, so that
-  // connections remain available for /healthz and /metrics.
+  // requests that do not need SQL are still admitted.
   static constexpr size_t kStalledRequestsMax = 64;
 
   // `waiting` counts the requests of all relays that have no response yet. Both references outlive the relay.

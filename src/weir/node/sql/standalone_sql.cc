@@ -156,6 +156,7 @@ Task<Result<void>> StandaloneSql::run(runtime::StopToken stop) {
   console::FileState state(environment_, options_.engine.dir + "/console.json");
   HttpServiceOptions http_options{access_control, pages, pages, pages, state, options_.engine.dir + "/history"};
   http_options.proxy = options_.http.proxy;
+  http_options.limits = options_.http.limits;
   HttpService http_service(environment_, http_options);
   LocalSessions sessions(environment_, host, nullptr);
   PgService pg_service(environment_, options_.postgres, sessions);
