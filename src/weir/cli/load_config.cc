@@ -39,6 +39,14 @@ std::map<std::string, std::string> our_variables() {
 // JSON is YAML as well.
 bool is_yaml(std::string_view path) { return path.ends_with(".yaml") || path.ends_with(".yml") || path.ends_with(".json"); }
 
+// Unlike the other limits, the address space also counts what is mapped but hardly used: the program and its libraries, and the
+// stack and allocator arena of each thread that may start later.
+uint64_t usable_memory_bytes(runtime::MemoryLimits limits) {
+  constexpr uint64_t kMappedBytes = 448 << 20;
+  if (limits.address_space) *limits.address_space -= std::min(kMappedBytes, *limits.address_space / 4 * 3);
+  return limits.least();
+}
+
 }  // namespace
 
 void declare_config(OptionList& options, ConfigArgs& into) {
@@ -60,7 +68,7 @@ std::optional<node::Configuration> load_config(const ConfigArgs& args) {
   char buffer[4096];
   input.working_dir = getcwd(buffer, sizeof buffer) == nullptr ? "/" : buffer;
   input.host_name = gethostname(buffer, sizeof buffer) == 0 ? buffer : "localhost";
-  input.memory_bytes = runtime::read_memory_limits().least();
+  input.memory_bytes = usable_memory_bytes(runtime::read_memory_limits());
   input.cpus = runtime::usable_cpus();
   input.environment = our_variables();
   input.overrides = args.overrides;

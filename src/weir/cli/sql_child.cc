@@ -1,5 +1,7 @@
 #include "weir/cli/sql_child.h"
 
+#include <malloc.h>
+
 #include <algorithm>
 #include <cstdlib>
 #include <new>
@@ -10,6 +12,7 @@
 #include "weir/node/sql/sql_child.h"
 #include "weir/runtime/real/child_launcher.h"
 #include "weir/runtime/real/crash_handler.h"
+#include "weir/runtime/real/memory_limits.h"
 #include "weir/runtime/worker_pool.h"
 #include "weir/streams/memory_budget.h"
 
@@ -17,7 +20,7 @@ namespace weir::cli {
 namespace {
 
 // Headroom for memory outside the budget: thread stacks, network buffers and the allocator's free lists.
-constexpr uint64_t kSqlHeadroomBytesMin = 256 << 20;
+constexpr uint64_t kSqlHeadroomBytesMin = 416 << 20;
 constexpr size_t kLargeAllocationBytes = 16 << 20;
 
 // Midway between the budget and the available memory, because an OOM kill may take the whole container. 0: no limit.
@@ -25,6 +28,14 @@ uint64_t sql_heap_limit(uint64_t budget_bytes, uint64_t memory_bytes) {
   if (memory_bytes == 0) return 0;
   return std::max(((budget_bytes == 0 ? memory_bytes / 2 : budget_bytes) + memory_bytes) / 2,
                   budget_bytes + kSqlHeadroomBytesMin);
+}
+
+// The allocator of glibc reserves 64 MiB of address space for each arena, and by default gives each thread its own.
+void limit_allocator_arenas() {
+#ifdef M_ARENA_MAX
+  constexpr int kArenasMax = 2;
+  if (runtime::read_memory_limits().address_space) ::mallopt(M_ARENA_MAX, kArenasMax);
+#endif
 }
 
 // If memory is left, one allocation was too large and its caller is at fault. Otherwise the largest user is.
@@ -69,6 +80,7 @@ int sql_child_main(int64_t started_ns) {
     command::report(configuration.error().front());
     return command::kUsage;
   }
+  limit_allocator_arenas();
   std::set_new_handler(&on_sql_allocation_failure);
   runtime::RealProcess process({.shards = 2, .log_level = input->log_level, .log_format = input->log_format});
   const ServedProcess around(process, started_ns);

@@ -20,7 +20,7 @@ using streams::Step;
 namespace {
 
 constexpr Duration kProgressPollInterval = 1ms;     // for checking whether the topics have been read
-constexpr Duration kBackpressurePollInterval = 1s;  // the same while the client does not fetch
+constexpr Duration kBackpressurePollInterval = 1s;  // its maximum while the client does not fetch
 constexpr Duration kIdleScanTimeMax = 100ms;        // a scan without records gives up its turn
 constexpr size_t kArrivedBytesMax = size_t{512} << 10;
 
@@ -180,11 +180,22 @@ Task<Result<void>> QueryRun::run_slice() {
   co_return control_.check();
 }
 
+// The job's estimate reserves room for buffers that are still filling. Its last round of decoding can exceed that by far.
+void QueryRun::count_read_ahead(const streams::Job* job) {
+  const uint64_t taken = arrived_bytes_ + input_bytes_;
+  const uint64_t buffered = job != nullptr ? job->buffer_bytes() : 0;
+  const bool is_waiting = is_backpressured();
+  control_.set_read_ahead_bytes(is_waiting ? taken + std::max(buffered, job != nullptr ? job->read_ahead_bytes() : 0) : 0);
+  control_.set_buffer_bytes(is_waiting ? 0 : taken + buffered);
+}
+
 Task<Result<void>> QueryRun::compute() {
   while (computation_.has_work() && !control_.is_stopped()) {
     if (is_backpressured()) {
       control_.end_scan();
-      (void)co_await wait_for_change(Deadline::never());
+      count_read_ahead(nullptr);
+      if (!control_.is_stopped()) (void)co_await wait_for_change(Deadline::never());
+      control_.set_read_ahead_bytes(0);
     } else {
       WEIR_CO_CHECK(co_await run_slice());
     }
@@ -203,9 +214,10 @@ Task<Result<void>> QueryRun::follow(const streams::Job* job, const runtime::Task
   QueryRetries retries;
   MonoTime computed_at = executor.now();
   while (!control_.is_stopped() && !computation_.rows().is_limit_reached()) {
+    if (!computation_.has_work()) input_bytes_ = 0;
     if (!arrived_.empty() && (!computation_.has_work() || reading->empty())) {
       for (ViewReading::Rows& rows : std::exchange(arrived_, {})) computation_.add_rows(std::move(rows));
-      arrived_bytes_ = 0;
+      input_bytes_ += std::exchange(arrived_bytes_, 0);
       notify();
     }
     if (reading->empty()) break;
@@ -217,16 +229,18 @@ Task<Result<void>> QueryRun::follow(const streams::Job* job, const runtime::Task
         co_return fail(std::move(*failure));
       // Each partition has a fixed end (ScanRange::stops_at_log_end). The job's last epoch delivers the records already taken.
       if (status.records_lag == 0) enough->request_stop();
-      control_.set_read_ahead_bytes(is_backpressured() ? job->read_ahead_bytes() + arrived_bytes_ : 0);
-      control_.set_buffer_bytes(is_backpressured() ? 0 : job->buffer_bytes() + arrived_bytes_);
     }
+    count_read_ahead(job);
+    if (control_.is_stopped()) break;
     if (computation_.has_work() && !is_backpressured()) {
       WEIR_CO_CHECK(co_await run_slice());
       computed_at = executor.now();
       continue;
     }
     if (is_backpressured() || executor.now() >= computed_at + kIdleScanTimeMax) control_.end_scan();
-    const Duration interval = is_backpressured() ? kBackpressurePollInterval : kProgressPollInterval;
+    // The buffers fill right after the client has stopped fetching, so they are measured often at first.
+    const Duration interval = std::clamp<Duration>(executor.now() - computed_at, kProgressPollInterval,
+                                                   is_backpressured() ? kBackpressurePollInterval : kProgressPollInterval);
     (void)co_await wait_for_change(Deadline::at(executor.now() + interval));
   }
   co_return Result<void>();
@@ -260,6 +274,7 @@ Task<Result<void>> QueryRun::read(client::Cluster* cluster, streams::SchemaRegis
   const Result<void> followed = co_await follow(&job, &reading, &enough);
   discards_input_ = true;
   arrived_.clear();
+  arrived_bytes_ = 0;
   enough.request_stop();
   notify();
   (void)co_await reading.join();

@@ -89,6 +89,8 @@ class QueryRun {
   Task<Result<void>> compute();
   // Passes the records of `job` to the plan, until it has ended. Stops it through `enough`.
   Task<Result<void>> follow(const streams::Job* job, const runtime::TaskGroup* reading, runtime::StopSource* enough);
+  // Charges the records that were read but not yet processed. `job` is null once it has ended.
+  void count_read_ahead(const streams::Job* job);
   bool is_backpressured() const { return options_.ready_max > 0 && ready_.bytes() > options_.ready_max; }
 
   runtime::Environment& env_;
@@ -101,6 +103,7 @@ class QueryRun {
   size_t computation_bytes_ = 0;
   std::vector<ViewReading::Rows> arrived_;  // from topics
   size_t arrived_bytes_ = 0;
+  size_t input_bytes_ = 0;  // of the records that the computation has taken from `arrived_`, and may still hold
   ReadyRows ready_;
   runtime::WaitQueue changed_;
   uint64_t records_ = 0;
