@@ -13,7 +13,7 @@ Console::Console(runtime::Environment& env, client::Cluster& cluster, EngineRead
       alert_routes_(engine),
       firing_routes_(engine, cluster, record_budget),
       job_routes_(engine),
-      topic_routes_(cluster, record_budget),
+      topic_routes_(cluster, record_budget, user_.has_revocable_permissions() ? user_.caller.principal.name : ""),
       dashboard_routes_(engine),
       live_(env, engine, lists_, user_),
       tasks_(env.executor) {

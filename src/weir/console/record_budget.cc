@@ -1,10 +1,12 @@
 #include "weir/console/record_budget.h"
 
+#include <atomic>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "weir/base/utf8.h"
+#include "weir/base/work_scope.h"
 #include "weir/http/json_response.h"
 
 namespace weir::console {
@@ -33,6 +35,13 @@ class CountedJsonBody final : public http::BodySource {
   size_t sent_bytes_ = 0;
 };
 
+// Passes a stop request or a timeout to the offload thread.
+struct RecordWorkInterrupt final : runtime::Timer, runtime::StopCallback {
+  void on_fire() override { reason = ErrorCode::kDeadlineExceeded; }
+  void on_stop() override { reason = ErrorCode::kCancelled; }
+  std::atomic<ErrorCode> reason = ErrorCode::kNone;
+};
+
 }  // namespace
 
 Error record_limit_error(std::string_view what, size_t limit, std::string_view unit) {
@@ -54,6 +63,27 @@ size_t escaped_json_bytes(std::string_view text) {
     }
   }
   return bytes;
+}
+
+runtime::Task<Result<void>> RecordBudget::offload(runtime::Environment& environment, FunctionRef<Result<void>()> work,
+                                                  RecordWorkLimits limits) {
+  runtime::Executor& executor = environment.executor;
+  if (limits.user.empty()) limits.user = "ANONYMOUS";  // the empty name would get all threads
+  WEIR_CO_TRY(const auto permit, co_await threads_.acquire(&executor, limits.user, limits.stop, limits.deadline));
+  if (limits.stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
+  RecordWorkInterrupt interrupt;
+  interrupt.attach(limits.stop);
+  if (limits.deadline.when != Deadline::never().when) executor.arm(interrupt, limits.deadline.when);
+  if (limits.slice != nullptr) executor.arm(*limits.slice, executor.now() + kSliceTime);
+  const auto may_continue = [&](uint64_t /*units*/) { return interrupt.reason == ErrorCode::kNone; };
+  const auto run = [&]() -> Result<void> {
+    WorkScope scope(may_continue);  // NOLINT(misc-const-correctness): charge_work() changes it
+    Result<void> done = work();
+    if (!scope.is_interrupted()) return done;
+    return fail(interrupt.reason.load(),
+                "processing the records takes too long; simplify the search, or query the topic with SQL");
+  };
+  co_return co_await environment.offload.run(executor, run);
 }
 
 http::Response RecordBudget::respond(std::string json) {

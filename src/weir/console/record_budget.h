@@ -8,9 +8,10 @@
 #include <string>
 #include <string_view>
 
+#include "weir/base/function_ref.h"
 #include "weir/http/message.h"
 #include "weir/runtime/environment.h"
-#include "weir/runtime/semaphore.h"
+#include "weir/runtime/fair_semaphore.h"
 
 namespace weir::console {
 
@@ -24,32 +25,38 @@ Error record_limit_error(std::string_view what, size_t limit, std::string_view u
 // The size of `text` as a JSON string, with invalid UTF-8 replaced.
 size_t escaped_json_bytes(std::string_view text);
 
+// For whom, and for how long, work is done.
+struct RecordWorkLimits {
+  std::string user = {};  // empty if not authenticated
+  runtime::StopToken stop = {};
+  Deadline deadline = Deadline::never();
+  runtime::Timer* slice = nullptr;  // fires when the work has had its thread for RecordBudget::kSliceTime
+};
+
+// No authenticated user gets all batches, searches or threads.
 class RecordBudget {
  public:
   static constexpr int64_t kBatchesMax = 4;
+  static constexpr int64_t kThreadsMax = 2;
+  static constexpr Duration kSliceTime = 20ms;
   static constexpr size_t kUnsentBytesMax = 256 << 20;  // of all responses above kResponsePieceBytes
   static constexpr size_t kResponsePieceBytes = 1 << 20;
 
   // A reader holds a permit for as long as it holds a batch.
-  runtime::Semaphore& batches() { return batches_; }
+  runtime::FairSemaphore& batches() { return batches_; }
   // A search takes one of these first, so that searches never hold all batches.
-  runtime::Semaphore& searches() { return searches_; }
-  // The permit that offload() takes.
-  runtime::Semaphore& worker() { return worker_; }
-  // Runs `work` on another thread. Only one runs at a time, because it can take many times the memory of its record.
-  template <typename Work>
-  runtime::Task<Result<void>> offload(runtime::Environment& environment, Work work) {
-    WEIR_CO_CHECK(co_await worker_.acquire(environment.executor));
-    const runtime::HeldPermit held(worker_);
-    co_return co_await environment.offload.run(environment.executor, work);
-  }
+  runtime::FairSemaphore& searches() { return searches_; }
+  // Runs `work` on another thread, in a WorkScope. Only one runs at a time for each user, because it can take many times the
+  // memory of its record. Errors: those of `work`; kCancelled and kDeadlineExceeded, after which its output must be discarded.
+  runtime::Task<Result<void>> offload(runtime::Environment& environment, FunctionRef<Result<void>()> work,
+                                      RecordWorkLimits limits = {});
   // A response with the body `json`, or 503 if clients have not received enough of the earlier ones.
   http::Response respond(std::string json);
 
  private:
-  runtime::Semaphore batches_{kBatchesMax};
-  runtime::Semaphore searches_{kBatchesMax - 1};
-  runtime::Semaphore worker_{1};
+  runtime::FairSemaphore batches_{kBatchesMax, kBatchesMax - 1};
+  runtime::FairSemaphore searches_{kBatchesMax - 1, kBatchesMax - 2};
+  runtime::FairSemaphore threads_{kThreadsMax, 1};
   size_t unsent_bytes_ = 0;
 };
 

@@ -18,7 +18,6 @@ namespace {
 
 constexpr int32_t kRecordFetchBytes = 256 << 10;  // the first batch is returned whatever its size
 constexpr size_t kInlineBytesMax = 64 << 10;      // of a batch or record that is processed on the event loop
-constexpr Duration kVisitSliceTime = 20ms;
 
 // Tells the offload thread to return after the current record.
 struct VisitSliceTimer final : runtime::Timer {
@@ -139,8 +138,8 @@ runtime::Task<Result<void>> RecordReader::fetch(RecordSelection& left, const Vis
   const client::Partition* const partition = topic->partition(left.partition);
   if (partition == nullptr || partition->leader == kNoBroker) co_return fail(ErrorCode::kLeaderNotAvailable);
   WEIR_CO_TRY(const auto connection, co_await source_.cluster.broker(partition->leader, lane_, patience_));
-  WEIR_CO_CHECK(co_await source_.budget.batches().acquire(environment_.executor, 1, patience_.deadline, source_.stop));
-  const runtime::HeldPermit held(source_.budget.batches());
+  WEIR_CO_TRY(const auto permit,
+              co_await source_.budget.batches().acquire(&environment_.executor, source_.user, source_.stop, patience_.deadline));
   constexpr auto kVersion = client::FetchSession::kTopicIdVersion - 1;
   // Only a read_committed response lists the aborted transactions.
   WEIR_CO_TRY(protocol::FetchResponse response,
@@ -197,7 +196,10 @@ runtime::Task<Result<void>> RecordReader::read_batch(record::BatchView batch, st
     records = select_records(batch, left, kRecordBatchBytesMax, scratch);
     return Result<void>();
   };
-  if (is_too_large()) WEIR_CO_CHECK(co_await source_.budget.offload(environment_, select));
+  if (is_too_large()) {
+    const RecordWorkLimits limits{source_.user, source_.stop, patience_.deadline};
+    WEIR_CO_CHECK(co_await source_.budget.offload(environment_, select, limits));
+  }
   const Unvisited::Origin origin{transaction, is_too_large()};
   if (origin.is_too_large) records = select_placeholders(batch, left);
   if (!records) co_return fail(records.error());
@@ -231,10 +233,8 @@ runtime::Task<Result<void>> RecordReader::visit_all(Unvisited unvisited, RecordS
       WEIR_CO_CHECK(run());
       continue;
     }
-    WEIR_CO_CHECK(co_await source_.budget.worker().acquire(environment_.executor, 1, patience_.deadline, source_.stop));
-    const runtime::HeldPermit held(source_.budget.worker());
-    environment_.executor.arm(slice, environment_.executor.now() + kVisitSliceTime);
-    WEIR_CO_CHECK(co_await environment_.offload.run(environment_.executor, run));
+    const RecordWorkLimits limits{source_.user, source_.stop, patience_.deadline, &slice};
+    WEIR_CO_CHECK(co_await source_.budget.offload(environment_, run, limits));
   }
   co_return Result<void>();
 }

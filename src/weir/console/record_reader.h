@@ -26,7 +26,8 @@ struct RecordSource {
   client::Cluster& cluster;
   registry::SchemaReader& schemas;
   RecordBudget& budget;
-  runtime::StopToken stop = {};  // ends a read after the current record
+  runtime::StopToken stop = {};  // ends a read
+  std::string user = {};         // empty if not authenticated
 };
 
 // Valid only while it is visited.

@@ -52,7 +52,14 @@ runtime::Task<http::Response> EncodingRoutes::describe(http::Request request) {
 }
 
 runtime::Task<http::Response> EncodingRoutes::encode(http::Request request) {
-  const Result<codec::JsonValue> body = codec::parse_json(request.body);
+  const RecordWorkLimits limits{source_.user};
+  Result<codec::JsonValue> body = fail(ErrorCode::kCancelled);
+  const auto parse = [&] {
+    body = codec::parse_json(request.body);
+    return Result<void>();
+  };
+  const Result<void> parsed = co_await source_.budget.offload(source_.cluster.environment(), parse, limits);
+  if (!parsed) co_return http::json_error(parsed.error());
   if (!body || body->field("schema_id") == nullptr || body->field("json") == nullptr ||
       !std::ranges::all_of(body->fields, is_encoding_argument))
     co_return http::json_error(400,
@@ -68,7 +75,7 @@ runtime::Task<http::Response> EncodingRoutes::encode(http::Request request) {
     json.begin_object().field("base64", base64_encode(as_bytes(data))).end_object();
     return {};
   };
-  const Result<void> done = co_await source_.budget.offload(source_.cluster.environment(), work);
+  const Result<void> done = co_await source_.budget.offload(source_.cluster.environment(), work, limits);
   co_return done ? source_.budget.respond(json.take()) : http::json_error(done.error());
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include "weir/base/work_scope.h"
 #include "weir/sql/binder/expression/scope.h"
 #include "weir/sql/parser/grammar.h"
 
@@ -58,7 +59,9 @@ Result<bool> RecordFilter::matches(PartitionIndex partition, const VisitedRecord
   if (visited.record.headers.count() > kRecordHeadersMax)
     return fail(record_limit_error("the record", kRecordHeadersMax, "headers"));
   RecordFields record(partition, visited);
-  std::erase_if(missing_, [&](const FieldReference& field) { return record.find(field.path).has_value(); });
+  std::erase_if(missing_, [&](const FieldReference& field) {
+    return charge_work(WorkScope::kCheckEveryUnits) && record.find(field.path).has_value();
+  });
   if (!missing_.empty() && sampled_++ < kSuggestionSampleMax) {
     for (std::string& name : record.names()) {
       if (names_.size() < kSuggestionSampleMax && name.size() <= kSuggestedNameBytesMax) names_.insert(std::move(name));
@@ -76,6 +79,7 @@ Result<bool> RecordFilter::matches(PartitionIndex partition, const VisitedRecord
 std::map<std::string, std::string> RecordFilter::missing_fields() const {
   std::map<std::string, std::string> messages;
   for (const FieldReference& field : missing_) {
+    if (!charge_work(WorkScope::kCheckEveryUnits)) break;
     const std::string name = fmt::format("{}", fmt::join(field.path, "."));
     const auto error =
         source_.error_at(field.at, SqlState::kUndefinedColumn, fmt::format("no searched record has the field \"{}\"", name),

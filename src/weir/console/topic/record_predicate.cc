@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "weir/base/utf8.h"
+#include "weir/base/work_scope.h"
 #include "weir/codec/json_writer.h"
 #include "weir/columnar/json/json_value.h"
 #include "weir/columnar/value_limit.h"
@@ -19,6 +20,12 @@ constexpr size_t kTypingsMax = 1000;
 constexpr size_t kHeaderCombinationsMax = 100;
 constexpr size_t kBoundPredicatesMax = 64;
 constexpr size_t kPredicateValueBytes = 64 << 10;  // of a computed value, plus four times the size of the fields
+
+// Binding and reading fields do not charge their work, so each such step checks for an interruption.
+Result<void> check_search_interrupt() {
+  if (!charge_work(WorkScope::kCheckEveryUnits)) return fail(ErrorCode::kCancelled);
+  return {};
+}
 
 // The types as which a value can be read, the preferred one first.
 std::vector<columnar::Type> types_of_field(FieldValue::Kind kind) {
@@ -165,6 +172,7 @@ Result<RecordPredicate::Bound> RecordPredicate::bind(const Kinds& kinds) const {
   const sql::Scope scope = sql::Scope::empty();
   std::optional<Error> first_error;
   for (size_t attempt = 0; attempt < kTypingsMax; ++attempt) {
+    WEIR_CHECK(check_search_interrupt());
     RecordBindContext context;
     size_t combination = attempt - std::min(attempt, kUniformTypings);
     for (const FieldValue::Kind kind : kinds) {
@@ -204,12 +212,14 @@ Result<std::optional<bool>> RecordPredicate::evaluate(RecordFields& record) {
   std::vector<std::vector<FieldValue>> choices;
   size_t combinations = 1;
   for (const FieldReference& field : fields_) {
+    WEIR_CHECK(check_search_interrupt());
     combinations *= choices.emplace_back(values_of_field(field, record)).size();
     if (combinations > kHeaderCombinationsMax)
       return fail(record_limit_error("the record", kHeaderCombinationsMax, "combinations of repeated headers"));
   }
   Result<std::optional<bool>> result = std::optional(false);
   for (size_t combination = 0; combination < combinations; ++combination) {
+    WEIR_CHECK(check_search_interrupt());
     std::vector<const FieldValue*> values;
     size_t rest = combination;
     for (const std::vector<FieldValue>& choice : choices) {

@@ -144,11 +144,10 @@ class RecordScan {
       if (records.size() > count) records.pop_back();
       return Result<void>();
     };
-    std::optional<runtime::HeldPermit> held;
+    runtime::FairSemaphore::Permit permit;
     if (is_search()) {
-      WEIR_CO_CHECK(co_await source_.budget.searches().acquire(executor_, 1, Deadline::at(executor_.now() + 2 * kWalkTimeMax),
-                                                               source_.stop));
-      held.emplace(source_.budget.searches());
+      WEIR_CO_TRY(permit, co_await source_.budget.searches().acquire(&executor_, source_.user, source_.stop,
+                                                                     Deadline::at(executor_.now() + 2 * kWalkTimeMax)));
     }
     const MonoTime slow_at = executor_.now() + kSearchStepTime;
     WEIR_CO_CHECK(co_await reader_.read(selection, keep));

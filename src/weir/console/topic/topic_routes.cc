@@ -249,7 +249,7 @@ Task<Result<std::string>> TopicRoutes::records_over_time(std::string topic, cons
   if (requested == nullptr) requested = request->parameter("parts");  // the former name
   if (requested == nullptr) co_return "null";
   WEIR_CO_TRY(const size_t buckets, parse_limit(*requested, kBucketsMax));
-  const RecordSource source{cluster_, schemas_, budget_, request->gone};
+  const RecordSource source = source_for(*request);
   const Result<std::vector<TimestampMs>> times = co_await scan_timestamps(source, topic, *spans);
   TimestampMs since = INT64_MAX;
   TimestampMs until = 0;
@@ -314,6 +314,11 @@ Task<http::Response> TopicRoutes::topic(http::Request request) {
   co_return http::json_response(json.end_object().take());
 }
 
+Task<Result<void>> TopicRoutes::offload(const http::Request& request, FunctionRef<Result<void>()> work) {
+  runtime::Environment& environment = cluster_.environment();
+  return budget_.offload(environment, work, {user_, request.gone, Deadline::at(environment.executor.now() + 2 * kTopicTimeout)});
+}
+
 // Newest first, unless the request gives a starting point.
 Task<http::Response> TopicRoutes::records(http::Request request) {
   const std::string& name = request.path_value("name");
@@ -341,16 +346,15 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     const Offset at = std::clamp(place == offsets.end() ? Offset(*offset) : place->second, span.begin, span.end);
     (is_backward ? span.end : span.begin) = at;
   }
-  const RecordSource source{cluster_, schemas_, budget_, request.gone};
   RecordFilter filter(text, where, cluster_.environment().clock.wall_ms());
   if (!text.empty() || !where.empty()) {
     const auto prepare = [&] { return filter.prepare(); };
-    const Result<void> prepared = co_await budget_.offload(cluster_.environment(), prepare);
+    const Result<void> prepared = co_await offload(request, prepare);
     if (!prepared) co_return sql_error(prepared.error());
     scan.filter = &filter;
   }
   scan.is_backward = is_backward;
-  const Result<ScannedRecords> scanned = co_await scan_records(source, name, std::move(*found), scan);
+  const Result<ScannedRecords> scanned = co_await scan_records(source_for(request), name, std::move(*found), scan);
   if (!scanned) co_return http::json_error(scanned.error());
   codec::JsonWriter json;
   json.begin_object().key("records").begin_array();
@@ -361,7 +365,14 @@ Task<http::Response> TopicRoutes::records(http::Request request) {
     co_await runtime::yield(cluster_.environment().executor);
   }
   json.end_array();
-  if (scan.filter != nullptr) add_search_fields(json, *scanned, filter);
+  if (scan.filter != nullptr) {
+    const auto summarize = [&] {  // compares each missing field with the names of all others
+      add_search_fields(json, *scanned, filter);
+      return Result<void>();
+    };
+    const Result<void> summarized = co_await offload(request, summarize);
+    if (!summarized) co_return http::json_error(summarized.error());
+  }
   const std::string next = format_offsets(scanned->next);
   if (is_backward) {
     json.field("before", scanned->is_exhausted ? std::nullopt : std::optional(next)).field("from", format_offsets(ends));
@@ -386,7 +397,7 @@ Task<http::Response> TopicRoutes::record(http::Request request) {
   if (span == found->end() || *offset < span->second.begin.value() || *offset >= span->second.end.value())
     co_return http::json_error(404, gone);
 
-  RecordReader reader({cluster_, schemas_, budget_}, name, 2 * kTopicTimeout, kTopicTimeout);
+  RecordReader reader({cluster_, schemas_, budget_, {}, user_}, name, 2 * kTopicTimeout, kTopicTimeout);
   const RecordSelection selection{span->first, {Offset(*offset), Offset(*offset + 1)}};
   std::string json;
   const auto convert = [&](const VisitedRecord& visited) -> Result<void> {

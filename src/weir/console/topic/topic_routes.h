@@ -17,7 +17,9 @@ class TopicRoutes {
   static constexpr size_t kBucketsMax = 200;
   static constexpr size_t kFieldsMax = 50;
 
-  TopicRoutes(client::Cluster& cluster, RecordBudget& budget) : cluster_(cluster), schemas_(cluster), budget_(budget) {}
+  // `user` is empty if not authenticated.
+  TopicRoutes(client::Cluster& cluster, RecordBudget& budget, std::string user)
+      : cluster_(cluster), schemas_(cluster), budget_(budget), user_(std::move(user)) {}
   void add_routes(http::Router& router);
 
  private:
@@ -26,6 +28,8 @@ class TopicRoutes {
   Task<http::Response> record(http::Request request);
 
   client::Patience patience() const;
+  RecordSource source_for(const http::Request& request) { return {cluster_, schemas_, budget_, request.gone, user_}; }
+  Task<Result<void>> offload(const http::Request& request, FunctionRef<Result<void>()> work);
   // The current offset range of each partition.
   Task<Result<OffsetRanges>> spans(std::string topic);
   // The first offset at or after `time` in each partition, or else its end offset.
@@ -37,7 +41,8 @@ class TopicRoutes {
   client::Cluster& cluster_;
   registry::SchemaReader schemas_;
   RecordBudget& budget_;
-  EncodingRoutes encoding_{{cluster_, schemas_, budget_}};
+  std::string user_;
+  EncodingRoutes encoding_{{cluster_, schemas_, budget_, {}, user_}};
 };
 
 }  // namespace weir::console
