@@ -191,6 +191,7 @@ std::expected<Configuration, Problems> configure(const ConfigInput& input) {
     ServiceListeners doors = read_service_listeners(settings, input, *listeners, problems);
     options.http = std::move(doors.http);
     options.postgres = std::move(doors.postgres);
+    options.postgres_sessions_per_user_max = number_of(settings, "weir.postgres.max.connections.per.user");
     options.registry = std::move(doors.registry);
     options.mqtt = std::move(doors.mqtt);
     options.doors = std::move(doors.security);

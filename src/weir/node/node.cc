@@ -37,7 +37,8 @@ Node::Node(runtime::Environment environment, NodeOptions options)
   parts_.push_back(make_mirror_service(around_, broker));
   sql_ = &add<SqlService>(around_, broker, gatekeeper);
   const std::optional<HttpOptions> postgres = around_.options.sql_launcher == nullptr ? std::nullopt : around_.options.postgres;
-  sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir);
+  sql_door_ = &add<PgService>(around_.named("sql"), postgres, *sql_, entrance_.get(), around_.options.state_dir,
+                              around_.options.postgres_sessions_per_user_max);
   sql_->advertise(*sql_door_);
   web_ = &add<Web>(around_, *directories_, *controller_, broker, *sql_, *entrance_);
   if (around_.options.mqtt) parts_.push_back(make_mqtt_service(around_, broker, *entrance_));

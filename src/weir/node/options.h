@@ -128,6 +128,7 @@ struct NodeOptions {
   metadata::StaticConfig static_config;
   std::optional<HttpOptions> http;
   std::optional<HttpOptions> postgres;             // where SQL clients connect; only with sql_launcher
+  int64_t postgres_sessions_per_user_max = INT64_MAX;
   std::optional<HttpOptions> registry;             // serves only the schema registry; requires `http`
   std::optional<HttpOptions> mqtt;                 // where MQTT clients publish
   engine::EngineOptions engine;                    // of views and alerts

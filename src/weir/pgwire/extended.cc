@@ -38,6 +38,23 @@ Result<void> check_formats(const std::vector<Format>& formats, size_t count, std
   return fail(SqlState::kProtocolViolation, fmt::format("bind message has {} formats for {} {}", formats.size(), count, of_what));
 }
 
+Result<std::vector<ParameterText>> read_parameter_values(Reader& fields, const std::vector<Oid>& types,
+                                                         const std::vector<Format>& formats) {
+  std::vector<ParameterText> values;
+  values.reserve(types.size());
+  size_t value_bytes = 0;
+  for (size_t i = 0; i < types.size(); ++i) {
+    const int32_t length = fields.i32();
+    const std::optional<ByteView> bytes = length < 0 ? std::nullopt : std::optional(fields.bytes(static_cast<size_t>(length)));
+    if (fields.failed()) return malformed("Bind");
+    Result<ParameterText> value = parameter_text(types[i], format_at(formats, i), bytes);
+    if (!value) return fail(value.error().within(fmt::format("parameter ${}", i + 1)));
+    if (const ParameterText& text = values.emplace_back(std::move(*value))) value_bytes += text->size();
+    WEIR_CHECK(check_statement_size(value_bytes));
+  }
+  return values;
+}
+
 Result<BoundText> with_literals(const std::string& text, const std::vector<Oid>& types,
                                 const std::vector<ParameterText>& values) {
   std::vector<std::string> literals;
@@ -66,8 +83,8 @@ Task<Result<void>> Session::handle_extended_message(const Message* message) {
   Reader fields(message->fields);
   Result<void> outcome;
   switch (request) {
-    case Request::kParse: outcome = parse(fields); break;
-    case Request::kBind: outcome = bind(fields); break;
+    case Request::kParse: outcome = co_await parse(&fields); break;
+    case Request::kBind: outcome = co_await bind(&fields); break;
     case Request::kDescribe: outcome = co_await describe(&fields); break;
     case Request::kExecute: outcome = co_await execute(&fields); break;
     case Request::kClose: {
@@ -86,33 +103,38 @@ Task<Result<void>> Session::handle_extended_message(const Message* message) {
                      fmt::format("invalid frontend message type {}", static_cast<uint8_t>(message->type)));
   }
   if (connection_.has_send_failed()) co_return outcome;
+  if (outcome && connection_.has_full_buffer()) co_return co_await connection_.send(false);
   if (outcome) co_return Result<void>();
   send_error(outcome.error());
   ignore_until_sync_ = true;
   co_return co_await connection_.send();
 }
 
-Result<void> Session::parse(Reader& fields) {
-  const std::string name(read_cstring(fields));
-  const std::string_view text = read_cstring(fields);
+Task<Result<void>> Session::parse(Reader* fields) {
+  const std::string name(read_cstring(*fields));
+  const std::string_view text = read_cstring(*fields);
   Prepared prepared;
-  prepared.parameters.resize(read_count(fields));
-  for (Oid& type : prepared.parameters) type = fields.i32();
-  if (fields.failed()) return malformed("Parse");
+  prepared.parameters.resize(read_count(*fields));
+  for (Oid& type : prepared.parameters) type = fields->i32();
+  if (fields->failed()) co_return malformed("Parse");
   entry_.begin_statement(text, now_us());
-  WEIR_CHECK(check_statement_size(text.size()));
-  Script script(text);
-  if (const std::optional<ScriptStatement> statement = script.next()) {
-    if (script.next()) return fail(SqlState::kSyntaxError, "cannot insert multiple commands into a prepared statement");
-    prepared.text = text;
-    prepared.kind = statement->kind;
-    // The parameters of a PREPARE statement get their values from EXECUTE.
-    WEIR_TRY(const size_t count, parameter_count(statement->kind == StatementKind::kPrepare ? "" : text));
-    prepared.parameters.resize(std::max(prepared.parameters.size(), count), kUnknownOid);
-  }
-  WEIR_CHECK(add_prepared(name, std::move(prepared)));
+  WEIR_CO_CHECK(check_statement_size(text.size()));
+  const auto analyze = [&]() -> Result<void> {
+    Script script(text);
+    if (const std::optional<ScriptStatement> statement = script.next()) {
+      if (script.next()) return fail(SqlState::kSyntaxError, "cannot insert multiple commands into a prepared statement");
+      prepared.text = text;
+      prepared.kind = statement->kind;
+      // The parameters of a PREPARE statement get their values from EXECUTE.
+      WEIR_TRY(const size_t count, parameter_count(statement->kind == StatementKind::kPrepare ? "" : text));
+      prepared.parameters.resize(std::max(prepared.parameters.size(), count), kUnknownOid);
+    }
+    return {};
+  };
+  WEIR_CO_CHECK(co_await compute(text.size(), analyze));
+  WEIR_CO_CHECK(add_prepared(name, std::move(prepared)));
   out_.empty_message('1');
-  return {};
+  co_return Result<void>();
 }
 
 const std::shared_ptr<const Session::Bindable>& Session::bindable_of(Prepared& prepared) {
@@ -125,39 +147,30 @@ const std::shared_ptr<const Session::Bindable>& Session::bindable_of(Prepared& p
   return prepared.bindable;
 }
 
-Result<void> Session::bind(Reader& fields) {
-  const std::string name(read_cstring(fields));
-  const std::string_view statement = read_cstring(fields);
+Task<Result<void>> Session::bind(Reader* fields) {
+  const std::string name(read_cstring(*fields));
+  const std::string_view statement = read_cstring(*fields);
   const auto prepared = prepared_.find(statement);
-  if (prepared == prepared_.end()) return missing_statement(statement);
-  WEIR_TRY(const std::vector<Format> formats, read_formats(fields));
-  const size_t count = read_count(fields);
+  if (prepared == prepared_.end()) co_return missing_statement(statement);
+  WEIR_CO_TRY(const std::vector<Format> formats, read_formats(*fields));
+  const size_t count = read_count(*fields);
   const std::vector<Oid>& types = prepared->second.parameters;
   if (count != types.size()) {
-    return fail(SqlState::kProtocolViolation,
-                fmt::format("bind message supplies {} parameters, but prepared statement \"{}\" requires {}", count, statement,
-                            types.size()));
+    co_return fail(SqlState::kProtocolViolation,
+                   fmt::format("bind message supplies {} parameters, but prepared statement \"{}\" requires {}", count, statement,
+                               types.size()));
   }
-  WEIR_CHECK(check_formats(formats, count, "parameters"));
+  WEIR_CO_CHECK(check_formats(formats, count, "parameters"));
   Portal portal{.statement = bindable_of(prepared->second), .description = prepared->second.description};
-  portal.values.reserve(count);
-  size_t value_bytes = 0;
-  for (size_t i = 0; i < count; ++i) {
-    const int32_t length = fields.i32();
-    const std::optional<ByteView> bytes = length < 0 ? std::nullopt : std::optional(fields.bytes(static_cast<size_t>(length)));
-    if (fields.failed()) return malformed("Bind");
-    Result<ParameterText> value = parameter_text(types[i], format_at(formats, i), bytes);
-    if (!value) return fail(value.error().within(fmt::format("parameter ${}", i + 1)));
-    if (const ParameterText& text = portal.values.emplace_back(std::move(*value))) value_bytes += text->size();
-    WEIR_CHECK(check_statement_size(value_bytes));
-  }
-  WEIR_TRY(portal.formats, read_formats(fields));
-  if (fields.failed()) return malformed("Bind");
+  const auto read = [&] { return read_parameter_values(*fields, types, formats); };
+  WEIR_CO_TRY(portal.values, co_await compute(fields->remaining() / SessionScheduler::kValueBytesPerTextByte, read));
+  WEIR_CO_TRY(portal.formats, read_formats(*fields));
+  if (fields->failed()) co_return malformed("Bind");
   if (portals_.size() >= kPortalsMax && !name.empty())
-    return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open portals", kPortalsMax));
+    co_return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open portals", kPortalsMax));
   portals_.insert_or_assign(name, std::move(portal));
   out_.empty_message('2');
-  return {};
+  co_return Result<void>();
 }
 
 Task<Result<void>> Session::describe(Reader* fields) {
@@ -223,7 +236,7 @@ Task<Result<Session::DescribedColumns>> Session::describe_portal(const Portal* p
     const PlanCache::Entry* const entry = co_await plans_.find(&*statement.query, portal->values);
     if (entry != nullptr) co_return entry->plan->columns;
   }
-  WEIR_CO_TRY(const BoundText bound, with_literals(statement.text, statement.parameters, portal->values));
+  WEIR_CO_TRY(const BoundText bound, co_await bind_literals(&statement, &portal->values));
   std::vector<Oid> none;
   const Result<DescribedColumns> described = co_await describe_text(bound.text(), &none);
   co_return described ? described : fail(bound.map_error_position(described.error()));
@@ -239,13 +252,20 @@ Result<void> Session::send_description(const columnar::Schema* columns, const st
   return {};
 }
 
+Task<Result<BoundText>> Session::bind_literals(const Bindable* statement, const std::vector<ParameterText>* values) {
+  size_t bytes = statement->text.size() + values->size();
+  for (const ParameterText& value : *values) bytes += value ? value->size() / SessionScheduler::kValueBytesPerTextByte : 0;
+  return compute(bytes, [=] { return with_literals(statement->text, statement->parameters, *values); });
+}
+
 Task<Result<Session::Outcomes>> Session::run_bound(std::shared_ptr<const Bindable> statement, std::vector<ParameterText> values) {
   if (statement->query) {
     Outcomes outcomes = co_await run_cached(&*statement->query, values);
     if (!outcomes.empty()) co_return outcomes;
   }
-  WEIR_CO_TRY(const BoundText bound, with_literals(statement->text, statement->parameters, values));
-  const ScriptStatement found = Script(bound.text()).next().value_or(ScriptStatement{bound.text()});
+  WEIR_CO_TRY(const BoundText bound, co_await bind_literals(statement.get(), &values));
+  WEIR_CO_TRY(const std::optional<ScriptStatement> first, co_await parse_with(&first_statement, bound.text()));
+  const ScriptStatement found = first.value_or(ScriptStatement{bound.text()});
   Result<Outcomes> outcomes = co_await run(found);
   if (!outcomes) co_return fail(bound.map_error_position(map_position_to_whole(outcomes.error(), found.text, bound.text())));
   co_return outcomes;

@@ -77,7 +77,7 @@ Result<void> Session::add_prepared(const std::string& name, Prepared prepared) {
 }
 
 Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view text, std::vector<Oid>* parameters) {
-  const std::optional<ScriptStatement> statement = Script(text).next();
+  WEIR_CO_TRY(const std::optional<ScriptStatement> statement, co_await parse_with(&first_statement, text));
   if (!statement) co_return DescribedColumns();
   const auto in_text = [&](const Error& error) { return fail(map_position_to_whole(error, statement->text, text)); };
   const StatementKind kind = statement->kind;
@@ -92,22 +92,21 @@ Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view 
     co_return std::move(found.columns);
   }
   if (kind == StatementKind::kExecute) {
-    const Result<ExecuteCommand> execute = parse_execute(statement->text);
+    const Result<ExecuteCommand> execute = co_await parse_with(&parse_execute, statement->text);
     if (!execute) co_return in_text(execute.error());
     const auto found = prepared_.find(execute->name);
     if (found == prepared_.end()) co_return undefined_statement(execute->name);
     if (found->second.description && execute->explain.empty()) co_return found->second.description;
-    if (Script(found->second.text).next().value_or(ScriptStatement{}).kind == StatementKind::kExecute)
-      co_return DescribedColumns();
+    if (found->second.kind == StatementKind::kExecute) co_return DescribedColumns();
     const std::string sql = std::string(execute->explain) + found->second.text;
     std::vector<Oid> types = found->second.parameters;
     const Result<DescribedColumns> description = co_await describe_text(sql, &types);
     co_return description ? description : fail(clear_position(description.error()));
   }
   Result<Outcome> outcome = Outcome{};
-  if (kind == StatementKind::kFetch) outcome = fetch(statement->text);
+  if (kind == StatementKind::kFetch) outcome = co_await fetch(statement->text);
   if (kind == StatementKind::kCommand) {
-    const Result<SessionCommand> command = parse_command(statement->text);
+    const Result<SessionCommand> command = co_await parse_with(&parse_command, statement->text);
     if (command && std::holds_alternative<ShowCommand>(command->what)) outcome = run_command(*command);
   }
   if (!outcome) co_return in_text(outcome.error());
@@ -115,12 +114,13 @@ Task<Result<Session::DescribedColumns>> Session::describe_text(std::string_view 
 }
 
 Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
-  WEIR_CO_TRY(const PrepareCommand command, parse_prepare(text));
+  WEIR_CO_TRY(const PrepareCommand command, co_await parse_with(&parse_prepare, text));
   if (prepared_.contains(command.name))
     co_return fail(SqlState::kDuplicatePreparedStatement, fmt::format("prepared statement \"{}\" already exists", command.name));
-  WEIR_CO_TRY(const size_t count, parameter_count(text));
+  WEIR_CO_TRY(const size_t count, co_await parse_with(&parameter_count, text));
   Prepared prepared{.text = std::string(command.statement), .declaration = std::string(text)};
-  if (const std::optional<ScriptStatement> statement = Script(prepared.text).next()) prepared.kind = statement->kind;
+  WEIR_CO_TRY(const std::optional<ScriptStatement> statement, co_await parse_with(&first_statement, prepared.text));
+  if (statement) prepared.kind = statement->kind;
   prepared.parameters.resize(std::max(count, command.types.size()), kUnknownOid);
   for (size_t first = 0; first < command.types.size(); first += kSelectListMax) {
     const size_t end = std::min(first + kSelectListMax, command.types.size());
@@ -145,7 +145,7 @@ Task<Result<Session::Outcome>> Session::prepare(std::string_view text) {
 
 // The arguments are evaluated first, once and outside the statement's scope, and then bound as a Bind message would.
 Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text) {
-  WEIR_CO_TRY(const ExecuteCommand command, parse_execute(text));
+  WEIR_CO_TRY(const ExecuteCommand command, co_await parse_with(&parse_execute, text));
   const auto found = prepared_.find(command.name);
   if (found == prepared_.end()) co_return undefined_statement(command.name);
   const Prepared prepared = found->second;
@@ -164,16 +164,18 @@ Task<Result<Session::Outcomes>> Session::execute_prepared(std::string_view text)
     if (!rows) co_return fail(list.in_statement(rows.error(), text));
     WEIR_CO_TRY(const bool has_row, co_await (*rows)->has_next());
     if (has_row) {
-      WEIR_CO_CHECK(add_literals(**rows, prepared.parameters, literals));
+      const auto add = [&] { return add_literals(**rows, prepared.parameters, literals); };
+      WEIR_CO_CHECK(co_await compute((*rows)->row_cost(), add));
       (*rows)->advance();
     }
     WEIR_CO_TRY(const bool has_more, co_await (*rows)->has_next());
     if (!has_row || has_more)
       co_return fail(SqlState::kFeatureNotSupported, "set-returning functions are not allowed in EXECUTE parameters");
   }
-  const Result<BoundText> bound = BoundText::of(std::string(command.explain) + prepared.text, literals);
+  const auto substitute = [&] { return BoundText::of(std::string(command.explain) + prepared.text, literals); };
+  const Result<BoundText> bound = co_await compute(command.explain.size() + prepared.text.size(), substitute);
   if (!bound) co_return fail(clear_position(bound.error()));
-  const std::optional<ScriptStatement> statement = Script(bound->text()).next();
+  WEIR_CO_TRY(const std::optional<ScriptStatement> statement, co_await parse_with(&first_statement, bound->text()));
   if (!statement || statement->kind == StatementKind::kExecute)
     co_return fail(SqlState::kFeatureNotSupported,
                    fmt::format("prepared statement \"{}\" cannot be used with EXECUTE", command.name));

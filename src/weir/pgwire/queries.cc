@@ -13,6 +13,7 @@ namespace {
 
 // Most queries finish within this time and need only one call to the engine.
 constexpr Duration kFirstRowsWait = 20ms;
+constexpr size_t kSplitStatementsMax = 1024;  // that are split off a script at once
 
 columnar::Value text_value(std::string text) { return {.type = {.kind = columnar::TypeKind::kText}, .datum = std::move(text)}; }
 
@@ -38,6 +39,18 @@ bool is_one_unit(const ScriptStatement& first, Script rest) {
   return count > 1;
 }
 
+// The next statements of `script`, which iterates over `text`.
+std::vector<ScriptStatement> split_statements(Script& script, std::string_view text, bool is_first) {
+  std::vector<ScriptStatement> statements;
+  while (statements.size() < kSplitStatementsMax) {
+    const std::optional<ScriptStatement> statement = script.next();
+    if (!statement) break;
+    if (is_first && statements.empty() && is_one_unit(*statement, script)) return {{text, statement->kind}};
+    statements.push_back(*statement);
+  }
+  return statements;
+}
+
 bool mentions(std::string_view sql, std::string_view lowercase_name) {
   const auto lowercase = [](char c) { return ascii_lower(c); };
   return !std::ranges::search(sql, lowercase_name, {}, lowercase).empty();
@@ -47,35 +60,44 @@ bool mentions(std::string_view sql, std::string_view lowercase_name) {
 
 Task<Result<void>> Session::query(std::string_view text) {
   entry_.begin_statement(text, now_us());
-  Script script(text);
-  std::optional<ScriptStatement> statement = script.next();
-  if (!statement) out_.empty_message('I');
-  if (statement && is_one_unit(*statement, script)) {
-    statement->text = text;
-    script = Script("");
-  }
-  while (statement) {
-    const std::optional<ScriptStatement> next = script.next();
-    is_multi_statement_ = is_multi_statement_ || next;
-    begin_statement();
-    Result<Outcomes> outcomes = co_await run_with_constants(*statement);
-    Result<void> sent = outcomes ? Result<void>() : fail(map_position_to_whole(outcomes.error(), statement->text, text));
-    const std::vector<Format> as_text;
-    for (size_t i = 0; sent && i < outcomes->size(); ++i)
-      sent = co_await send_result(&(*outcomes)[i], &as_text, true, UINT64_MAX);
-    if (connection_.has_send_failed()) co_return sent;
-    if (!sent) send_error(sent.error());
-    statement = sent ? next : std::nullopt;
-  }
+  const Result<void> sent = co_await run_script(text);
+  if (connection_.has_send_failed()) co_return sent;
+  if (!sent) send_error(sent.error());
   is_multi_statement_ = false;
   co_return co_await send_ready_for_query();
+}
+
+Task<Result<void>> Session::run_script(std::string_view text) {
+  Script script(text);
+  const std::vector<Format> as_text;
+  begin_statement();
+  for (bool is_first = true;; is_first = false) {
+    const auto split = [&] { return Result<std::vector<ScriptStatement>>(split_statements(script, text, is_first)); };
+    WEIR_CO_TRY(const std::vector<ScriptStatement> statements, co_await compute(text.size(), split));
+    if (is_first && statements.empty()) out_.empty_message('I');
+    if (is_first) is_multi_statement_ = statements.size() > 1;
+    for (const ScriptStatement& statement : statements) {
+      if (is_multi_statement_) {
+        if (scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
+        if (calls_.token().stop_requested()) WEIR_CO_CHECK(calls_.check());
+        begin_statement();
+      }
+      Result<Outcomes> outcomes = co_await run_with_constants(statement);
+      if (!outcomes) {
+        const auto locate = [&]() -> Result<void> { return fail(map_position_to_whole(outcomes.error(), statement.text, text)); };
+        co_return co_await compute(text.size() / SessionScheduler::kValueBytesPerTextByte, locate);
+      }
+      for (Outcome& outcome : *outcomes) WEIR_CO_CHECK(co_await send_result(&outcome, &as_text, true, UINT64_MAX));
+    }
+    if (statements.size() < kSplitStatementsMax) co_return Result<void>();
+  }
 }
 
 Task<Result<Session::Outcomes>> Session::run(ScriptStatement statement) {
   WEIR_CO_CHECK(check_statement_size(statement.text.size()));
   std::optional<SessionCommand> command;
   if (statement.kind == StatementKind::kCommand) {
-    WEIR_CO_TRY(command, parse_command(statement.text));
+    WEIR_CO_TRY(command, co_await parse_with(&parse_command, statement.text));
   }
   if (transaction_.status() == TransactionStatus::kFailed && !(command && command->is_allowed_after_error())) {
     co_return fail(SqlState::kInFailedSqlTransaction,
@@ -118,9 +140,9 @@ Task<Session::Outcomes> Session::run_cached(const QueryTemplate* query, std::spa
 Task<Result<Session::Outcome>> Session::run_single_result(ScriptStatement statement) {
   if (statement.kind == StatementKind::kPrepare) co_return co_await prepare(statement.text);
   if (statement.kind == StatementKind::kDeclare) co_return co_await declare(statement.text);
-  if (statement.kind == StatementKind::kFetch) co_return fetch(statement.text);
+  if (statement.kind == StatementKind::kFetch) co_return co_await fetch(statement.text);
   if (statement.kind == StatementKind::kCopy) {
-    WEIR_CO_TRY(CopyStatement copy, parse_copy(statement.text));
+    WEIR_CO_TRY(CopyStatement copy, co_await parse_with(&parse_copy, statement.text));
     if (copy.is_from) co_return co_await copy_in(statement.text, std::move(copy.options));
     Result<std::shared_ptr<RowReader>> rows = co_await open_row_reader(copy.query);
     if (!rows) co_return fail(map_copy_error_position(rows.error(), copy, statement.text));
@@ -152,12 +174,15 @@ CallContext Session::make_call_context(std::string_view sql) {
   return {.request = std::move(request), .stop = calls_.token()};
 }
 
-Result<void> Session::apply_effects(const sql::SessionContext& context) {
-  for (const std::string& warning : context.effects.warnings) warn(warning);
-  for (const sql::SessionEffects::SettingChange& change : context.effects.settings)
-    WEIR_CHECK(assign({{change.name, change.value}}, change.is_local));
-  registry_.deliver(context.effects);
-  return {};
+Task<Result<void>> Session::apply_effects(const sql::SessionContext* context) {
+  for (const std::string& warning : context->effects.warnings) warn(warning);
+  for (const sql::SessionEffects::SettingChange& change : context->effects.settings) {
+    WEIR_CO_CHECK(assign({{change.name, change.value}}, change.is_local));
+    if (scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
+    if (connection_.closing().stop_requested()) break;
+  }
+  registry_.deliver(context->effects);
+  co_return Result<void>();
 }
 
 Task<Result<std::shared_ptr<RowReader>>> Session::open_row_reader(std::string_view sql) {
@@ -168,7 +193,7 @@ Task<Result<std::shared_ptr<RowReader>>> Session::open_row_reader(std::string_vi
   const sql::SessionContext& context = call_context.request->session;
   if (context.has_signal_call || context.has_setting_call) {
     WEIR_CO_CHECK(co_await rows->has_next());  // such a query returns rows only after it has finished
-    WEIR_CO_CHECK(apply_effects(context));
+    WEIR_CO_CHECK(co_await apply_effects(&context));
     if (calls_.token().stop_requested()) WEIR_CO_CHECK(calls_.check());  // it may have signalled its own session
   }
   co_return rows;
@@ -178,7 +203,7 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
   const CallContext call_context = make_call_context(sql);
   WEIR_CO_TRY(std::vector<engine::StatementResult> results,
               co_await calls_.wait_for_outcome(calls_.backend().execute(std::string(sql), call_context)));
-  WEIR_CO_CHECK(apply_effects(call_context.request->session));
+  WEIR_CO_CHECK(co_await apply_effects(&call_context.request->session));
   Outcomes outcomes;
   for (engine::StatementResult& result : results) {
     Outcome& outcome = outcomes.emplace_back(Outcome{.tag = result.tag, .warnings = result.warnings, .notices = result.notices});
@@ -197,7 +222,7 @@ Task<Result<Session::Outcomes>> Session::execute_text(std::string_view sql) {
 }
 
 Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
-  WEIR_CO_TRY(const DeclareStatement declared, parse_declare(text));
+  WEIR_CO_TRY(const DeclareStatement declared, co_await parse_with(&parse_declare, text));
   if (transaction_.status() == TransactionStatus::kNone && !is_multi_statement_ && !declared.is_holdable) {
     co_return fail_with_hint(SqlState::kNoActiveSqlTransaction, "DECLARE CURSOR can only be used in transaction blocks",
                              "Run BEGIN first, or declare the cursor WITH HOLD.");
@@ -215,17 +240,17 @@ Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   co_return Outcome{.tag = "DECLARE CURSOR"};
 }
 
-Result<Session::Outcome> Session::fetch(std::string_view text) {
-  WEIR_TRY(const FetchStatement statement, parse_fetch(text));
+Task<Result<Session::Outcome>> Session::fetch(std::string_view text) {
+  WEIR_CO_TRY(const FetchStatement statement, co_await parse_with(&parse_fetch, text));
   const auto portal = portals_.find(statement.name);
   const bool is_open = portal != portals_.end() && portal->second.outcomes && !portal->second.outcomes->empty() &&
                        portal->second.outcomes->front().rows;
-  if (!is_open) return fail(SqlState::kInvalidCursorName, fmt::format("cursor \"{}\" does not exist", statement.name));
+  if (!is_open) co_return fail(SqlState::kInvalidCursorName, fmt::format("cursor \"{}\" does not exist", statement.name));
   if (statement.is_move)
-    return fail_with_hint(SqlState::kFeatureNotSupported, "MOVE is not supported", "Use FETCH, and discard the rows.");
+    co_return fail_with_hint(SqlState::kFeatureNotSupported, "MOVE is not supported", "Use FETCH, and discard the rows.");
   if (statement.count == uint64_t{0} && portal->second.outcomes->front().rows->count() > 0)
-    return fail_with_hint(SqlState::kFeatureNotSupported, "cursor can only scan forward", "FETCH 0 would read a row again.");
-  return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .remaining_rows = statement.count};
+    co_return fail_with_hint(SqlState::kFeatureNotSupported, "cursor can only scan forward", "FETCH 0 would read a row again.");
+  co_return Outcome{.tag = "FETCH {}", .rows = portal->second.outcomes->front().rows, .remaining_rows = statement.count};
 }
 
 }  // namespace weir::pgwire

@@ -13,6 +13,11 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
     WEIR_CO_CHECK(co_await rows->resume());
     const columnar::ZoneContext zone = parsed_settings().zone;
     const bool is_fetch = outcome->tag.starts_with("FETCH");
+    const auto format_row = [&] {
+      const columnar::TimeZoneScope scope(zone);
+      out_.data_row(rows->batch(), rows->row(), *formats);
+      return Result<void>();
+    };
     if (with_columns) out_.row_description(rows->columns(), *formats);
     for (; !outcome->remaining_rows || *outcome->remaining_rows > 0; ++sent) {
       if (sent == limit) {
@@ -29,9 +34,11 @@ Task<Result<void>> Session::send_result(Outcome* outcome, const std::vector<Form
         WEIR_CO_TRY(const bool has_row, co_await rows->has_next());
         if (!has_row) break;
       }
-      {
-        const columnar::TimeZoneScope scope(zone);
-        out_.data_row(rows->batch(), rows->row(), *formats);
+      const size_t cost = rows->row_cost();
+      if (cost <= SessionScheduler::kInlineBytesMax) {
+        (void)format_row();  // without a coroutine frame for each row
+      } else {
+        WEIR_CO_CHECK(co_await compute(cost, format_row));
       }
       rows->advance();
       if (outcome->remaining_rows) --*outcome->remaining_rows;

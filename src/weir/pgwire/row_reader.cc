@@ -1,6 +1,7 @@
 #include "weir/pgwire/row_reader.h"
 
 #include "weir/base/sql_state.h"
+#include "weir/pgwire/session_scheduler.h"
 
 namespace weir::pgwire {
 
@@ -62,6 +63,12 @@ Task<Result<bool>> RowReader::has_next() {
     WEIR_CO_CHECK(co_await fetch());
   }
   co_return true;
+}
+
+size_t RowReader::row_cost() const {
+  size_t bytes = 0;
+  for (const columnar::ColumnPtr& column : batch().columns) bytes += column->ends.empty() ? 0 : column->text(row_).size();
+  return bytes / SessionScheduler::kValueBytesPerTextByte;
 }
 
 void RowReader::advance() {

@@ -40,6 +40,8 @@ class RowReader {
   // The current row. Valid after has_next() returned true.
   const columnar::Batch& batch() const { return fetched_.batches[batch_]; }
   uint32_t row() const { return row_; }
+  // The work of formatting the current row, in bytes of SQL text (see SessionScheduler).
+  size_t row_cost() const;
   void advance();
   // The number of rows read so far.
   uint64_t count() const { return count_; }

@@ -100,6 +100,8 @@ std::optional<ScriptStatement> Script::next() {
   }
 }
 
+Result<std::optional<ScriptStatement>> first_statement(std::string_view text) { return Script(text).next(); }
+
 Result<void> check_statement_size(size_t bytes) {
   if (bytes <= sql::kTextBytesMax) return {};
   return fail_with_hint(SqlState::kProgramLimitExceeded,

@@ -39,6 +39,9 @@ class Script {
   size_t position_ = 0;
 };
 
+// Never fails; it has the signature of the other parsers.
+Result<std::optional<ScriptStatement>> first_statement(std::string_view text);
+
 // Errors: 54000 if the statement is too long.
 Result<void> check_statement_size(size_t bytes);
 

@@ -11,8 +11,11 @@ constexpr Duration kAcceptPause = 50ms;  // after running out of file descriptor
 constexpr Duration kUserCheck = 500ms;
 }  // namespace
 
-Server::Server(runtime::Environment& environment, ServerContext& context)
-    : environment_(environment), context_(context), server_tasks_(environment.executor) {}
+Server::Server(runtime::Environment& environment, ServerContext& context, int64_t sessions_per_user_max)
+    : environment_(environment),
+      context_(context),
+      session_permits_(kConnectionsMax, sessions_per_user_max),
+      server_tasks_(environment.executor) {}
 
 Server::~Server() = default;
 

@@ -3,7 +3,8 @@
 // Owner: the node, or `weir sql run`. To stop it, call request_stop() and join the group that runs `serve`.
 //
 // Invariants:
-// - At most kConnectionsMax sessions run at once; additional connections are rejected with SQLSTATE 53300.
+// - At most kConnectionsMax sessions run at once, and an authenticated user has only a share of them. Additional connections
+//   are rejected with SQLSTATE 53300.
 // - At most kUnauthenticatedMax connections are unauthenticated; at the limit, a new connection evicts the oldest of them.
 // - A connection that has not authenticated within kAuthenticationTimeout is closed.
 #pragma once
@@ -16,6 +17,7 @@
 #include "weir/pgwire/login_throttle.h"
 #include "weir/pgwire/server_context.h"
 #include "weir/runtime/environment.h"
+#include "weir/runtime/fair_semaphore.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task_group.h"
 
@@ -30,7 +32,7 @@ class Server {
   static constexpr Duration kAuthenticationTimeout = 30s;
 
   // `environment` and `context` must outlive the server.
-  Server(runtime::Environment& environment, ServerContext& context);
+  Server(runtime::Environment& environment, ServerContext& context, int64_t sessions_per_user_max = kConnectionsMax);
   ~Server();
 
   // Errors: propagates errors from Network::listen().
@@ -60,6 +62,7 @@ class Server {
   ServerContext& context_;
   std::vector<std::unique_ptr<Socket>> sockets_;  // the first is the TCP listener
   LoginThrottle login_throttle_;
+  runtime::FairSemaphore session_permits_;
   runtime::TaskGroup server_tasks_;
   std::map<uint64_t, Startup*> sessions_;  // every open connection, oldest first
   uint64_t last_connection_id_ = 0;

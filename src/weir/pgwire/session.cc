@@ -28,12 +28,13 @@ Task<void> close_after(runtime::Executor* executor, Connection* connection, Dura
 }  // namespace
 
 Session::Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Backend> backend,
-                 engine::SessionRegistry& registry)
+                 engine::SessionRegistry& registry, SessionScheduler& scheduler)
     : environment_(environment),
       connection_(connection),
       out_(connection.out()),
       start_(std::move(start)),
       registry_(registry),
+      scheduler_(scheduler),
       entry_(registry, activity_of(start_, now_us()), static_cast<int32_t>(environment.random.word()), *this),
       calls_(environment.executor, std::move(backend)),
       plans_(environment, calls_, *this),
@@ -67,6 +68,7 @@ Result<void> Session::complete_startup() {
 
 Task<void> Session::handle_messages() {
   for (Result<void> handled = co_await send_ready_for_query(); handled && !fatal_error_;) {
+    if (!connection_.unread().empty() && scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
     const bool is_in_block = transaction_.status() != TransactionStatus::kNone;
     const Duration idle_max = entry_.activity().state == "active" ? Duration::max()
                               : is_in_block                       ? parsed_settings().idle_in_transaction_timeout

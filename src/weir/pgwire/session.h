@@ -21,6 +21,7 @@
 #include "weir/pgwire/row_reader.h"
 #include "weir/pgwire/script.h"
 #include "weir/pgwire/session_command.h"
+#include "weir/pgwire/session_scheduler.h"
 #include "weir/pgwire/transaction_state.h"
 
 namespace weir::pgwire {
@@ -31,9 +32,9 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   static constexpr size_t kPortalsMax = 1'000;
   static constexpr size_t kMessageBytesMax = 64u << 20;
 
-  // `environment`, `connection` and `registry` outlive the session.
+  // The references outlive the session.
   Session(runtime::Environment& environment, Connection& connection, SessionStart start, std::unique_ptr<Backend> backend,
-          engine::SessionRegistry& registry);
+          engine::SessionRegistry& registry, SessionScheduler& scheduler);
 
   // Returns when the connection has ended and all its work has finished. To end a session, close its connection.
   Task<void> serve();
@@ -95,6 +96,21 @@ class Session final : private engine::SignalTarget, private CallContextSource {
     Duration idle_in_transaction_timeout;
   };
 
+  // Returns the Result of `work`, which takes about as long as tokenizing `text_bytes`. It may run on another thread, so it must
+  // use nothing that other tasks change.
+  template <typename Work>
+  auto compute(size_t text_bytes, Work work) -> Task<decltype(work())> {
+    if (text_bytes <= SessionScheduler::kInlineBytesMax) co_return work();
+    decltype(work()) result = fail(ErrorCode::kCancelled);
+    const auto call = [&] { result = work(); };
+    WEIR_CO_CHECK(co_await scheduler_.offload(start_.pool_user(), connection_.closing(), call));
+    co_return result;
+  }
+  template <typename T>
+  Task<Result<T>> parse_with(Result<T> (*parser)(std::string_view), std::string_view text) {
+    return compute(text.size(), [=] { return parser(text); });
+  }
+
   // session.cc: life cycle
   Result<void> complete_startup();
   Task<void> handle_messages();
@@ -113,6 +129,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   const ParsedSettings& parsed_settings();
   // queries.cc: statements
   Task<Result<void>> query(std::string_view text);
+  Task<Result<void>> run_script(std::string_view text);
   Task<Result<Outcomes>> run(ScriptStatement statement);
   // Like run(), but a query may use the plan of one that differs only in its constants.
   Task<Result<Outcomes>> run_with_constants(ScriptStatement statement);
@@ -120,11 +137,11 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Task<Outcomes> run_cached(const QueryTemplate* query, std::span<const ParameterText> bound);
   Task<Result<Outcome>> run_single_result(ScriptStatement statement);
   CallContext make_call_context(std::string_view sql) override;
-  Result<void> apply_effects(const sql::SessionContext& context);
+  Task<Result<void>> apply_effects(const sql::SessionContext* context);
   Task<Result<std::shared_ptr<RowReader>>> open_row_reader(std::string_view sql);
   Task<Result<Outcomes>> execute_text(std::string_view sql);
   Task<Result<Outcome>> declare(std::string_view text);
-  Result<Outcome> fetch(std::string_view text);
+  Task<Result<Outcome>> fetch(std::string_view text);
   // results.cc
   //
   // Sends at most `limit` rows, then the command tag if no rows remain.
@@ -148,13 +165,14 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Task<Result<Outcomes>> execute_prepared(std::string_view text);
   // extended.cc
   Task<Result<void>> handle_extended_message(const Message* message);
-  Result<void> parse(Reader& fields);
-  Result<void> bind(Reader& fields);
+  Task<Result<void>> parse(Reader* fields);
+  Task<Result<void>> bind(Reader* fields);
   Task<Result<void>> describe(Reader* fields);
   Task<Result<void>> describe_statement(Prepared* prepared);
   Task<Result<DescribedColumns>> describe_portal(const Portal* portal);
   Result<void> send_description(const columnar::Schema* columns, const std::vector<Format>& formats);
   Task<Result<void>> execute(Reader* fields);
+  Task<Result<BoundText>> bind_literals(const Bindable* statement, const std::vector<ParameterText>* values);
   Task<Result<Outcomes>> run_bound(std::shared_ptr<const Bindable> statement, std::vector<ParameterText> values);
   static const std::shared_ptr<const Bindable>& bindable_of(Prepared& prepared);
 
@@ -163,6 +181,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   MessageWriter& out_;
   const SessionStart start_;
   engine::SessionRegistry& registry_;
+  SessionScheduler& scheduler_;
   engine::SessionRegistry::Entry entry_;
   TransactionState transaction_;
   std::shared_ptr<const Settings> reported_settings_;  // the settings last reported to the client

@@ -31,7 +31,9 @@ Result<Assignments> transaction_modes(TokenReader& tokens, std::string_view pref
   do {
     const auto* const mode = std::ranges::find_if(kModes, [&](const Mode& one) { return tokens.take_keywords(one.words); });
     if (mode == std::end(kModes)) return tokens.unexpected("READ ONLY, READ WRITE, ISOLATION LEVEL or DEFERRABLE");
-    modes.push_back({fmt::format("{}transaction_{}", prefix, mode->setting), std::string(mode->value)});
+    const std::string name = fmt::format("{}transaction_{}", prefix, mode->setting);
+    std::erase_if(modes, [&](const SettingAssignment& earlier) { return earlier.name == name; });
+    modes.push_back({name, std::string(mode->value)});
   } while (tokens.take_symbol(",") || !tokens.is_at_end());
   return modes;
 }

@@ -122,6 +122,12 @@ Result<std::string> Settings::set(std::string_view name, std::optional<std::stri
     return fail(SqlState::kProgramLimitExceeded,
                 fmt::format("a session can have at most {} settings of {} bytes each", kValuesMax, kValueBytesMax));
   }
+  size_t layer_bytes = key.size() + value.value_or("").size();
+  for (const auto& [other, text] : layer) layer_bytes += other == key ? 0 : other.size() + text.size();
+  if (layer_bytes > kLayerBytesMax) {
+    return fail(SqlState::kProgramLimitExceeded,
+                fmt::format("the settings of a session can have at most {} MiB in total", kLayerBytesMax >> 20));
+  }
   Settings initial;
   if (!value) initial.startup_ = startup_;
   const std::optional<std::string> wanted = value ? std::string(*value) : initial.find(key);

@@ -23,6 +23,7 @@ class Settings {
   enum class Scope : uint8_t { kSession, kLocal };
   static constexpr size_t kValuesMax = 1000;  // in each layer
   static constexpr size_t kValueBytesMax = 64u << 10;
+  static constexpr size_t kLayerBytesMax = 4u << 20;  // each statement copies the settings
 
   // Applies the user, the `options` parameter and then the other parameters. Returns warnings. Errors: the same as set(), and
   // 42601 (syntax error).

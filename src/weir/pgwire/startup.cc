@@ -94,12 +94,6 @@ Task<Result<void>> Startup::handle_startup_message(const Message* startup) {
         fmt::format("unsupported frontend protocol {}.{}: server supports 3.0", version >> 16, version & 0xFFFF));
     co_return rejected;
   }
-  if (server_.sessions_.size() > Server::kConnectionsMax) {
-    const Result<void> rejected =
-        co_await send_fatal(SqlState::kTooManyConnections, ErrorCode::kUnavailable,
-                            fmt::format("sorry, too many clients already\nThe limit is {} sessions.", Server::kConnectionsMax));
-    co_return rejected;
-  }
   std::vector<std::string_view> unknown;
   std::string user;
   for (;;) {
@@ -113,7 +107,21 @@ Task<Result<void>> Startup::handle_startup_message(const Message* startup) {
       start_.parameters.emplace_back(name, value);
   }
   if (version > kVersion3 || !unknown.empty()) out_.negotiate_protocol_version(kVersion3, unknown);
-  co_return co_await identify_client(&user);
+  WEIR_CO_CHECK(co_await identify_client(&user));
+  co_return co_await admit();
+}
+
+Task<Result<void>> Startup::admit() {
+  runtime::FairSemaphore& permits = server_.session_permits_;
+  session_permit_ = permits.try_acquire(start_.pool_user());
+  if (session_permit_ != nullptr) co_return Result<void>();
+  std::string message = permits.available() == 0
+                            ? fmt::format("sorry, too many clients already\nThe limit is {} sessions.", Server::kConnectionsMax)
+                            : fmt::format(
+                                  "too many connections for role \"{}\"\nThe limit is {} sessions. Close some, or raise "
+                                  "weir.postgres.max.connections.per.user.",
+                                  start_.user, permits.share());
+  co_return co_await send_fatal(SqlState::kTooManyConnections, ErrorCode::kUnavailable, std::move(message));
 }
 
 Task<Result<void>> Startup::identify_client(std::string* user) {

@@ -40,6 +40,8 @@ class Startup {
   Task<Result<void>> encrypt();
   Task<Result<void>> handle_startup_message(const Message* startup);
   Task<Result<void>> identify_client(std::string* user);
+  // Takes a permit for the session of the identified client, or rejects it.
+  Task<Result<void>> admit();
   // With token authentication, sets `user` to the token's subject.
   Task<Result<void>> authenticate(const auth::AccessControl* access_control, std::string* user);
   // These return false if the credentials are wrong.
@@ -55,6 +57,7 @@ class Startup {
   bool is_unauthenticated_ = true;
   std::optional<auth::CredentialRef> credential_;  // nullopt if no password was checked
   SessionStart start_;
+  runtime::FairSemaphore::Permit session_permit_;
 };
 
 }  // namespace weir::pgwire

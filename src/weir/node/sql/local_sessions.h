@@ -7,6 +7,7 @@
 
 #include "weir/node/sql/engine_host.h"
 #include "weir/pgwire/server_context.h"
+#include "weir/pgwire/session_scheduler.h"
 
 namespace weir::node {
 
@@ -25,6 +26,7 @@ class LocalSessions final : public pgwire::SessionRunner {
   runtime::Environment& environment_;
   EngineHost& host_;
   StatementGuard* guard_;
+  pgwire::SessionScheduler scheduler_{environment_};
 };
 
 }  // namespace weir::node

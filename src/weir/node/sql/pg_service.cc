@@ -12,13 +12,13 @@ constexpr std::string_view kSocketName = ".s.PGSQL.";  // followed by the port, 
 }  // namespace
 
 PgService::PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
-                     const ServiceSecurity* security, std::string owner_dir)
+                     const ServiceSecurity* security, std::string owner_dir, int64_t sessions_per_user_max)
     : environment_(environment),
       options_(std::move(options)),
       backend_(backend),
       security_(security),
       owner_dir_(std::move(owner_dir)),
-      server_(environment_, *this),
+      server_(environment_, *this, sessions_per_user_max),
       serving_(environment.executor) {}
 
 Task<Result<void>> PgService::open() {

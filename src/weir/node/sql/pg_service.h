@@ -20,7 +20,8 @@ class PgService final : public Component, public pgwire::ServerContext {
   // Without `options` it does not listen. Without `security` it does not authenticate. With authentication, the owner of the
   // process gets a Unix socket in `owner_dir`. The arguments outlive the service.
   PgService(runtime::Environment environment, std::optional<HttpOptions> options, pgwire::SessionRunner& backend,
-            const ServiceSecurity* security = nullptr, std::string owner_dir = {});
+            const ServiceSecurity* security = nullptr, std::string owner_dir = {},
+            int64_t sessions_per_user_max = pgwire::Server::kConnectionsMax);
 
   Task<Result<void>> open() override;
   Task<Result<void>> serve() override;

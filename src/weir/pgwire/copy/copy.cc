@@ -33,7 +33,9 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   RowReader& rows = *outcome->rows;
   const CopyOptions& options = outcome->copy->options;
   const bool is_binary = options.format == CopyOptions::Format::kBinary;
-  WEIR_CO_TRY(const std::vector<bool> is_quote_forced, forced_columns(options.force_quote, rows.columns()));
+  const auto find_forced = [&] { return forced_columns(options.force_quote, rows.columns()); };
+  WEIR_CO_TRY(const std::vector<bool> is_quote_forced,
+              co_await compute(options.force_quote.size() * rows.columns().fields.size(), find_forced));
   const columnar::ZoneContext zone = sql::zone_of_setting(settings().find("timezone"));
   out_.begin_copy(false, is_binary, rows.columns().fields.size());
   if (options.header != CopyOptions::Header::kNone) {
@@ -43,6 +45,15 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
   }
   // Clients expect the binary header in one message with the first row. It has no flags and no extension.
   std::string header = std::string(kCopySignature).append(8, '\0');
+  const auto format_row = [&] {
+    if (is_binary) {
+      out_.copy_binary_row(std::exchange(header, {}), rows.batch(), rows.row());
+    } else {
+      const columnar::TimeZoneScope scope(zone);
+      out_.copy_data(copy_line_of(rows, options, is_quote_forced));
+    }
+    return Result<void>();
+  };
   for (;;) {
     while (rows.awaits_changes()) {
       WEIR_CO_CHECK(co_await connection_.send());
@@ -51,14 +62,9 @@ Task<Result<void>> Session::copy_out(Outcome* outcome) {
     }
     WEIR_CO_TRY(const bool has_row, co_await rows.has_next());
     if (!has_row) break;
-    if (is_binary) {
-      out_.copy_binary_row(std::exchange(header, {}), rows.batch(), rows.row());
-    } else {
-      const columnar::TimeZoneScope scope(zone);
-      out_.copy_data(copy_line_of(rows, options, is_quote_forced));
-    }
+    WEIR_CO_CHECK(co_await compute(rows.row_cost(), format_row));
     rows.advance();
-    WEIR_CO_CHECK(co_await connection_.send(false));
+    if (connection_.has_full_buffer()) WEIR_CO_CHECK(co_await connection_.send(false));
   }
   if (is_binary) out_.copy_data(header + "\xff\xff");
   out_.end_copy();
@@ -77,6 +83,7 @@ Task<Result<engine::StatementResult>> Session::pass_copy_input(std::string_view 
 
 Task<Result<bool>> Session::receive_copy_data(std::string* piece) {
   while (piece->size() < kCopyPieceBytes) {
+    if (scheduler_.should_yield()) co_await runtime::yield(environment_.executor);
     const Result<Message> message = co_await connection_.read(true, kMessageBytesMax, calls_.deadline(), calls_.token());
     if (!message && message.error().code() == ErrorCode::kMalformedFrame)
       terminate(message.error().with(SqlState::kProtocolViolation));
@@ -108,7 +115,8 @@ Task<Result<Session::Outcome>> Session::copy_in(std::string_view text, CopyOptio
   if (!options.date_order && settings().find("datestyle") == sql::kDayFirstDateStyle)
     options.date_order = codec::DateOrder::kDayFirst;
   CopyReader reader(std::move(options), input->table, input->columns);
-  WEIR_CO_CHECK(reader.start());
+  const auto start = [&] { return reader.start(); };
+  WEIR_CO_CHECK(co_await compute(text.size(), start));
   out_.begin_copy(true, is_binary, input->columns.fields.size());
   WEIR_CO_CHECK(co_await connection_.send());
   std::string received;
@@ -119,7 +127,9 @@ Task<Result<Session::Outcome>> Session::copy_in(std::string_view text, CopyOptio
       const std::string_view piece = rest.substr(0, kCopyPieceBytes);
       rest.remove_prefix(piece.size());
       input->is_last = is_done && rest.empty();
-      Result<std::vector<engine::CopyBatch>> batches = reader.add(piece, input->is_last);
+      // Even a small piece can complete a long line.
+      const auto convert = [&] { return reader.add(piece, input->is_last); };
+      Result<std::vector<engine::CopyBatch>> batches = co_await compute(kCopyPieceBytes, convert);
       if (!batches) {
         passed = fail(batches.error());
         break;
