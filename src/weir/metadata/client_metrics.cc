@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <re2/re2.h>
 
+#include "weir/base/abbreviated_message.h"
+#include "weir/base/regex_size.h"
 #include "weir/base/text.h"
 
 namespace weir::metadata {
@@ -39,10 +41,11 @@ Result<MetricsMatch> MetricsMatch::parse(std::string_view text) {
     if (selector == std::end(kMetricsSelectors) || pattern.empty() || pattern.contains('=')) {
       return fail(ErrorCode::kInvalidConfig, fmt::format("match: invalid client selector \"{}\"", item));
     }
+    if (is_regex_too_large(pattern)) return fail(ErrorCode::kInvalidConfig, kRegexTooLarge);
     const auto compiled = std::make_shared<const re2::RE2>(std::string(pattern), options);
     if (!compiled->ok()) {
       return fail(ErrorCode::kInvalidConfig,
-                  fmt::format("match: invalid regular expression \"{}\": {}", pattern, compiled->error()));
+                  abbreviated_message(fmt::format("match: invalid regular expression \"{}\": {}", pattern, compiled->error())));
     }
     const auto index = static_cast<size_t>(selector - std::begin(kMetricsSelectors));
     std::erase_if(match.rules_,

@@ -21,6 +21,7 @@ class NameFilter {
   bool matches(std::string_view name) const;
 
  private:
+  bool is_too_large_;
   std::shared_ptr<const re2::RE2> regex_;
 };
 

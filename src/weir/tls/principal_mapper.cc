@@ -5,6 +5,8 @@
 #include <fmt/core.h>
 #include <re2/re2.h>
 
+#include "weir/base/abbreviated_message.h"
+#include "weir/base/regex_size.h"
 #include "weir/base/utf8.h"
 #include "weir/tls/letter_case.h"
 
@@ -20,7 +22,7 @@ struct Piece {
 };
 
 std::unexpected<Error> bad_rule(std::string_view rule, std::string_view why) {
-  return fail(ErrorCode::kInvalidArgument, fmt::format("ssl.principal.mapping.rules: \"{}\" {}", rule, why));
+  return fail(ErrorCode::kInvalidArgument, abbreviated_message(fmt::format("ssl.principal.mapping.rules: \"{}\" {}", rule, why)));
 }
 
 void skip_blank(std::string_view& text) { text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size())); }
@@ -129,6 +131,7 @@ Result<std::unique_ptr<const PrincipalMapper::Rule>> PrincipalMapper::parse_rule
   const std::optional<std::string_view> pattern = take_to_slash(text);
   const std::optional<std::string_view> replacement = pattern ? take_to_slash(text) : std::nullopt;
   if (!replacement) return bad_rule(whole, "is missing a slash; expected RULE:pattern/replacement/");
+  if (is_regex_too_large(*pattern)) return bad_rule(whole, "has a pattern that is too large");
   re2::RE2::Options quiet;
   quiet.set_log_errors(false);
   auto compiled = std::make_unique<const re2::RE2>(re2::StringPiece(pattern->data(), pattern->size()), quiet);

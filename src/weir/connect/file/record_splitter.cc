@@ -4,7 +4,9 @@
 
 #include <re2/re2.h>
 
+#include "weir/base/abbreviated_message.h"
 #include "weir/base/assert.h"
+#include "weir/base/regex_size.h"
 
 namespace weir::connect {
 namespace {
@@ -54,9 +56,11 @@ size_t first_json_record_bytes(std::string_view text) {
 }  // namespace
 
 Result<RecordSplitter> RecordSplitter::starting_at(const std::string& pattern) {
+  if (is_regex_too_large(pattern)) return fail(ErrorCode::kInvalidArgument, kRegexTooLarge);
   RecordSplitter splitter(Mode::kPattern);
   splitter.start_ = std::make_shared<const re2::RE2>(pattern, re2::RE2::Quiet);
-  if (!splitter.start_->ok()) return fail(ErrorCode::kInvalidArgument, "invalid regular expression: " + splitter.start_->error());
+  if (!splitter.start_->ok())
+    return fail(ErrorCode::kInvalidArgument, abbreviated_message("invalid regular expression: " + splitter.start_->error()));
   return splitter;
 }
 

@@ -1,0 +1,19 @@
+// Bounds an error message that quotes its input.
+#pragma once
+
+#include <string>
+
+namespace weir {
+
+// Replaces the middle of a long message with "...", between UTF-8 characters.
+inline std::string abbreviated_message(std::string message) {
+  constexpr size_t kKeptBytes = 1024;  // at each end
+  if (message.size() <= 4 * kKeptBytes) return message;
+  size_t head = kKeptBytes;
+  size_t tail = message.size() - kKeptBytes;
+  while (head > 0 && (message[head] & 0xC0) == 0x80) --head;
+  while (tail < message.size() && (message[tail] & 0xC0) == 0x80) ++tail;
+  return message.substr(0, head) + "..." + message.substr(tail);
+}
+
+}  // namespace weir
