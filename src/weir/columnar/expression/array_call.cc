@@ -4,7 +4,9 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/abbreviated_message.h"
 #include "weir/base/assert.h"
+#include "weir/base/work_scope.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/compound.h"
@@ -16,10 +18,14 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/row.h"
+#include "weir/columnar/row_work.h"
 #include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
+
+constexpr uint64_t kArrayArgumentUnits = 50;
+constexpr uint64_t kArrayByteUnits = 4;
 
 // The evaluated arguments of a call. A literal is stored once for all rows.
 class EvaluatedArguments {
@@ -46,8 +52,9 @@ class EvaluatedArguments {
   std::vector<Operand> operands_;
 };
 
+// Builds a column, to which `visit` appends the value of each selected row.
 template <typename Visit>
-void each_selected(uint32_t rows, Selection selected, ColumnBuilder& into, Visit visit) {
+ColumnPtr each_selected(uint32_t rows, Selection selected, ColumnBuilder& into, Visit visit) {
   size_t next = 0;
   for (uint32_t row = 0; row < rows; ++row) {
     if (selected != nullptr && (next == selected->size() || (*selected)[next] != row)) {
@@ -55,8 +62,11 @@ void each_selected(uint32_t rows, Selection selected, ColumnBuilder& into, Visit
       continue;
     }
     ++next;
+    const size_t before = into.heap_bytes();
     visit(row);
+    if (!charge_work(kArrayArgumentUnits + (into.heap_bytes() - before) * kArrayByteUnits)) return null_column(into.type(), rows);
   }
+  return into.finish();
 }
 
 // ARRAY[$1, $2] as one row, without a column for each element. Null unless all are short values that need no conversion.
@@ -87,13 +97,15 @@ class ArrayCall final : public Compound {
     const TimeZoneScope zone(zone_.context());
     const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
-    each_selected(batch.rows, selected, result, [&](uint32_t row) {
+    return each_selected(batch.rows, selected, result, [&](uint32_t row) {
       const std::span<const Operand> operands = evaluated.operands();
       const auto is_null = [row](const Operand& operand) { return operand.is_null(row); };
       if (function_.is_strict && std::ranges::any_of(operands, is_null)) return result.add_null();
+      const size_t bytes = evaluated.text_bytes(row);
+      if (!charge_work(operands.size() * kArrayArgumentUnits + bytes * kArrayByteUnits)) return result.add_null();
       const ArrayRow call{operands, row, type(), result, errors, limit};
       // A variadic function concatenates its arguments, and each of them may be the same long column.
-      if (operands.size() > kParametersMax && !call.check_result_size(evaluated.text_bytes(row))) return;
+      if (operands.size() > kParametersMax && !call.check_result_size(bytes)) return;
       const size_t before = result.heap_bytes();
       function_.run(call);
       WEIR_ASSERT(result.rows() == row + 1, function_.name);
@@ -102,7 +114,6 @@ class ArrayCall final : public Compound {
         call.fail(error->state, std::move(error->reason));
       }
     });
-    return result.finish();
   }
   std::string text() const override {
     const std::vector<std::string> texts = argument_texts(arguments());
@@ -135,16 +146,16 @@ class ArrayCast final : public Compound {
     const TimeZoneScope zone(zone_.context());
     const ValueLimit limit = value_limit();
     ColumnBuilder result(type());
-    each_selected(batch.rows, selected, result, [&](uint32_t row) {
-      if (values->is_null(row)) return result.add_null();
+    return each_selected(batch.rows, selected, result, [&](uint32_t row) {
+      if (values->is_null(row) || !charge_work(values->text(row).size() * kArrayByteUnits)) return result.add_null();
       Result<std::string> made = cast(*values, row);
-      std::optional<RowError> error = made ? limit.check(row, result.heap_bytes(), made->size())
-                                           : RowError{row, sql_state_of(made.error()), made.error().message()};
+      std::optional<RowError> error =
+          made ? limit.check(row, result.heap_bytes(), made->size())
+               : RowError{row, sql_state_of(made.error()), abbreviated_message(made.error().message())};
       if (!error) return result.add_text(*made);
       result.add_null();
       errors.push_back(std::move(*error));
     });
-    return result.finish();
   }
   std::string text() const override { return zone_.annotated(fmt::format("{}::{}", arguments()[0]->text(), name_of(type()))); }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {
@@ -192,11 +203,15 @@ class Quantified final : public Compound {
     if (ColumnPtr found = batch.rows > 1 ? test_by_hash(values, *arrays) : nullptr) return found;
     const Operand operand(arrays.get(), known != nullptr);
     ColumnBuilder result(type());
-    each_selected(batch.rows, selected, result, [&](uint32_t row) {
-      if (operand.is_null(row)) return result.add_null();
+    return each_selected(batch.rows, selected, result, [&](uint32_t row) {
+      if (operand.is_null(row) || !charge_work(operand.get<std::string_view>(row).size() * kArrayByteUnits))
+        return result.add_null();
+      // All comparisons of a row share one limit.
+      const auto is_within_limit = [](uint64_t units) { return units <= kRowWorkUnitsMax; };
+      WorkScope scope(is_within_limit);
       add(*values, row, elements_of(operand.get<std::string_view>(row), arrays->type.element), result, errors);
+      if (scope.is_interrupted()) errors.push_back({row, SqlState::kProgramLimitExceeded, kRowWorkExceeded});
     });
-    return result.finish();
   }
   std::string text() const override {
     const std::string test = test_->text();
@@ -233,6 +248,7 @@ class Quantified final : public Compound {
     const auto converted = [&](size_t side, const ColumnPtr& column) {
       return test_->operands()[side]->evaluate({.columns = {column, column}, .rows = column->rows}, nullptr, errors);
     };
+    if (!charge_work(arrays.text(0).size() * kArrayByteUnits)) return nullptr;
     constexpr uint32_t kHashedElementsMax = 200'000;
     ColumnPtr elements = elements_of(arrays.text(0), arrays.type.element);
     if (elements->rows == 0 || elements->rows > kHashedElementsMax) return nullptr;
@@ -258,6 +274,7 @@ class Quantified final : public Compound {
       const Batch pairs{.columns = {value.finish(), count < elements->rows ? some.finish() : elements}, .rows = count};
       RowErrors failed;
       const ColumnPtr found = test_->evaluate(pairs, nullptr, failed);
+      if (is_work_interrupted()) return into.add_null();
       if (!failed.empty()) errors.push_back({row, failed.front().state, failed.front().reason});
       for (uint32_t i = 0; i < count; ++i) {
         if (found->is_null(i))
@@ -276,7 +293,9 @@ class Quantified final : public Compound {
 
 Result<ExpressionPtr> folded_call(ExpressionPtr made) {
   if (!std::ranges::all_of(made->operands(), [](const ExpressionPtr& one) { return one->literal() != nullptr; })) return made;
-  WEIR_TRY(std::optional<Value> value, folded_value(*made));
+  auto folded = folded_value(*made);
+  if (is_work_interrupted()) return made;
+  WEIR_TRY(std::optional<Value> value, std::move(folded));
   return value ? make_literal(std::move(*value)) : made;
 }
 

@@ -4,9 +4,12 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/abbreviated_message.h"
 #include "weir/base/assert.h"
+#include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/functions/zone_argument.h"
 #include "weir/columnar/time/session_zone.h"
@@ -46,6 +49,13 @@ bool is_planned_as_failing(const Function& function) {
   return function.can_fail && (!fails_only_if_infinite || TimeZoneScope::current().has_infinite_times);
 }
 
+// Kernels on machine numbers are vectorized.
+uint64_t units_per_row(const Function& function) {
+  constexpr uint64_t kScalarKernelUnits = 20;
+  const auto is_plain = [](TypeKind kind) { return !is_variable_width(kind) && kind != TypeKind::kNumeric; };
+  return is_plain(function.result) && is_plain(function.parameters[0]) ? 2 : kScalarKernelUnits;
+}
+
 class Call final : public Compound {
  public:
   Call(const Function& function, std::vector<ExpressionPtr> arguments, Type result)
@@ -64,6 +74,9 @@ class Call final : public Compound {
   }
 
   ColumnPtr evaluate(const Batch& batch, Selection selected, RowErrors& errors) const override {
+    constexpr uint64_t kCallUnits = 100;
+    if (!charge_work(kCallUnits)) return null_column(type(), batch.rows);
+    uint64_t units = batch.rows * units_per_row(function_);
     auto result = std::make_shared<Column>();
     result->type = type();
     result->rows = batch.rows;
@@ -73,6 +86,7 @@ class Call final : public Compound {
     for (size_t i = 0; i < arguments().size(); ++i) {
       columns[i] = constants_[i] != nullptr ? constants_[i] : held.hold(arguments()[i]->evaluate(batch, selected, errors));
       operands[i] = Operand(columns[i].get(), constants_[i] != nullptr);
+      units += columns[i]->heap.size();
       if (!function_.is_strict) continue;
       if (constants_[i] == nullptr) {
         intersect(result->valid, columns[i]->valid);
@@ -80,9 +94,11 @@ class Call final : public Compound {
         result->valid.assign((batch.rows + 63) / 64, 0);
       }
     }
+    if (!charge_work(units)) return null_column(type(), batch.rows);
     Frame frame{std::span(operands.data(), arguments().size()), *result, selected, errors};
     const TimeZoneScope zone(zone_.context());
     function_.kernel(frame);
+    if (!charge_work(result->heap.size())) return null_column(type(), batch.rows);
     clear_nulls(*result);
     return result;
   }
@@ -113,7 +129,14 @@ void Frame::set_null(uint32_t row) {
 
 void Frame::fail(uint32_t row, SqlState state, std::string reason) {
   set_null(row);
-  errors.push_back({row, state, std::move(reason)});
+  errors.push_back({row, state, abbreviated_message(std::move(reason))});
+}
+
+uint64_t long_row_units(const Frame& frame) {
+  constexpr uint64_t kLongRowBytesMin = 512;
+  uint64_t bytes = 0;
+  for (const Operand& argument : frame.arguments) bytes += argument.column().heap.size() / std::max(argument.column().rows, 1U);
+  return bytes < kLongRowBytesMin ? 0 : bytes;
 }
 
 size_t Function::arity() const {

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/special_form.h"
@@ -24,10 +25,12 @@ class Concat final : public Compound {
       columns.push_back(is_constant ? literal_row(*argument) : held.hold(argument->evaluate(batch, selected, errors)));
       texts.emplace_back(columns.back().get(), is_constant);
     }
+    constexpr uint64_t kArgumentUnits = 10;
+    if (!charge_work(batch.rows * texts.size() * kArgumentUnits)) return null_column(type(), batch.rows);
     auto result = std::make_shared<Column>();
     result->type = type();
     result->rows = batch.rows;
-    Frame frame{{}, *result, selected, errors};
+    Frame frame{texts, *result, selected, errors};
     for (uint32_t row = 0; row < batch.rows; ++row) {
       if (texts.front().is_null(row)) frame.set_null(row);
     }
@@ -46,7 +49,7 @@ class Concat final : public Compound {
         is_first = false;
       }
     });
-    return result;
+    return charge_work(result->heap.size()) ? result : null_column(type(), batch.rows);
   }
   std::string_view function() const override { return "concat_ws"; }
   std::string text() const override { return call_text("concat_ws", arguments()); }

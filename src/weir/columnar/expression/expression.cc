@@ -5,6 +5,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/assert.h"
+#include "weir/base/work_scope.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/value_limit.h"
 
@@ -76,6 +77,7 @@ class Literal final : public Expression, public std::enable_shared_from_this<Lit
       if (auto error = value_limit().check(0, one->heap.size() * batch.rows, 0)) {
         return failed(*error, batch.rows, selected, errors);
       }
+      if (!charge_work(one->heap.size() * batch.rows)) return null_column(one->type, batch.rows);
     }
     return repeated(*one, batch.rows);
   }
@@ -181,6 +183,7 @@ Result<Value> constant(const Expression& expression) {
   batch.rows = 1;
   RowErrors errors;
   const ColumnPtr column = expression.evaluate(batch, nullptr, errors);
+  if (is_work_interrupted()) return fail(SqlState::kQueryCanceled, "evaluation was interrupted");
   if (!errors.empty()) return fail(errors.front().state, errors.front().reason);
   Value value = column->value(0);
   value.type = expression.type();

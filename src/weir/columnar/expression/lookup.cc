@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/lookup.h"
@@ -28,6 +29,8 @@ class LookupCall final : public Compound {
       add_nulls_before(row);
       const auto is_null = [row](const ColumnPtr& column) { return column->is_null(row); };
       if (!lookup_->accepts_nulls() && std::ranges::any_of(columns, is_null)) continue;
+      constexpr uint64_t kLookupUnits = 1000;
+      if (!charge_work(kLookupUnits)) return null_column(type(), batch.rows);
       std::ranges::transform(columns, values.begin(), [row](const ColumnPtr& column) { return column->value(row); });
       const Result<Value> found = lookup_->find(values);
       std::optional<RowError> error =

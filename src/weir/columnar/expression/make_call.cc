@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "weir/base/is_among.h"
+#include "weir/base/work_scope.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/expression/generic_planning.h"
 #include "weir/columnar/expression/signature.h"
@@ -210,7 +211,9 @@ Result<ExpressionPtr> make_cast(ExpressionPtr value, Type type, bool implicit) {
     if (type.kind == TypeKind::kText) return text;
     const Function* const read = find_cast(TypeKind::kText, type.kind);
     if (read == nullptr) return fail(SqlState::kUndefinedObject, fmt::format("type \"{}\" does not exist", name_of(type)));
-    Result<Value> parsed = constant(*apply(*read, {text}, type));
+    ExpressionPtr call = apply(*read, {text}, type);
+    Result<Value> parsed = constant(*call);
+    if (is_work_interrupted()) return call;  // the planner asserts that its own casts succeed
     if (!parsed) return fail_in_literal(parsed.error(), std::get<std::string>(known->datum));
     return make_literal(std::move(*parsed));
   }

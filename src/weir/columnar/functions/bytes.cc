@@ -15,6 +15,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/md5.h"
+#include "weir/columnar/functions/text_search.h"
 
 namespace weir::columnar {
 namespace {
@@ -52,7 +53,7 @@ void bytes_from(std::string_view bytes, int32_t start, std::string& out, Row& ro
 }
 
 int32_t position_in_bytes(std::string_view bytes, std::string_view part) {
-  const size_t found = bytes.find(part);
+  const size_t found = find_part(bytes, part);
   return found == std::string_view::npos ? 0 : static_cast<int32_t>(found) + 1;
 }
 

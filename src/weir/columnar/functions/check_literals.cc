@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "weir/base/work_scope.h"
 #include "weir/columnar/fixed_type.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/hinted_error.h"
@@ -28,7 +29,7 @@ Result<void> check_literals(const Function& function, std::span<const Expression
   }
   // A NULL argument skips the call. Otherwise the call is evaluated now, which surfaces its error.
   const Result<std::optional<Value>> value = folded_value(*apply(function, std::move(tried)));
-  if (value) return {};
+  if (value || is_work_interrupted()) return {};
   // Every text argument is a literal here. If there is only one, it caused the error.
   const auto is_text = [](const ExpressionPtr& argument) {
     return argument->type().kind == TypeKind::kText && !argument->literal()->is_null();

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "weir/columnar/functions/function.h"
+#include "weir/columnar/row_work.h"
 #include "weir/columnar/value_limit.h"
 
 namespace weir::columnar {
@@ -34,13 +35,24 @@ class Row {
     if (error) fail(error->state, std::move(error->reason));
     return !error;
   }
+  // Whether the function may do `units` more work; if not, fails the row. A function whose time is more than linear, or large for
+  // small arguments, must call this.
+  bool charge(uint64_t units) {
+    if (!work_.charge(units)) fail_for_work();
+    return !work_.is_stopped();
+  }
+  void fail_for_work() { fail(SqlState::kProgramLimitExceeded, kRowWorkExceeded); }
 
  private:
   Frame& frame_;
   uint32_t number_;
   size_t begin_;  // where this row's result starts in the heap
   bool failed_ = false;
+  RowWork work_;
 };
+
+// The average size of a row's arguments, or zero if it is so small that one charge for the batch is enough.
+uint64_t long_row_units(const Frame& frame);
 
 // Calls `write(row, out)` for each selected non-NULL row to append its result to `out`. The other rows are empty.
 template <typename Write>
@@ -49,11 +61,13 @@ void write_varlen_results(Frame& frame, Write write) {
   result.ends.resize(result.rows);
   const ValueLimit limit = value_limit();
   uint32_t next = 0;
+  const uint64_t units = long_row_units(frame);
   const auto end_rows = [&](uint32_t to) {
     while (next < to) result.ends[next++] = static_cast<uint32_t>(result.heap.size());
   };
   frame.each_row([&](uint32_t row) {
     end_rows(row);
+    if (units != 0 && !charge_work(units)) return frame.set_null(row);
     const size_t begin = result.heap.size();
     write(row, result.heap);
     if (!result.is_null(row)) {
@@ -102,7 +116,9 @@ void run(Frame& frame, Callable& callable, std::type_identity<R(P...)>, std::ind
   } else {
     using Value = typename Unwrapped<R>::type;
     Value* const out = frame.fixed<Value>();
+    const uint64_t units = (std::is_same_v<P, std::string_view> || ...) ? long_row_units(frame) : 0;
     frame.each_row([&](uint32_t number) {
+      if (units != 0 && !charge_work(units)) return frame.set_null(number);
       Row row(frame, number);
       const R value = callable(parameter<P>(frame, row, number, I)...);
       if constexpr (std::is_same_v<R, Value>) {

@@ -21,6 +21,9 @@ namespace {
 
 using enum TypeKind;
 
+// Each step of a path may read the whole value.
+constexpr size_t kUnchargedPathStepsMax = 8;
+
 // Appends `found` as jsonb or as text. Returns false for NULL.
 template <TypeKind kind>
 bool put_json(const std::optional<std::string_view>& found, std::string& out) {
@@ -80,7 +83,8 @@ struct PartOfJson {
     const auto* const steps = known.of(path, row);
     if (steps == nullptr) return false;
     std::optional<std::string_view> found = json;
-    for (size_t i = 0; i < steps->size() && found; ++i) found = step_into(*found, (*steps)[i]);
+    for (size_t i = 0; i < steps->size() && found && (i < kUnchargedPathStepsMax || row.charge(found->size())); ++i)
+      found = step_into(*found, (*steps)[i]);
     return put_json<kind>(found, out);
   }
   CachedPath known;
@@ -149,20 +153,23 @@ void read_json_field(Frame& frame) {
 template <TypeKind kind>
 void read_json_part(Frame& frame) {
   const auto path = can_use_jsonb_index(frame) ? read_json_path(frame.arguments[1].get<std::string_view>(0)) : std::nullopt;
-  if (!path || path->empty()) return each_with<PartOfJson<kind>>(frame);
+  if (!path || path->empty() || path->size() > kUnchargedPathStepsMax) return each_with<PartOfJson<kind>>(frame);
   read_indexed_path<kind>(frame, *path, true);
 }
 
 struct HasName {
-  bool operator()(std::string_view json, std::string_view name) {
-    const std::string_view wanted = quoted.of(name);
-    if (json.front() == '{') return json_field(json, wanted).has_value();
-    return json_contains(json, wanted);
-  }
+  bool operator()(std::string_view json, std::string_view name) { return json_has_name(json, quoted.of(name)); }
   QuotedName quoted;
 };
 
-bool is_contained(std::string_view part, std::string_view whole) { return json_contains(whole, part); }
+// Stored plans rely on containment being planned as if it could not fail, although it has a work limit.
+bool contains_json(std::string_view whole, std::string_view part, Row& row) {
+  RowWork work;
+  const bool contains = json_contains(whole, part, work);
+  if (work.is_stopped()) row.fail_for_work();
+  return contains;
+}
+bool is_contained(std::string_view part, std::string_view whole, Row& row) { return contains_json(whole, part, row); }
 template <bool wanted>
 bool equal_json(std::string_view a, std::string_view b) {
   return json_equal(a, b) == wanted;
@@ -258,7 +265,7 @@ constexpr Function kJson[] = {
     {"#>", {kJsonb, kText}, kJsonb, read_json_part<kJsonb>, true, true, true},
     {"#>>", {kJsonb, kText}, kText, read_json_part<kText>, true, true, true},
     {"?", {kJsonb, kText}, kBoolean, each_with<HasName>, false},
-    {"@>", {kJsonb, kJsonb}, kBoolean, each<json_contains>, false},
+    {"@>", {kJsonb, kJsonb}, kBoolean, each<contains_json>, false},
     {"<@", {kJsonb, kJsonb}, kBoolean, each<is_contained>, false},
     {"=", {kJsonb, kJsonb}, kBoolean, each<equal_json<true>>, false},
     {"<>", {kJsonb, kJsonb}, kBoolean, each<equal_json<false>>, false},

@@ -66,10 +66,11 @@ void without_names(std::string_view json, const std::vector<std::string>& names,
   if (is_json_scalar(json)) return row.fail(SqlState::kInvalidParameterValue, "cannot delete from scalar");
   std::vector<std::string> quoted(names.size());
   for (size_t i = 0; i < names.size(); ++i) append_json_string(quoted[i], names[i]);
+  std::ranges::sort(quoted);
   JsonbBuilder builder(json, out);
   for (JsonItems items(json); items.next();) {
     const std::string_view sought = json.front() == '{' ? items.name() : items.value();
-    if (std::ranges::find(quoted, sought) == quoted.end()) builder.add(items.name(), items.value());
+    if (!std::binary_search(quoted.begin(), quoted.end(), sought)) builder.add(items.name(), items.value());
   }
   builder.end();
 }
@@ -122,6 +123,7 @@ void edit_at(std::string_view json, const std::vector<std::string>& path, size_t
     out += json;
     return;
   }
+  if (!row.charge(2 * json.size())) return;
   const bool is_last = depth + 1 == path.size();
   const bool is_object = json.front() == '{';
   std::string name;
@@ -196,7 +198,7 @@ struct HasNames {
     const auto has = [&](const std::string& name) {
       std::string quoted;
       append_json_string(quoted, name);
-      return json.front() == '{' ? json_field(json, quoted).has_value() : json_contains(json, quoted);
+      return !row.failed() && row.charge(json.size()) && json_has_name(json, quoted);
     };
     return wants_all ? std::ranges::all_of(*known, has) : std::ranges::any_of(*known, has);
   }
@@ -204,7 +206,8 @@ struct HasNames {
 };
 
 // The recursion depth is bounded by the parser's nesting limit.
-void strip_nulls(std::string_view json, std::string& out) {
+void strip_nulls(std::string_view json, std::string& out, Row& row) {
+  if (!row.charge(json.size())) return;
   if (is_json_scalar(json)) {
     out += json;
     return;
@@ -213,7 +216,7 @@ void strip_nulls(std::string_view json, std::string& out) {
   for (JsonItems items(json); items.next();) {
     if (json.front() == '{' && items.value() == "null") continue;
     builder.begin(items.name());
-    strip_nulls(items.value(), out);
+    strip_nulls(items.value(), out, row);
   }
   builder.end();
 }
@@ -224,6 +227,7 @@ void write_pretty(std::string_view json, size_t depth, std::string& out, Row& ro
     out += json;
     return;
   }
+  if (!row.charge(json.size())) return;
   out += json.front();
   bool is_first = true;
   for (JsonItems items(json); items.next(); is_first = false) {

@@ -2,6 +2,7 @@
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/text_search.h"
 
 namespace weir::columnar {
 namespace {
@@ -35,7 +36,8 @@ Piece match_piece(std::string_view text, std::string_view pattern) {
 
 // The piece after each % is searched for from left to right. The first match is as good as any later one, so the work is bounded
 // by the product of the two lengths.
-bool is_like(std::string_view text, std::string_view pattern) {
+bool is_like(std::string_view text, std::string_view pattern, Row& row) {
+  constexpr size_t kUnchargedBytesMax = 8;
   const Piece first = match_piece(text, pattern);
   if (!first.matches) return false;
   text.remove_prefix(first.text);
@@ -45,7 +47,7 @@ bool is_like(std::string_view text, std::string_view pattern) {
     if (pattern.empty()) return true;
     Piece piece = match_piece(text, pattern);
     while (!(piece.matches && (piece.pattern < pattern.size() || piece.text == text.size()))) {
-      if (text.empty()) return false;
+      if (text.empty() || (piece.pattern > kUnchargedBytesMax && !row.charge(piece.pattern + piece.text))) return false;
       text.remove_prefix(char_length_at(text, 0));
       piece = match_piece(text, pattern);
     }
@@ -80,7 +82,7 @@ struct Like {
       row.fail(SqlState::kInvalidEscapeSequence, std::string(kEndsWithEscape));
       return false;
     }
-    const bool is_found = word_.empty() ? is_like(text, pattern) : text.find(word_) != std::string_view::npos;
+    const bool is_found = word_.empty() ? is_like(text, pattern, row) : find_part(text, word_) != std::string_view::npos;
     return is_found == wanted;
   }
 

@@ -11,6 +11,8 @@ namespace {
 
 using enum TypeKind;
 
+constexpr uint64_t kNumericPowerUnits = 5000;
+
 constexpr const char* kRootOfNegative = "cannot take square root of a negative number";
 constexpr const char* kLogarithmOfZero = "cannot take logarithm of zero";
 constexpr const char* kLogarithmOfNegative = "cannot take logarithm of a negative number";
@@ -68,7 +70,9 @@ Numeric power_result(const NumericResult& result, Row& row) {
 }
 
 Numeric numeric_root(Numeric value, Row& row) { return check_root_domain(value, row) ? square_root_of(value) : Numeric{}; }
-Numeric numeric_exponential(Numeric value, Row& row) { return power_result(exponential_of(value), row); }
+Numeric numeric_exponential(Numeric value, Row& row) {
+  return row.charge(kNumericPowerUnits) ? power_result(exponential_of(value), row) : Numeric{};
+}
 Numeric natural_logarithm(Numeric value, Row& row) {
   return check_logarithm_domain(value, row) ? power_result(logarithm_of(value), row) : Numeric{};
 }
@@ -111,7 +115,7 @@ constexpr Function kPowers[] = {
 
 bool check_root_domain(const Numeric& value, Row& row) {
   if (value.high < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kRootOfNegative);
-  return !row.failed();
+  return !row.failed() && row.charge(kNumericPowerUnits);
 }
 
 bool check_logarithm_domain(const Numeric& value, Row& row) { return check_logarithm_domain(value, value, row); }
@@ -119,13 +123,13 @@ bool check_logarithm_domain(const Numeric& value, Row& row) { return check_logar
 bool check_logarithm_domain(const Numeric& base, const Numeric& value, Row& row) {
   if (base.high < 0 || value.high < 0) row.fail(SqlState::kInvalidArgumentForLogarithm, kLogarithmOfNegative);
   if (base.units() == 0 || value.units() == 0) row.fail(SqlState::kInvalidArgumentForLogarithm, kLogarithmOfZero);
-  return !row.failed();
+  return !row.failed() && row.charge(kNumericPowerUnits);
 }
 
 bool check_power_domain(const Numeric& base, const Numeric& exponent, Row& row) {
   if (base.units() == 0 && exponent.high < 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kZeroToNegative);
   if (base.high < 0 && trim_scale(exponent).scale != 0) row.fail(SqlState::kInvalidArgumentForPowerFunction, kComplexPower);
-  return !row.failed();
+  return !row.failed() && row.charge(kNumericPowerUnits);
 }
 
 std::span<const Function> power_functions() { return kPowers; }

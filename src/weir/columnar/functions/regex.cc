@@ -1,4 +1,4 @@
-// Regular expression functions. They use RE2, whose matching time is linear in the length of the input for any pattern.
+// Regular expression functions. They use RE2, within the work limit of regex_search.h.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -8,6 +8,8 @@
 
 #include <fmt/core.h>
 
+#include "weir/base/abbreviated_message.h"
+#include "weir/base/regex_size.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/cell.h"
 #include "weir/columnar/expression/array_call.h"
@@ -15,6 +17,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/match_cache.h"
+#include "weir/columnar/functions/regex_search.h"
 #include "weir/columnar/functions/regex_syntax.h"
 
 namespace weir::columnar {
@@ -38,15 +41,19 @@ std::string check_flags(std::string_view flags) {
 }
 
 // PostgreSQL's flags: i is case-insensitive and c case-sensitive; n and m are newline-sensitive and s is not; g finds all
-// matches.
-std::unique_ptr<re2::RE2> compiled(std::string_view pattern, std::string_view flags) {
+// matches. Returns null if the pattern is too large or the work is interrupted.
+std::shared_ptr<Regex> compiled(std::string_view pattern, std::string_view flags) {
+  if (pattern.size() > kRegexBytesMax) return nullptr;
   re2::RE2::Options options;
   options.set_log_errors(false);
   options.set_max_mem(kPatternMemoryMax);
   options.set_case_sensitive(!is_flag_set(flags, "i", 'c'));
   options.set_longest_match(!is_non_greedy(pattern));
   const bool has_lines = is_flag_set(flags, "nm", 's');
-  return std::make_unique<re2::RE2>((has_lines ? "(?m)" : "(?s)") + pattern_for_re2(pattern), options);
+  const std::string translated = (has_lines ? "(?m)" : "(?s)") + pattern_for_re2(pattern);
+  if (!charge_work(translated.size()) || is_regex_too_large(translated) || !charge_work(Regex::compilation_units(translated)))
+    return nullptr;
+  return std::make_shared<Regex>(translated, options);
 }
 
 // Uses PostgreSQL's wording.
@@ -61,7 +68,7 @@ std::string error_message_of(const re2::RE2& pattern) {
       case re2::RE2::ErrorBadCharRange: return "invalid character range";
       case re2::RE2::ErrorBadEscape:
       case re2::RE2::ErrorTrailingBackslash: return "invalid escape \\ sequence";
-      default: return pattern.error();
+      default: return abbreviated_message(pattern.error());
     }
   };
   return "invalid regular expression: " + reason();
@@ -70,51 +77,73 @@ std::string error_message_of(const re2::RE2& pattern) {
 struct RecentPattern {
   std::string pattern;
   std::string flags;
-  std::shared_ptr<const re2::RE2> compiled;
+  std::shared_ptr<Regex> compiled;
   MatchCache matches = {};  // of regexp_match
 };
 
 // Each thread keeps its most recent patterns, and with them the automata that RE2 builds while matching. The result is valid
-// until the next call.
-RecentPattern& recent_pattern(std::string_view pattern, std::string_view flags) {
+// until the next call, and null if that of compiled() is.
+RecentPattern* recent_pattern(std::string_view pattern, std::string_view flags) {
   constexpr size_t kRecentPatternsMax = 8;
   thread_local std::vector<RecentPattern> recent;  // the latest first
   auto found =
       std::ranges::find_if(recent, [&](const RecentPattern& one) { return one.pattern == pattern && one.flags == flags; });
   if (found == recent.end()) {
+    std::shared_ptr<Regex> regex = compiled(pattern, flags);
+    if (regex == nullptr) return nullptr;
     if (recent.size() == kRecentPatternsMax) recent.pop_back();
-    found = recent.insert(recent.end(), {std::string(pattern), std::string(flags), compiled(pattern, flags)});
+    found = recent.insert(recent.end(), {std::string(pattern), std::string(flags), std::move(regex)});
   }
   std::rotate(recent.begin(), found, found + 1);
-  return recent.front();
+  return &recent.front();
+}
+
+// Returns null and fails the row, a Row or an ArrayRow, if the pattern or the flags are invalid.
+RecentPattern* valid_pattern(std::string_view pattern, std::string_view flags, auto& row) {
+  if (std::string error = check_flags(flags); !error.empty()) {
+    row.fail(SqlState::kInvalidParameterValue, std::move(error));
+    return nullptr;
+  }
+  RecentPattern* const recent = recent_pattern(pattern, flags);
+  if (recent != nullptr && recent->compiled->program().ok()) return recent;
+  row.fail(SqlState::kInvalidRegularExpression,
+           recent == nullptr ? kRegexTooLarge : error_message_of(recent->compiled->program()));
+  return nullptr;
 }
 
 // Caches the compiled pattern, which is almost always the same for all rows.
 class CachedRegex {
  public:
   // Returns null and fails the row if the pattern or the flags are invalid.
-  const re2::RE2* of(std::string_view pattern, std::string_view flags, Row& row) {
+  Regex* of(std::string_view pattern, std::string_view flags, Row& row) {
     if (compiled_ == nullptr || pattern != pattern_ || flags != flags_) {
+      const RecentPattern* const recent = valid_pattern(pattern, flags, row);
+      if (recent == nullptr) return nullptr;
       pattern_ = pattern;
       flags_ = flags;
-      compiled_ = recent_pattern(pattern, flags).compiled;
+      compiled_ = recent->compiled;
     }
-    if (std::string error = check_flags(flags); !error.empty()) {
-      row.fail(SqlState::kInvalidParameterValue, std::move(error));
-      return nullptr;
-    }
-    if (compiled_->ok()) return compiled_.get();
-    row.fail(SqlState::kInvalidRegularExpression, error_message_of(*compiled_));
-    return nullptr;
+    return compiled_.get();
   }
 
  private:
   std::string pattern_;
   std::string flags_;
-  std::shared_ptr<const re2::RE2> compiled_;
+  std::shared_ptr<Regex> compiled_;
 };
 
-re2::StringPiece piece(std::string_view text) { return {text.data(), text.size()}; }
+// Returns false and fails the row if the search has reached the work limit.
+bool check_search(const RegexSearch& search, auto& row) {
+  if (search.is_stopped()) row.fail(SqlState::kProgramLimitExceeded, kRowWorkExceeded);
+  return !search.is_stopped();
+}
+
+bool find_once(Regex& regex, std::string_view text, std::span<re2::StringPiece> parts, Row& row) {
+  RegexSearch search(regex, text);
+  const bool is_found = search.find(0, parts);
+  return check_search(search, row) && is_found;
+}
+
 std::string_view view(const re2::StringPiece& text) { return {text.data(), text.size()}; }
 
 // Where the next search starts. It skips one character after an empty match, which would otherwise be found again.
@@ -126,8 +155,8 @@ size_t next_search_offset(const re2::StringPiece& match, std::string_view text) 
 template <bool wanted, bool any_case>
 struct Matches {
   bool operator()(std::string_view text, std::string_view pattern, Row& row) {
-    const re2::RE2* const compiled = pattern_.of(pattern, any_case ? "i" : "", row);
-    return compiled != nullptr && re2::RE2::PartialMatch(piece(text), *compiled) == wanted;
+    Regex* const compiled = pattern_.of(pattern, any_case ? "i" : "", row);
+    return compiled != nullptr && find_once(*compiled, text, {}, row) == wanted;
   }
   CachedRegex pattern_;
 };
@@ -164,27 +193,28 @@ size_t rewritten_bytes(std::string_view rewrite, const std::vector<re2::StringPi
 struct RegexpReplace {
   void operator()(std::string_view text, std::string_view pattern, std::string_view replacement, std::string_view flags,
                   std::string& out, Row& row) {
-    const re2::RE2* const compiled = pattern_.of(pattern, flags, row);
+    Regex* const compiled = pattern_.of(pattern, flags, row);
     if (compiled == nullptr) return;
-    const std::string rewrite = rewrite_of(replacement, compiled->NumberOfCapturingGroups());
+    const std::string rewrite = rewrite_of(replacement, compiled->program().NumberOfCapturingGroups());
     std::string problem;
-    if (!compiled->CheckRewriteString(rewrite, &problem))
+    if (!compiled->program().CheckRewriteString(rewrite, &problem))
       return row.fail(SqlState::kInvalidRegularExpression, "invalid replacement: " + problem);
     const bool is_global = flags.contains('g');
     parts_.resize(static_cast<size_t>(re2::RE2::MaxSubmatch(rewrite)) + 1);
     const int count = static_cast<int>(parts_.size());
     size_t copied = 0;
+    RegexSearch search(*compiled, text);
     for (size_t at = 0; at <= text.size();) {
-      if (!compiled->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts_.data(), count)) break;
+      if (!search.find(at, parts_) || !row.charge(rewrite.size())) break;
       const auto begin = static_cast<size_t>(parts_[0].data() - text.data());
       if (!row.check_result_size(begin - copied + rewritten_bytes(rewrite, parts_))) return;
       out += text.substr(copied, begin - copied);
-      compiled->Rewrite(&out, rewrite, parts_.data(), count);
+      compiled->program().Rewrite(&out, rewrite, parts_.data(), count);
       copied = begin + parts_[0].size();
       if (!is_global) break;
       at = next_search_offset(parts_[0], text);
     }
-    out += text.substr(copied);
+    if (check_search(search, row)) out += text.substr(copied);
   }
   CachedRegex pattern_;
   std::vector<re2::StringPiece> parts_;
@@ -199,11 +229,11 @@ struct RegexpReplaceFirst {
 // substring(text FROM pattern): the first capture group, or the whole match if there is none.
 struct RegexpSubstring {
   bool operator()(std::string_view text, std::string_view pattern, std::string& out, Row& row) {
-    const re2::RE2* const compiled = pattern_.of(pattern, "", row);
+    Regex* const compiled = pattern_.of(pattern, "", row);
     if (compiled == nullptr) return false;
     re2::StringPiece parts[2];
-    const int wanted = compiled->NumberOfCapturingGroups() > 0 ? 2 : 1;
-    if (!compiled->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts, wanted)) return false;
+    const size_t wanted = compiled->program().NumberOfCapturingGroups() > 0 ? 2 : 1;
+    if (!find_once(*compiled, text, {parts, wanted}, row)) return false;
     if (parts[wanted - 1].data() == nullptr) return false;
     out += view(parts[wanted - 1]);
     return true;
@@ -213,17 +243,19 @@ struct RegexpSubstring {
 
 // Calls `visit` for each match from character `start` on, until it returns false. Fails the row if `start` is less than 1.
 template <typename Visit>
-void each_match(const re2::RE2* compiled, std::string_view text, int32_t start, Row& row, Visit visit) {
+void each_match(Regex* compiled, std::string_view text, int32_t start, Row& row, Visit visit) {
   if (compiled == nullptr) return;
   if (start < 1)
     return row.fail(SqlState::kInvalidParameterValue, fmt::format("invalid value for parameter \"start\": {}", start));
   size_t at = char_offset(text, static_cast<size_t>(start - 1));
   if (static_cast<size_t>(start - 1) > count_characters(text)) return;
   re2::StringPiece found;
-  while (at <= text.size() && compiled->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, &found, 1)) {
+  RegexSearch search(*compiled, text);
+  while (at <= text.size() && search.find(at, {&found, 1})) {
     if (!visit(found)) return;
     at = next_search_offset(found, text);
   }
+  check_search(search, row);
 }
 
 struct RegexpCount {
@@ -303,8 +335,8 @@ struct RegexpInstrFirst {
 };
 struct MatchesWith {
   bool operator()(std::string_view text, std::string_view pattern, std::string_view flags, Row& row) {
-    const re2::RE2* const compiled = pattern_.of(pattern, flags, row);
-    return compiled != nullptr && re2::RE2::PartialMatch(piece(text), *compiled);
+    Regex* const compiled = pattern_.of(pattern, flags, row);
+    return compiled != nullptr && find_once(*compiled, text, {}, row);
   }
   CachedRegex pattern_;
 };
@@ -348,14 +380,7 @@ Result<Type> pattern_type(std::string_view, std::vector<ExpressionPtr>& argument
 // Returns null and fails the row if the pattern or the flags are invalid.
 RecentPattern* pattern_of(const ArrayRow& row) {
   const std::string_view flags = row.arguments.size() > 2 ? row.get<std::string_view>(2) : "";
-  if (std::string error = check_flags(flags); !error.empty()) {
-    row.fail(SqlState::kInvalidParameterValue, std::move(error));
-    return nullptr;
-  }
-  RecentPattern& pattern = recent_pattern(row.get<std::string_view>(1), flags);
-  if (pattern.compiled->ok()) return &pattern;
-  row.fail(SqlState::kInvalidRegularExpression, error_message_of(*pattern.compiled));
-  return nullptr;
+  return valid_pattern(row.get<std::string_view>(1), flags, row);
 }
 
 // Nested groups each repeat the text that they match.
@@ -376,17 +401,18 @@ std::string captured_array(const std::vector<re2::StringPiece>& parts) {
 void first_match(const ArrayRow& row) {
   RecentPattern* const recent = pattern_of(row);
   if (recent == nullptr) return;
-  const re2::RE2* const pattern = recent->compiled.get();
   const auto text = row.get<std::string_view>(0);
   const auto add = [&](std::string_view array) { array.empty() ? row.out.add_null() : row.out.add_text(array); };
   if (const std::optional<std::string_view> known = recent->matches.find(text)) return add(*known);
-  const int groups = pattern->NumberOfCapturingGroups();
+  const int groups = recent->compiled->program().NumberOfCapturingGroups();
   std::vector<re2::StringPiece> parts(static_cast<size_t>(groups) + 1);
   std::string array;
-  if (pattern->Match(piece(text), 0, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) {
+  RegexSearch search(*recent->compiled, text);
+  if (search.find(0, parts)) {
     if (!row.check_result_size(captured_bytes(parts))) return;
     array = captured_array(parts);
   }
+  if (!check_search(search, row)) return;
   recent->matches.add(text, array);
   add(array);
 }
@@ -395,30 +421,30 @@ void first_match(const ArrayRow& row) {
 void all_matches(const ArrayRow& row) {
   RecentPattern* const recent = pattern_of(row);
   if (recent == nullptr) return;
-  const re2::RE2* const pattern = recent->compiled.get();
   const auto text = row.get<std::string_view>(0);
   const bool is_one = row.arguments.size() < 3 || !row.get<std::string_view>(2).contains('g');
-  const int groups = pattern->NumberOfCapturingGroups();
+  const int groups = recent->compiled->program().NumberOfCapturingGroups();
   std::vector<re2::StringPiece> parts(static_cast<size_t>(groups) + 1);
+  RegexSearch search(*recent->compiled, text);
   ColumnBuilder matches({kText});
   for (size_t at = 0; at <= text.size() && (matches.rows() == 0 || !is_one);) {
-    if (!pattern->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, parts.data(), groups + 1)) break;
+    if (!search.find(at, parts)) break;
     if (!row.check_result_size(matches.heap_bytes() + captured_bytes(parts))) return;
     matches.add_text(array_text(captured_array(parts), kText));
     at = next_search_offset(parts[0], text);
   }
-  row.out.add_text(array_from(*matches.finish()));
+  if (check_search(search, row)) row.out.add_text(array_from(*matches.finish()));
 }
 
 void split_by_pattern(const ArrayRow& row) {
   RecentPattern* const recent = pattern_of(row);
   if (recent == nullptr) return;
-  const re2::RE2* const pattern = recent->compiled.get();
   const auto text = row.get<std::string_view>(0);
+  RegexSearch search(*recent->compiled, text);
   ColumnBuilder parts({kText});
   size_t begin = 0;
   re2::StringPiece found;
-  for (size_t at = 0; at < text.size() && pattern->Match(piece(text), at, text.size(), re2::RE2::UNANCHORED, &found, 1);) {
+  for (size_t at = 0; at < text.size() && search.find(at, {&found, 1});) {
     const auto place = static_cast<size_t>(found.data() - text.data());
     const size_t end = place + found.size();
     if (found.empty() &&
@@ -432,7 +458,7 @@ void split_by_pattern(const ArrayRow& row) {
     at = next_search_offset(found, text);
   }
   parts.add_text(text.substr(begin));
-  row.out.add_text(array_from(*parts.finish()));
+  if (check_search(search, row)) row.out.add_text(array_from(*parts.finish()));
 }
 
 constexpr ArrayFunction kPatternArrays[] = {

@@ -7,6 +7,7 @@
 
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
+#include "weir/columnar/functions/text_search.h"
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/row.h"
 #include "weir/columnar/time/infinity.h"
@@ -154,8 +155,8 @@ void parts_of_text(const ArrayRow& row) {
     }
   } else if (!text.empty()) {
     const auto delimiter = row.get<std::string_view>(1);
-    size_t end = delimiter.empty() ? std::string_view::npos : text.find(delimiter);
-    for (; end != std::string_view::npos; end = text.find(delimiter)) {
+    size_t end = delimiter.empty() ? std::string_view::npos : find_part(text, delimiter);
+    for (; end != std::string_view::npos; end = find_part(text, delimiter)) {
       add(text.substr(0, end));
       text.remove_prefix(end + delimiter.size());
     }

@@ -8,6 +8,7 @@
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/md5.h"
 #include "weir/columnar/functions/substrings.h"
+#include "weir/columnar/functions/text_search.h"
 #include "weir/columnar/json/json_scan.h"
 
 namespace weir::columnar {
@@ -31,11 +32,6 @@ void change_case(Frame& frame) {
     return each<append>(frame);
   append(from.heap, frame.result.heap);
   frame.result.ends = from.ends;
-}
-
-// A single byte needs no comparison after it is found.
-size_t find_part(std::string_view text, std::string_view part, size_t from) {
-  return part.size() == 1 ? text.find(part.front(), from) : text.find(part, from);
 }
 
 int32_t text_length(std::string_view text) { return static_cast<int32_t>(count_characters(text)); }
@@ -70,7 +66,7 @@ void right_of(std::string_view text, int32_t count, std::string& out) {
 void replace_in(std::string_view text, std::string_view from, std::string_view to, std::string& out, Row& row) {
   size_t at = 0;
   for (size_t found; !from.empty() && (found = find_part(text, from, at)) != std::string_view::npos; at = found + from.size()) {
-    if (to.size() > from.size() && !row.check_result_size(found - at + to.size())) return;
+    if (to.size() > from.size() && !(row.check_result_size(found - at + to.size()) && row.charge(to.size()))) return;
     out += text.substr(at, found - at);
     if (!to.empty()) out += to;
   }
@@ -88,8 +84,8 @@ void append_copies(std::string_view text, size_t times, std::string& out) {
 }
 
 void repeat_text(std::string_view text, int32_t times, std::string& out, Row& row) {
-  if (times > 0 && row.check_result_size(text.size() * static_cast<size_t>(times)))
-    append_copies(text, static_cast<size_t>(times), out);
+  const size_t bytes = text.size() * static_cast<size_t>(std::max(times, 0));
+  if (times > 0 && row.check_result_size(bytes) && row.charge(bytes)) append_copies(text, static_cast<size_t>(times), out);
 }
 
 // Field `number`, from 1, for a delimiter of one byte. Fields are usually short, so this compares eight bytes at a time instead
@@ -124,7 +120,8 @@ void split_part(std::string_view text, std::string_view delimiter, int32_t numbe
   }
   if (number < 0) {
     int64_t parts = 1;
-    for (size_t at = text.find(delimiter); at != std::string_view::npos; at = text.find(delimiter, at + delimiter.size()))
+    for (size_t at = find_part(text, delimiter); at != std::string_view::npos;
+         at = find_part(text, delimiter, at + delimiter.size()))
       ++parts;
     wanted += parts + 1;
     if (wanted < 1) return;
@@ -135,11 +132,11 @@ void split_part(std::string_view text, std::string_view delimiter, int32_t numbe
   }
   size_t begin = 0;
   for (; wanted > 1; --wanted) {
-    const size_t found = text.find(delimiter, begin);
+    const size_t found = find_part(text, delimiter, begin);
     if (found == std::string_view::npos) return;
     begin = found + delimiter.size();
   }
-  out += text.substr(begin, text.find(delimiter, begin) - begin);
+  out += text.substr(begin, find_part(text, delimiter, begin) - begin);
 }
 
 // The same as field_between() for padded text. A field that ends within 64 bytes needs no branch that depends on the text.
@@ -172,32 +169,29 @@ void split_part_of_column(Frame& frame) {
 }
 
 int32_t find_text(std::string_view text, std::string_view part) {
-  const size_t at = text.find(part);
+  const size_t at = find_part(text, part);
   return at == std::string_view::npos ? 0 : static_cast<int32_t>(count_characters(text.substr(0, at))) + 1;
 }
 bool text_starts_with(std::string_view text, std::string_view begin) { return text.starts_with(begin); }
 
-bool has_character(std::string_view set, std::string_view character) {
-  for (size_t at = 0; at < set.size(); at += char_length_at(set, at)) {
-    if (set.substr(at, char_length_at(set, at)) == character) return true;
-  }
-  return false;
-}
-
 // Removes the characters in `set` from the chosen ends.
 template <bool left, bool right>
-void trim_set(std::string_view text, std::string_view set, std::string& out) {
-  size_t begin = 0, end = 0, at = 0;
-  while (left && begin < text.size() && has_character(set, text.substr(begin, char_length_at(text, begin)))) {
-    begin += char_length_at(text, begin);
+struct TrimSet {
+  void operator()(std::string_view text, std::string_view set, std::string& out) {
+    set_.assign(set, {});
+    size_t begin = 0, end = 0, at = 0;
+    while (left && begin < text.size() && set_.find(text.substr(begin, char_length_at(text, begin)))) {
+      begin += char_length_at(text, begin);
+    }
+    for (at = begin, end = begin; at < text.size();) {
+      const std::string_view character = text.substr(at, char_length_at(text, at));
+      at += character.size();
+      if (!right || !set_.find(character)) end = at;
+    }
+    out += text.substr(begin, end - begin);
   }
-  for (at = begin, end = begin; at < text.size();) {
-    const std::string_view character = text.substr(at, char_length_at(text, at));
-    at += character.size();
-    if (!right || !has_character(set, character)) end = at;
-  }
-  out += text.substr(begin, end - begin);
-}
+  CharacterMap set_;
+};
 template <bool left, bool right>
 void trim_spaces(std::string_view text, std::string& out) {
   const size_t begin = left ? std::min(text.find_first_not_of(' '), text.size()) : 0;
@@ -214,7 +208,7 @@ void pad_text(std::string_view text, int32_t length, std::string_view fill, std:
     const size_t fill_characters = count_characters(fill);
     const size_t times = static_cast<size_t>(missing) / fill_characters;
     const std::string_view rest = fill.substr(0, char_offset(fill, static_cast<size_t>(missing) % fill_characters));
-    if (!row.check_result_size(fill.size() * times + rest.size())) return;
+    if (!row.check_result_size(fill.size() * times + rest.size()) || !row.charge(fill.size() * times)) return;
     append_copies(fill, times, out);
     out += rest;
   }
@@ -269,13 +263,13 @@ constexpr Function kTextFunctions[] = {
     {"starts_with", {kText, kText}, kBoolean, each<text_starts_with>, false},
     {"^@", {kText, kText}, kBoolean, each<text_starts_with>, false},
     {"trim", {kText}, kText, each<trim_spaces<true, true>>},
-    {"trim", {kText, kText}, kText, each<trim_set<true, true>>},
+    {"trim", {kText, kText}, kText, each_with<TrimSet<true, true>>},
     {"btrim", {kText}, kText, each<trim_spaces<true, true>>},
-    {"btrim", {kText, kText}, kText, each<trim_set<true, true>>},
+    {"btrim", {kText, kText}, kText, each_with<TrimSet<true, true>>},
     {"ltrim", {kText}, kText, each<trim_spaces<true, false>>},
-    {"ltrim", {kText, kText}, kText, each<trim_set<true, false>>},
+    {"ltrim", {kText, kText}, kText, each_with<TrimSet<true, false>>},
     {"rtrim", {kText}, kText, each<trim_spaces<false, true>>},
-    {"rtrim", {kText, kText}, kText, each<trim_set<false, true>>},
+    {"rtrim", {kText, kText}, kText, each_with<TrimSet<false, true>>},
     {"lpad", {kText, kInteger}, kText, each<pad_with_spaces<true>>},
     {"lpad", {kText, kInteger, kText}, kText, each<pad_text<true>>},
     {"rpad", {kText, kInteger}, kText, each<pad_with_spaces<false>>},

@@ -1,47 +1,27 @@
 // translate, overlay and bit_length.
 #include <algorithm>
-#include <vector>
 
 #include "weir/columnar/functions/characters.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/functions/text_search.h"
 
 namespace weir::columnar {
 namespace {
 
 using enum TypeKind;
 
-std::vector<std::string_view> characters_of(std::string_view text) {
-  std::vector<std::string_view> characters;
-  for (size_t at = 0; at < text.size(); at += characters.back().size()) {
-    characters.push_back(text.substr(at, char_length_at(text, at)));
-  }
-  return characters;
-}
-
 // Replaces each character of `from` with the one at the same position in `to`, or deletes it if `to` is shorter.
 struct Translated {
   void operator()(std::string_view text, std::string_view from, std::string_view to, std::string& out) {
-    if (from != from_ || to != to_) {
-      from_ = from;
-      to_ = to;
-      sought_ = characters_of(from_);
-      others_ = characters_of(to_);
-    }
+    map_.assign(from, to);
     for (size_t at = 0; at < text.size();) {
       const std::string_view character = text.substr(at, char_length_at(text, at));
       at += character.size();
-      const auto place = static_cast<size_t>(std::ranges::find(sought_, character) - sought_.begin());
-      if (place == sought_.size())
-        out += character;
-      else if (place < others_.size())
-        out += others_[place];
+      out += map_.find(character).value_or(character);
     }
   }
-  std::string from_;
-  std::string to_;
-  std::vector<std::string_view> sought_;
-  std::vector<std::string_view> others_;
+  CharacterMap map_;
 };
 
 // Replaces `count` characters from the 1-based position `start` with `part`.

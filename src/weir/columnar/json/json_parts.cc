@@ -19,11 +19,14 @@ size_t end_of_string(std::string_view json, size_t at) {
   return at + 1;
 }
 
-bool contains_element(std::string_view array, std::string_view part) {
+constexpr uint64_t kJsonComparisonUnits = 20;
+
+bool contains_element(std::string_view array, std::string_view part, RowWork& work) {
   for (JsonItems items(array); items.next();) {
     const std::string_view item = items.value();
+    if (!work.charge(kJsonComparisonUnits + item.size() + (is_json_scalar(part) ? part.size() : 0))) return false;
     const bool is_found =
-        is_json_scalar(part) ? json_equal(item, part) : item.front() == part.front() && json_contains(item, part);
+        is_json_scalar(part) ? json_equal(item, part) : item.front() == part.front() && json_contains(item, part, work);
     if (is_found) return true;
   }
   return false;
@@ -142,17 +145,27 @@ std::string normalized_json_text(std::string_view json) {
   return key;
 }
 
+bool json_has_name(std::string_view json, std::string_view name) {
+  if (is_json_scalar(json)) return json == name;
+  for (JsonItems items(json); items.next();) {
+    if ((json.front() == '{' ? items.name() : items.value()) == name) return true;
+  }
+  return false;
+}
+
 // The recursion depth is bounded by the nesting of `part`.
-bool json_contains(std::string_view whole, std::string_view part) {
-  if (is_json_scalar(part)) return whole.front() == '[' ? contains_element(whole, part) : json_equal(whole, part);
+bool json_contains(std::string_view whole, std::string_view part, RowWork& work) {
+  if (is_json_scalar(part)) return whole.front() == '[' ? contains_element(whole, part, work) : json_equal(whole, part);
   if (whole.front() != part.front()) return false;
   for (JsonItems wanted(part); wanted.next();) {
+    if (!work.charge(wanted.name().size() + wanted.value().size())) return false;
     if (part.front() == '[') {
-      if (!contains_element(whole, wanted.value())) return false;
+      if (!contains_element(whole, wanted.value(), work)) return false;
       continue;
     }
     const auto field = json_field(whole, wanted.name());
-    if (!field || is_json_scalar(*field) != is_json_scalar(wanted.value()) || !json_contains(*field, wanted.value()))
+    if (field && !work.charge(static_cast<size_t>(field->data() - whole.data()) + field->size())) return false;
+    if (!field || is_json_scalar(*field) != is_json_scalar(wanted.value()) || !json_contains(*field, wanted.value(), work))
       return false;
   }
   return true;

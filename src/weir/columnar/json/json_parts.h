@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "weir/columnar/row_work.h"
+
 namespace weir::columnar {
 
 // Returns "object", "array", "string", "number", "boolean" or "null".
@@ -40,7 +42,9 @@ void append_json_characters(std::string& out, std::string_view json);
 bool json_equal(std::string_view a, std::string_view b);
 // Returns a normalized text that is identical for equal values: trailing fractional zeros are removed.
 std::string normalized_json_text(std::string_view json);
-// PostgreSQL's containment operator @>.
-bool json_contains(std::string_view whole, std::string_view part);
+// PostgreSQL's containment operator @>, whose time can be the product of the sizes. The result is unspecified if `work` stops.
+bool json_contains(std::string_view whole, std::string_view part, RowWork& work);
+// PostgreSQL's operator ?: whether the quoted `name` is a key, an element or the value itself.
+bool json_has_name(std::string_view json, std::string_view name);
 
 }  // namespace weir::columnar
