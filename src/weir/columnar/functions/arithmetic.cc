@@ -35,6 +35,15 @@ double checked(double result, bool was_finite, bool may_be_zero, Fault& fault) {
   return result;
 }
 
+// The result is a valid number even after a fault, because the next operator also computes the rows that have failed.
+Numeric add_units(const Numeric& value, __int128 units, Fault& fault) {
+  __int128 sum = 0;
+  if (!__builtin_add_overflow(value.units(), units, &sum) && sum < kUnitsLimit && sum > -kUnitsLimit)
+    return Numeric::of(sum, static_cast<int>(value.scale));
+  fault = Fault::kOverflow;
+  return {};
+}
+
 struct Plus {
   template <std::signed_integral T>
   static T compute(T a, T b, Fault& fault) {
@@ -47,9 +56,7 @@ struct Plus {
   }
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (a.scale != b.scale) return unwrap(add(a, b), fault);
-    const __int128 units = a.units() + b.units();
-    if (units >= kUnitsLimit || units <= -kUnitsLimit) fault = Fault::kOverflow;
-    return Numeric::of(units, static_cast<int>(a.scale));
+    return add_units(a, b.units(), fault);
   }
 };
 
@@ -65,9 +72,7 @@ struct Minus {
   }
   static Numeric compute(const Numeric& a, const Numeric& b, Fault& fault) {
     if (a.scale != b.scale) return unwrap(subtract(a, b), fault);
-    const __int128 units = a.units() - b.units();
-    if (units >= kUnitsLimit || units <= -kUnitsLimit) fault = Fault::kOverflow;
-    return Numeric::of(units, static_cast<int>(a.scale));
+    return add_units(a, -b.units(), fault);
   }
 };
 

@@ -125,7 +125,8 @@ int32_t numeric_bucket(Numeric value, Numeric low, Numeric high, int32_t count, 
     row.fail(SqlState::kNumericValueOutOfRange, kTooLarge);
     return 0;
   }
-  return static_cast<int32_t>(integer_quotient(*scaled, *width, row).low) + 1;
+  const auto before = static_cast<int32_t>(integer_quotient(*scaled, *width, row).low);
+  return before < count ? before + 1 : overflow_bucket(count, row);  // `scaled` may have been rounded up
 }
 
 template <bool is_v1>

@@ -1,10 +1,12 @@
 // Functions that build arrays from other values: series of numbers and timestamps, and the parts of a string or a jsonb value.
 // The planner turns the result of a set-returning function into one row per element.
 #include <algorithm>
+#include <cmath>
 #include <optional>
 
 #include <fmt/core.h>
 
+#include "weir/base/work_scope.h"
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/text_search.h"
@@ -73,6 +75,23 @@ std::optional<bool> is_ascending(const ArrayRow& row) {
   return key > zero;
 }
 
+// A lower bound, so that a series that is far too long fails before it is computed.
+double least_series_steps(const ArrayRow& row, const Column& step) {
+  const auto steps = [](double first, double last, double size) {
+    constexpr double kRoundingError = 1e-14;
+    return (std::fabs(last - first) - (std::fabs(first) + std::fabs(last)) * kRoundingError) / std::fabs(size);
+  };
+  if (step.type.kind == kNumeric)
+    return steps(to_double(row.get<Numeric>(0)), to_double(row.get<Numeric>(1)), to_double(step.get<Numeric>(0)));
+  const auto first = row.get<int64_t>(0);
+  const auto last = row.get<int64_t>(1);
+  if (is_infinite_time(first) || is_infinite_time(last)) return HUGE_VAL;
+  constexpr double kLongDayUs = 25 * 3600e6;
+  const auto size = step.get<Interval>(0);
+  return steps(static_cast<double>(first), static_cast<double>(last),
+               (std::fabs(size.months) * 31 + std::fabs(size.days)) * kLongDayUs + std::fabs(size.microseconds));
+}
+
 void series(const ArrayRow& row) {
   const std::optional<bool> is_up = is_ascending(row);
   if (!is_up) return row.fail(SqlState::kInvalidParameterValue, "step size cannot equal zero");
@@ -88,13 +107,12 @@ void series(const ArrayRow& row) {
   }
   const Result<ExpressionPtr> sum = make_call("+", {make_column(0, next->type, "a"), make_column(1, step->type, "b")});
   const std::string last = key_of_row(*row.value(1), 0);
-  const bool is_endless =
-      step->type.kind == kInterval && (is_infinite_time(row.get<int64_t>(0)) || is_infinite_time(row.get<int64_t>(1)));
+  const bool is_too_long = least_series_steps(row, *step) > kElementsMax;
   std::string array;
-  for (int64_t count = 0;; ++count) {
+  for (int64_t count = 0; !is_work_interrupted(); ++count) {
     const std::string key = key_of_row(*next, 0);
     if (*is_up ? key > last : key < last) break;
-    if (count == kElementsMax || is_endless)
+    if (count == kElementsMax || is_too_long)
       return row.fail(SqlState::kProgramLimitExceeded,
                       fmt::format("generate_series cannot return more than {} values", kElementsMax));
     if (!row.check_result_size(array.size())) return;

@@ -113,6 +113,8 @@ void add_moment_in_zone(const ArrayRow& row, int64_t local) {
   const auto name = row.get<std::string_view>(kZoneArgumentIndex);
   std::optional<WrittenTime> time = parse_written_time(fmt::format("2000-01-01 00:00 {}", name));
   if (!time || !time->has_zone()) return row.fail(SqlState::kInvalidParameterValue, unknown_zone_message(name));
+  if (__int128{local} - time->offset_us.value_or(0) >= INT64_MAX)
+    return row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
   time->local = local;
   row.out.add(time->moment({}));
 }

@@ -63,7 +63,7 @@ void write_piece(const TimeFormatNode& piece, const DateTimeFields& at, std::str
       const bool is_uppercase = piece.letters == LetterCase::kUpper || (piece.letters == LetterCase::kCapitalized && i == 0);
       out += is_uppercase ? ascii_upper(word[i]) : ascii_lower(word[i]);
     }
-    if (piece.is_padded && word.size() < piece.word->width) out.append(piece.word->width - word.size(), ' ');
+    if (piece.is_padded && !word.empty() && word.size() < piece.word->width) out.append(piece.word->width - word.size(), ' ');
   } else {
     out += piece.text;
   }
@@ -120,7 +120,8 @@ class ToChar {
 bool has_interval(const TimeFormatNode& piece) {
   constexpr std::string_view kParts[] = {"YYYY", "YYY", "YY", "Y",  "MM", "DD", "HH24",
                                          "HH12", "HH",  "MI", "SS", "MS", "US", "SSSS"};
-  if (piece.word != nullptr) return piece.word->name.ends_with("M") || piece.word->name.ends_with("M.");  // AM, P.M.
+  constexpr std::string_view kWordParts[] = {"AM", "PM", "A.M.", "P.M.", "RM", "TZM"};
+  if (piece.word != nullptr) return std::ranges::find(kWordParts, piece.word->name) != std::end(kWordParts);
   return piece.number == nullptr || std::ranges::find(kParts, piece.number->name) != std::end(kParts);
 }
 

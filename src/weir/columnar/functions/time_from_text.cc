@@ -100,7 +100,7 @@ class TimeReader {
     }
     rest_.remove_prefix(end);
     if (count != nullptr) *count = end;
-    return value;
+    return row_.failed() ? 0 : value;
   }
 
   void take_number(size_t index) {

@@ -255,7 +255,8 @@ using DatePart = TimeField<kind, T, double>;
 
 struct DatePartOfDate {
   std::optional<double> operator()(std::string_view unit, int32_t days, Row& row) {
-    return part(unit, is_infinite_time(days) ? infinite_time<int64_t>(days < 0) : days * kDayUs, row);
+    const int64_t moment = date_to_timestamp(days, row);
+    return row.failed() ? std::nullopt : part(unit, moment, row);
   }
   DatePart<kTimestamp, int64_t> part;
 };

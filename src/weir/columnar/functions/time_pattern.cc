@@ -56,12 +56,20 @@ std::string_view long_offset_of(const DateTimeFields& at) {
   return at.zone == nullptr ? std::string_view("+00:00") : at.zone->long_offset;
 }
 
+// The month of an interval is from -11 to 11. As in PostgreSQL, negative months count back from December.
+std::string_view roman_month_of(const DateTimeFields& at) {
+  if (at.date.month == 0 && at.date.year == 0) return {};
+  const int whole_year = at.date.year > 0 ? 12 : -12;
+  const int month = at.date.month == 0 ? whole_year : at.date.month;
+  return kRoman[month > 0 ? month - 1 : month + 12];
+}
+
 constexpr TimeWord kTimeWords[] = {
     {"MONTH", 9, [](const DateTimeFields& at) { return kMonthNames[at.date.month - 1]; }},
     {"MON", 3, [](const DateTimeFields& at) { return kMonthNames[at.date.month - 1].substr(0, 3); }},
     {"DAY", 9, [](const DateTimeFields& at) { return kWeekdayNames[detail::weekday_of(at.days)]; }},
     {"DY", 3, [](const DateTimeFields& at) { return kWeekdayNames[detail::weekday_of(at.days)].substr(0, 3); }},
-    {"RM", 4, [](const DateTimeFields& at) { return kRoman[at.date.month - 1]; }},
+    {"RM", 4, roman_month_of},
     {"A.M.", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "A.M." : "P.M."); }},
     {"P.M.", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "A.M." : "P.M."); }},
     {"AM", 0, [](const DateTimeFields& at) { return std::string_view(at.hour() < 12 ? "AM" : "PM"); }},

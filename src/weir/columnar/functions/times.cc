@@ -30,13 +30,6 @@ int32_t checked_date(int64_t days, Row& row) {
   return 0;
 }
 
-int64_t date_to_timestamp(int32_t days, Row& row) {
-  if (is_infinite_time(days)) return infinite_time<int64_t>(days < 0);
-  if (days <= detail::kDaysMax) return days * kDayUs;
-  row.fail(SqlState::kDatetimeFieldOverflow, "date out of range for timestamp");
-  return 0;
-}
-
 // If the target month is too short, the result is its last day.
 int64_t add_months(int64_t days, int64_t months) {
   CivilDate date = detail::civil_of(days);

@@ -9,6 +9,7 @@
 #include "weir/base/text.h"
 #include "weir/codec/csv_date.h"
 #include "weir/columnar/time/calendar.h"
+#include "weir/columnar/time/infinity.h"
 #include "weir/columnar/time/session_zone.h"
 #include "weir/columnar/time/time_unit.h"
 #include "weir/columnar/time/zoned_text.h"
@@ -63,6 +64,13 @@ void ZoneArgument::find(std::string_view name, Row& row) {
 std::string unknown_zone_message(std::string_view name) {
   const bool has_database = TimeZone::find_setting("Europe/London").has_value();
   return fmt::format("time zone \"{}\" not recognized{}", name, has_database ? "" : "; install the package tzdata");
+}
+
+int64_t date_to_timestamp(int32_t days, Row& row) {
+  if (is_infinite_time(days)) return infinite_time<int64_t>(days < 0);
+  if (days <= detail::kDaysMax) return days * detail::kDayUs;
+  row.fail(SqlState::kDatetimeFieldOverflow, "date out of range for timestamp");
+  return 0;
 }
 
 int64_t checked_timestamp(__int128 moment, Row& row) {

@@ -30,6 +30,8 @@ class ZoneArgument {
 std::string unknown_zone_message(std::string_view name);
 // Fails the row if the result of a conversion between zones is not a valid timestamp.
 int64_t checked_timestamp(__int128 moment, Row& row);
+// Fails the row if the date is later than all timestamps.
+int64_t date_to_timestamp(int32_t days, Row& row);
 
 // Whether the result of a call can differ between session time zones.
 bool depends_on_session_zone(const Function& function, std::span<const ExpressionPtr> arguments);

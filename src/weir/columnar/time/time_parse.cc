@@ -33,6 +33,12 @@ struct Moment {
   std::optional<int64_t> offset_us;  // east of Greenwich
 };
 
+// On the last day, an offset can move the time beyond 64 bits.
+bool fits_timestamptz(const Moment& moment) {
+  return moment.days >= kDaysMin && moment.days <= kDaysMax &&
+         __int128{moment.days} * kDayUs + moment.time_us - moment.offset_us.value_or(0) < INT64_MAX;
+}
+
 // Consumes a string from the front. The failure flag is sticky.
 class TimeScanner {
  public:
@@ -382,7 +388,7 @@ std::optional<int64_t> parse_timestamp(std::string_view text) {
 std::optional<TimestampUs> parse_timestamptz(std::string_view text) {
   if (const auto usual = parse_common_iso(text)) return usual;
   const auto moment = parse_moment(text);
-  if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
+  if (!moment || !fits_timestamptz(*moment)) return std::nullopt;
   return moment->days * kDayUs + moment->time_us - moment->offset_us.value_or(0);
 }
 
@@ -400,7 +406,7 @@ std::optional<WrittenTime> parse_written_time(std::string_view text, bool has_zo
     if (moment && !moment->offset_us) zone = TimeZone::find(text.substr(space + 1));
     if (!zone) return std::nullopt;
   }
-  if (!moment || moment->days < kDaysMin || moment->days > kDaysMax) return std::nullopt;
+  if (!moment || !fits_timestamptz(*moment)) return std::nullopt;
   return WrittenTime{.local = moment->days * kDayUs + moment->time_us, .offset_us = moment->offset_us, .zone = std::move(zone)};
 }
 

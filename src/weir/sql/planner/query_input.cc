@@ -79,7 +79,8 @@ Result<int64_t> bind_duration(const SourceText& text, Span at, const columnar::V
   if (interval->months != 0)
     return text.error_at(at, SqlState::kInvalidParameterValue, "duration cannot contain months or years",
                          "use days instead: INTERVAL '30 days'");
-  if (std::abs(int64_t{interval->days}) > kDaysMax || std::abs(interval->microseconds) > kDaysMax * kDayUs) {
+  if (std::abs(int64_t{interval->days}) > kDaysMax || interval->microseconds > kDaysMax * kDayUs ||
+      interval->microseconds < -kDaysMax * kDayUs) {
     return text.error_at(at, SqlState::kInvalidParameterValue, "duration must not exceed 100 years");
   }
   const int64_t us = interval->days * kDayUs + interval->microseconds;
@@ -302,7 +303,8 @@ Result<QueryPlanner::Input> QueryPlanner::plan_table_function(const Relation& fr
     std::vector<std::string> all;
     for (const columnar::Field& field : input.query.plan->schema->fields) all.push_back(field.name);
     columns.push_back(std::move(array));
-    all.push_back(names[0]);
+    if (from.has_ordinal) columns.push_back(columnar::make_literal({{columnar::TypeKind::kBigint}, int64_t{1}}));
+    all.insert(all.end(), names.begin(), names.end());
     input.query.plan = mapped(std::move(input.query.plan), std::move(columns), std::move(all));
   }
   input.query.is_keyed = false;

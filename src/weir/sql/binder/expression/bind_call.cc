@@ -92,7 +92,7 @@ std::optional<int32_t> length_of(const TypeName& type) {
 
 }  // namespace
 
-bool returns_pairs(std::string_view function) { return function.starts_with("json") && function.contains("_each"); }
+bool returns_pairs(std::string_view function) { return returns_set(function) && function.contains("_each"); }
 bool returns_set(std::string_view function) {
   return std::ranges::find(kSetReturningFunctions, function) != std::end(kSetReturningFunctions);
 }
