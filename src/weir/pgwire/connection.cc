@@ -11,6 +11,9 @@ constexpr size_t kReadBytes = 16u << 10;
 // Each write wakes the broker, which relays it: large writes keep that cost low.
 constexpr size_t kSendBytes = 384u << 10;
 constexpr size_t kReadAheadMax = 1u << 20;
+constexpr size_t kCopyStepBytes = 1u << 20;
+// Room for a large message is reserved once this share of it has arrived, because growing the buffer later takes long.
+constexpr size_t kReserveShare = 16;
 
 }  // namespace
 
@@ -28,6 +31,8 @@ Task<Result<bool>> Connection::receive() {
     in_.erase(in_.begin(), in_.begin() + static_cast<ptrdiff_t>(std::exchange(read_offset_, 0)));
     if (in_.empty() && in_.capacity() > kReadAheadMax) in_.shrink_to_fit();
   }
+  if (bytes_needed_ > kReadAheadMax && unread().size() > bytes_needed_ / kReserveShare)
+    in_.reserve(read_offset_ + bytes_needed_ + 2 * kReadBytes);
   in_.insert(in_.end(), chunk_.begin(), chunk_.begin() + static_cast<ptrdiff_t>(count));
   co_return count > 0;
 }
@@ -76,8 +81,12 @@ Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline
                    fmt::format("invalid message length {}: the limit is {} bytes", length, bytes_max));
   const size_t size = static_cast<size_t>(length) - 4;
   if (unread().size() < head + size) WEIR_CO_CHECK(co_await fill(head + size, Deadline::never(), stop));
-  const ByteView fields = unread().subspan(head, size);
-  message.fields.assign(fields.begin(), fields.end());
+  message.fields.reserve(size);
+  for (size_t copied = 0; copied < size; copied += kCopyStepBytes) {
+    if (copied > 0) co_await runtime::yield(executor_);
+    const ByteView part = unread().subspan(head + copied, std::min(kCopyStepBytes, size - copied));
+    message.fields.insert(message.fields.end(), part.begin(), part.end());
+  }
   read_offset_ += head + size;
   consumed_.notify_all();
   co_return message;
