@@ -1,0 +1,162 @@
+"""One user's sessions, cursors and record searches leave room for those of others."""
+
+import base64
+import contextlib
+import http.client
+import json
+import random
+import subprocess
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from sql.wire import Connection, parse_message
+from support.node import Node, NodeTest
+from support.secure_node import AuthenticatingNode
+from support.waiting import WAIT_SECONDS
+
+PASSWORD = "a long password"
+TWO_SESSIONS = "weir.postgres.max.connections.per.user=2"
+# One predicate that takes minutes for one record of random a and b.
+SLOW_CONDITION = "greatest(" + ", ".join(f"_value ~ 'a[ab]{{{n}}}[ab]{{200}}c'" for n in range(100, 250)) + ")"
+
+
+def status_bytes(pid, field):
+    return int(Path(f"/proc/{pid}/status").read_text().split(f"{field}:")[1].split()[0]) << 10
+
+
+def offload_threads(pid):
+    """Whether each offload thread is running, and its CPU time in ticks."""
+    stats = [path.read_text().split() for path in Path(f"/proc/{pid}/task").glob("*/stat")]
+    return [(stat[2] == "R", int(stat[13]) + int(stat[14])) for stat in stats if stat[1].startswith("(offload")]
+
+
+def offload_ticks(pid):
+    return sum(ticks for _, ticks in offload_threads(pid))
+
+
+class CappedNode(Node):
+    address_space = "unlimited"
+
+    def command_line(self):
+        return ["prlimit", f"--as={self.address_space}:", "--core=0", *super().command_line()]
+
+
+class SessionLimits(NodeTest):
+    def connect(self, node):
+        return self.enterContext(contextlib.closing(Connection(node.port + 3, "me", "weir")))
+
+    def start_with_users(self, *overrides):
+        node = self.start_node(*overrides, node_class=AuthenticatingNode)
+        (node.work / "password").write_text(PASSWORD)
+        for user in ("ann", "bob"):
+            node.command("user", "add", user, "--password-file", node.work / "password")
+            node.command("acl", "allow", user, "read", "topic", "t")
+        return node
+
+    def test_leaked_cursors_fit_the_address_space(self):
+        """If a cursor holds more than it is charged, or the budget is too large, the SQL process aborts."""
+        node = self.start_node(node_class=CappedNode)
+        node.create_topic("t")
+        node.produce_lines("t", (json.dumps({"id": n, "page": "x" * 200}) for n in range(100_000)))
+        if status_bytes(node.process.pid, "VmSize") < 1 << 40:
+            node.address_space = 700 << 20
+        else:  # a sanitizer maps terabytes
+            node.overrides.append(f"weir.sql.memory.budget={128 << 20}")
+        node.restart()
+        session = self.connect(node)
+        declare = "DECLARE c{0} CURSOR WITH HOLD FOR SELECT * FROM topics.t; FETCH 1 FROM c{0}"
+        states = {session.run(declare.format(n)).state for n in range(40)}
+        states |= {session.run(f"FETCH 20000 FROM c{n}").state for n in range(40)}
+        self.assertLessEqual({"", "53200"}, states)
+        self.assertEqual(session.run("CLOSE ALL; SELECT count(*) FROM topics.t").rows, [("100000",)])
+
+    def test_a_user_has_a_share_of_the_sessions(self):
+        node = self.start_with_users(TWO_SESSIONS)
+        options = {"env": node.environment | {"PGPASSWORD": PASSWORD}, "text": True, "stderr": subprocess.STDOUT}
+
+        def log_in(user):
+            command = Node.psql_command(node, "-U", user, "-c", "SELECT 1", "-f", "-")
+            psql = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options))
+            return psql, psql.stdout.readline()
+
+        self.eventually(lambda: log_in("bob")[1], "1\n")
+        first, _ = log_in("ann")
+        self.assertEqual(log_in("ann")[1], "1\n")
+        self.assertIn('too many connections for role "ann"', log_in("ann")[1])
+        self.assertEqual(log_in("bob")[1], "1\n")
+        first.stdin.close()
+        self.eventually(lambda: log_in("ann")[1], "1\n")
+
+    def test_without_authentication_there_are_no_shares(self):
+        node = self.start_node(TWO_SESSIONS)
+        self.assertEqual([self.connect(node).run("SELECT 1").rows for _ in range(3)], [[("1",)]] * 3)
+
+    def test_a_script_of_session_commands_can_be_canceled(self):
+        """These statements never wait for the engine, so the script itself must yield and notice the request."""
+        node = self.start_node()
+        busy, other = self.connect(node), self.connect(node)
+        [(pid,)] = busy.run("SELECT pg_backend_pid()").rows
+        with ThreadPoolExecutor() as pool:
+            script = pool.submit(busy.run, "SET a.b = 1;" * 1_000_000)
+            self.eventually(lambda: other.run(f"SELECT pg_cancel_backend({pid})") and script.done())
+        self.assertEqual(script.result().state, "57014")
+
+    def test_large_texts_and_values_are_processed_off_the_shard(self):
+        node = self.start_node()
+        session = self.connect(node)
+        [child] = node.children()
+        before = offload_ticks(child)
+        for _ in range(5):
+            self.assertEqual(session.sync(parse_message("SELECT $1" + ",1" * 450_000)).state, "")
+        self.assertGreater(offload_ticks(child), before + 1)
+        value = "it's " * 100_000
+        self.assertEqual(session.run_with("SELECT $1::text", [value]).rows, [(value,)])
+        session.run("SET timezone = 'Asia/Tokyo'")
+        outcome = session.run("SELECT timestamptz '2025-01-01 00:00Z', repeat('x', 500000)")
+        self.assertEqual(outcome.rows[0][0], "2025-01-01 09:00:00+09")
+        for count in (1023, 1024, 3000):
+            script = "".join(f"SET a.b = {n + 1};" for n in range(count))
+            self.assertEqual(session.run(script + "SHOW a.b").rows, [(str(count),)])
+
+    def test_settings_have_a_total_size(self):
+        session = self.connect(self.start_node())
+        states = [session.run(f"SET a.b{n} = '{'x' * 65_000}'").state for n in range(65)]
+        self.assertEqual(states, [""] * 64 + ["54000"])
+
+    def begin_search(self, node, user, where):
+        client = http.client.HTTPConnection("127.0.0.1", node.port + 2, timeout=WAIT_SECONDS)
+        self.addCleanup(client.close)
+        headers = {"Authorization": "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode()}
+        client.request("GET", "/api/topics/t/records?" + urllib.parse.urlencode({"where": where}), headers=headers)
+        return client
+
+    def test_slow_searches_delay_only_their_user_and_end_with_their_clients(self):
+        node = self.start_with_users()
+        node.create_topic("t")
+        node.produce_lines("t", ["".join(random.Random(1).choices("ab", k=900_000))])
+        pid = node.process.pid
+
+        def quick_search(user):
+            return self.begin_search(node, user, "_offset = 0").getresponse().status
+
+        self.eventually(lambda: (quick_search("ann"), quick_search("bob")), (200, 200))
+        before = offload_ticks(pid)
+        slow = [self.begin_search(node, "ann", SLOW_CONDITION) for _ in range(5)]
+        self.eventually(lambda: offload_ticks(pid) > before + 100)
+        self.assertEqual(quick_search("bob"), 200)
+        for client in slow:
+            client.sock.setblocking(False)
+            self.assertRaises(BlockingIOError, client.sock.recv, 1)
+            client.close()
+        self.assertEqual(quick_search("ann"), 200)
+        self.eventually(lambda: not any(is_running for is_running, _ in offload_threads(pid)))
+
+    def test_a_rejected_pattern_does_not_flood_the_log(self):
+        node = self.start_node()
+        node.create_topic("t")
+        node.produce_lines("t", ["a?b*" * 240_000])
+        before = node.log.count("\n")
+        page = node.request("/api/topics/t/records?" + urllib.parse.urlencode({"where": "'x' ~ repeat(_value, 4)"}))
+        self.assertEqual(page["skipped"], 1)
+        self.assertLess(node.log.count("\n"), before + 10)
