@@ -32,9 +32,10 @@ class WorkScope {
 
   FunctionRef<bool(uint64_t)> may_continue_;
   WorkScope* outer_;
-  uint64_t units_ = 0;
-  uint64_t next_check_ = kCheckEveryUnits;
-  bool is_interrupted_ = false;
+  // Mutable, because a scope is usually a constant that charge_work() reaches through the thread.
+  mutable uint64_t units_ = 0;
+  mutable uint64_t next_check_ = kCheckEveryUnits;
+  mutable bool is_interrupted_ = false;
 };
 
 // Returns false if the caller must stop. Work that cannot be divided is charged before it starts. Always true outside a scope.

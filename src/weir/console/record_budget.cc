@@ -77,7 +77,7 @@ runtime::Task<Result<void>> RecordBudget::offload(runtime::Environment& environm
   if (limits.slice != nullptr) executor.arm(*limits.slice, executor.now() + kSliceTime);
   const auto may_continue = [&](uint64_t /*units*/) { return interrupt.reason == ErrorCode::kNone; };
   const auto run = [&]() -> Result<void> {
-    WorkScope scope(may_continue);  // NOLINT(misc-const-correctness): charge_work() changes it
+    const WorkScope scope(may_continue);
     Result<void> done = work();
     if (!scope.is_interrupted()) return done;
     return fail(interrupt.reason.load(),

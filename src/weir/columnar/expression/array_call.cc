@@ -208,7 +208,7 @@ class Quantified final : public Compound {
         return result.add_null();
       // All comparisons of a row share one limit.
       const auto is_within_limit = [](uint64_t units) { return units <= kRowWorkUnitsMax; };
-      WorkScope scope(is_within_limit);
+      const WorkScope scope(is_within_limit);
       add(*values, row, elements_of(operand.get<std::string_view>(row), arrays->type.element), result, errors);
       if (scope.is_interrupted()) errors.push_back({row, SqlState::kProgramLimitExceeded, kRowWorkExceeded});
     });

@@ -12,7 +12,7 @@ TEST(Interruption, placeholders_are_not_kept) {
     const ExpressionPtr expression = call(name, {make_column(0, {TypeKind::kText}, "t"), quoted("b")});
     ExpressionPtr unfolded;
     {
-      WorkScope scope(never);
+      const WorkScope scope(never);
       ASSERT_FALSE(charge_work(WorkScope::kCheckEveryUnits));
       EXPECT_EQ(results(expression, batch), std::vector<std::string>(2, "-")) << name;
       unfolded = call(name, {quoted("abc"), quoted("b")});
