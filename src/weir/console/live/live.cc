@@ -19,8 +19,9 @@ namespace {
 constexpr Duration kStatusInterval = 1s;
 // The feed of a dashboard has its own pace, to which an event about another panel must not add a whole interval.
 constexpr Duration kDashboardEventIntervalMin = 10ms;
-// Limits all browsers together to 10,000 events per second, because this shard also serves Kafka clients.
-constexpr Duration kEventIntervalPerStream = std::chrono::microseconds(100);
+// Browsers are updated in turns, because this shard also serves Kafka clients.
+constexpr int kBrowsersPerTurn = 40;
+constexpr Duration kTurnInterval = 4ms;
 constexpr Duration kSubscriptionSweepInterval = 1s;
 
 std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
@@ -32,11 +33,8 @@ std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
 class Live::Browser final : public http::EventFeed {
  public:
   Browser(Live& live, ClientPanels shown, ClientDashboards dashboards, uint64_t seen)
-      : live_(live), shown_(std::move(shown)), dashboards_(std::move(dashboards)), seen_(seen) {
-    ++live_.streams_;
-  }
+      : live_(live), shown_(std::move(shown)), dashboards_(std::move(dashboards)), seen_(seen) {}
   ~Browser() override {
-    --live_.streams_;
     for (const auto& [id, subscription] : shown_) live_.unsubscribe(*subscription);
     for (const auto& [id, feed] : dashboards_) live_.dashboards_.unsubscribe(*feed);
     live_.browsers_ -= dashboards_.size();
@@ -47,10 +45,9 @@ class Live::Browser final : public http::EventFeed {
     const Duration interval = dashboards_.empty() ? kEventIntervalMin : kDashboardEventIntervalMin;
     WEIR_CO_CHECK(co_await runtime::sleep_until(executor, sent_at_ + interval, gone));
     for (;;) {
-      if (const Duration pace = kEventIntervalPerStream * live_.streams_; pace > interval) {
-        WEIR_CO_CHECK(co_await runtime::sleep_until(executor, checked_at_ + pace, gone));
+      if (const MonoTime turn = std::exchange(is_new_, false) ? MonoTime() : live_.next_turn(); turn > executor.now()) {
+        WEIR_CO_CHECK(co_await runtime::sleep_until(executor, turn, gone));
       }
-      checked_at_ = executor.now();
       codec::JsonWriter panels;
       panels.begin_object().key("panels").begin_object();
       bool has_changes = false;
@@ -79,7 +76,7 @@ class Live::Browser final : public http::EventFeed {
   ClientDashboards dashboards_;
   uint64_t seen_;
   MonoTime sent_at_;
-  MonoTime checked_at_;
+  bool is_new_ = true;
   std::string head_;
 };
 
@@ -160,6 +157,16 @@ void Live::unsubscribe(Subscription& subscription) {
   --subscription.browsers;
   --browsers_;
   subscription.unsubscribed_at = env_.executor.now();
+}
+
+MonoTime Live::next_turn() {
+  const MonoTime now = env_.executor.now();
+  if (browsers_in_turn_ == kBrowsersPerTurn || now >= turn_ + kTurnInterval) {
+    turn_ = std::max(now, turn_ + kTurnInterval);
+    browsers_in_turn_ = 0;
+  }
+  ++browsers_in_turn_;
+  return turn_;
 }
 
 uint64_t Live::last_seen_revision(const http::Request& request) const {

@@ -74,6 +74,8 @@ class Live {
   void unsubscribe(Subscription& subscription);
   // The revision in Last-Event-ID, or 0 if it is missing or from another run.
   uint64_t last_seen_revision(const http::Request& request) const;
+  // When a browser may next look for changes.
+  MonoTime next_turn();
   Health combined_health(const ClientDashboards& dashboards) const;
   std::string status_json(const ClientPanels& shown, const ClientDashboards& dashboards) const;
 
@@ -99,7 +101,8 @@ class Live {
   std::map<std::string, SubscriptionPtr> subscriptions_;                 // by PanelSpec::text
   size_t browsers_ = 0;                                                  // summed over all subscriptions
   std::map<std::string, std::vector<std::string>, std::less<>> inputs_;  // of the objects that are not in health_
-  int64_t streams_ = 0;
+  MonoTime turn_;                                                        // the latest that was assigned
+  int browsers_in_turn_ = 0;
   MonoTime swept_at_;  // when expired subscriptions were last removed
   std::vector<Health> health_;
   MonoTime health_read_;
