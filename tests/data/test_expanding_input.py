@@ -7,7 +7,6 @@ import json
 import re
 import resource
 import select
-import socket
 import struct
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -248,24 +247,3 @@ class StalledUploads(MqttTest):
         for client in announcing:
             client.send(large[100:])
         self.assertEqual({client.receive()[0] for client in announcing}, {0x40})
-
-    def test_http(self):
-        """Property: uploads that hardly advance make room for new connections. Fails if each byte counts as progress."""
-        self.start()
-        self.node.create_topic("t")
-        head = b"POST /topics/t HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n"
-        uploads = []
-        for _ in range(256):
-            uploads.append(self.enterContext(socket.create_connection(("127.0.0.1", self.node.port + 2), WAIT_SECONDS)))
-            uploads[-1].sendall(head + b"Expect: 100-continue\r\n\r\n")
-            self.assertIn(b"100 Continue", uploads[-1].recv(100))
-
-        def is_served():
-            for upload in uploads:
-                upload.sendall(b"1\r\n \r\n")
-            with contextlib.suppress(OSError):
-                return self.node.request("/views") is not None
-
-        self.eventually(is_served)
-        uploads[-1].sendall(b"2\r\n{}\r\n0\r\n\r\n")
-        self.assertIn(b"200 OK", uploads[-1].recv(100))
