@@ -93,6 +93,11 @@ CREATE FUNCTION wrong(a int) RETURNS int LANGUAGE sql;
 --> error: no function body specified
 CREATE FUNCTION wrong(a int) RETURNS int STABLE IMMUTABLE RETURN a;
 --> error: conflicting or redundant options
+-- A name that resembles json_each does not make a function return pairs.
+CREATE FUNCTION json_price_each(total integer) RETURNS integer LANGUAGE sql RETURN total / 2;
+SELECT * FROM json_price_each(8) WITH ORDINALITY;
+--> 4|1
+DROP FUNCTION json_price_each;
 -- ours
 CREATE FUNCTION wrong() RETURNS int LANGUAGE sql AS 'SELECT id FROM events';
 --> error: the body of a function must be one expression

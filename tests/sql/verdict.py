@@ -2,7 +2,7 @@
 
 import math
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
@@ -125,8 +125,6 @@ DIFFERENCES = [
 ]
 
 
-def documented(statement: str, theirs: Outcome, ours: Outcome) -> Difference | None:
+def documented(statement: str, theirs: Outcome, ours: Outcome, among: Sequence[Difference] = DIFFERENCES) -> Difference | None:
     """The documented difference that explains two outcomes."""
-    return next(
-        (one for one in DIFFERENCES if re.search(one.statement, statement, re.DOTALL) and one.applies(theirs, ours)), None
-    )
+    return next((one for one in among if re.search(one.statement, statement, re.DOTALL) and one.applies(theirs, ours)), None)
