@@ -25,8 +25,12 @@ class CollectedValue final : public Compound {
     for (const ExpressionPtr& argument : arguments()) columns.push_back(held.hold(argument->evaluate(batch, selected, errors)));
     ColumnBuilder result(type());
     std::string bytes;
+    size_t next = 0;  // in `selected`
     for (uint32_t row = 0; row < batch.rows; ++row) {
-      if (is_keyed_ && columns[1]->is_null(row)) {
+      // The other rows have unspecified values, such as an empty jsonb.
+      const bool is_selected = selected == nullptr || (next < selected->size() && (*selected)[next] == row);
+      if (is_selected) ++next;
+      if (!is_selected || (is_keyed_ && columns[1]->is_null(row))) {
         result.add_null();
         continue;
       }
