@@ -12,7 +12,7 @@ SANITIZER_OPTIONS = {
     "ASAN_OPTIONS": f"hard_rss_limit_mb={MEMORY_MAX_MB}:max_allocation_size_mb={MEMORY_MAX_MB}:malloc_context_size=2",
     "UBSAN_OPTIONS": "print_stacktrace=1",
 }
-REPORT = re.compile(r"runtime error|Sanitizer|[Aa]ssert|terminate|#[0-5] ")
+REPORT = re.compile(r"runtime error|Sanitizer|[Aa]ssert|terminate|what\(\)|#[0-5] ")
 REPORT_LINES_MAX = 8
 
 

@@ -33,6 +33,9 @@ SELECT TIMESTAMPTZ '294247-01-09 20:00-03';
 -- The estimate of a series' length allows for rounding.
 SELECT count(*) FROM generate_series(99999999999999999999999999999999999997, 99999999999999999999999999999999999999);
 --> 3
+-- A sort key has no value in the rows that FILTER rejects.
+SELECT array_agg(n ORDER BY j || j) FILTER (WHERE n > 1) FROM (VALUES (1, '[1]'::jsonb), (2, '[3]'), (3, '[2]')) AS t (n, j);
+--> {3,2}
 -- ours
 SELECT 99999999999999999999999999999999999999 + 99999999999999999999999999999999999999;
 --> error: value overflows numeric format
