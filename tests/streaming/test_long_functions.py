@@ -12,7 +12,7 @@ SLOW_CALLS = (
     f"{NUMBERS} @> ('[' || repeat('1,', 100000) || '1]')::jsonb",
     f"{NUMBERS} ?| string_to_array(repeat('a,', 100000), ',')",
     "sum(strpos(repeat('1a', 5000000), '1' || n)) FROM generate_series(1, 100000) n",
-    "sum(ln(n::numeric)) FROM generate_series(1, 1000) n, generate_series(1, 100000) m",
+    "sum(ln(n::numeric + m)) FROM generate_series(1, 1000) n, generate_series(1, 100000) m",
 )
 
 

@@ -16,6 +16,8 @@ namespace {
 
 using enum TypeKind;
 
+constexpr uint64_t kJsonScanByteUnits = 5;
+
 std::string_view inside_of(std::string_view json) { return json.substr(1, json.size() - 2); }
 
 // Appends `json` in canonical form. Of duplicate keys, the last one wins.
@@ -123,7 +125,7 @@ void edit_at(std::string_view json, const std::vector<std::string>& path, size_t
     out += json;
     return;
   }
-  if (!row.charge(2 * json.size())) return;
+  if (!row.charge(json.size() * kJsonScanByteUnits)) return;
   const bool is_last = depth + 1 == path.size();
   const bool is_object = json.front() == '{';
   std::string name;
@@ -198,7 +200,7 @@ struct HasNames {
     const auto has = [&](const std::string& name) {
       std::string quoted;
       append_json_string(quoted, name);
-      return !row.failed() && row.charge(json.size()) && json_has_name(json, quoted);
+      return !row.failed() && row.charge(json.size() * kJsonScanByteUnits) && json_has_name(json, quoted);
     };
     return wants_all ? std::ranges::all_of(*known, has) : std::ranges::any_of(*known, has);
   }
@@ -207,7 +209,7 @@ struct HasNames {
 
 // The recursion depth is bounded by the parser's nesting limit.
 void strip_nulls(std::string_view json, std::string& out, Row& row) {
-  if (!row.charge(json.size())) return;
+  if (!row.charge(json.size() * kJsonScanByteUnits)) return;
   if (is_json_scalar(json)) {
     out += json;
     return;
@@ -227,7 +229,7 @@ void write_pretty(std::string_view json, size_t depth, std::string& out, Row& ro
     out += json;
     return;
   }
-  if (!row.charge(json.size())) return;
+  if (!row.charge(json.size() * kJsonScanByteUnits)) return;
   out += json.front();
   bool is_first = true;
   for (JsonItems items(json); items.next(); is_first = false) {

@@ -38,6 +38,7 @@ Piece match_piece(std::string_view text, std::string_view pattern) {
 // by the product of the two lengths.
 bool is_like(std::string_view text, std::string_view pattern, Row& row) {
   constexpr size_t kUnchargedBytesMax = 8;
+  constexpr uint64_t kByteUnits = 6;
   const Piece first = match_piece(text, pattern);
   if (!first.matches) return false;
   text.remove_prefix(first.text);
@@ -47,7 +48,7 @@ bool is_like(std::string_view text, std::string_view pattern, Row& row) {
     if (pattern.empty()) return true;
     Piece piece = match_piece(text, pattern);
     while (!(piece.matches && (piece.pattern < pattern.size() || piece.text == text.size()))) {
-      if (text.empty() || (piece.pattern > kUnchargedBytesMax && !row.charge(piece.pattern + piece.text))) return false;
+      if (text.empty() || (piece.pattern > kUnchargedBytesMax && !row.charge(piece.pattern * kByteUnits))) return false;
       text.remove_prefix(char_length_at(text, 0));
       piece = match_piece(text, pattern);
     }

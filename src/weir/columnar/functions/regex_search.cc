@@ -9,7 +9,7 @@ namespace weir::columnar {
 namespace {
 
 constexpr uint64_t kRegexSearchUnits = 50;
-constexpr uint64_t kDfaByteUnits = 2;
+constexpr uint64_t kDfaByteUnits = 4;
 constexpr uint64_t kDfaStateByteUnits = 10;
 constexpr uint64_t kNfaStepUnits = 10;  // for one atom and one byte
 

@@ -19,7 +19,8 @@ size_t end_of_string(std::string_view json, size_t at) {
   return at + 1;
 }
 
-constexpr uint64_t kJsonComparisonUnits = 20;
+constexpr uint64_t kJsonComparisonUnits = 60;
+constexpr uint64_t kJsonFieldByteUnits = 3;
 
 bool contains_element(std::string_view array, std::string_view part, RowWork& work) {
   for (JsonItems items(array); items.next();) {
@@ -164,7 +165,8 @@ bool json_contains(std::string_view whole, std::string_view part, RowWork& work)
       continue;
     }
     const auto field = json_field(whole, wanted.name());
-    if (field && !work.charge(static_cast<size_t>(field->data() - whole.data()) + field->size())) return false;
+    if (field && !work.charge(static_cast<size_t>(field->data() + field->size() - whole.data()) * kJsonFieldByteUnits))
+      return false;
     if (!field || is_json_scalar(*field) != is_json_scalar(wanted.value()) || !json_contains(*field, wanted.value(), work))
       return false;
   }
