@@ -62,7 +62,7 @@ class IsolationTest(NodeTest):
 
     def test_slow_definition(self):
         """Property: no definition is stored whose planning would stall each start of the node."""
-        self.assertRaisesRegex(Failure, "take too long", self.node.query, f"CREATE VIEW v AS {SLOW_CONSTANT}")
+        self.assertRaisesRegex(Failure, "take too long", self.node.query, f"CREATE VIEW v AS {SLOW_CONSTANT} FROM weir.jobs")
 
     def test_slow_view(self):
         """Property: a view whose step does not end stops alone, and the process keeps running."""
@@ -80,9 +80,9 @@ class IsolationTest(NodeTest):
         self.node.query(
             "CREATE FUNCTION salt() RETURNS text LANGUAGE sql RETURN 'pepper';"
             "CREATE FUNCTION known_f(x text) RETURNS text LANGUAGE sql RETURN x || salt();"
-            "CREATE VIEW known_v AS SELECT salt() AS s; CREATE TABLE known_t (i int);"
+            "CREATE TABLE known_t (i int); CREATE VIEW known_v AS SELECT salt() AS s FROM known_t;"
             "CREATE FUNCTION known_g() RETURNS text LANGUAGE sql RETURN NULL;"
-            "CREATE VIEW known_w AS SELECT known_f(known_g())::int AS i"
+            "CREATE VIEW known_w AS SELECT known_f(known_g())::int AS i FROM known_t"
         )
         self.node.command("acl", "allow", "eve", "describe", "topic", "known_*")
         self.eventually(lambda: "permission denied" in self.ask("SELECT known_f('a')"))
