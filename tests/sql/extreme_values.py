@@ -70,7 +70,7 @@ INTERVAL = (
     *(f"{count} {unit}" for count in (*signed("1 2147483647"), "-2147483648") for unit in ("months", "days")),
     *(f"{count} microseconds" for count in signed("1 9223372036854775807")),
     "-9223372036854775 milliseconds -808 microseconds",
-    *listed("0;25 hours;1 year;1 month -30 days;2147483647 months 2147483647 days 9223372036854775807 microseconds"),
+    *listed("0;25 hours;1 year;1 month -28 days;2147483647 months 2147483647 days 9223372036854775807 microseconds"),
     "-2147483648 months -2147483648 days -9223372036854775 milliseconds -808 microseconds",
 )
 TEXT = (

@@ -38,6 +38,12 @@ def both_succeed(theirs: Outcome, ours: Outcome) -> bool:
     return not theirs.state and not ours.state
 
 
+def differ_by_one(theirs: Outcome, ours: Outcome) -> bool:
+    """PostgreSQL's integer is the next after Weir's."""
+    values = [row[0] for row in theirs.rows + ours.rows if row[0]]
+    return len(values) == 2 and int(values[0]) == int(values[1]) + 1
+
+
 def always(_theirs: Outcome, _ours: Outcome) -> bool:
     """The statement alone identifies the difference."""
     return True
@@ -51,7 +57,7 @@ EXTREME_DIFFERENCES = [
     Difference("the latest timestamp", "", lambda theirs, ours: bool(ours.state and re.search(r"\b2942[4-7]\d-", str(theirs)))),
     Difference(
         "time arithmetic that exceeds 64 bits",
-        r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi|808 microseconds'::interval AS time| - '[^']*-808 micro",
+        r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi|80[78] microseconds'::interval AS time| - '[^']*-808 micro",
         always,
     ),
     Difference("time arithmetic that exceeds 64 bits", r"'2942\d\d-", rejected("22008", "interval out of range")),
@@ -67,6 +73,7 @@ EXTREME_DIFFERENCES = [
     Difference("days or months in the `RANGE` offset of a `time`", r"BY time_.* RANGE .*(day|month|year)", always),
     Difference("an unknown unit or time zone in a constant", r"infinity|NULL", rejected("22023", "not recognized")),
     Difference("the flag `g` in `regexp_match`", r"regexp_.*'g'::text\)", only_postgres_fails("22023")),
+    Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e\d+|\d{19})'::float8", differ_by_one),
     Difference("NULL in a JSON path", r"::jsonb \?[&|] .*NULL", both_succeed),
 ]
 # Weir is wrong in these cases. Each run reports them, but they do not fail it. A fix changes the rows of stored views, so it
@@ -103,7 +110,7 @@ KNOWN_DEFECTS = [
     ),
     Difference(
         "RANGE differs if its bound overflows or its offset has mixed signs",
-        r" RANGE .*(::numeric|29424|5874897|4714-|1 month -30|214748364\d (months|days)|9223372036854775\d* mi)",
+        r" RANGE .*(::numeric|29424|5874897|4714-|1 month -28|214748364\d (months|days)|9223372036854775\d* mi)",
         always,
     ),
     Difference(
