@@ -57,7 +57,8 @@ EXTREME_DIFFERENCES = [
     Difference("the latest timestamp", "", lambda theirs, ours: bool(ours.state and re.search(r"\b2942[4-7]\d-", str(theirs)))),
     Difference(
         "time arithmetic that exceeds 64 bits",
-        r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi|80[78] microseconds'::interval AS time| - '[^']*-808 micro",
+        r"9223372036854775\d* mi.*::time|::time.*9223372036854775\d* mi"
+        r"|80[78] microseconds'::interval AS time| - '[^']*-808 micro",
         always,
     ),
     Difference("time arithmetic that exceeds 64 bits", r"'2942\d\d-", rejected("22008", "interval out of range")),
