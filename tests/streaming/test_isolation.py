@@ -94,7 +94,7 @@ class IsolationTest(NodeTest):
             "EXPLAIN SELECT known_f('a')::int",
             "PREPARE p AS SELECT known_f('a')::int",
             "INSERT INTO known_t VALUES (known_f('a')::int)",
-            "CREATE VIEW mine AS SELECT known_f('a')::int",
+            "CREATE VIEW mine AS SELECT known_f('a')::int FROM known_t",
             "CREATE FUNCTION mine() RETURNS int LANGUAGE sql RETURN known_f('a')::int",
             "CREATE OR REPLACE FUNCTION known_g() RETURNS text LANGUAGE sql RETURN 'a'",
         ):
