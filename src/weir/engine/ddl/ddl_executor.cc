@@ -431,7 +431,8 @@ Task<Result<std::vector<StatementResult>>> DdlExecutor::execute(std::string sql,
                                                                 const auth::Caller* caller, TopicSwitch topic) {
   // Each user has one statement in the queue of the lock.
   const std::string user = caller->principal.text();
-  WEIR_CO_TRY(auto turn, co_await context_.query_pool.ddl_turns().acquire(&context_.env.executor, user, context_.stop.token()));
+  const runtime::StopToken stop = options.request != nullptr ? options.request->stop.token() : context_.stop.token();
+  WEIR_CO_TRY(auto turn, co_await context_.query_pool.ddl_turns().acquire(&context_.env.executor, user, stop));
   WEIR_CO_CHECK(co_await lock_.acquire(context_.env.executor, 1, Deadline::never(), context_.stop.token()));
   co_await selector_.before_change();
   auto results = co_await execute_locked(std::move(sql), std::move(options), caller, std::move(topic));

@@ -44,17 +44,24 @@ std::unique_ptr<console::RegisteredStatement> CallerEngine::register_statement(s
 
 Task<Result<std::vector<engine::StatementResult>>> CallerEngine::execute(std::string sql, engine::ExecuteOptions options) {
   WEIR_CO_CHECK(check_statement(sql));
+  bool is_ddl = false;
+  std::string masked;
+  const auto inspect = [&] {
+    is_ddl = sql::is_ddl(sql);
+    if (is_ddl || requires_login()) masked = sql::masked_sql(sql);
+  };
+  if (guard_ == nullptr || requires_login()) co_await host_.scan_text(caller_.principal.text(), sql, inspect);
   WEIR_CO_TRY(engine::Engine* const engine, co_await host_.wait_for_engine());
   if (!requires_login()) {
-    const std::string change = guard_ == nullptr && !options.dry_run && sql::is_ddl(sql) ? sql::masked_sql(sql) : "";
+    const std::string change = options.dry_run ? "" : masked;
     auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
     if (!change.empty()) change_log_.info("SQL {}: {}", change, done ? "done" : "failed");
     co_return done;
   }
   // SQL with a unit replaces the unit's objects, even if it defines none.
-  const bool is_change = !options.dry_run && (!options.unit.empty() || sql::is_ddl(sql));
+  const bool is_change = !options.dry_run && (!options.unit.empty() || is_ddl);
   const std::string unit = options.unit.empty() ? "" : fmt::format("unit {}: ", options.unit);
-  const std::string audit_text = (options.dry_run ? "dry run: " : "") + unit + sql::masked_sql(sql);
+  const std::string audit_text = (options.dry_run ? "dry run: " : "") + unit + masked;
   if (is_change) WEIR_CO_CHECK(co_await guard_->begin_change(caller_, audit_text));
   auto done = co_await host_.call([&] { return engine->execute(std::move(sql), std::move(options), caller_); });
   const bool is_denied = !done && done.error().code() == ErrorCode::kTopicAuthorizationFailed;

@@ -90,6 +90,11 @@ Task<void> EngineHost::set_membership(engine::ClusterMembership membership) {
   });
 }
 
+Task<void> EngineHost::scan_text(std::string user, std::string_view text, FunctionRef<void()> work) {
+  if (text.size() <= pgwire::SessionScheduler::kInlineBytesMax) co_return work();
+  (void)co_await call([&] { return long_texts_.offload(std::move(user), {}, work); });
+}
+
 Task<void> EngineHost::stop() {
   if (engine_ == nullptr) co_return;
   engine_ = nullptr;

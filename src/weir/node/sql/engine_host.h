@@ -10,6 +10,7 @@
 #include "weir/client/cluster.h"
 #include "weir/engine/engine.h"
 #include "weir/engine/session_registry.h"
+#include "weir/pgwire/session_scheduler.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/shard.h"
 #include "weir/tls/settings.h"
@@ -46,6 +47,8 @@ class EngineHost {
   auto call(Fn fn) {
     return runtime::call(caller_shard_, engine_shard_, std::move(fn));
   }
+  // Runs `work`, whose time is proportional to `text`. For a long text, it runs on another thread.
+  Task<void> scan_text(std::string user, std::string_view text, FunctionRef<void()> work);
   // The sessions connected to the engine. Unlike the engine, the registry belongs to `caller_shard`.
   engine::SessionRegistry& sessions() { return sessions_; }
   runtime::Shard& engine_shard() { return engine_shard_; }
@@ -64,6 +67,7 @@ class EngineHost {
   runtime::Environment& environment_;
   const Duration lock_wait_;
   engine::SessionRegistry sessions_;
+  pgwire::SessionScheduler long_texts_{environment_};  // on `engine_shard`
   std::unique_ptr<Running> running_;
   engine::Engine* engine_ = nullptr;  // null unless the engine is running
   runtime::Event has_started_;        // also set when startup fails
