@@ -91,6 +91,27 @@ void set_panel_rows(const ViewRows& found, bool is_reversed, PanelRows& result) 
                              is_reversed ? "newest" : "first", result.rows.size(), sql::kDashboardRowsMax, kPanelBytesMax >> 20));
 }
 
+// Cancels the planning for one request, whose client may have left.
+class DashboardPlanningLimit final : private runtime::Timer {
+ public:
+  // The time starts with the first call.
+  const Request* request(runtime::Executor& executor) {
+    if (!is_armed()) executor.arm(*this, executor.now() + kTimeMax);
+    return &request_;
+  }
+  Result<void> check() const {
+    if (!request_.stop.stop_requested()) return {};
+    return fail(SqlState::kStatementTooComplex, fmt::format("planning the dashboard took longer than {} s", kTimeMax / 1s));
+  }
+
+ private:
+  static constexpr Duration kTimeMax = 10s;
+
+  void on_fire() override { request_.stop.request_stop(); }
+
+  Request request_;
+};
+
 }  // namespace
 
 struct DashboardReader::Reading {
@@ -103,6 +124,7 @@ struct DashboardReader::Reading {
   int64_t now_ms = 0;
   MonoTime began = {};
   runtime::StopSource stop = {};
+  DashboardPlanningLimit planning = {};
 };
 
 struct DashboardReader::Run {
@@ -121,9 +143,10 @@ Task<Result<void>> DashboardReader::find(Reading* reading) {
                 co_await outline_on_pool(&context_.query_pool, caller->principal.text(), reading->query.draft, {}));
     WEIR_CO_CHECK(co_await queries_.add_topics(outline.topics, &catalog, caller));
     if (outline.creates.size() == 1) catalog.remove(outline.creates.front());
-    const Request request;
-    WEIR_CO_TRY(const std::vector<sql::Prepared> prepared,
-                co_await deployment_->prepare(reading->query.draft, &catalog, caller, &request, {.use = PlanningUse::kDraft}));
+    const Request* const request = reading->planning.request(context_.env.executor);
+    auto planned = co_await deployment_->prepare(reading->query.draft, &catalog, caller, request, {.use = PlanningUse::kDraft});
+    WEIR_CO_CHECK(reading->planning.check());
+    WEIR_CO_TRY(const std::vector<sql::Prepared> prepared, std::move(planned));
     reading->object = prepared.size() == 1 ? sql::object_of(prepared.front()) : nullptr;
     if (reading->object != nullptr && reading->object->dashboard != nullptr) co_return Result<void>();
     co_return fail(ErrorCode::kInvalidArgument, "expected a single CREATE DASHBOARD statement");
@@ -196,8 +219,11 @@ Task<Result<void>> DashboardReader::prepare(Reading* reading, Run* run) {
                                             reading->now_ms * 1000));
     return {};
   };
-  WEIR_CO_CHECK(co_await plan_on_pool(&context_.query_pool,
-                                      {query.sql, &reading->caller, queries.request.get(), PlanningUse::kDraft}, plan));
+  const Request* const request = reading->planning.request(context_.env.executor);
+  const Result<void> planned =
+      co_await plan_on_pool(&context_.query_pool, {query.sql, &reading->caller, request, PlanningUse::kDraft}, plan);
+  WEIR_CO_CHECK(reading->planning.check());
+  WEIR_CO_CHECK(planned);
   queries.statements.push_back(run->panel.statement);
   if (!privileges_.is_restricted(reading->caller)) co_return Result<void>();
   co_return co_await privileges_.require(&reading->caller, required_privileges(queries.statements, store_.objects().catalog));
