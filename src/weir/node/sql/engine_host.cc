@@ -33,7 +33,10 @@ EngineHost::EngineHost(runtime::Shard& caller_shard, runtime::Shard& engine_shar
                        Duration lock_wait)
     : caller_shard_(caller_shard), engine_shard_(engine_shard), environment_(environment), lock_wait_(lock_wait) {}
 
-EngineHost::~EngineHost() = default;
+// In a simulated crash, the calls in progress must return their permits before the engine is destroyed.
+EngineHost::~EngineHost() {
+  if (running_ != nullptr && &caller_shard_.executor() == &engine_shard_.executor()) engine_shard_.calls().abandon();
+}
 
 Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::ClientOptions client,
                                      std::optional<tls::Settings> tls) {
