@@ -75,7 +75,7 @@ INTERVAL = (
 )
 TEXT = (
     *listed("; ;a;a,b,,c;é😀ß;\\;';\";%;_;(;.*;(a*)*;\\1;g;{};{a,0};0;-2147483648;hex;base64;escape;UTF8;select;pg_class"),
-    *listed("%s%I%L;%2147483648$s;%*s;%-32767s;\n"),
+    *listed("%s%I%L;%2147483648$s;%*s;%-32767s;%-2147483647s;\n"),
     "a" * LONG,
 )
 JSONB = (

@@ -49,3 +49,5 @@ SELECT count(*) FROM generate_series(TIMESTAMP '2000-01-01', TIMESTAMP '9999-01-
 --> error: generate_series cannot return more than 10000000 values
 SELECT to_date('9223372036854775807', 'Y,YYY');
 --> error: value for "Y,YYY" in source string is out of range
+SELECT length(format('%-2147483647s', 'a'));
+--> error: requested length too large

@@ -92,7 +92,7 @@ struct FormatSpecifier {
 };
 
 size_t take_number_of(std::string_view pattern, size_t& at) {
-  constexpr size_t kMost = 100'000'000;
+  constexpr size_t kMost = kValueBytesMax + 1;  // too large for any result
   size_t number = 0;
   for (; at < pattern.size() && pattern[at] >= '0' && pattern[at] <= '9'; ++at) {
     number = std::min(number * 10 + static_cast<size_t>(pattern[at] - '0'), kMost);
