@@ -275,6 +275,35 @@ class SavedVersionTest(EditTest):
         self.eventually(lambda: "lacks offsets 1 to 1" in (self.load(sink, query="dry_run=true")["out"]["loss"] or ""))
         self.assertRaisesRegex(Failure, "strict mode", self.load, sink, query="strict=true")
 
+    def restore_dropped_sink(self, trims):
+        """Backs up a node that has only saved versions, and returns the statement of its sink."""
+        sink = "CREATE SINK out AS SELECT v AS total FROM e WITH (partitions = 1)"
+        self.load(sums(0), sink)
+        self.await_written(100)
+        self.change("-- nothing", query="unit=shop")
+        self.send(5)
+        if trims:
+            self.trim()
+        backup = self.node.work / "backup"
+        self.node.command("backup", backup)
+        self.assertRaisesRegex(Failure, "saved versions", self.node.command, "restore", backup, "--resume")
+        self.node = self.new_node()
+        self.node.start()
+        self.node.command("restore", backup)
+        return sink
+
+    def test_backup_of_dropped_objects(self):
+        """Property: after an empty file, a backup and a restore, the previous file continues exactly."""
+        sink = self.restore_dropped_sink(trims=False)
+        changes = self.load(sums(0), sink, query="strict=true")
+        self.assertEqual({changes[name]["action"] for name in ("sums", "out")}, {"restored"})
+        self.eventually(self.written, [100, 5])
+
+    def test_gap_in_backup(self):
+        """Property: a restore does not hide that the unread records of a dropped sink were deleted."""
+        sink = self.restore_dropped_sink(trims=True)
+        self.eventually(lambda: "unread records" in (self.load(sink, query="dry_run=true")["out"]["loss"] or ""))
+
     def test_empty_file(self):
         """Property: after an empty file and the previous one, no sink repeats a record, and no alert fires again."""
         others = (

@@ -38,8 +38,7 @@ class PartitionEnds {
     for (const auto& [key, outbox] : state->sinks) {
       const std::string& name = key.first;
       // After a split the log still has the sinks that another job has continued.
-      const auto entry = std::ranges::find(objects->objects, name, &engine::ObjectEntry::name);
-      if (entry == objects->objects.end() || entry->job != job) continue;
+      if (entry_in_job(*objects, name, job) == nullptr) continue;
       for (const auto& [partition, offset] : outbox.safe_offsets())
         WEIR_CO_CHECK(co_await raise(job, outbox.topic(), partition, offset));
       sinks_[outbox.topic()].emplace(name, job);
@@ -79,12 +78,21 @@ class PartitionEnds {
 std::string reason_for_no_objects(const Result<SqlSnapshot>& snapshot, const std::string& group) {
   if (!snapshot) return group.empty() ? "only a super user may read them" : snapshot.error().message();
   if (snapshot->support == SqlSnapshot::Support::kOldRelease) return "a node runs an earlier release of Weir";
-  if (!snapshot->catalog.objects.objects.empty()) return "";
+  if (!snapshot->catalog.objects.is_empty()) return "";
   if (snapshot->is_catalog_lost) return "their catalog is lost; run RESTORE CATALOG on a node that has a copy";
   return group.empty() ? "" : fmt::format("group \"{}\" has none", group);
 }
 
 }  // namespace
+
+const engine::ObjectEntry* entry_in_job(const engine::ObjectsFile& file, const std::string& name, uint64_t job) {
+  for (const auto* const entries : {&file.objects, &file.saved}) {
+    for (const engine::ObjectEntry& entry : *entries) {
+      if (entry.job == job && entry.name == name) return &entry;
+    }
+  }
+  return nullptr;
+}
 
 bool is_topic_of_sql_group(const std::string& topic, const std::string& group) {
   const engine::TopicNames names(group);
@@ -101,7 +109,7 @@ Task<Result<std::vector<std::string>>> back_up_sql(command::ClientContext* conte
   if (const std::string reason = reason_for_no_objects(snapshot, group); !reason.empty())
     co_return std::vector{"SQL objects, if any, are not included: " + reason};
   engine::CatalogState& catalog = snapshot->catalog;
-  if (catalog.objects.objects.empty()) co_return std::vector<std::string>();
+  if (catalog.objects.is_empty()) co_return std::vector<std::string>();
   BackupSql sql{.group = std::move(group), .objects = catalog.objects.objects.size()};
   PartitionEnds ends(*context, *manifest);
   for (const uint64_t job : snapshot->logs) {

@@ -10,6 +10,7 @@
 
 #include "weir/backup/manifest.h"
 #include "weir/command/client_command.h"
+#include "weir/engine/catalog/objects_file.h"
 
 namespace weir::backup {
 
@@ -28,5 +29,8 @@ runtime::Task<Result<std::string>> read_saved_catalog(runtime::Disk* disk, std::
 // Checks every checksum and frame. Errors: as above; kUnsupportedVersion and kUnsupportedFeature for the files of a later
 // release.
 runtime::Task<Result<void>> verify_sql(runtime::Disk* disk, std::string dir, const BackupSql* sql);
+
+// The current or saved version of an object that is in this job. Null if there is none.
+const engine::ObjectEntry* entry_in_job(const engine::ObjectsFile& file, const std::string& name, uint64_t job);
 
 }  // namespace weir::backup

@@ -106,6 +106,8 @@ Task<Result<void>> SqlRestore::plan() {
                    fmt::format("the {} already has {}, such as {} \"{}\"", sql.group.empty() ? "cluster" : "group",
                                counted(existing.size(), "SQL object"), name_of(existing.front().kind), existing.front().name));
   }
+  if (!target.catalog.objects.saved.empty() && !args_.overwrite)
+    co_return fail(ErrorCode::kAlreadyExists, "saved versions of dropped SQL objects exist, which only --overwrite replaces");
   if (target.is_catalog_lost && !args_.resume && !args_.overwrite) {
     co_return fail(ErrorCode::kAlreadyExists,
                    "topics of SQL jobs exist without a catalog, which only --resume and --overwrite replace");
@@ -127,7 +129,7 @@ Task<Result<void>> SqlRestore::plan() {
 }
 
 Task<Result<void>> SqlRestore::restore(OffsetMaps offsets) {
-  if (objects() == 0) co_return Result<void>();
+  if (plan_.catalog.objects.is_empty()) co_return Result<void>();
   offsets_ = std::move(offsets);
   const engine::TopicNames names(manifest_.sql->group);
   WEIR_CO_TRY(const std::vector<client::TopicPtr> topics, co_await context_.cluster.all_topics(context_.patience()));
@@ -235,10 +237,9 @@ void SqlRestore::translate_positions(uint64_t id, JobState& state) {
 
 Task<Result<void>> SqlRestore::translate_sinks(uint64_t id, JobState* state) {
   codec::Codecs codecs;
-  const std::vector<engine::ObjectEntry>& entries = plan_.catalog.objects.objects;
   for (auto& [key, outbox] : state->sinks) {
-    const auto entry = std::ranges::find(entries, key.first, &engine::ObjectEntry::name);
-    if (entry == entries.end() || entry->job != id || outbox.topic().is_zero()) continue;
+    const engine::ObjectEntry* const entry = entry_in_job(plan_.catalog.objects, key.first, id);
+    if (entry == nullptr || outbox.topic().is_zero()) continue;
     const BackupTopic* const topic = saved_topic(outbox.topic());
     if (topic == nullptr) {
       warn(fmt::format(

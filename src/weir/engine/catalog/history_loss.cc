@@ -253,6 +253,9 @@ std::string find_gap(const Objects& objects, const ObjectEntry& saved, InputFact
   for (const streams::SourceDefinition& source : objects.dataflow(saved)->sources) {
     const TopicFacts& topic = facts.topic(source.topic);
     const TopicOffsets first = offsets_of_topic(saved.history.first, source.topic, topic.partitions.size());
+    const auto is_in_topic = [&](const auto& position) { return position.first.first == topic.id; };
+    if (!first.id.is_zero() && first.id != topic.id && std::ranges::none_of(positions->second, is_in_topic))
+      return fmt::format("topic \"{}\" is unavailable, or was recreated or restored without its unread records", source.topic);
     for (size_t i = 0; i < topic.partitions.size(); ++i) {
       const auto position = positions->second.find({topic.id, i});
       const int64_t next = position == positions->second.end() ? first.offsets[i] : position->second;
