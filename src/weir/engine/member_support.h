@@ -13,12 +13,14 @@ struct MemberSupport {
   static MemberSupport of(const std::optional<ClusterMembership>& cluster, std::optional<uint64_t> placed_level) {
     MemberSupport support{.state_level = placed_level.value_or(kUnannouncedStateLevel)};
     if (cluster && cluster->shares_objects) support.planner_version = cluster->planner_version;
-    // Only brokers announce a planner version. Other processes recognize release 0.3.0 by its lack of a state level.
+    // Only brokers announce a planner version. Other processes recognize an earlier release by its state level.
+    if (!cluster && placed_level == kStateLevelOfPlanner6) support.planner_version = 6;
     if (!cluster && placed_level == kUnannouncedStateLevel) support.planner_version = kUnannouncedPlannerVersion;
     return support;
   }
 
   static constexpr uint64_t kUnannouncedStateLevel = 0;
+  static constexpr uint64_t kStateLevelOfPlanner6 = 1;
 
   int planner_version = sql::kPlannerVersion;  // an earlier release can neither run a later version's job nor change its catalog
   uint64_t state_level = kUnannouncedStateLevel;  // see streams::JobOptions::reader_level

@@ -8,7 +8,7 @@
 namespace weir::sql {
 
 inline constexpr int kFirstPlannerVersion = 1;
-inline constexpr int kPlannerVersion = 6;
+inline constexpr int kPlannerVersion = 7;
 
 struct PlannerRules {
   int version = kPlannerVersion;
@@ -65,6 +65,10 @@ struct PlannerRules {
   bool has_window_chunks = version >= 6;         // streams/ops/rank/over_chunk.h
   bool casts_array_elements = version >= 6;      // in ARRAY[...]::type[], each by itself
   bool replays_expiring_windows = version >= 6;  // a sink inlines the views that have them
+
+  // Functions follow PostgreSQL at the ends of their ranges and for rare template patterns; docs/internals/columnar.md lists
+  // them.
+  bool handles_edge_cases = version >= 7;
 
   // Rules that only add syntax: an earlier version rejects the statement, so that nothing is stored that a node of an earlier
   // release cannot load. No stored object depends on that rejection.

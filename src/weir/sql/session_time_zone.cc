@@ -38,7 +38,8 @@ columnar::ZoneContext zone_of_statement(const Statement& statement, const Catalo
           .has_zone_names = rules.has_zone_names,
           .has_infinite_times = rules.has_infinite_times,
           .has_wide_json_numbers = rules.has_wide_json_numbers,
-          .has_dates_with_offset = rules.has_dates_with_offset};
+          .has_dates_with_offset = rules.has_dates_with_offset,
+          .handles_edge_cases = rules.handles_edge_cases};
 }
 
 std::string time_zone_warning(std::string_view name, const SessionContext& session) {

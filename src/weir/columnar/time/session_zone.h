@@ -22,6 +22,7 @@ struct ZoneContext {
   bool has_infinite_times = true;     // likewise for a conversion to 'infinity'
   bool has_wide_json_numbers = true;  // and for the order and casts of jsonb numbers that a numeric cannot hold
   bool has_dates_with_offset = true;  // and for '2000-01-01 +02'
+  bool handles_edge_cases = true;     // and for the rule of this name in sql/planner_rules.h
   bool is_day_first = false;          // DateStyle has DMY
 };
 
@@ -54,6 +55,7 @@ class TimeZoneScope {
 };
 
 inline const TimeZone& session_zone() { return TimeZoneScope::current().zone; }
+inline bool handles_edge_cases() { return TimeZoneScope::current().handles_edge_cases; }
 
 // The context of the scope in which an expression was created.
 class CapturedZone {

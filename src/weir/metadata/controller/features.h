@@ -23,7 +23,7 @@ inline constexpr std::string_view kQuickSessions = "weir.quick.sessions";
 inline constexpr std::string_view kSharedSqlFeature = "weir.sql.shared";
 // Its highest level is the latest SQL planner version that a broker supports. It is never finalized either.
 inline constexpr std::string_view kSqlPlannerFeature = "weir.sql.planner";
-inline constexpr int16_t kSqlPlannerLevel = 6;
+inline constexpr int16_t kSqlPlannerLevel = 7;
 
 struct SupportedFeature {
   std::string_view name;
