@@ -1,6 +1,8 @@
 """Slow or forbidden statements of one user, beside the statements of another."""
 
+import re
 import subprocess
+from pathlib import Path
 
 from support.node import Node, NodeTest
 from support.secure_node import AuthenticatingNode
@@ -41,6 +43,10 @@ class IsolationTest(NodeTest):
         active = "SELECT count(*) FROM pg_stat_activity WHERE usename = 'eve' AND state = 'active'"
         self.eventually(lambda: self.node.query(active), [str(count)])
 
+    def busy_workers(self):
+        tasks = Path(f"/proc/{self.node.sql_pid}/task").glob("*/stat")
+        return sum(bool(re.search(r"\(sql-worker\S*\) R", task.read_text())) for task in tasks)
+
     def test_other_users_continue(self):
         """Property: more slow statements than threads stop no other user, and all of them can be canceled."""
         sessions = [self.start(sql) for sql in (SLOW_CONSTANT, SLOW_BATCH, f"SUBSCRIBE ({SLOW_BATCH})") * 5]
@@ -74,6 +80,35 @@ class IsolationTest(NodeTest):
         self.eventually(lambda: self.node.query("SELECT * FROM total"), ["2000"], ignoring=Failure)
         self.assertIn('"slow" has stopped: its expressions take more than 20 s', self.node.log)
         self.assertEqual(self.node.log.count("started the SQL process"), 1)
+
+    def test_slow_records(self):
+        """Property: objects that were fast so far meet slow records, and other jobs and queries continue meanwhile."""
+        self.node.query("CREATE TABLE t (i int)", "CREATE TABLE other (i int)", "INSERT INTO t VALUES (NULL)")
+        self.node.query(
+            f"CREATE MATERIALIZED VIEW slow AS SELECT {slow('i')} AS x FROM t",
+            f"CREATE SINK counts AS SELECT i, {slow('i * count(*)::int')} AS x FROM t GROUP BY i",
+            f"CREATE ALERT rare AS SELECT i FROM t WHERE {slow('i')} < 0 KEY (i)",
+            "CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM other WHERE i::text ~ '7'",
+            "REFRESH MATERIALIZED VIEW slow",
+            "INSERT INTO t SELECT generate_series(1, 2000)",
+        )
+        self.eventually(lambda: self.busy_workers() >= 3)
+        self.node.query("INSERT INTO other VALUES (7)", "REFRESH MATERIALIZED VIEW total")
+        self.assertEqual(self.node.query("SELECT * FROM total"), ["1"])
+        self.assertNotIn("has stopped", self.node.log)
+        self.node.kill()
+
+    def test_slow_backtests_and_writes(self):
+        """Property: they can be canceled in the middle of a batch, and then write nothing."""
+        self.node.query("CREATE TABLE t (i int PRIMARY KEY)", "INSERT INTO t SELECT generate_series(1, 2000)")
+        for sql in (
+            f"BACKTEST ALERT AS SELECT i FROM t WHERE {slow('i')} < 0 KEY (i)",
+            f"DELETE FROM t RETURNING {slow('i')}",
+            f"INSERT INTO t VALUES (0) RETURNING ARRAY[{', '.join(slow(f'(i + {n})') for n in range(1000))}]",
+        ):
+            with self.subTest(sql[:20]):
+                self.assertRaisesRegex(Failure, "statement timeout", self.node.query, "SET statement_timeout = 500", sql)
+        self.assertEqual(self.node.query("SELECT count(*) FROM t"), ["2000"])
 
     def test_nothing_is_evaluated_without_permission(self):
         """Property: no error quotes a value of a function or a view that the user may only describe."""

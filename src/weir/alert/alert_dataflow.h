@@ -2,7 +2,7 @@
 //
 // Owner: the job. A Dispatcher delivers its messages.
 //
-// Shard: runs on the job's shard.
+// Shard: runs on the job's shard, except for expressions that may be slow.
 //
 // Invariants:
 // - Rows are processed in event time order, one second at a time (tick.h). The same records give the same firings with the same
@@ -72,6 +72,10 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   streams::IdleDefault idle_default() const override { return streams::IdleDefault::kAlert; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
+  // change() evaluates the RowFilter.
+  streams::WorkerCalls worker_calls() const override {
+    return graph_.may_compute_long() ? streams::WorkerCalls::kChange : streams::WorkerCalls::kNone;
+  }
   streams::Step change(size_t input, const streams::Batch& delta) override;
   streams::Step finish_epoch(const streams::Frontier& at) override;
   const std::vector<streams::Batch>& changes() const override { return no_changes_; }

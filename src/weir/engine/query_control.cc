@@ -41,9 +41,6 @@ void QueryControl::cancel_on(const runtime::StopToken& token) {
 
 Result<void> QueryControl::check() const {
   if (!is_stopped()) return {};
-  if (has_slow_step_)
-    return fail(SqlState::kProgramLimitExceeded,
-                "the expressions of this statement take too long to compute for one batch of rows");
   const std::optional<streams::MemoryOverrun>& overrun = account_.overrun() ? account_.overrun() : read_ahead_.overrun();
   if (!overrun) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (!overrun->is_budget_limit)
@@ -65,13 +62,9 @@ void QueryControl::set_pool(QueryPool& pool, const auth::Caller& caller) {
   workers_ = pool.workers_for(user_);
 }
 
-// Without threads, the whole query runs in such steps.
-bool QueryControl::allows_step_work(uint64_t units) {
-  constexpr uint64_t kShardStepUnitsMax = 2'000'000'000;
-  if (workers_ == nullptr || units <= kShardStepUnitsMax) return true;
-  has_slow_step_ = true;
-  cancel();
-  return false;
+void QueryControl::step_on_shard(FunctionRef<bool()> next) {
+  const streams::StepScope scope(account_);
+  next();
 }
 
 runtime::Task<void> QueryControl::wait_for_scan_turn() {
@@ -96,7 +89,7 @@ bool QueryControl::has_memory_headroom() const {
 runtime::Task<Result<void>> QueryControl::run_slice(FunctionRef<bool()> next) {
   WEIR_CO_CHECK(check());
   if (pool_ == nullptr) {
-    step(next);
+    step_on_shard(next);
     co_return co_await yield_and_check();
   }
   const bool is_scan = slices_time_ >= kShortTimeMax;
@@ -107,7 +100,7 @@ runtime::Task<Result<void>> QueryControl::run_slice(FunctionRef<bool()> next) {
   const bool is_inline = std::exchange(skips_handoff_, false);
   const Duration length = is_inline ? kInlineTime : streams::kWorkerSliceTime;
   const auto work = [&] {
-    if (clock == nullptr) return (void)step(next);
+    if (clock == nullptr) return step_on_shard(next);
     const ActivityScope activity(Activity::Kind::kStatement, account_.owner().name);
     const columnar::ValueLimitScope values(value_bytes_max);
     const MonoTime began = clock->precise_now();
@@ -123,6 +116,17 @@ runtime::Task<Result<void>> QueryControl::run_slice(FunctionRef<bool()> next) {
   else
     (void)co_await pool_->submit(user_, is_scan ? QueryPool::Priority::kScan : QueryPool::Priority::kShort, work, token());
   co_return check();
+}
+
+runtime::Task<Result<void>> QueryControl::run_once(FunctionRef<Result<void>()> work) {
+  Result<void> done;
+  const auto once = [&] {
+    done = work();
+    return false;
+  };
+  const Result<void> ran = co_await run_slice(once);
+  end_scan();
+  co_return ran ? done : ran;
 }
 
 void QueryControl::set_working_bytes(uint64_t bytes) {

@@ -8,7 +8,7 @@
 // - Every loop of a query calls check() or yield_and_check() between two steps, and every wait takes token().
 // - After a failed check, the output of the last step is discarded.
 //
-// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; 54000 if step() computed for too long; kCancelled (57014).
+// Errors: kOutputTooLarge (53200) if a memory limit was exceeded; kCancelled (57014).
 #pragma once
 
 #include <list>
@@ -18,7 +18,6 @@
 
 #include "weir/base/callback.h"
 #include "weir/base/function_ref.h"
-#include "weir/base/work_scope.h"
 #include "weir/engine/authorizer.h"
 #include "weir/runtime/environment.h"
 #include "weir/runtime/fair_semaphore.h"
@@ -41,6 +40,8 @@ class QueryControl {
   // object, nor anything else that the shard uses meanwhile. After kShortTimeMax in slices the query is a scan, and first waits
   // for its turn among the scans.
   runtime::Task<Result<void>> run_slice(FunctionRef<bool()> next);
+  // A slice that consists of one call of `work`.
+  runtime::Task<Result<void>> run_once(FunctionRef<Result<void>()> work);
   // Lets another scan begin. Call it before a wait of unknown length.
   void end_scan() { scan_.reset(); }
   // Makes the following work count as a new, short query.
@@ -58,14 +59,6 @@ class QueryControl {
   // Yields to the shard, then checks.
   runtime::Task<Result<void>> yield_and_check();
 
-  // Runs synchronous work on the shard, under the limits.
-  template <typename Call>
-  auto step(Call call) {
-    const streams::StepScope scope(account_);
-    const auto is_short = [this](uint64_t units) { return allows_step_work(units); };
-    const WorkScope work(is_short);
-    return call();
-  }
   // The memory of the running query: input, operator state and rows that were not taken yet.
   void set_working_bytes(uint64_t bytes);
   // The memory of the results that were built from the taken rows.
@@ -98,7 +91,7 @@ class QueryControl {
 
   runtime::Task<void> wait_for_scan_turn();
   bool has_memory_headroom() const;
-  bool allows_step_work(uint64_t units);
+  void step_on_shard(FunctionRef<bool()> next);
 
   runtime::Environment& env_;
   QueryPool* pool_ = nullptr;
@@ -108,7 +101,6 @@ class QueryControl {
   bool skips_handoff_ = false;
   runtime::FairSemaphore::Permit scan_;
   MonoTime scan_began_;
-  bool has_slow_step_ = false;
   Callback<> on_stop_;
   runtime::StopSource stop_;
   std::list<Link> links_;

@@ -13,6 +13,7 @@
 #include "weir/streams/graph_node.h"
 #include "weir/streams/late/origin_tracer.h"
 #include "weir/streams/ops/upsert.h"
+#include "weir/streams/plan_cost.h"
 #include "weir/streams/plan_properties.h"
 #include "weir/streams/result_buffer.h"
 #include "weir/streams/step_method.h"
@@ -299,7 +300,7 @@ struct Graph::State {
   }
 };
 
-Graph::Graph(const PlanNode& plan) : state_(std::make_unique<State>()) {
+Graph::Graph(const PlanNode& plan) : state_(std::make_unique<State>()), may_compute_long_(streams::may_compute_long(plan)) {
   State::SharedNodes shared;
   state_->add(plan, {}, shared);
   state_->finish_order = order_nodes(state_->nodes);
@@ -325,7 +326,7 @@ const Table* Graph::rows_by_key(size_t input) const {
   return nullptr;
 }
 
-Step Graph::change(size_t input, const Batch& delta) {
+Step Graph::change_now(size_t input, const Batch& delta) {
   WEIR_ASSERT(input < state_->inputs.size() && state_->finished_nodes == 0, input, state_->finished_nodes);
   if (delta.rows == 0) return Step::kDone;
   if (state_->deliveries.empty()) {
@@ -343,7 +344,7 @@ std::vector<Batch> Graph::take_result() {
   return std::exchange(state_->result.batches, {});
 }
 
-Step Graph::finish_epoch(const Frontier& at, Output& out) {
+Step Graph::finish_epoch_now(const Frontier& at, Output& out) {
   state_->begin_step();
   const Step step = state_->finish_epoch(at);
   state_->result_bytes = 0;
@@ -370,7 +371,9 @@ Step Graph::finish_epoch(const Frontier& at, Output& out) {
   return Step::kDone;
 }
 
-bool Graph::is_releasing() const { return state_->buffer != nullptr && state_->buffer->is_releasing(); }
+bool Graph::is_releasing() const {
+  return deferred_ ? deferred_->was_releasing : state_->buffer != nullptr && state_->buffer->is_releasing();
+}
 
 void Graph::limit_epoch(size_t bytes) {
   state_->unflushed_bytes_max = bytes == SIZE_MAX ? bytes : bytes / 2;
@@ -477,6 +480,7 @@ void Graph::release_state() {
   released->tracer = tracer();
   released->dropped = std::move(state_->dropped);
   state_ = std::move(released);
+  deferred_.reset();
 }
 
 }  // namespace weir::streams

@@ -51,6 +51,15 @@ class Graph {
   // See MemoryConsumer::limit_epoch().
   void limit_epoch(size_t bytes);
 
+  // See plan_cost.h.
+  bool may_compute_long() const { return may_compute_long_; }
+  // Lets the job compute on a worker for a dataflow that must itself stay on the shard. While this is set, change() and
+  // finish_epoch() only store their arguments and return kMoreOutput. The job calls step_deferred_call() as long as
+  // has_deferred_call(), and the repeated call then returns the result.
+  void defer_calls(bool defers) { defers_calls_ = defers; }
+  bool has_deferred_call() const { return deferred_ && !deferred_->result; }
+  void step_deferred_call();
+
   std::vector<Table*> tables();
   // The operator of a line of the plan's text, from 0; null if it has none.
   Operator* operator_at(size_t line);
@@ -79,7 +88,23 @@ class Graph {
 
  private:
   struct State;
+  struct DeferredCall {
+    size_t input = 0;
+    std::optional<Batch> delta = {};  // nullopt for finish_epoch()
+    Frontier at = {};
+    bool was_releasing = false;
+    Output out = {};
+    std::optional<Step> result = {};
+  };
+
+  Step change_now(size_t input, const Batch& delta);
+  Step finish_epoch_now(const Frontier& at, Output& out);
+  Step take_deferred_result();
+
   std::unique_ptr<State> state_;
+  std::optional<DeferredCall> deferred_;
+  bool may_compute_long_;
+  bool defers_calls_ = false;
 };
 
 }  // namespace weir::streams

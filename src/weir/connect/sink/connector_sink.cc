@@ -185,7 +185,7 @@ void ConnectorSink::begin_epoch(const streams::Frontier& at) {
 }
 
 Step ConnectorSink::release_held_input() {
-  if (!offsets_ || held_.size() == 0 || released_bytes_ > buffer_bytes_ / 2) return Step::kDone;
+  if (!offsets_ || held_.size() == 0 || (!new_rows_ && released_bytes_ > buffer_bytes_ / 2)) return Step::kDone;
   const std::string key = streams::big_endian(first_held_);
   const std::optional<std::string_view> stored = held_.find(key);
   WEIR_ASSERT(stored.has_value(), first_held_, held_.size());

@@ -1,6 +1,7 @@
 #include "weir/engine/backtest/query_backtest.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -20,6 +21,7 @@
 #include "weir/engine/query/topic_history.h"
 #include "weir/engine/query_error.h"
 #include "weir/engine/view_warnings.h"
+#include "weir/runtime/task_group.h"
 #include "weir/streams/state/spill.h"
 
 namespace weir::engine {
@@ -27,6 +29,15 @@ namespace {
 
 constexpr Duration kBacktestOffsetsTimeout = 30s;
 constexpr size_t kBacktestStepsMax = 100'000;
+constexpr size_t kBacktestQueuedCallsMax = 4;
+
+// A call of AlertDataflow::change(), or without rows, of finish_epoch().
+struct BacktestCall {
+  size_t input = 0;
+  std::optional<columnar::Batch> rows = {};
+  streams::Frontier at = {};
+  bool has_backtest_time = false;
+};
 
 // The state of a backtest, which outlives the job that reads its records.
 struct BacktestState {
@@ -53,21 +64,71 @@ struct BacktestState {
     return fmt::format("{}", fmt::join(names, ", "));
   }
 
-  // One step of the epoch that advances event time to `time`.
-  streams::Step advance(uint64_t epoch, columnar::TimestampUs time) {
-    constexpr uint64_t kStepsPerAccounting = 64;
-    if (control.is_stopped() || !outcome) return streams::Step::kDone;
-    const streams::Frontier at{.epoch = epoch, .positions = {}, .watermark = time, .now = clock.now()};
-    streams::Step step = streams::Step::kDone;
-    outcome = streams::catch_spill_failure([&] { step = control.step([&] { return alert.finish_epoch(at); }); });
-    if (++steps % kStepsPerAccounting != 0 && step != streams::Step::kDone) return step;
-    uint64_t bytes = report.bytes() + alert.pending_bytes();
-    for (const streams::Table* const table : alert.tables()) bytes += table->bytes();
-    control.set_working_bytes(bytes);
-    return step;
+  // Makes the queued calls on the query pool.
+  Task<Result<void>> compute() {
+    Result<void> outcome;
+    const auto next = [&] {
+      outcome = streams::catch_spill_failure([&] { step(); });
+      return outcome && !running.empty();
+    };
+    while (!running.empty() || !queued.empty()) {
+      if (running.empty()) running.swap(queued);
+      changed.notify_all();
+      WEIR_CO_CHECK(co_await control.run_slice(next));
+      WEIR_CO_CHECK(outcome);
+      uint64_t bytes = report.bytes() + alert.pending_bytes();
+      for (const streams::Table* const table : alert.tables()) bytes += table->bytes();
+      control.set_working_bytes(bytes);
+    }
+    co_return control.check();
   }
 
-  Result<void> outcome;  // after an error, `alert` is not called again
+  void apply_clock(BacktestCall& call) {
+    if (!call.rows) {
+      // A file may be in any order. While event time does not advance, the alert stores its input sorted by time.
+      if (std::ranges::none_of(times, &BacktestTimes::is_used)) time = std::min(clock.watermark(call.at.positions), until);
+      call.at = next_epoch(time);
+      return;
+    }
+    const streams::SourceDefinition& source = sources[call.input];
+    const auto found = cuts.find(source.checkpoint_topic);
+    const columnar::Batch timed = found == cuts.end() ? *call.rows : found->second.at_cuts(source, *call.rows);
+    clock.observe_writes(source, timed);
+    call.rows = clock.observe(call.input, source, times[call.input].apply(timed), until);
+  }
+
+  void step() {
+    BacktestCall& call = running.front();
+    if (!std::exchange(call.has_backtest_time, true)) apply_clock(call);
+    const streams::Step made = call.rows ? alert.change(call.input, *call.rows) : alert.finish_epoch(call.at);
+    if (made == streams::Step::kDone) running.pop_front();
+  }
+
+  // Computes while the records arrive. An error also ends their reading.
+  static Task<void> follow(BacktestState* self, runtime::Executor* executor) {
+    while (self->is_reading && self->followed) {
+      if (self->queued.empty()) (void)co_await self->changed.wait(*executor, Deadline::never(), self->control.token());
+      self->followed = co_await self->compute();
+    }
+    if (!self->followed) self->control.cancel();
+    self->changed.notify_all();
+  }
+
+  void add(BacktestCall call) {
+    if (!control.is_stopped()) queued.push_back(std::move(call));
+    changed.notify_all();
+  }
+
+  streams::Frontier next_epoch(columnar::TimestampUs watermark) {
+    return {.epoch = ++epoch, .positions = {}, .watermark = watermark, .now = clock.now()};
+  }
+
+  std::deque<BacktestCall> queued;
+  runtime::WaitQueue changed;
+  bool is_reading = true;
+  Result<void> followed;
+  // During a slice, its thread owns the following members, except for `control`.
+  std::deque<BacktestCall> running;
   alert::AlertDataflow alert;
   BacktestReport report;
   BacktestClock clock;
@@ -76,36 +137,34 @@ struct BacktestState {
   std::vector<BacktestTimes> times;                // likewise
   columnar::TimestampUs until;
   QueryControl& control;
-  uint64_t steps = 0;
   uint64_t epoch = 0;
+  columnar::TimestampUs time = streams::kNoTime;
 };
 
-// Passes the records of a job to the alert, with the clock of the backtest.
+// Passes the records of a job to the backtest.
 class BacktestInput final : public streams::Dataflow {
  public:
-  explicit BacktestInput(BacktestState& state) : state_(state) {}
+  explicit BacktestInput(BacktestState& state) : state_(state), is_read_(state.sources.size()) {
+    for (size_t input = 0; input < is_read_.size(); ++input) {
+      for (size_t column = 0; column < state.sources[input].schema->fields.size(); ++column)
+        is_read_[input].push_back(state.alert.reads_column(input, column) || state.times[input].reads_column(column));
+    }
+  }
 
   const std::string& name() const override { return state_.alert.name(); }
   std::string plan_text() const override { return {}; }
   const std::vector<std::string>& inputs() const override { return state_.alert.inputs(); }
-  bool reads_column(size_t input, size_t column) const override {
-    return state_.alert.reads_column(input, column) || state_.times[input].reads_column(column);
-  }
+  bool reads_column(size_t input, size_t column) const override { return is_read_[input][column]; }
   streams::Step change(size_t input, const columnar::Batch& delta) override {
-    if (state_.control.is_stopped()) return streams::Step::kDone;
-    const streams::SourceDefinition& source = state_.sources[input];
-    if (!state_.outcome) return streams::Step::kDone;
-    const auto cuts = state_.cuts.find(source.checkpoint_topic);
-    const columnar::Batch timed = cuts == state_.cuts.end() ? delta : cuts->second.at_cuts(source, delta);
-    state_.clock.observe_writes(source, timed);
-    const columnar::Batch rows = state_.clock.observe(input, source, state_.times[input].apply(timed), state_.until);
-    return state_.control.step([&] { return state_.alert.change(input, rows); });
+    state_.add({.input = input, .rows = delta});
+    return streams::Step::kDone;
+  }
+  runtime::WaitQueue* backpressure() override {
+    return state_.queued.size() >= kBacktestQueuedCallsMax && !state_.control.is_stopped() ? &state_.changed : nullptr;
   }
   streams::Step finish_epoch(const streams::Frontier& at) override {
-    // A file may be in any order. While event time does not advance, the alert stores its input sorted by time.
-    if (std::exchange(state_.epoch, at.epoch) != at.epoch && std::ranges::none_of(state_.times, &BacktestTimes::is_used))
-      time_ = std::min(state_.clock.watermark(at.positions), state_.until);
-    return state_.advance(at.epoch, time_);
+    state_.add({.at = at});
+    return streams::Step::kDone;
   }
   const std::vector<columnar::Batch>& changes() const override { return state_.alert.changes(); }
   void publish(const streams::Frontier&) override {}
@@ -113,7 +172,7 @@ class BacktestInput final : public streams::Dataflow {
 
  private:
   BacktestState& state_;
-  columnar::TimestampUs time_ = streams::kNoTime;
+  std::vector<std::vector<bool>> is_read_;  // by input and column
 };
 
 // Verifies that every relation below `plan` can be computed from topics. `checked` holds the views that were visited.
@@ -228,6 +287,19 @@ Task<Result<void>> read_backtest_cuts(client::Cluster* cluster, BacktestState* s
   co_return Result<void>();
 }
 
+Task<Result<void>> replay_backtest_records(EngineContext* context, QueryRun* query, BacktestState* state) {
+  runtime::TaskGroup computing(context->env.executor);
+  computing.spawn(&BacktestState::follow, state, &context->env.executor);
+  const Result<void> read =
+      co_await query->read(&context->cluster, &context->schemas, state->sources, std::make_unique<BacktestInput>(*state));
+  const bool has_failed_first = !read && state->followed;
+  if (!read) state->control.cancel();
+  state->is_reading = false;
+  state->changed.notify_all();
+  (void)co_await computing.join();
+  co_return has_failed_first ? read : state->followed;
+}
+
 }  // namespace
 
 Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statement, const PreparedQueries* queries,
@@ -251,8 +323,7 @@ Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statemen
     offsets += retained;
   }
   WEIR_CO_CHECK(co_await read_backtest_cuts(&context_.cluster, state.get(), dataflow.plan(), patience()));
-  WEIR_CO_CHECK(
-      co_await query->read(&context_.cluster, &context_.schemas, state->sources, std::make_unique<BacktestInput>(*state)));
+  WEIR_CO_CHECK(co_await replay_backtest_records(&context_, query, state.get()));
 
   if (state->clock.has_records()) {
     WEIR_CO_CHECK(check_backtest_order(statement->order_by, *state));
@@ -261,10 +332,8 @@ Task<Result<void>> Backtests::run(QueryRun* query, const sql::Backtest* statemen
   columnar::TimestampUs end = statement->now;
   if (clock.has_records()) end = statement->until ? std::max(end, clock.current()) : clock.current();
   end = std::min(end, state->until);
-  while (clock.has_records() && state->advance(state->epoch + 1, end) == streams::Step::kMoreOutput)
-    WEIR_CO_CHECK(co_await control->yield_and_check());
-  WEIR_CO_CHECK(control->check());
-  WEIR_CO_CHECK(state->outcome);
+  if (clock.has_records()) state->add({.at = state->next_epoch(end), .has_backtest_time = true});
+  WEIR_CO_CHECK(co_await state->compute());
 
   // Offsets without a record belong to transaction markers, or to records that compaction has removed.
   for (size_t input = 0; input < state->sources.size() && query->records() < offsets; ++input) {

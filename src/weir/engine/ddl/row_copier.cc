@@ -22,6 +22,7 @@ class RowCopier {
       : context_(context), queries_(queries), altered_(altered), writes_(!options.dry_run) {
     control_.cancel_on(options.request->stop.token());
     control_.cancel_on(context.stop.token());
+    control_.set_pool(context.query_pool, internal_caller());
     // The rows have their IDs already.
     auto table = std::make_shared<sql::Object>(*altered.object);
     table->table = std::make_shared<const sql::TableConstraints>(sql::TableConstraints{table->table->required, {}});
@@ -57,17 +58,16 @@ class RowCopier {
       if (!std::ranges::equal(rows->columns->fields, old_fields_, {}, &columnar::Field::type, &columnar::Field::type))
         co_return fail(SqlState::kObjectNotInPrerequisiteState,
                        fmt::format("table \"{}\" was replaced by another session", table_.name));
-      Result<std::vector<RowRecord>> records = control_.step([&] { return convert(batch); });
-      WEIR_CO_CHECK(co_await control_.yield_and_check());
-      WEIR_CO_CHECK(records);
-      WEIR_CO_CHECK(co_await queries_.writer().insert_records(table_.topic, *records));
+      std::vector<RowRecord> records;
+      const auto work = [&] { return convert(batch, records); };
+      WEIR_CO_CHECK(co_await control_.run_once(work));
+      WEIR_CO_CHECK(co_await queries_.writer().insert_records(table_.topic, records));
       control_.set_result_bytes(key_bytes_);
     }
     co_return control_.check();
   }
 
-  Result<std::vector<RowRecord>> convert(const columnar::Batch& batch) {
-    std::vector<RowRecord> records;
+  Result<void> convert(const columnar::Batch& batch, std::vector<RowRecord>& records) {
     const auto add = [&](uint32_t index, std::span<const columnar::Value> row) -> Result<size_t> {
       WEIR_CHECK(check_unique(row));
       if (!writes_) return 0;
@@ -77,7 +77,7 @@ class RowCopier {
     };
     FailedCell failed;
     const Result<size_t> done = for_each_table_row(insert_, batch, failed, add);
-    if (done) return records;
+    if (done) return {};
     if (done.error().sql_state() != SqlState::kNotNullViolation || !failed.column) return fail(done.error());
     return fail(SqlState::kNotNullViolation, fmt::format("column \"{}\" of relation \"{}\" contains null values",
                                                          table_.plan->schema->fields[*failed.column].name, table_.name));

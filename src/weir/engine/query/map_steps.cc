@@ -5,25 +5,14 @@
 #include "weir/base/memory_charge.h"
 #include "weir/streams/ops/map.h"
 #include "weir/streams/ops/random_map.h"
+#include "weir/streams/plan_cost.h"
 
 namespace weir::engine {
-namespace {
-
-bool is_cheap_expression(const columnar::ExpressionPtr& expression) {
-  constexpr uint64_t kCheapNodesMax = 100;
-  if (expression == nullptr || expression->operands().empty()) return true;
-  const auto is_fixed = [](const columnar::ExpressionPtr& one) { return columnar::fixed_width(one->type().kind) > 0; };
-  return expression->size() <= kCheapNodesMax && is_fixed(expression) &&
-         (expression->function() == "=" || std::ranges::all_of(expression->operands(), is_fixed)) &&
-         std::ranges::all_of(expression->operands(), is_cheap_expression);
-}
-
-}  // namespace
 
 bool has_cheap_steps(const streams::PlanNode& plan) {
-  if (plan.inputs.empty()) return true;
-  return plan.kind == streams::PlanNode::Kind::kMap && is_cheap_expression(plan.condition) &&
-         std::ranges::all_of(plan.columns, is_cheap_expression) && has_cheap_steps(*plan.inputs[0]);
+  const streams::PlanNode* step = &plan;
+  while (step->kind == streams::PlanNode::Kind::kMap && !step->inputs.empty()) step = step->inputs.front().get();
+  return step->inputs.empty() && !streams::may_compute_long(plan);
 }
 
 const streams::PlanNode* mapped_view(const streams::PlanNode& plan) {

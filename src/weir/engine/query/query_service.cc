@@ -255,15 +255,20 @@ Task<Result<StatementResult>> QueryService::execute_one(const sql::Prepared* pre
 }
 
 Task<Result<Warnings>> QueryService::stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
-                                                 QueryControl* control, Consumer consume) {
+                                                 QueryControl* control, Consumer consume, bool is_fast) {
   QueryRun query(context_.env, *statement, *control, {});
   WEIR_CO_CHECK(co_await run(&query, statement, queries, control));
   while (const std::optional<columnar::Batch> batch = query.take()) {
-    const Result<size_t> bytes = control->step([&] { return consume(*batch); });
+    constexpr uint32_t kInlineRowsMax = 16;
+    if (is_fast && batch->rows <= kInlineRowsMax && !query.has_ready()) control->skip_handoff();
+    size_t bytes = 0;
+    const auto work = [&]() -> Result<void> {
+      WEIR_TRY(bytes, consume(*batch));
+      return {};
+    };
+    WEIR_CO_CHECK(co_await control->run_once(work));
+    control->set_result_bytes(control->result_bytes() + bytes);
     WEIR_CO_CHECK(control->check());
-    if (!bytes) co_return fail(bytes.error());
-    control->set_result_bytes(control->result_bytes() + *bytes);
-    WEIR_CO_CHECK(co_await control->yield_and_check());
   }
   co_return query.warnings();
 }

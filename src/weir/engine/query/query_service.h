@@ -79,7 +79,7 @@ class QueryService final : private SelectRunner {
   // The error suggests the closest name that the caller may describe.
   Task<Error> no_such_topic(std::string topic, const auth::Caller* caller);
   Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control,
-                                     Consumer consume) override;
+                                     Consumer consume, bool is_fast) override;
   Task<Result<ViewRows>> run_select(const sql::SelectRows* statement, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> execute_one(const sql::Prepared* prepared, const PreparedQueries* queries, QueryControl* control);
   Task<Result<StatementResult>> analyze(const sql::AnalyzeQuery* statement, const PreparedQueries* queries,

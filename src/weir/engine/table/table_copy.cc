@@ -63,12 +63,10 @@ Task<bool> wait_for_markers(EngineContext* context, std::string topic) {
   co_return false;
 }
 
-Result<void> encode_copied(const sql::InsertRows& insert, TableEncoding& encoding, const CopyBatch& batch, CopyInput& copy,
-                           QueryControl& control) {
+Result<void> encode_copied(const sql::InsertRows& insert, TableEncoding& encoding, const CopyBatch& batch, CopyInput& copy) {
   std::vector<RowRecord> records;
   FailedCell failed;
-  const Result<size_t> appended = control.step([&] { return append_row_records(insert, encoding, batch.rows, records, failed); });
-  WEIR_CHECK(control.check());
+  const Result<size_t> appended = append_row_records(insert, encoding, batch.rows, records, failed);
   if (!appended) {
     const std::string column = failed.column ? ", column " + insert.table->plan->schema->fields[*failed.column].name : "";
     return fail(appended.error().within(fmt::format("COPY {}, line {}{}", copy.table, batch.lines[failed.row], column)));
@@ -84,6 +82,12 @@ Result<void> encode_copied(const sql::InsertRows& insert, TableEncoding& encodin
     copy.largest_line = batch.lines[row];
   }
   packed.bytes.shrink_to_fit();
+  return {};
+}
+
+// Accounts for the records that encode_copied() has just added.
+Result<void> reserve_copied(const CopyBatch& batch, CopyInput& copy, QueryControl& control) {
+  CopyInput::Records& packed = copy.records.back();
   const auto memory = control.reserve_result(packed.bytes.size() + packed.sizes.capacity() * sizeof(int32_t));
   if (!memory) {
     return fail(query_error(
@@ -144,8 +148,9 @@ Task<Result<void>> add_copied(EngineContext* context, const sql::InsertRows* ins
   }
   WEIR_CO_TRY(TableEncoding encoding, co_await table_encoding(context, std::move(definition)));
   for (const CopyBatch& batch : copy->batches) {
-    WEIR_CO_CHECK(encode_copied(*insert, encoding, batch, *copy, *control));
-    WEIR_CO_CHECK(co_await control->yield_and_check());
+    const auto work = [&] { return encode_copied(*insert, encoding, batch, *copy); };
+    WEIR_CO_CHECK(co_await control->run_once(work));
+    WEIR_CO_CHECK(reserve_copied(batch, *copy, *control));
   }
   co_return Result<void>();
 }

@@ -6,6 +6,7 @@
 #include "weir/schema/protobuf/proto_file.h"
 #include "weir/streams/decode/format_decoder.h"
 #include "weir/streams/decode/writer_schemas.h"
+#include "weir/streams/plan_cost.h"
 
 namespace weir::engine {
 namespace {
@@ -103,13 +104,22 @@ Task<Result<void>> TableUpdate::add_record(const record::Record* old, const Row*
   }
   const bool has_fields = streams::RecordUpdate::applies_to(*from.schema);
   RowRecord record;
-  if (has_fields && old->key) {
-    record.key = as_text(*old->key);
-    WEIR_CO_TRY(record.returned, control_.step([&] { return returned_values(statement_, *row); }));
-  } else {
-    WEIR_CO_CHECK(co_await require_encoding());
-    WEIR_CO_TRY(record, record_of_row(statement_, *encoding_, *row));
+  const bool keeps_key = has_fields && old->key;
+  if (!keeps_key) WEIR_CO_CHECK(co_await require_encoding());
+  const auto encode = [&]() -> Result<void> {
+    if (keeps_key) {
+      record.key = as_text(*old->key);
+      WEIR_TRY(record.returned, returned_values(statement_, *row));
+    } else {
+      WEIR_TRY(record, record_of_row(statement_, *encoding_, *row));
+    }
+    return {};
+  };
+  if (!streams::may_compute_long(statement_.returning)) {
+    control_.begin_statement();
+    control_.skip_handoff();
   }
+  WEIR_CO_CHECK(co_await control_.run_once(encode));
   if (has_fields) {
     WEIR_CO_TRY(record.value, co_await updated_value(from, data, row));
   }

@@ -14,6 +14,7 @@
 #include "weir/engine/view_warnings.h"
 #include "weir/runtime/semaphore.h"
 #include "weir/sql/table_alteration.h"
+#include "weir/streams/plan_cost.h"
 
 namespace weir::engine {
 namespace {
@@ -30,6 +31,26 @@ Error table_write_error(const Error& error) {
   if (error.code() != ErrorCode::kDeadlineExceeded) return error;
   return query_error(SqlState::kIoError, fmt::format("could not write to the table's topic: {}", error.message()),
                      "Some rows may have been stored. Check the cluster with weir doctor.");
+}
+
+Task<Result<std::vector<RowRecord>>> records_of_values(const sql::InsertRows* insert, TableEncoding* encoding,
+                                                       QueryControl* control) {
+  std::vector<RowRecord> records;
+  uint64_t bytes = control->result_bytes();
+  Result<RowRecord> record;
+  const auto next = [&] {
+    record = record_of_row(*insert, *encoding, insert->rows[records.size()]);
+    if (record) bytes += records.emplace_back(std::move(*record)).returned_bytes();
+    return record && records.size() < insert->rows.size();
+  };
+  if (!streams::may_compute_long(insert->returning)) control->skip_handoff();
+  while (records.size() < insert->rows.size()) {
+    WEIR_CO_CHECK(co_await control->run_slice(next));
+    WEIR_CO_CHECK(record);
+    control->set_result_bytes(bytes);
+  }
+  control->end_scan();
+  co_return records;
 }
 
 }  // namespace
@@ -265,7 +286,8 @@ Task<Result<std::vector<RowRecord>>> TableWriter::records_of(Write* write) {
     const auto append = [&](const columnar::Batch& found) {
       return update ? update->add(found) : append_row_records(*insert, encoding, found, records, failed);
     };
-    WEIR_CO_TRY(write->warnings, co_await select_runner_.stream_rows(&*insert->query, write->queries, control, append));
+    const bool is_fast = !streams::may_compute_long(insert->columns) && !streams::may_compute_long(insert->returning);
+    WEIR_CO_TRY(write->warnings, co_await select_runner_.stream_rows(&*insert->query, write->queries, control, append, is_fast));
     if (update) {
       WEIR_CO_TRY(records, co_await update->finish());
     }
@@ -275,12 +297,7 @@ Task<Result<std::vector<RowRecord>>> TableWriter::records_of(Write* write) {
       co_return fail(SqlState::kObjectNotInPrerequisiteState,
                      fmt::format("table \"{}\" was replaced; no rows were written", insert->table->name));
   } else {
-    for (const std::vector<columnar::Value>& row : insert->rows) {
-      WEIR_CO_TRY(RowRecord record, control->step([&] { return record_of_row(*insert, encoding, row); }));
-      control->set_result_bytes(control->result_bytes() + record.returned_bytes());
-      WEIR_CO_CHECK(control->check());
-      records.push_back(std::move(record));
-    }
+    WEIR_CO_TRY(records, co_await records_of_values(insert, &encoding, control));
   }
   WEIR_CO_CHECK(control->check());
   control->exempt_from_budget();

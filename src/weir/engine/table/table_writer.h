@@ -27,8 +27,9 @@ class SelectRunner {
   // A callback that receives rows and returns the number of bytes that it retains for them.
   using Consumer = FunctionRef<Result<size_t>(const columnar::Batch& rows)>;
   // Passes all rows to `consume`, and returns the query's warning.
+  // `consume` runs on the query pool, unless it `is_fast` and the batch is small.
   virtual Task<Result<Warnings>> stream_rows(const sql::SelectRows* statement, const PreparedQueries* queries,
-                                             QueryControl* control, Consumer consume) = 0;
+                                             QueryControl* control, Consumer consume, bool is_fast) = 0;
 
  protected:
   ~SelectRunner() = default;

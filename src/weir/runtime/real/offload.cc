@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -39,18 +40,21 @@ struct RealOffload::Pool : std::enable_shared_from_this<Pool> {
     waiting.push_back(queued);
     // A thread that was woken for an earlier job is idle until it has taken it: it does not count for this one.
     if (waiting.size() > idle && threads.size() < threads_max) {
-      const std::string thread_name = name + "." + std::to_string(threads.size());
-      threads.emplace_back([self = shared_from_this(), thread_name] { self->work(thread_name); });
+      start_thread();
     } else if (idle > 0) {
       lock.unlock();  // or the woken thread would preempt this one only to wait for the mutex
       wake.notify_one();
     }
   }
+  void start_thread() {
+    const std::string thread_name = name + "." + std::to_string(threads.size());
+    threads.emplace_back([self = shared_from_this(), thread_name] { self->work(thread_name); });
+  }
   void work(const std::string& thread_name) {
     pthread_setname_np(pthread_self(), thread_name.substr(0, 15).c_str());
     std::unique_lock lock(mutex);
     for (;;) {
-      while (waiting.empty() && !ending) {
+      while ((waiting.empty() || running >= threads_max) && !ending) {
         ++idle;
         wake.wait(lock);
         --idle;
@@ -58,17 +62,20 @@ struct RealOffload::Pool : std::enable_shared_from_this<Pool> {
       if (waiting.empty()) return;
       const Queued queued = waiting.front();
       waiting.pop_front();
+      ++running;
       lock.unlock();
       run(queued);
       lock.lock();
+      --running;
     }
   }
 
   std::string name;
-  size_t threads_max;
   std::mutex mutex;
   std::condition_variable wake;
-  std::deque<Queued> waiting;  // these four under mutex
+  std::deque<Queued> waiting;  // these six under mutex
+  size_t threads_max;
+  size_t running = 0;
   size_t idle = 0;
   bool ending = false;
   std::vector<std::thread> threads;
@@ -89,6 +96,13 @@ RealOffload::~RealOffload() {
   }
   pool_->wake.notify_all();
   for (std::thread& thread : pool_->threads) pool_->abandoned ? thread.detach() : thread.join();
+}
+
+void RealOffload::set_threads(size_t threads) {
+  const std::lock_guard lock(pool_->mutex);
+  pool_->threads_max = threads;
+  while (pool_->threads.size() < std::min(threads, pool_->running + pool_->waiting.size())) pool_->start_thread();
+  pool_->wake.notify_all();
 }
 
 void RealOffload::abandon() {

@@ -49,6 +49,8 @@ class RealOffload final : public Offload {
 
   void submit(Executor& executor, OffloadJob& job) override;
   void submit(RealLoop& loop, std::unique_ptr<DetachedJob> job);
+  // Changes how many jobs may run at once. Those that are running continue.
+  void set_threads(size_t threads);
   // Ends the use of a pool that has only detached jobs. The destructor then does not wait for them, and `finish` may not be called.
   void abandon();
 

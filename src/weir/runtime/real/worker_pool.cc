@@ -1,4 +1,4 @@
-// The worker pool on real threads: a RealOffload of its own, and a timer that detects work that never ends.
+// The worker pool on real threads: a RealOffload of its own, and a timer that detects work that is slow or never ends.
 #include "weir/runtime/worker_pool.h"
 
 #include <pthread.h>
@@ -9,6 +9,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <utility>
 #include <vector>
 
 #include "weir/runtime/environment.h"
@@ -19,7 +20,9 @@
 namespace weir::runtime {
 namespace {
 
-constexpr Duration kWorkerCheckInterval = 1s;
+constexpr Duration kWorkerCheckInterval = 50ms;
+// Work that two checks have seen running is slow. The pool has an additional thread for each piece of it, up to this number.
+constexpr size_t kSlowWorkersMax = 64;
 constexpr size_t kWorkerSignalStackBytes = 256 << 10;
 
 constinit thread_local RealLoop* loop_of_worker = nullptr;
@@ -58,7 +61,7 @@ class RealWorkerPool final : public WorkerPool, private Timer {
   Task<void> run(FunctionRef<void()> work) override {
     Work state;
     submitted_.push_back(&state);
-    if (work_time_max_ > Duration::zero() && !is_armed()) loop_.arm(*this, loop_.now() + kWorkerCheckInterval);
+    if (!is_armed()) loop_.arm(*this, loop_.now() + kWorkerCheckInterval);
     const auto on_thread = [this, &state, work] { return execute(state, work); };
     (void)co_await offload_.run(loop_, on_thread);
     std::erase(submitted_, &state);
@@ -83,13 +86,17 @@ class RealWorkerPool final : public WorkerPool, private Timer {
   }
 
   void on_fire() override {
+    size_t slow = 0;
     for (Work* const work : submitted_) {
       if (!work->is_running) continue;
       work->observed += kWorkerCheckInterval;
-      if (work->observed <= work_time_max_) continue;
+      if (work->observed > kWorkerCheckInterval && slow < kSlowWorkersMax) ++slow;
+      if (work_time_max_ == Duration::zero() || work->observed <= work_time_max_) continue;
       log_.error("a worker thread did not respond for {} s; aborting the process", work_time_max_ / 1s);
       ::pthread_kill(work->thread, SIGABRT);
+      work->observed = {};
     }
+    if (std::exchange(slow_, slow) != slow) offload_.set_threads(threads_ + slow);
     if (!submitted_.empty()) loop_.arm(*this, loop_.now() + kWorkerCheckInterval);
   }
 
@@ -99,6 +106,7 @@ class RealWorkerPool final : public WorkerPool, private Timer {
   const size_t threads_;
   const Duration work_time_max_;
   std::vector<Work*> submitted_;  // used on the shard only
+  size_t slow_ = 0;
   RealOffload offload_;
 };
 

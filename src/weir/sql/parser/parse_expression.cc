@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/work_scope.h"
 #include "weir/sql/parser/grammar.h"
 #include "weir/sql/parser/precedence.h"
 #include "weir/sql/parser/unsupported_syntax.h"
@@ -204,6 +205,8 @@ Result<ExprPtr> finish_expr(const TokenStream& in, ExprPtr expr) {
 }
 
 Result<ExprPtr> parse_expression(TokenStream& in, ParseState& state, Level min_level) {
+  constexpr uint64_t kParsedExpressionUnits = 50;
+  if (!charge_work(kParsedExpressionUnits)) return fail(ErrorCode::kCancelled, "canceling statement due to user request");
   if (state.depth >= kDepthMax) {
     return in.error_at(in.peek(), SqlState::kStatementTooComplex,
                        fmt::format("expression is nested more than {} levels deep", kDepthMax),

@@ -14,6 +14,7 @@
 #include "weir/base/work_scope.h"
 #include "weir/columnar/value_limit.h"
 #include "weir/runtime/worker_pool.h"
+#include "weir/streams/graph.h"
 #include "weir/streams/job/job_dataflows.h"
 #include "weir/streams/job/unreadable_keys.h"
 #include "weir/streams/state/spill.h"
@@ -50,6 +51,13 @@ class StepTimeLimit {
   MonoTime checked_;
   Duration spent_ = {};
 };
+
+// Whether the time of its recent calls says nothing about the next one, so that it must never compute on the shard.
+bool needs_worker(Dataflow& dataflow) {
+  return dataflow.worker_calls() == WorkerCalls::kAlways || (dataflow.graph() != nullptr && dataflow.graph()->may_compute_long());
+}
+
+bool has_deferred_call(Dataflow& dataflow) { return dataflow.graph() != nullptr && dataflow.graph()->has_deferred_call(); }
 
 }  // namespace
 
@@ -92,7 +100,7 @@ Task<void> JobDataflows::run_calls() {
       co_await time_slice_.wait(room);
       continue;
     }
-    if (inline_calls == 0 || member.dataflow->worker_calls() == WorkerCalls::kAlways) inline_calls = count_inline_calls();
+    if (inline_calls == 0 || needs_worker(*member.dataflow)) inline_calls = count_inline_calls();
     if (inline_calls == 0) {
       co_await run_slice_on_worker();
       time_slice_.restart();
@@ -116,6 +124,7 @@ Task<void> JobDataflows::run_calls() {
 }
 
 bool JobDataflows::can_run_on_worker(const Call& call) const {
+  if (has_deferred_call(*members_[call.dataflow].dataflow)) return true;
   const WorkerCalls allowed = members_[call.dataflow].dataflow->worker_calls();
   return allowed >= WorkerCalls::kChangeAndFinish || (allowed == WorkerCalls::kChange && call.rows != nullptr);
 }
@@ -127,7 +136,7 @@ size_t JobDataflows::count_inline_calls() const {
   for (; count < calls_.size() && can_run_on_worker(calls_[count]); ++count) {
     const Member& member = members_[calls_[count].dataflow];
     expected += calls_[count].rows != nullptr ? member.change_time : member.finish_time;
-    if (expected >= kHandoffWorkMin || member.dataflow->worker_calls() == WorkerCalls::kAlways) return 0;
+    if (expected >= kHandoffWorkMin || needs_worker(*member.dataflow)) return 0;
   }
   return std::max<size_t>(count, 1);
 }
@@ -139,8 +148,13 @@ Duration JobDataflows::make_step() {
   StepTimeLimit limit(workers_, began);
   const auto has_time = [&limit](uint64_t) { return limit.has_time(); };
   const WorkScope work(has_time);
-  Step step = Step::kDone;
-  if (call.rows != nullptr) {
+  Graph* const graph = member.dataflow->graph();
+  if (graph != nullptr) graph->defer_calls(workers_ != nullptr && !is_on_worker_ && graph->may_compute_long());
+  const bool is_deferred = graph != nullptr && graph->has_deferred_call();
+  Step step = Step::kMoreOutput;
+  if (is_deferred) {
+    graph->step_deferred_call();
+  } else if (call.rows != nullptr) {
     step = member.dataflow->change(call.input, *call.rows);
   } else {
     finishing_.watermark = member.watermarks.watermark;
@@ -156,7 +170,7 @@ Duration JobDataflows::make_step() {
   recent = std::max(call_time_, step == Step::kDone ? recent - recent / 4 : recent);
   if (step == Step::kMoreOutput) {
     const Duration so_far = call_time_;
-    if (call.rows == nullptr) pass_early_changes(member);
+    if (call.rows == nullptr && !is_deferred) pass_early_changes(member);
     return so_far;
   }
   calls_.pop_front();
