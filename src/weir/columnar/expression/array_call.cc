@@ -13,6 +13,7 @@
 #include "weir/columnar/expression/expression_text.h"
 #include "weir/columnar/expression/membership.h"
 #include "weir/columnar/expression/parameter.h"
+#include "weir/columnar/expression/revised_name.h"
 #include "weir/columnar/expression/signature.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/each.h"
@@ -119,7 +120,7 @@ class ArrayCall final : public Compound {
     const std::vector<std::string> texts = argument_texts(arguments());
     if (function_.name == "array") return fmt::format("ARRAY[{}]", joined(texts, ", "));
     if (function_.name == "[]") return fmt::format("{}[{}]", texts[0], texts[1]);
-    return zone_.annotated(call_text(function_.name, arguments()));
+    return zone_.annotated(call_text(revised_name(function_.name, arguments(), zone_.context()), arguments()));
   }
   std::string_view function() const override { return function_.name; }
   ExpressionPtr substitute(const std::vector<ExpressionPtr>& by) const override {

@@ -9,6 +9,7 @@
 #include "weir/base/work_scope.h"
 #include "weir/columnar/expression/compound.h"
 #include "weir/columnar/expression/expression_text.h"
+#include "weir/columnar/expression/revised_name.h"
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/functions/zone_argument.h"
@@ -42,8 +43,9 @@ void clear_nulls(Column& column) {
   }
 }
 
-// The plans from before infinite times were made on the assumption that age() and the difference of dates cannot fail.
+// The plans of earlier planner versions were made on the assumption that these functions cannot fail.
 bool is_planned_as_failing(const Function& function) {
+  if (function.name == "@>" || function.name == "<@" || function.name == "degrees") return handles_edge_cases();
   const bool fails_only_if_infinite =
       function.name == "age" || (function.name == "-" && function.parameters[1] == TypeKind::kDate);
   return function.can_fail && (!fails_only_if_infinite || TimeZoneScope::current().has_infinite_times);
@@ -104,7 +106,8 @@ class Call final : public Compound {
   }
   std::string text() const override {
     if (!function_.plan_name.empty()) return call_text(function_.plan_name, arguments());
-    if (function_.name != kCast) return zone_.annotated(call_text(function_.name, arguments()));
+    if (function_.name != kCast)
+      return zone_.annotated(call_text(revised_name(function_.name, arguments(), zone_.context()), arguments()));
     return zone_.annotated(fmt::format("{}::{}", arguments()[0]->text(), name_of(type())));
   }
   // Planner rules assume that a day has 24 hours, so they must not recognize a call in another zone.

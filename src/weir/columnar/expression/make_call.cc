@@ -13,6 +13,7 @@
 #include "weir/columnar/functions/function.h"
 #include "weir/columnar/functions/math_v1.h"
 #include "weir/columnar/hinted_error.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -160,6 +161,7 @@ Result<ExpressionPtr> resolve_call(std::string_view name, std::vector<Expression
   std::vector<TypeKind> kinds;
   for (const ExpressionPtr& argument : arguments) kinds.push_back(argument->type().kind);
   widen_mixed_real(name, kinds);
+  if (name == "to_char" && kinds.size() == 2 && is_integer(kinds[0]) && !handles_edge_cases()) kinds[0] = TypeKind::kFloat8;
   WEIR_TRY(const Function* const function, find_function(name, kinds));
   for (size_t i = 0; i < arguments.size(); ++i) {
     WEIR_TRY(arguments[i], make_cast(std::move(arguments[i]), {function->parameters[i]}, true));

@@ -8,6 +8,7 @@
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/functions/number_pattern.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -16,7 +17,7 @@ using enum TypeKind;
 
 constexpr int kRomanWidth = 15;
 
-void write_roman(const NumberPattern& pattern, double value, std::string& out) {
+std::string roman_numeral(double value) {
   constexpr struct {
     int value;
     std::string_view letters;
@@ -33,8 +34,62 @@ void write_roman(const NumberPattern& pattern, double value, std::string& out) {
   } else {
     roman.assign(kRomanWidth, '#');
   }
-  if (pattern.is_lowercase_roman) roman = ascii_lower(roman);
-  out += pattern.is_padded ? fmt::format("{:>{}}", roman, kRomanWidth) : roman;
+  return roman;
+}
+
+void write_roman(const NumberPattern& pattern, double value, std::string& out) {
+  using Piece = NumberPattern::Kind;
+  const std::string roman = fmt::format("{:>{}}", roman_numeral(value), pattern.is_padded ? kRomanWidth : 1);
+  if (!handles_edge_cases()) {
+    out += pattern.is_lowercase_roman ? ascii_lower(roman) : roman;
+    return;
+  }
+  for (const auto& [kind, text] : pattern.nodes) {
+    const bool is_blank = kind == Piece::kGroup || kind == Piece::kMinus || kind == Piece::kPlus;
+    if (kind == Piece::kCurrency || (is_blank && pattern.is_padded)) out += ' ';
+    if (kind == Piece::kRoman) out += ascii_lower(roman);
+    out += kind == Piece::kRomanUpper ? roman : text;
+  }
+}
+
+// Rounds or pads to `places` fractional digits. The text may have more digits than a numeric.
+std::string fixed_point_text(const Numeric& value, int places) {
+  if (places <= value.scale) return text_of(round_to(value, places).value_or(value));
+  return text_of(value) + (value.scale == 0 ? "." : "") + std::string(static_cast<size_t>(places - value.scale), '0');
+}
+
+void write_scientific(const NumberPattern& pattern, const Numeric& value, std::string& out) {
+  int magnitude = 0;
+  for (__int128 rest = value.units() / 10; rest != 0; rest /= 10) ++magnitude;
+  out += fmt::format("{}{}e{:+03}", value.units() < 0 ? "" : " ",
+                     fixed_point_text(Numeric::of(value.units(), magnitude), pattern.after_point),
+                     value.units() == 0 ? 0 : magnitude - value.scale);
+}
+
+void write_scientific(const NumberPattern& pattern, double value, std::string& out) {
+  if (std::isfinite(value) || !handles_edge_cases()) {
+    out += fmt::format("{: .{}e}", value, pattern.after_point);
+  } else {
+    out += fmt::format(" {0:#<{1}}.{0:#<{2}}####", "", pattern.before_point, pattern.after_point);
+  }
+}
+
+void write_exact_number(const NumberPattern& pattern, const Numeric& value, std::string& out) {
+  if (pattern.is_roman) return write_roman(pattern, to_double(round_to(value, 0).value_or(value)), out);
+  if (pattern.has_exponent) return write_scientific(pattern, value, out);
+  std::string digits = fixed_point_text(value, pattern.after_point + pattern.decimal_shift);
+  const bool is_negative = digits.starts_with('-');
+  if (is_negative) digits.erase(0, 1);
+  if (pattern.decimal_shift > 0) {  // the pattern has no point
+    std::erase(digits, '.');
+    digits.erase(0, std::min(digits.find_first_not_of('0'), digits.size() - 1));
+  }
+  write_number(pattern, is_negative, digits, out);
+}
+
+std::string float_digits(double value, int places) {
+  if (!std::isfinite(value) && handles_edge_cases()) return std::isnan(value) ? "NaN" : "Infinity";
+  return fmt::format("{:.{}f}", std::fabs(value), places);
 }
 
 // Caches the parsed pattern across rows.
@@ -62,11 +117,9 @@ struct NumericToChar {
   void operator()(Numeric value, std::string_view text, std::string& out, Row& row) {
     const NumberPattern* const pattern = known.of(text, row);
     if (pattern == nullptr) return;
+    if (handles_edge_cases()) return write_exact_number(*pattern, value, out);
     if (pattern->is_roman) return write_roman(*pattern, to_double(value), out);
-    if (pattern->has_exponent) {
-      out += fmt::format("{: .{}e}", to_double(value), pattern->after_point);
-      return;
-    }
+    if (pattern->has_exponent) return write_scientific(*pattern, to_double(value), out);
     auto shown = pattern->decimal_shift > 0 ? multiply(value, power_of_shift(pattern->decimal_shift)) : NumericResult(value);
     if (shown) shown = round_to(*shown, pattern->after_point);
     if (!shown) return row.fail(SqlState::kNumericValueOutOfRange, "value overflows numeric format");
@@ -82,6 +135,18 @@ struct NumericToChar {
   CachedNumberPattern known;
 };
 
+template <typename T>
+struct IntegerToChar {
+  void operator()(T value, std::string_view text, std::string& out, Row& row) {
+    const NumberPattern* const pattern = known.of(text, row);
+    if (pattern == nullptr) return;
+    // PostgreSQL rounds the mantissa of an integer like a float8, and that of a bigint like a numeric.
+    if (pattern->has_exponent && sizeof(T) == sizeof(int32_t)) return write_scientific(*pattern, static_cast<double>(value), out);
+    write_exact_number(*pattern, Numeric::of(value), out);
+  }
+  CachedNumberPattern known;
+};
+
 // A float8 is printed with at most 15 significant digits, and a real with 6.
 template <int significant_digits>
 struct FloatToChar {
@@ -90,20 +155,19 @@ struct FloatToChar {
     if (known_pattern == nullptr) return;
     NumberPattern pattern = *known_pattern;
     if (pattern.is_roman) return write_roman(pattern, value, out);
-    if (pattern.has_exponent) {
-      out += fmt::format("{: .{}e}", value, pattern.after_point);
-      return;
-    }
+    if (pattern.has_exponent) return write_scientific(pattern, value, out);
     if (pattern.decimal_shift > 0) value *= std::pow(10, pattern.decimal_shift);
-    const int whole = static_cast<int>(fmt::format("{:.0f}", std::fabs(value)).size());
+    const int whole = static_cast<int>(float_digits(value, 0).size());
     pattern.after_point = std::clamp(significant_digits - whole, 0, pattern.after_point);
-    const std::string digits = fmt::format("{:.{}f}", std::fabs(value), pattern.after_point);
-    write_number(pattern, std::signbit(value), digits, out);
+    const bool is_negative = std::signbit(value) && !(std::isnan(value) && handles_edge_cases());
+    write_number(pattern, is_negative, float_digits(value, pattern.after_point), out);
   }
   CachedNumberPattern known;
 };
 
 constexpr Function kNumberFormats[] = {
+    {"to_char", {kInteger, kText}, kText, each_with<IntegerToChar<int32_t>>},
+    {"to_char", {kBigint, kText}, kText, each_with<IntegerToChar<int64_t>>},
     {"to_char", {kNumeric, kText}, kText, each_with<NumericToChar>},
     {"to_char", {kFloat4, kText}, kText, each_with<FloatToChar<6>>},
     {"to_char", {kFloat8, kText}, kText, each_with<FloatToChar<15>>},

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "weir/base/text.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 
@@ -43,7 +44,8 @@ constexpr PatternWord kWords[] = {
 };
 
 bool begins_with_word(std::string_view text, std::string_view word) {
-  return equals_ignore_case(text.substr(0, word.size()), word);
+  text = text.substr(0, word.size());
+  return equals_ignore_case(text, word) && (text == word || text == ascii_lower(word) || !handles_edge_cases());
 }
 
 void add_digit_place(NumberPattern& pattern, bool is_zero) {
@@ -94,6 +96,7 @@ void add_word(NumberPattern& pattern, const PatternWord& word, bool is_uppercase
     case Word::kRoman:
       pattern.is_roman = true;
       pattern.is_lowercase_roman = !is_uppercase;
+      pattern.nodes.push_back({is_uppercase ? Kind::kRomanUpper : Kind::kRoman, {}});
       return;
     case Word::kShift:
       if (pattern.has_point) pattern.error = "cannot use \"V\" and decimal point together";
@@ -179,6 +182,8 @@ class NumberWriter {
       case Kind::kSign: out_ += is_negative_ ? '-' : '+'; return;
       case Kind::kOrdinal:
       case Kind::kOrdinalUpper: return write_ordinal(node.kind == Kind::kOrdinalUpper);
+      case Kind::kRoman:
+      case Kind::kRomanUpper:
       case Kind::kText: out_ += node.text; return;
     }
   }
@@ -186,6 +191,7 @@ class NumberWriter {
   void write_ordinal(bool is_uppercase) {
     if (digits_[0] == '#' || is_negative_ || pattern_.has_point) return;
     const char last = digits_.back();
+    if ((last < '0' || last > '9') && handles_edge_cases()) return;
     const bool is_teen = digits_.size() > 1 && digits_[digits_.size() - 2] == '1';
     const std::string_view small = is_teen || last > '3' || last == '0' ? "th" : last == '1' ? "st" : last == '2' ? "nd" : "rd";
     for (const char c : small) out_ += is_uppercase ? ascii_upper(c) : c;

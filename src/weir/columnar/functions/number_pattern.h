@@ -21,6 +21,8 @@ struct NumberPattern {
     kSign,          // SG
     kOrdinal,       // th
     kOrdinalUpper,  // TH
+    kRoman,         // rn
+    kRomanUpper,    // RN
     kText,
   };
   enum class SignPosition : uint8_t { kNone, kBefore, kAfter };  // the position of S

@@ -13,6 +13,7 @@
 #include "weir/columnar/functions/families.h"
 #include "weir/columnar/keywords.h"
 #include "weir/columnar/power_of_ten.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -175,27 +176,44 @@ Result<Type> name_parts_type(std::string_view, std::vector<ExpressionPtr>& argum
   return array_of(kText);
 }
 
+bool is_name_character(char c, bool is_first) {
+  const bool is_letter = (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || c == '_' || static_cast<uint8_t>(c) >= 0x80;
+  return is_letter || (!is_first && ((c >= '0' && c <= '9') || c == '$'));
+}
+
+// Consumes one identifier. Returns an empty string if it is invalid.
+std::string take_name_part(std::string_view& rest, bool checks_characters) {
+  std::string part;
+  if (!rest.starts_with('"')) {
+    for (; !rest.empty() && (checks_characters ? is_name_character(rest[0], part.empty()) : rest[0] != '.');
+         rest.remove_prefix(1))
+      part += ascii_lower(rest[0]);
+    return part;
+  }
+  for (rest.remove_prefix(1); !rest.empty(); rest.remove_prefix(1)) {
+    if (rest[0] == '"') {
+      rest.remove_prefix(1);
+      if (!rest.starts_with('"')) return part;
+    }
+    part += rest[0];
+  }
+  return {};
+}
+
 void parts_of_name(const ArrayRow& row) {
   const auto name = row.get<std::string_view>(0);
+  const bool is_revised = handles_edge_cases();
+  const bool allows_suffix = is_revised && row.arguments.size() > 1 && !row.get<bool>(1);
   ColumnBuilder parts({kText});
-  for (size_t at = 0;; ++at) {
-    std::string part;
-    if (at < name.size() && name[at] == '"') {
-      for (++at; at < name.size() && (name[at] != '"' || (at + 1 < name.size() && name[at + 1] == '"')); ++at) {
-        part += name[at];
-        if (name[at] == '"') ++at;
-      }
-      if (at++ >= name.size())
-        return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
-    } else {
-      for (; at < name.size() && name[at] != '.'; ++at) part += ascii_lower(name[at]);
-    }
-    if (part.empty())
+  for (std::string_view rest = name;; rest.remove_prefix(1)) {
+    if (is_revised) rest = trim(rest);
+    const std::string part = take_name_part(rest, is_revised);
+    if (is_revised) rest = trim(rest);
+    const bool is_last = !rest.starts_with('.');
+    if (part.empty() || (is_last && !rest.empty() && !allows_suffix))
       return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
     parts.add_text(part);
-    if (at >= name.size()) break;
-    if (name[at] != '.')
-      return row.fail(SqlState::kInvalidParameterValue, fmt::format("string is not a valid identifier: \"{}\"", name));
+    if (is_last) break;
   }
   row.out.add_text(array_from(*parts.finish()));
 }

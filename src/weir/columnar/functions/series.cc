@@ -13,6 +13,7 @@
 #include "weir/columnar/json/json_parts.h"
 #include "weir/columnar/row.h"
 #include "weir/columnar/time/infinity.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -92,6 +93,12 @@ double least_series_steps(const ArrayRow& row, const Column& step) {
                (std::fabs(size.months) * 31 + std::fabs(size.days)) * kLongDayUs + std::fabs(size.microseconds));
 }
 
+// Whether a step from `value` is known to pass `last`.
+bool passes_series_end(const Numeric& value, const Numeric& step, const Numeric& last) {
+  const NumericResult rest = subtract(last, value);
+  return rest && (step.units() > 0 ? compare(step, *rest) > 0 : compare(step, *rest) < 0);
+}
+
 void series(const ArrayRow& row) {
   const std::optional<bool> is_up = is_ascending(row);
   if (!is_up) return row.fail(SqlState::kInvalidParameterValue, "step size cannot equal zero");
@@ -118,8 +125,13 @@ void series(const ArrayRow& row) {
     if (!row.check_result_size(array.size())) return;
     append_cell(array, *next, 0);
     RowErrors errors;
+    const ColumnPtr previous = next;
     next = (*sum)->evaluate({.schema = nullptr, .columns = {next, step}, .weights = {}, .rows = 1}, nullptr, errors);
-    if (!errors.empty()) break;  // the next value is out of range for the type
+    if (errors.empty()) continue;
+    if (step->type.kind == kNumeric && handles_edge_cases() &&
+        !passes_series_end(previous->get<Numeric>(0), step->get<Numeric>(0), row.get<Numeric>(1)))
+      return row.fail(errors[0].state, errors[0].reason);
+    break;  // the next value is out of range for the type
   }
   row.out.add_text(array);
 }

@@ -1,11 +1,14 @@
 // Bitwise and two-variable statistical aggregates. Each takes arrays of all values of a group, which the SQL binder collects.
 #include <cmath>
+#include <limits>
+#include <optional>
 #include <utility>
 
 #include "weir/columnar/array.h"
 #include "weir/columnar/expression/array_call.h"
 #include "weir/columnar/functions/pair_statistics.h"
 #include "weir/columnar/portable_nan.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -27,16 +30,33 @@ void add_pair(PairSums& s, double new_y, double new_x) {
   s.xy = with_portable_nan(s.xy + product, s.xy, product);
 }
 
-PairSums sums_of(const ArrayRow& row) {
+bool has_only_finite_values(const Column& values) {
+  for (uint32_t i = 0; i < values.rows; ++i) {
+    if (!std::isfinite(values.get<double>(i))) return false;
+  }
+  return true;
+}
+
+// Returns nullopt if the sums of finite values overflow.
+std::optional<PairSums> sums_of(const ArrayRow& row) {
   const ColumnPtr ys = row.elements(0), xs = row.elements(1);
   PairSums sums;
   for (uint32_t i = 0; i < ys->rows && i < xs->rows; ++i) add_pair(sums, ys->get<double>(i), xs->get<double>(i));
+  if (!handles_edge_cases()) return sums;
+  const auto overflows = [&sums](const Column& values, double sum, double& squares) {
+    if (std::isfinite(sum) && std::isfinite(squares)) return false;
+    squares = sums.xy = std::numeric_limits<double>::quiet_NaN();
+    return has_only_finite_values(values);
+  };
+  if (overflows(*xs, sums.x, sums.xx) || overflows(*ys, sums.y, sums.yy)) return std::nullopt;
   return sums;
 }
 
 template <PairResult result>
 void of_both(const ArrayRow& row) {
-  const std::optional<double> value = result(sums_of(row));
+  const std::optional<PairSums> sums = sums_of(row);
+  if (!sums) return row.fail(SqlState::kNumericValueOutOfRange, "value out of range: overflow");
+  const std::optional<double> value = result(*sums);
   value ? row.out.add(*value) : row.out.add_null();
 }
 void count_of_pairs(const ArrayRow& row) { row.out.add(row.is_null(0) ? int64_t{0} : int64_t{row.elements(0)->rows}); }

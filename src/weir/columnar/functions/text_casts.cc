@@ -118,7 +118,12 @@ std::optional<int64_t> parse_time_of_kind(std::string_view text) {
 // Of PostgreSQL's special inputs, those that need a clock are rejected.
 template <TypeKind kind, typename T>
 T read_time(std::string_view text, Row& row) {
-  if (const std::optional<int64_t> value = parse_time_of_kind<kind>(text)) return static_cast<T>(*value);
+  if (const std::optional<int64_t> value = parse_time_of_kind<kind>(text)) {
+    // The conversion from a named zone saturates.
+    if (kind == kTimestamptz && is_infinite_time(*value) && handles_edge_cases())
+      row.fail(SqlState::kDatetimeFieldOverflow, "timestamp out of range");
+    return static_cast<T>(*value);
+  }
   const std::string word = ascii_lower(trim(text));
   if (word == "epoch") return 0;
   const std::optional<T> infinite = parse_infinite_time<T>(word);

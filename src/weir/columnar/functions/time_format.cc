@@ -49,7 +49,7 @@ void write_piece(const TimeFormatNode& piece, const DateTimeFields& at, std::str
     const int64_t value = piece.number->value(at);
     // In days and fractions of a second, PostgreSQL counts the sign as a digit.
     const std::string_view name = piece.number->name;
-    const bool has_extra_sign = value < 0 && name != "DD" && name != "MS" && name != "US";
+    const bool has_extra_sign = value < 0 && name != "DD" && name != "MS" && name != "US" && !name.starts_with("FF");
     if (name == "Y,YYY")
       out += fmt::format("{},{:03}", value / 1000, value % 1000);
     else if (value >= 0)
@@ -122,7 +122,10 @@ bool has_interval(const TimeFormatNode& piece) {
                                          "HH12", "HH",  "MI", "SS", "MS", "US", "SSSS"};
   constexpr std::string_view kWordParts[] = {"AM", "PM", "A.M.", "P.M.", "RM", "TZM"};
   if (piece.word != nullptr) return std::ranges::find(kWordParts, piece.word->name) != std::end(kWordParts);
-  return piece.number == nullptr || std::ranges::find(kParts, piece.number->name) != std::end(kParts);
+  if (piece.number == nullptr) return true;
+  const std::string_view name = piece.number->name;
+  return std::ranges::find(kParts, name) != std::end(kParts) ||
+         ((name.starts_with("FF") || name == "SSSSS" || name == "Y,YYY") && handles_edge_cases());
 }
 
 struct IntervalToChar {

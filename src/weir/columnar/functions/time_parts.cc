@@ -171,10 +171,11 @@ std::optional<Interval> truncated(TimeUnit unit, Interval value) {
 }
 
 // As in PostgreSQL, a unit that is shorter than a day keeps the offset, so the two hours of an overlap stay apart.
-std::optional<TimestampUs> truncated_in_zone(TimeUnit unit, TimestampUs moment, ZoneConverter& zone) {
+std::optional<TimestampUs> truncated_in_zone(TimeUnit unit, TimestampUs moment, ZoneConverter& zone, Row& row) {
   const int64_t local = zone.to_local(moment);
   const std::optional<int64_t> start = truncated<kTimestamp>(unit, local);
   if (!start) return std::nullopt;
+  if (is_infinite_time(local) && !is_infinite_time(moment) && handles_edge_cases()) return checked_timestamp(local, row);
   return unit < TimeUnit::kDay ? moment - (local - *start) : zone.to_utc(*start);
 }
 
@@ -269,14 +270,14 @@ struct DateTrunc : CachedUnit<kind> {
 
 struct DateTruncInSessionZone : CachedUnit<kTimestamptz> {
   int64_t operator()(std::string_view unit, int64_t moment, Row& row) {
-    return with(unit, row, [&](TimeUnit known) { return truncated_in_zone(known, moment, zone); });
+    return with(unit, row, [&](TimeUnit known) { return truncated_in_zone(known, moment, zone, row); });
   }
   ZoneConverter zone{session_zone()};
 };
 struct DateTruncInZone : CachedUnit<kTimestamptz> {
   int64_t operator()(std::string_view unit, int64_t moment, std::string_view name, Row& row) {
     ZoneConverter* const zone = argument.of(name, row);
-    return zone == nullptr ? 0 : with(unit, row, [&](TimeUnit known) { return truncated_in_zone(known, moment, *zone); });
+    return zone == nullptr ? 0 : with(unit, row, [&](TimeUnit known) { return truncated_in_zone(known, moment, *zone, row); });
   }
   ZoneArgument argument;
 };

@@ -4,6 +4,7 @@
 
 #include "weir/columnar/functions/each.h"
 #include "weir/columnar/functions/families.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -14,7 +15,12 @@ constexpr double kRadiansOfDegree = 0.0174532925199432957692;
 constexpr const char* kOutOfRange = "input is out of range";
 
 double pi_value() { return std::numbers::pi; }
-double to_degrees(double radians) { return radians / kRadiansOfDegree; }
+double to_degrees(double radians, Row& row) {
+  const double degrees = radians / kRadiansOfDegree;
+  if (std::isinf(degrees) && !std::isinf(radians) && handles_edge_cases())
+    row.fail(SqlState::kNumericValueOutOfRange, "value out of range: overflow");
+  return degrees;
+}
 double to_radians(double degrees) { return degrees * kRadiansOfDegree; }
 
 // For functions that are defined for finite angles only.
@@ -48,7 +54,7 @@ double angle_of_point(double y, double x) { return std::atan2(y, x); }
 
 constexpr Function kTrigonometry[] = {
     {"pi", {}, kFloat8, each<pi_value>, false},
-    {"degrees", {kFloat8}, kFloat8, each<to_degrees>, false},
+    {"degrees", {kFloat8}, kFloat8, each<to_degrees>},
     {"radians", {kFloat8}, kFloat8, each<to_radians>, false},
     {"sin", {kFloat8}, kFloat8, each<of_angle<std::sin>>},
     {"cos", {kFloat8}, kFloat8, each<of_angle<std::cos>>},

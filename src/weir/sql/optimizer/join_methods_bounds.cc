@@ -53,6 +53,14 @@ std::array<ExpressionPtr, 2> compared_operands(const columnar::Expression& compa
 // Shifting a time fails only at the end of its range.
 bool is_safe_join_operand(const ExpressionPtr& operand) { return !operand->can_fail() || streams::as_shifted_column(*operand); }
 
+// Containment of jsonb fails only at the work limit, which is no reason to give up the bounds of a join.
+bool has_data_errors(const ExpressionPtr& condition) {
+  if (condition->function() != "@>" && condition->function() != "<@") return condition->can_fail();
+  return std::ranges::any_of(condition->operands(), [](const ExpressionPtr& one) {
+    return one->type().kind != columnar::TypeKind::kJsonb || one->can_fail();
+  });
+}
+
 size_t input_of_join_column(const PlanNode& join, size_t column) {
   return column < join.inputs[0]->schema->fields.size() ? 0 : 1;
 }
@@ -83,7 +91,7 @@ class JoinSidePlanner {
     for (size_t i = 0; i < conditions_.size(); ++i) {
       if (is_ordering_comparison(*conditions_[i]))
         add_comparison(i);
-      else if (conditions_[i]->can_fail())
+      else if (has_data_errors(conditions_[i]))
         break;
     }
   }
@@ -255,7 +263,7 @@ class JoinSidePlanner {
 }  // namespace
 
 bool is_safe_join_condition(const ExpressionPtr& condition) {
-  return !condition->can_fail() ||
+  return !has_data_errors(condition) ||
          (is_ordering_comparison(*condition) && std::ranges::all_of(compared_operands(*condition), is_safe_join_operand));
 }
 

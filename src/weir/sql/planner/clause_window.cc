@@ -61,10 +61,16 @@ void fold_filter_into_argument(columnar::Aggregate& aggregate) {
 }
 
 // Evaluates a constant number of rows.
-Result<int64_t> constant_row_count(const SourceText& text, const Expr& expr) {
+Result<int64_t> constant_row_count(Binder& binder, std::string_view function, const Expr& expr) {
+  const SourceText& text = binder.text();
   const Scope no_columns = Scope::empty();
-  WEIR_TRY(const ExpressionPtr bound, Binder(text, no_columns, "OVER").value(expr));
-  const Result<ExpressionPtr> whole = columnar::make_cast(bound, {TypeKind::kBigint}, true);
+  const Result<ExpressionPtr> bound = Binder(text, no_columns, "OVER").value(expr);
+  if (!bound) {
+    WEIR_CHECK(binder.bind_operand(expr));
+    return text.error_at(expr.at, SqlState::kFeatureNotSupported, fmt::format("this argument of {} must be a constant", function),
+                         "use CASE to choose between calls with constants");
+  }
+  const Result<ExpressionPtr> whole = columnar::make_cast(*bound, {TypeKind::kBigint}, true);
   const Result<columnar::Value> value = whole ? columnar::constant(**whole) : fail(whole.error());
   if (!value) return text.error_at(expr.at, value.error());
   if (value->is_null()) return text.error_at(expr.at, SqlState::kNullValueNotAllowed, "row count must not be null");
@@ -117,6 +123,18 @@ Result<ExpressionPtr> bind_range_offset(Binder& binder, const Expr& expr, const 
                          "invalid preceding or following size in window function", "use a finite offset that is not negative");
   }
   return (direction < 0) != key.order.is_descending ? columnar::make_literal(negated) : offset;
+}
+
+// Makes a numeric key fail if a bound needs more than 38 digits. The operator would take that bound to lie beyond all values.
+Result<void> check_numeric_bounds(ExpressionPtr& key, const Function::Frame& frame) {
+  const ExpressionPtr value = key;
+  for (const ExpressionPtr& offset : {frame.begin_offset, frame.end_offset}) {
+    if (offset == nullptr) continue;
+    WEIR_TRY(ExpressionPtr bound, columnar::make_call("+", {value, offset}));
+    WEIR_TRY(ExpressionPtr has_bound, columnar::make_call("is not null", {std::move(bound)}));
+    WEIR_TRY(key, columnar::make_case({{std::move(has_bound), key}}, nullptr));
+  }
+  return {};
 }
 
 // Completes a frame of RANGE with offsets.
@@ -185,8 +203,11 @@ Result<ExpressionPtr> ClausePlanner::bind_window(const Expr& expr, Binder& binde
   Function::Frame& frame = window.function.frame;
   if (over.has_frame) {
     frame = {.begin = over.begin, .end = over.end, .counts_rows = over.counts_rows};
-    if (over.begin_offset != nullptr || over.end_offset != nullptr)
+    if (over.begin_offset != nullptr || over.end_offset != nullptr) {
       WEIR_CHECK(bind_range_frame(binder, over, window.order, frame));
+      ExpressionPtr& key = window.order[0].value;
+      if (key->type().kind == TypeKind::kNumeric && rules().handles_edge_cases) WEIR_CHECK(check_numeric_bounds(key, frame));
+    }
   } else if (!over.order.empty()) {
     frame.end = 0;
   }
@@ -256,7 +277,7 @@ Result<void> ClausePlanner::bind_function(const Expr& expr, Binder& binder, Wind
   }
   const size_t number_at = known->type == TypeKind::kUnknown ? 1 : 0;
   if (expr.operands.size() > number_at) {
-    WEIR_TRY(function.offset, constant_row_count(text, *expr.operands[number_at]));
+    WEIR_TRY(function.offset, constant_row_count(binder, name.text, *expr.operands[number_at]));
     const bool may_be_any = known->kind == FunctionKind::kLagLead;
     if (!may_be_any && function.offset < 1)
       return text.error_at(
