@@ -87,7 +87,7 @@ uint64_t reserve_http_descriptors(http::Limits& limits, uint64_t files) {
   const uint64_t kept = std::min(files, kFilesMin);
   const auto available = static_cast<int64_t>((files - kept) / 8 * 9);  // the cache lends an eighth more
   limits.fit_descriptors(available);
-  return kept + static_cast<uint64_t>(std::max<int64_t>(0, available - limits.descriptors())) / 9 * 8;
+  return kept + static_cast<uint64_t>(std::max<int64_t>(0, available - limits.descriptors(limits.connections + http::Limits::kSpareConnections))) / 9 * 8;
 }
 
 // Log files and connections share the descriptors, so that neither can take the other's: a log that cannot open its file cannot

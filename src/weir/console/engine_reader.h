@@ -34,6 +34,8 @@ class EngineReader {
   virtual Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) = 0;
   // Waits for a visible change after change number `change`, and returns the new number. Errors: kDeadlineExceeded.
   virtual Task<Result<uint64_t>> changed(uint64_t change, Duration within) = 0;
+  // A caller holds the result while it follows changes, so its use count tells how many do. Null if they are not counted.
+  virtual std::shared_ptr<const void> watcher_token() const { return nullptr; }
   // Returns firings, newest first. An empty `alert` selects all alerts. Message bodies may be omitted.
   virtual Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) = 0;
   virtual Task<Result<alert::Firing>> firing(uint64_t id) = 0;

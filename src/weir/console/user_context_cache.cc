@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "weir/http/json_response.h"
-
 namespace weir::console {
 
 // Marks a context as in use.
@@ -15,7 +13,7 @@ class UserContextCache::Lease {
   Lease(const Lease&) = delete;
   Lease& operator=(const Lease&) = delete;
   ~Lease() {
-    if (--entry_->active_requests == 0) entry_->permit.reset();
+    --entry_->active_requests;
     entry_->last_used = executor_.now();
   }
   UserContext& context() const { return entry_->context; }
@@ -36,9 +34,8 @@ class UserContextCache::LeasedBody final : public http::BodySource {
   std::unique_ptr<http::BodySource> source_;
 };
 
-UserContextCache::UserContextCache(SharedServices services, const http::Limits& limits)
+UserContextCache::UserContextCache(SharedServices services)
     : services_(std::move(services)),
-      in_use_(limits.clients, limits.share_of(limits.clients)),
       owner_context_(services_, {.principal = {}, .host = {}, .is_owner = true}),
       tasks_(services_.environment.executor) {
   if (services_.access_control.requires_authentication()) tasks_.spawn(&UserContextCache::watch_idle, this);
@@ -48,13 +45,7 @@ UserContextCache::~UserContextCache() = default;
 
 Task<http::Response> UserContextCache::handle_as(auth::Caller caller, http::Request request) {
   if (caller.is_owner) co_return co_await owner_context_.handle(std::move(request));
-  const std::shared_ptr<Entry> entry = entry_for(caller);
-  if (entry->permit == nullptr) entry->permit = in_use_.try_acquire(caller.principal.text());
-  if (entry->permit == nullptr) {
-    co_return http::json_error(
-        503, "too many client addresses are active; try again later, or raise the node's file descriptor limit");
-  }
-  const auto lease = std::make_shared<Lease>(entry, services_.environment.executor);
+  const auto lease = std::make_shared<Lease>(entry_for(caller), services_.environment.executor);
   http::Response response = co_await lease->context().handle(std::move(request));
   if (response.source != nullptr) response.source = std::make_unique<LeasedBody>(lease, std::move(response.source));
   co_return response;
@@ -65,10 +56,10 @@ std::shared_ptr<UserContextCache::Entry> UserContextCache::entry_for(const auth:
   const std::string key = caller.principal.text() + '\n' + caller.host;
   const auto found = contexts_.find(key);
   if (found != contexts_.end()) return found->second;
-  if (contexts_.size() >= kContextsMax) {
+  const auto is_idle = [](const auto& one) { return one.second->active_requests == 0; };
+  if (contexts_.size() >= kContextsMax && std::ranges::count_if(contexts_, is_idle) >= kIdleContextsMin) {
     const auto since = [](const auto& one) { return std::pair(one.second->active_requests > 0, one.second->last_used); };
-    const auto oldest = std::ranges::min_element(contexts_, {}, since);
-    if (oldest->second->active_requests == 0) evict(oldest);
+    evict(std::ranges::min_element(contexts_, {}, since));
   }
   return contexts_.emplace(key, std::make_shared<Entry>(services_, caller)).first->second;
 }

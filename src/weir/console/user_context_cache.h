@@ -4,8 +4,8 @@
 //
 // Shard: runs on the HTTP server's shard.
 //
-// Invariants: at most Limits::clients contexts are in use besides the node owner's (else 503). With kContextsMax contexts or
-// more, a new one replaces the least recently used idle one.
+// Invariants: with kContextsMax contexts or more, of which kIdleContextsMin are idle, a new one replaces the least recently used
+// idle one. Admission bounds those in use.
 #pragma once
 
 #include <map>
@@ -14,8 +14,6 @@
 
 #include "weir/console/login/auth_handler.h"
 #include "weir/console/user_context.h"
-#include "weir/http/limits.h"
-#include "weir/runtime/fair_semaphore.h"
 #include "weir/runtime/stop.h"
 #include "weir/runtime/task_group.h"
 
@@ -24,9 +22,10 @@ namespace weir::console {
 class UserContextCache final : public AuthenticatedHandler {
  public:
   static constexpr size_t kContextsMax = 256;
+  static constexpr ptrdiff_t kIdleContextsMin = 128;
   static constexpr Duration kIdleTimeout = 5min;  // an unused context is evicted after this time
 
-  explicit UserContextCache(SharedServices services, const http::Limits& limits = {});
+  explicit UserContextCache(SharedServices services);
   ~UserContextCache() override;
 
   Task<http::Response> handle_as(auth::Caller caller, http::Request request) override;
@@ -41,7 +40,6 @@ class UserContextCache final : public AuthenticatedHandler {
     UserContext context;
     int active_requests = 0;  // including streamed responses
     MonoTime last_used;
-    runtime::FairSemaphore::Permit permit;  // held while there are active requests
   };
   class Lease;
   class LeasedBody;
@@ -51,7 +49,6 @@ class UserContextCache final : public AuthenticatedHandler {
   static Task<void> watch_idle(UserContextCache* self);
 
   SharedServices services_;
-  runtime::FairSemaphore in_use_;
   UserContext owner_context_;
   std::map<std::string, std::shared_ptr<Entry>> contexts_;
   runtime::StopSource stop_;

@@ -45,20 +45,23 @@ bool changes_nothing(const Request& request) { return request.method == "GET" ||
 struct Router::Route {
   // The values of the route's {names} if `path` matches.
   std::optional<std::vector<Field>> fit(std::span<const std::string_view> path) const {
-    if (path.size() != parts.size()) return std::nullopt;
+    if (path.size() != part_count) return std::nullopt;
     std::vector<Field> values;
-    for (size_t i = 0; i < path.size(); ++i) {
-      auto part = codec::percent_decoded(path[i]);
-      if (!part || (is_name(parts[i]) ? part->empty() : *part != parts[i])) return std::nullopt;
-      if (is_name(parts[i])) values.push_back({std::string(parts[i].substr(1, parts[i].size() - 2)), std::move(*part)});
+    std::string_view rest = pattern;
+    for (const std::string_view sent : path) {
+      const std::string_view wanted = rest.substr(0, rest.find('/', 1)).substr(1);
+      rest.remove_prefix(1 + wanted.size());
+      auto part = codec::percent_decoded(sent);
+      if (!part || (is_name(wanted) ? part->empty() : *part != wanted)) return std::nullopt;
+      if (is_name(wanted)) values.push_back({std::string(wanted.substr(1, wanted.size() - 2)), std::move(*part)});
     }
     return values;
   }
   bool takes(std::string_view asked) const { return asked == method || (asked == "HEAD" && method == "GET"); }
 
-  std::string method;
-  std::string pattern;
-  std::vector<std::string_view> parts;  // of `pattern`
+  std::string_view method;
+  std::string_view pattern;
+  size_t part_count = 0;
   std::unique_ptr<Target> target;
   RouteOptions options;
 };
@@ -77,7 +80,7 @@ void Router::add_route(std::string_view method, std::string_view pattern, std::u
   auto route = std::make_unique<Route>();
   route->method = method;
   route->pattern = pattern;
-  route->parts = parts_of(route->pattern);
+  route->part_count = static_cast<size_t>(std::ranges::count(pattern, '/'));
   route->target = std::move(target);
   route->options = options;
   routes_.push_back(std::move(route));
@@ -100,7 +103,7 @@ bool Router::has_route_for(const Request& head) const { return match(head).route
 
 std::vector<std::string> Router::routes() const {
   std::vector<std::string> texts;
-  for (const auto& route : routes_) texts.push_back(route->method + " " + route->pattern);
+  for (const auto& route : routes_) texts.push_back(fmt::format("{} {}", route->method, route->pattern));
   return texts;
 }
 

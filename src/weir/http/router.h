@@ -8,7 +8,7 @@
 // - Methods other than GET and HEAD must pass the CsrfGuard (403) and have one of the route's content types (415).
 // - A query string that cannot be decoded gets 400.
 //
-// Owner: the node. The objects of the added routes outlive the router.
+// Owner: the node. The methods, patterns and objects of the added routes outlive the router.
 #pragma once
 
 #include <memory>

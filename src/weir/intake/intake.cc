@@ -266,10 +266,7 @@ struct IngestRequest {
 }  // namespace
 
 Intake::Intake(client::Cluster& cluster, runtime::ShardPool* shards)
-    : cluster_(cluster),
-      shards_(shards),
-      producer_(std::make_shared<client::Producer>(cluster, producer_options())),
-      closing_(cluster.environment().executor) {}
+    : cluster_(cluster), shards_(shards), closing_(cluster.environment().executor) {}
 
 void Intake::add_routes(http::Router& router) {
   router.add("POST", "/topics/{name}", *this, &Intake::produce,
@@ -277,13 +274,13 @@ void Intake::add_routes(http::Router& router) {
 }
 
 Task<void> Intake::close() {
-  co_await producer_->close();
+  if (producer_ != nullptr) co_await producer_->close();
   (void)co_await closing_.join();
 }
 
 void Intake::replace_producer(const ProducerPtr& failed) {
   if (producer_ != failed) return;  // another request already replaced it
-  producer_ = std::make_shared<client::Producer>(cluster_, producer_options());
+  producer_ = nullptr;
   closing_.spawn([](ProducerPtr failed) -> Task<void> { co_await failed->close(); }, failed);
 }
 
@@ -299,6 +296,7 @@ Task<http::Response> Intake::produce(http::Request request) {
   const Result<void> found = co_await client::find_topic(cluster_, topic, patience);
   if (!found && found.error().code() != ErrorCode::kUnknownTopicOrPartition) co_return http::json_error(found.error());
 
+  if (producer_ == nullptr) producer_ = std::make_shared<client::Producer>(cluster_, producer_options());
   const ProducerPtr producer = producer_;
   IngestRequest ingest{.cluster = cluster_,
                        .producer = *producer,

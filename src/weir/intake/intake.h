@@ -43,7 +43,7 @@ class Intake {
 
   client::Cluster& cluster_;
   runtime::ShardPool* shards_;
-  ProducerPtr producer_;
+  ProducerPtr producer_;  // created on first use
   runtime::TaskGroup closing_;
 };
 

@@ -69,13 +69,11 @@ class ServiceListenerChooser {
   }
 
   http::Limits http_limits() const {
-    const int64_t connections = number_of(settings_, "weir.http.max.connections");
-    return {.connections = connections,
+    return {.connections = number_of(settings_, "weir.http.max.connections"),
             .streams = number_of(settings_, "weir.http.max.streams"),
             .requests = number_of(settings_, "weir.http.max.requests"),
             .uploads = number_of(settings_, "weir.http.max.uploads"),
-            .user_percent = number_of(settings_, "weir.http.max.user.percent"),
-            .clients = connections};
+            .user_percent = number_of(settings_, "weir.http.max.user.percent")};
   }
 
   void read_proxy() {

@@ -28,6 +28,11 @@ std::optional<int64_t> milliseconds_or_null(streams::TimestampUs time) {
   return time == streams::kNoTime || time == 0 ? std::nullopt : std::optional(time / 1000);
 }
 
+const ListKind* find_list_kind(std::string_view name) {
+  const auto found = std::ranges::find(Lists::kinds(), name, &ListKind::name);
+  return found == Lists::kinds().end() ? nullptr : &*found;
+}
+
 }  // namespace
 
 class Live::Browser final : public http::EventFeed {
@@ -84,10 +89,6 @@ Live::Live(runtime::Environment& env, EngineReader& engine, Lists& lists, const 
     : env_(env), engine_(engine), lists_(lists), user_(user), run_id_(env.random.word() >> 16), tasks_(env.executor) {
   tasks_.spawn(&Live::watch_engine, this);
   tasks_.spawn(&Live::read_views, this);
-  for (const ListKind& kind : Lists::kinds()) {
-    lists_due_.try_emplace(kind.name);
-    tasks_.spawn(&Live::read_list, this, kind);
-  }
 }
 
 Live::~Live() = default;
@@ -96,7 +97,15 @@ void Live::add_routes(http::Router& router) {
   router.add("GET", "/api/live", *this, &Live::open, {.body_bytes_max = 1 << 10, .is_live = true});
 }
 
-void Live::list_changed(std::string_view name) { lists_due_.at(name).set(); }
+void Live::list_changed(std::string_view name) {
+  if (const auto due = lists_due_.find(name); due != lists_due_.end()) due->second.set();
+}
+
+runtime::Event& Live::start_list(const ListKind& kind) {
+  const auto [due, is_new] = lists_due_.try_emplace(kind.name);
+  if (is_new) tasks_.spawn(&Live::read_list, this, kind);
+  return due->second;
+}
 
 Task<void> Live::close() {
   stop_.request_stop();
@@ -110,7 +119,7 @@ Task<http::Response> Live::open(http::Request request) {
     if (name != "panel") continue;
     Result<PanelSpec> spec = parse_panel(value);
     if (!spec) co_return http::json_error(spec.error());
-    if (spec->is_list() && !lists_due_.contains(spec->query.view)) {
+    if (spec->is_list() && find_list_kind(spec->query.view) == nullptr) {
       co_return http::json_error(404, fmt::format("list \"{}\" does not exist; available lists: ~about, ~throughput, ~topics, "
                                                   "~groups, ~objects, ~alerts, ~firings, ~jobs",
                                                   spec->query.view));
@@ -149,7 +158,7 @@ Live::SubscriptionPtr Live::subscribe(const PanelSpec& spec) {
   ++subscription->browsers;
   ++browsers_;
   subscribed_.set();
-  (spec.is_list() ? lists_due_.at(spec.query.view) : views_due_).set();
+  (spec.is_list() ? start_list(*find_list_kind(spec.query.view)) : views_due_).set();
   return subscription;
 }
 

@@ -71,6 +71,8 @@ class Live {
 
   Task<http::Response> open(http::Request request);
   SubscriptionPtr subscribe(const PanelSpec& spec);
+  // Starts the list's reader on first use, and returns the event that wakes it.
+  runtime::Event& start_list(const ListKind& kind);
   void unsubscribe(Subscription& subscription);
   // The revision in Last-Event-ID, or 0 if it is missing or from another run.
   uint64_t last_seen_revision(const http::Request& request) const;

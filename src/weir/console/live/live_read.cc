@@ -11,6 +11,9 @@ namespace {
 constexpr Duration kChangeWait = 500ms;  // bounds the delay at shutdown
 constexpr Duration kChangePace = 10ms;
 constexpr Duration kHealthPace = 250ms;
+// Each user and address reads for itself, so the intervals grow with their number.
+constexpr Duration kChangePacePerWatcher = 500us;
+constexpr Duration kHealthPacePerWatcher = 2ms;
 constexpr Duration kEngineRetryDelay = 500ms;  // while the engine is unavailable
 constexpr int kReadTimeDivisor = 5;            // reading takes at most 1/5 of the time
 
@@ -31,10 +34,13 @@ Task<void> Live::watch_engine(Live* self) {
       continue;
     }
     const MonoTime began = executor.now();
+    const std::shared_ptr<const void> watchers = self->engine_.watcher_token();
+    const Duration change_pace = std::max(kChangePace, kChangePacePerWatcher * watchers.use_count());
+    const Duration health_pace = std::max(kHealthPace, kHealthPacePerWatcher * watchers.use_count());
     // If the status is stale, refresh it soon, even if nothing else changes.
     const bool is_health_stale = self->health_change_ < self->engine_change_;
     const Duration within =
-        is_health_stale ? std::max<Duration>(self->health_read_ + kHealthPace - began, kChangePace) : kChangeWait;
+        is_health_stale ? std::clamp<Duration>(self->health_read_ + health_pace - began, kChangePace, kChangeWait) : kChangeWait;
     const Result<uint64_t> change = co_await self->engine_.changed(self->engine_change_, within);
     if (change) {
       self->engine_change_ = *change;
@@ -42,8 +48,8 @@ Task<void> Live::watch_engine(Live* self) {
       self->dashboards_.engine_changed();
     }
     const bool is_unavailable = !change && change.error().code() != ErrorCode::kDeadlineExceeded;
-    if (!is_unavailable && executor.now() - self->health_read_ >= kHealthPace) co_await self->read_health();
-    (void)co_await runtime::sleep_until(executor, began + (is_unavailable ? kEngineRetryDelay : kChangePace), stop);
+    if (!is_unavailable && executor.now() - self->health_read_ >= health_pace) co_await self->read_health();
+    (void)co_await runtime::sleep_until(executor, began + (is_unavailable ? kEngineRetryDelay : change_pace), stop);
   }
 }
 

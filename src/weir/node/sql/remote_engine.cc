@@ -15,8 +15,11 @@ constexpr int kChangeNumberBits = 40;
 template <typename Call>
 Task<Result<typename Call::Response>> RemoteEngine::call(Call call) {
   WEIR_CO_TRY(const std::shared_ptr<SqlInstance> instance, co_await supervisor_.acquire());
+  WEIR_CO_TRY(const runtime::FairSemaphore::Permit permit, co_await instance->admit_read(caller_));
   co_return co_await instance->call(std::move(call));
 }
+
+std::shared_ptr<const void> RemoteEngine::watcher_token() const { return supervisor_.watcher_token(); }
 
 bool RemoteEngine::is_ready() const { return supervisor_.current() != nullptr && supervisor_.current()->is_ready(); }
 
@@ -49,7 +52,7 @@ Task<Result<uint64_t>> RemoteEngine::changed(uint64_t change, Duration within) {
   const std::shared_ptr<SqlInstance> instance = co_await supervisor_.wait_for_engine(within);
   if (instance == nullptr) co_return fail(supervisor_.is_unused() ? ErrorCode::kDeadlineExceeded : ErrorCode::kUnavailable);
   const uint64_t base = instance->number() << kChangeNumberBits;
-  WEIR_CO_TRY(const uint64_t number, co_await instance->call(WaitForChange{change < base ? 0 : change - base, within}));
+  WEIR_CO_TRY(const uint64_t number, co_await instance->wait_for_change(change < base ? 0 : change - base, within));
   co_return base + number;
 }
 

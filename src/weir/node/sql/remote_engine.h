@@ -28,6 +28,7 @@ class RemoteEngine final : public console::EngineReader {
   Task<Result<engine::DashboardRows>> read_dashboard(engine::DashboardQuery query) override;
   // Change numbers increase monotonically across restarts of the process.
   Task<Result<uint64_t>> changed(uint64_t change, Duration within) override;
+  std::shared_ptr<const void> watcher_token() const override;
   Task<Result<std::vector<alert::Firing>>> firings(std::string alert, size_t limit, alert::FiringFilter filter) override;
   Task<Result<alert::Firing>> firing(uint64_t id) override;
   Task<Result<std::vector<engine::AlertPeriods>>> periods(engine::PeriodQuery query) override;

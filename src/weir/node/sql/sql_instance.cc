@@ -47,6 +47,31 @@ Task<void> SqlInstance::close() {
   service_.audit_unfinished_changes();
 }
 
+Task<Result<runtime::FairSemaphore::Permit>> SqlInstance::admit_read(const auth::Caller& caller) {
+  return reads_.acquire(&context_.environment.executor, caller.is_owner ? "" : caller.principal.text(), {});
+}
+
+Task<Result<uint64_t>> SqlInstance::wait_for_change(uint64_t change, Duration within) {
+  runtime::Executor& executor = context_.environment.executor;
+  if (change_ <= change && !exited_.stop_requested()) {
+    if (!std::exchange(is_polling_changes_, true)) tasks_.spawn(&SqlInstance::poll_changes, this);
+    WEIR_CO_CHECK(co_await changed_.wait(executor, Deadline::at(executor.now() + within)));
+  }
+  if (change_ <= change) co_return fail(sql_process_lost());
+  co_return change_;
+}
+
+Task<void> SqlInstance::poll_changes(SqlInstance* self) {
+  constexpr Duration kPollTime = 250ms;  // bounds the delay at shutdown
+  Result<uint64_t> change;
+  do {
+    change = co_await self->call(WaitForChange{self->change_, kPollTime});
+  } while (!change && change.error().code() == ErrorCode::kDeadlineExceeded && !self->changed_.empty());
+  self->change_ = change.value_or(self->change_);
+  self->is_polling_changes_ = false;
+  self->changed_.notify_all();
+}
+
 // A heartbeat also carries the cluster's membership, and is sent early when that changes.
 Task<void> SqlInstance::send_heartbeats(SqlInstance* self, ChildStart start) {
   runtime::Executor& executor = self->context_.environment.executor;

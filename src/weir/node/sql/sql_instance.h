@@ -10,9 +10,11 @@
 
 #include <memory>
 
+#include "weir/http/limits.h"
 #include "weir/node/sql/broker_service.h"
 #include "weir/node/sql/call_pool.h"
 #include "weir/node/sql/registered_nodes.h"
+#include "weir/runtime/fair_semaphore.h"
 
 namespace weir::node {
 
@@ -48,6 +50,10 @@ class SqlInstance {
     return calls_.call<ChildRequest>(std::move(call), deadline);
   }
   CallPool& calls() { return calls_; }
+  // Waits for the turn of a read of the web console. The permit must not outlive the instance.
+  Task<Result<runtime::FairSemaphore::Permit>> admit_read(const auth::Caller& caller);
+  // Returns a change number above `change`. All callers share one call. Errors: kDeadlineExceeded, kUnavailable.
+  Task<Result<uint64_t>> wait_for_change(uint64_t change, Duration within);
 
   int64_t pid() const { return process_->pid(); }
   // Returns the launch number, starting at 1.
@@ -63,6 +69,7 @@ class SqlInstance {
   static Task<void> watch_heartbeats(SqlInstance* self);
   static Task<void> accept_streams(SqlInstance* self);
   static Task<void> wait_for_engine(SqlInstance* self);
+  static Task<void> poll_changes(SqlInstance* self);
 
   const SqlInstanceContext context_;
   const std::unique_ptr<runtime::ChildProcess> process_;
@@ -70,6 +77,10 @@ class SqlInstance {
   std::unique_ptr<runtime::Stream> control_;
   CallPool calls_;
   BrokerService service_;
+  runtime::FairSemaphore reads_{http::Limits::kEngineReads, http::Limits::kEngineReads / 4};
+  uint64_t change_ = 0;  // the latest that the process has reported
+  bool is_polling_changes_ = false;
+  runtime::WaitQueue changed_;
   bool is_ready_ = false;
   int missed_heartbeats_ = 0;
   bool is_aborted_ = false;

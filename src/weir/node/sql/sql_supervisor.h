@@ -48,6 +48,8 @@ class SqlSupervisor {
   uint64_t restarts() const { return restarts_; }
   // Returns the total CPU time of the current and all previous processes.
   double cpu_seconds() const { return past_cpu_seconds_ + (current_ == nullptr ? 0 : current_->stats().cpu_seconds); }
+  // See EngineReader::watcher_token().
+  const std::shared_ptr<const void>& watcher_token() const { return watcher_token_; }
 
  private:
   static Task<void> supervise(SqlSupervisor* self);
@@ -67,6 +69,7 @@ class SqlSupervisor {
   double past_cpu_seconds_ = 0;
   runtime::Event start_requested_;
   runtime::WaitQueue state_changed_;
+  const std::shared_ptr<const void> watcher_token_ = std::make_shared<char>();
   runtime::StopSource stopping_;
   runtime::TaskGroup tasks_;
 };
