@@ -74,6 +74,7 @@ Connection::Connection(Server& server, std::unique_ptr<runtime::Stream> stream)
       parser_(Server::kHeaderBytesMax, kBodyBytesMax, &server.handler_) {}
 
 Connection::~Connection() {
+  if (is_evicted_) --server_.evicted_;
   clear_idle();
   clear_partial();
 }
@@ -81,10 +82,16 @@ Connection::~Connection() {
 std::optional<MonoTime> Connection::idle_since() const { return idle_ ? std::optional((*idle_)->first) : std::nullopt; }
 
 void Connection::evict() {
-  is_evicted_ = true;
+  if (!std::exchange(is_evicted_, true)) ++server_.evicted_;
+  disconnected_.request_stop();
   clear_idle();
   clear_partial();
   close();
+}
+
+bool Connection::end_authentication() {
+  clear_idle();
+  return !is_evicted_;
 }
 
 void Connection::set_idle(MonoTime since) {

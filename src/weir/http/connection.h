@@ -19,6 +19,8 @@ class Connection final : public ListHook, runtime::Timer, BodyReader, Evictable 
   void close() { stream_->close(); }
   std::optional<MonoTime> idle_since() const override;
   void evict() override;
+  void begin_authentication() override { set_idle(executor_.now()); }
+  bool end_authentication() override;
 
  private:
   // How the response to the current request must be sent.

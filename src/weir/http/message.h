@@ -32,10 +32,13 @@ class BodyReader {
 // A connection that can be closed in favor of another.
 class Evictable {
  public:
-  // The time since which it has been waiting for a complete request or a stalled body, or sending a response that needs no
+  // The time since which it has been waiting for a complete request, authentication or a stalled body, or sending a response that needs no
   // admission. It is in the future while a body is only late. Nullopt while it does anything else, or is closed.
   virtual std::optional<MonoTime> idle_since() const = 0;
   virtual void evict() = 0;
+  // Between these calls, the connection counts as idle. The second returns false if it has been evicted.
+  virtual void begin_authentication() = 0;
+  virtual bool end_authentication() = 0;
 
  protected:
   ~Evictable() = default;

@@ -50,7 +50,7 @@ void Server::request_stop() {
 
 // Returns whether a new connection can be served, in place of an idle one or as a spare one.
 bool Server::make_room() {
-  const bool has_spare = connections_.size() < connections_max_ + Limits::kSpareConnections;
+  const bool has_spare = connections_.size() - evicted_ < connections_max_ + Limits::kSpareConnections;
   if (idle_.empty()) return has_spare;
   const auto [since, longest] = *idle_.begin();
   if (environment_.executor.now() - since < (has_spare ? kIdleMin : Duration(0))) return has_spare;

@@ -63,6 +63,7 @@ class Server {
   ConnectionsByTime idle_;
   ConnectionsByTime partial_;  // those that have received part of a request
   size_t partial_bytes_ = 0;
+  size_t evicted_ = 0;  // closed connections whose tasks have not ended yet
   std::unique_ptr<runtime::Listener> listener_;
   runtime::TaskGroup connections_;
   IntrusiveList<Connection> open_;

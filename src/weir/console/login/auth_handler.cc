@@ -145,6 +145,7 @@ AuthHandler::AuthHandler(runtime::Environment& env, const auth::AccessControl& a
 }
 
 Task<http::Response> AuthHandler::handle(http::Request request) {
+  if (request.connection != nullptr && access_control_.requires_authentication()) request.connection->begin_authentication();
   const bool is_public = public_routes_.has_route_for(request);
   Task<http::Response> handling = is_public ? public_routes_.handle(std::move(request)) : dispatch(std::move(request));
   http::Response response = co_await std::move(handling);
@@ -160,6 +161,8 @@ http::BodyRule AuthHandler::body_rule(const http::Request& head) const {
 }
 
 Task<http::Response> AuthHandler::admit_and_handle(auth::Caller caller, http::Request request) {
+  if (request.connection != nullptr && !request.connection->end_authentication())
+    co_return http::json_error(503, "too many connections; try again later");
   const http::BodyRule rule = inner_.body_rule(request);
   http::RequestKind kind = rule.is_live ? http::RequestKind::kLive : http::RequestKind::kFinite;
   if (request.path() == "/metrics") kind = http::RequestKind::kMetrics;
@@ -229,7 +232,7 @@ Task<Result<AuthHandler::Identity>> AuthHandler::identify(const http::Request* r
   std::string user(both.substr(0, colon));
   if (auth::is_token_login(access_control_, user)) co_return co_await identity_from_provider(request, both.substr(colon + 1));
   Bytes fingerprint = password_fingerprint(access_control_.credentials(), user);
-  WEIR_CO_TRY(auth::Caller caller, co_await check(user, std::string(both.substr(colon + 1)), request->peer.host));
+  WEIR_CO_TRY(auth::Caller caller, co_await check(user, std::string(both.substr(colon + 1)), request));
   if (caller.principal.by_token) co_return identity_from_token(std::move(caller), std::move(user));
   co_return Identity{.caller = std::move(caller), .fingerprint = std::move(fingerprint), .login = {}};
 }
@@ -244,15 +247,15 @@ AuthHandler::Identity AuthHandler::identity_from_token(auth::Caller caller, std:
           .token = {.kind = auth::CredentialRef::Kind::kToken, .name = std::move(id)}};
 }
 
-Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string password, std::string host) {
+Task<Result<auth::Caller>> AuthHandler::check(std::string user, std::string password, const http::Request* request) {
   Result<auth::Principal> known = fail(ErrorCode::kSaslAuthenticationFailed);
   if (auth::is_token_login(access_control_, user)) {
     auto bearer = co_await auth::check_token(*access_control_.provider(), password, env_.clock.wall_ms());
     known = bearer ? Result<auth::Principal>(auth::Principal{.name = std::move(bearer->user)}) : fail(bearer.error());
   } else {
-    known = co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), host);
+    known = co_await passwords_.check(std::move(user), auth::Secret(std::move(password)), request->peer.host, request->gone);
   }
-  auth::Caller caller{.principal = known ? std::move(*known) : auth::Principal(), .host = std::move(host)};
+  auth::Caller caller{.principal = known ? std::move(*known) : auth::Principal(), .host = request->peer.host};
   access_control_.audit_login(caller, kAuditService, known.has_value());
   if (!known) co_return fail(known.error());
   co_return caller;
@@ -333,7 +336,7 @@ Task<http::Response> AuthHandler::log_in(http::Request request) {
   const std::string* const password = login_field(body, "password");
   if (user == nullptr || password == nullptr)
     co_return http::json_error(400, "invalid login request: expected {\"user\":\"NAME\",\"password\":\"...\"}");
-  const Result<auth::Caller> caller = co_await check(*user, *password, request.peer.host);
+  const Result<auth::Caller> caller = co_await check(*user, *password, &request);
   if (!caller) co_return authentication_error(request, caller.error());
   if (caller->principal.by_token) {
     co_return http::json_error(

@@ -102,7 +102,7 @@ class AuthHandler final : public http::Handler {
   static Task<Result<void>> read_body(http::Request* request);
 
   // Errors: kSaslAuthenticationFailed; kUnavailable after too many failures.
-  Task<Result<auth::Caller>> check(std::string user, std::string password, std::string host);
+  Task<Result<auth::Caller>> check(std::string user, std::string password, const http::Request* request);
   Task<Result<Identity>> identify(const http::Request* request);
   Result<Identity> identity_from_ticket(const http::Request& request, std::string_view ticket, std::string_view key) const;
   Task<Result<Identity>> identity_from_provider(const http::Request* request, std::string_view token);

@@ -62,7 +62,8 @@ Duration PasswordVerifier::record_failure(const std::string& key) {
   return std::min<Duration>(kDelayMin * (1 << doublings), kDelayMax);
 }
 
-Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, const auth::Secret* password) {
+Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, const auth::Secret* password,
+                                                       runtime::StopToken gone) {
   if (user->find('\0') != std::string::npos) co_return invalid_credentials();
   if (const std::optional<auth::TokenLogin> token = credentials_.token(*user)) {
     const bool is_correct = auth::constant_time_equal(as_bytes(token->password.reveal()), as_bytes(password->reveal()));
@@ -75,7 +76,7 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
   const auth::Secret message(fmt::format("{0}{1}{0}{2}", '\0', *user, password->reveal()));
   Result<auth::ExchangeStep> step = exchange->step(as_bytes(message.reveal()));
   if (step && step->wait == auth::ExchangeStep::Wait::kWork) {
-    WEIR_CO_CHECK(co_await hash_permits_.acquire(env_.executor));
+    WEIR_CO_CHECK(co_await hash_permits_.acquire(env_.executor, 1, Deadline::never(), std::move(gone)));
     const runtime::HeldPermit held(hash_permits_);
     (void)co_await env_.offload.run(env_.executor, [&exchange] {
       exchange->work();
@@ -87,13 +88,15 @@ Task<Result<auth::Principal>> PasswordVerifier::verify(const std::string* user, 
   co_return *step->principal;
 }
 
-Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Secret password, std::string host) {
+Task<Result<auth::Principal>> PasswordVerifier::check(std::string user, auth::Secret password, std::string host,
+                                                      runtime::StopToken gone) {
   const Bytes fingerprint = this->fingerprint(user, password);
   if (is_cached(fingerprint)) co_return auth::Principal{.name = user};
   const auto waiting = waiting_.find(host);
   if (waiting != waiting_.end() && waiting->second >= kWaitingMax)
     co_return fail(ErrorCode::kUnavailable, "too many failed login attempts; try again in a few seconds");
-  Result<auth::Principal> who = co_await verify(&user, &password);
+  Result<auth::Principal> who = co_await verify(&user, &password, std::move(gone));
+  if (!who && who.error().code() == ErrorCode::kCancelled) co_return who;
   if (who) {
     if (!who->by_token) cache(fingerprint);
     co_return who;

@@ -35,8 +35,10 @@ class PasswordVerifier {
   PasswordVerifier(runtime::Environment& env, const auth::Credentials& credentials);
 
   // Also accepts a delegation token's id and HMAC as the user and password, which authenticates the token's owner.
-  // Errors: kSaslAuthenticationFailed, after a delay; kUnavailable, immediately, if `host` has too many pending failures.
-  runtime::Task<Result<auth::Principal>> check(std::string user, auth::Secret password, std::string host);
+  // Errors: kSaslAuthenticationFailed, after a delay; kUnavailable, immediately, if `host` has too many pending failures;
+  // kCancelled if `gone` stops before hashing has begun.
+  runtime::Task<Result<auth::Principal>> check(std::string user, auth::Secret password, std::string host,
+                                               runtime::StopToken gone = {});
   // Ends all delays, for shutdown.
   void request_stop() { stop_.request_stop(); }
 
@@ -49,7 +51,7 @@ class PasswordVerifier {
   bool is_cached(const Bytes& fingerprint);
   void cache(Bytes fingerprint);
   Duration record_failure(const std::string& key);
-  runtime::Task<Result<auth::Principal>> verify(const std::string* user, const auth::Secret* password);
+  runtime::Task<Result<auth::Principal>> verify(const std::string* user, const auth::Secret* password, runtime::StopToken gone);
 
   runtime::Environment& env_;
   const auth::Credentials& credentials_;
