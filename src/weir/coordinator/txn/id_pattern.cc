@@ -4,12 +4,12 @@
 #include <re2/re2.h>
 
 #include "weir/base/abbreviated_message.h"
-#include "weir/base/regex_size.h"
+#include "weir/base/name_pattern.h"
 
 namespace weir::coordinator::txn {
 
 Result<IdPattern> IdPattern::compile(const std::string& expression) {
-  if (is_regex_too_large(expression)) return fail(ErrorCode::kInvalidRegularExpression, kRegexTooLarge);
+  if (is_name_pattern_too_large(expression)) return fail(ErrorCode::kInvalidRegularExpression, kNamePatternTooLarge);
   RE2::Options options;
   options.set_log_errors(false);
   auto compiled = std::make_shared<const re2::RE2>(expression, options);

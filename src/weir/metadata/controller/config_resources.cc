@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "weir/base/name_pattern.h"
 #include "weir/metadata/client_metrics.h"
 #include "weir/metadata/controller/topic_names.h"
 #include "weir/metadata/dead_letter_config.h"
@@ -141,6 +142,7 @@ Result<void> check_new_value(const ControllerContext& context, const ConfigResou
     return invalid_request("invalid value 0 for log.cleaner.threads: a running cleaner cannot be stopped; use 1 or more");
   if (resource.type == ConfigResourceType::kGroup) return check_group_bounds(context, key, *parsed);
   if (resource.type == ConfigResourceType::kClientMetrics && key == "match") {
+    if (is_name_pattern_too_large(value)) return fail(ErrorCode::kInvalidConfig, kNamePatternTooLarge);
     WEIR_CHECK(MetricsMatch::parse(value));
     return {};
   }

@@ -155,6 +155,8 @@ TEST(ConsumerGroup, patterns_match_new_topics) {
   event.topics.reset();
   event.pattern = "pay(";
   EXPECT_EQ(fixture.send(event).error, ErrorCode::kInvalidRegularExpression);
+  event.pattern = "\\pL{400}";  // valid, but slow to compile
+  EXPECT_EQ(fixture.send(event).error, ErrorCode::kInvalidRegularExpression);
   event.pattern = "pay.*";
   const HeartbeatResponse joined = fixture.send(event);
   EXPECT_EQ(joined.epoch, 2);

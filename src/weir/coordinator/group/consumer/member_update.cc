@@ -1,5 +1,6 @@
 #include "weir/coordinator/group/consumer/member_update.h"
 
+#include "weir/base/name_pattern.h"
 #include "weir/coordinator/group/consumer/patterns.h"
 #include "weir/coordinator/group/modern/metadata_hash.h"
 
@@ -60,6 +61,9 @@ Result<void> MemberUpdate::update(MemberMetadata member_metadata, Offset applied
   bool bumps_epoch = subscription_changed_ || assignor_changed;
   if (pattern_changed) bumps_epoch = drop_pattern() || bumps_epoch;
   if (!after_.pattern.empty() && !patterns_.contains(after_.pattern)) {
+    // A pattern that the group has stored is exempt, because its error would reach every member.
+    if (pattern_changed && is_name_pattern_too_large(after_.pattern))
+      return fail(ErrorCode::kInvalidRegularExpression, kNamePatternTooLarge);
     WEIR_TRY(const bool found, resolve_pattern(after_.pattern));
     bumps_epoch = bumps_epoch || found;
   }
