@@ -14,6 +14,8 @@ constexpr size_t kReadAheadMax = 1u << 20;
 constexpr size_t kCopyStepBytes = 1u << 20;
 // Room for a large message is reserved once this share of it has arrived, because growing the buffer later takes long.
 constexpr size_t kReserveShare = 16;
+constexpr size_t kShrinkShare = 8;  // a large buffer is freed when less than this share of it is unread
+constexpr size_t kInputCopies = 2;  // in the buffer, and in the message
 
 }  // namespace
 
@@ -29,18 +31,35 @@ Task<Result<bool>> Connection::receive() {
   WEIR_CO_TRY(const size_t count, co_await stream_->read_some(chunk_));
   if (read_offset_ >= unread().size()) {  // moves each byte at most once on average
     in_.erase(in_.begin(), in_.begin() + static_cast<ptrdiff_t>(std::exchange(read_offset_, 0)));
-    if (in_.empty() && in_.capacity() > kReadAheadMax) in_.shrink_to_fit();
   }
   if (bytes_needed_ > kReadAheadMax && unread().size() > bytes_needed_ / kReserveShare)
     in_.reserve(read_offset_ + bytes_needed_ + 2 * kReadBytes);
-  in_.insert(in_.end(), chunk_.begin(), chunk_.begin() + static_cast<ptrdiff_t>(count));
+  const size_t skipped = std::min(count, bytes_to_skip_);
+  bytes_to_skip_ -= skipped;
+  in_.insert(in_.end(), chunk_.begin() + static_cast<ptrdiff_t>(skipped), chunk_.begin() + static_cast<ptrdiff_t>(count));
   co_return count > 0;
+}
+
+bool Connection::reserve_read_ahead() {
+  return unread().size() < kReadAheadMax && read_ahead_memory_.resize(unless_small(kInputCopies * unread().size()));
+}
+
+void Connection::consume(size_t bytes) {
+  const size_t received = std::min(bytes, unread().size());
+  read_offset_ += received;
+  bytes_to_skip_ = bytes - received;
+  if (in_.capacity() > 2 * kUnreservedBytesMax && unread().size() < in_.capacity() / kShrinkShare) {
+    in_ = Bytes(unread().begin(), unread().end());
+    read_offset_ = 0;
+    (void)reserve_read_ahead();
+  }
+  consumed_.notify_all();
 }
 
 Task<bool> Connection::read_ahead() {
   Result<bool> received = true;
   while (received.value_or(false) && !closing_.stop_requested()) {
-    if (unread().size() >= std::max(bytes_needed_, kReadAheadMax)) {
+    if (unread().size() >= bytes_needed_ && !reserve_read_ahead()) {
       (void)co_await consumed_.wait(executor_, Deadline::never(), closing_.token());
       continue;
     }
@@ -80,6 +99,12 @@ Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline
     co_return fail(ErrorCode::kMalformedFrame,
                    fmt::format("invalid message length {}: the limit is {} bytes", length, bytes_max));
   const size_t size = static_cast<size_t>(length) - 4;
+  message.memory = new_reservation();
+  message.admitted = reserve_session_memory(message.memory, kInputCopies * unless_small(size));
+  if (!message.admitted) {
+    consume(head + size);
+    co_return message;
+  }
   if (unread().size() < head + size) WEIR_CO_CHECK(co_await fill(head + size, Deadline::never(), stop));
   message.fields.reserve(size);
   for (size_t copied = 0; copied < size; copied += kCopyStepBytes) {
@@ -87,8 +112,7 @@ Task<Result<Message>> Connection::read(bool has_type, size_t bytes_max, Deadline
     const ByteView part = unread().subspan(head + copied, std::min(kCopyStepBytes, size - copied));
     message.fields.insert(message.fields.end(), part.begin(), part.end());
   }
-  read_offset_ += head + size;
-  consumed_.notify_all();
+  consume(head + size);
   co_return message;
 }
 

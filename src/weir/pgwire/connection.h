@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "weir/pgwire/messages.h"
+#include "weir/pgwire/session_memory.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/network.h"
 
@@ -18,6 +19,8 @@ using runtime::Task;
 struct Message {
   char type = 0;  // 0: a startup message, which has no type
   Bytes fields;
+  FairMemory::Reservation memory = {};
+  Result<void> admitted = {};  // an error if there was no memory for the fields, which were then discarded
 };
 
 class Connection {
@@ -28,6 +31,9 @@ class Connection {
   runtime::Stream& stream() { return *stream_; }
   // For TLS: `wrap` gets the stream and returns the one to use from now on. No read or write may be pending.
   void wrap_stream(auto wrap) { stream_ = wrap(std::move(stream_)); }
+  // From now on, input counts against the limit of this reservation's user.
+  void limit_memory(FairMemory::Reservation memory) { read_ahead_memory_ = std::move(memory); }
+  FairMemory::Reservation new_reservation() const { return read_ahead_memory_.sibling(); }
   // Bytes received but not yet returned by read().
   ByteView unread() const { return ByteView(in_).subspan(read_offset_); }
 
@@ -56,6 +62,9 @@ class Connection {
 
  private:
   Task<bool> read_ahead();
+  bool reserve_read_ahead();
+  // Drops the next `bytes` of the input, including those that have yet to arrive.
+  void consume(size_t bytes);
   // Waits until unread() has at least `bytes`.
   Task<Result<void>> fill(size_t bytes, Deadline deadline, runtime::StopToken stop);
   // Returns false at the end of the input.
@@ -68,6 +77,8 @@ class Connection {
   Bytes in_;
   size_t read_offset_ = 0;   // bytes of in_ already consumed
   size_t bytes_needed_ = 0;  // bytes that fill() is waiting for
+  size_t bytes_to_skip_ = 0;
+  FairMemory::Reservation read_ahead_memory_;
   bool is_watched_ = false;
   bool is_at_eof_ = false;       // watch() reached the end of the input
   runtime::WaitQueue received_;  // fill() waits here

@@ -80,6 +80,7 @@ Task<Result<void>> Session::handle_extended_message(const Message* message) {
   if (request == Request::kFlush) co_return co_await connection_.send();
   const bool is_of_failed_copy = request == Request::kCopyData || request == Request::kCopyDone || request == Request::kCopyFail;
   if (ignore_until_sync_ || is_of_failed_copy) co_return Result<void>();
+  if (!message->admitted) co_return co_await fail_until_sync(message->admitted.error());
   Reader fields(message->fields);
   Result<void> outcome;
   switch (request) {
@@ -105,9 +106,13 @@ Task<Result<void>> Session::handle_extended_message(const Message* message) {
   if (connection_.has_send_failed()) co_return outcome;
   if (outcome && connection_.has_full_buffer()) co_return co_await connection_.send(false);
   if (outcome) co_return Result<void>();
-  send_error(outcome.error());
+  co_return co_await fail_until_sync(outcome.error());
+}
+
+Task<Result<void>> Session::fail_until_sync(const Error& error) {
+  send_error(error);
   ignore_until_sync_ = true;
-  co_return co_await connection_.send();
+  return connection_.send();
 }
 
 Task<Result<void>> Session::parse(Reader* fields) {
@@ -168,6 +173,7 @@ Task<Result<void>> Session::bind(Reader* fields) {
   if (fields->failed()) co_return malformed("Bind");
   if (portals_.size() >= kPortalsMax && !name.empty())
     co_return fail(SqlState::kProgramLimitExceeded, fmt::format("a session can have at most {} open portals", kPortalsMax));
+  WEIR_CO_CHECK(reserve(name, portal, portal.description));
   portals_.insert_or_assign(name, std::move(portal));
   out_.empty_message('2');
   co_return Result<void>();
@@ -180,7 +186,7 @@ Task<Result<void>> Session::describe(Reader* fields) {
   if (is_statement) {
     const auto found = prepared_.find(name);
     if (found == prepared_.end()) co_return missing_statement(name);
-    co_return co_await describe_statement(&found->second);
+    co_return co_await describe_statement(name, &found->second);
   }
   const auto found = portals_.find(name);
   if (found == portals_.end()) co_return missing_portal(name);
@@ -195,12 +201,14 @@ Task<Result<void>> Session::describe(Reader* fields) {
       portal.is_described_by_execute = true;
       co_return Result<void>();
     }
-    WEIR_CO_TRY(portal.description, co_await describe_portal(&portal));
+    WEIR_CO_TRY(DescribedColumns description, co_await describe_portal(&portal));
+    WEIR_CO_CHECK(reserve(name, portal, description));
+    portal.description = std::move(description);
   }
   co_return send_description(portal.description ? &*portal.description : nullptr, portal.formats);
 }
 
-Task<Result<void>> Session::describe_statement(Prepared* prepared) {
+Task<Result<void>> Session::describe_statement(std::string_view name, Prepared* prepared) {
   begin_statement();
   PlanCache::Entry* entry = nullptr;
   if (const std::optional<QueryTemplate>& query = bindable_of(*prepared)->query) {
@@ -217,6 +225,7 @@ Task<Result<void>> Session::describe_statement(Prepared* prepared) {
     WEIR_CO_TRY(description.columns, co_await describe_text(prepared->text, &description.inferred));
     if (entry != nullptr) entry->description = description;
   }
+  WEIR_CO_CHECK(reserve(name, *prepared, description.columns));
   for (size_t i = 0; i < prepared->parameters.size(); ++i) {
     if (prepared->parameters[i] == kUnknownOid) prepared->parameters[i] = description.inferred[i];
   }
@@ -298,8 +307,9 @@ Task<Result<void>> Session::execute(Reader* fields) {
     (found == portals_.end() ? orphaned : found->second.outcomes.emplace()) = std::move(outcomes);
   }
   Result<void> sent;
+  if (found != portals_.end() && !name.empty()) sent = reserve(name, found->second, found->second.description);
   for (Outcome& outcome : found == portals_.end() ? orphaned : *found->second.outcomes) {
-    if (outcome.rows != nullptr) sent = check_formats(formats, outcome.rows->columns().fields.size(), "columns");
+    if (sent && outcome.rows != nullptr) sent = check_formats(formats, outcome.rows->columns().fields.size(), "columns");
     if (sent) sent = co_await send_result(&outcome, &formats, false, limit <= 0 ? UINT64_MAX : static_cast<uint64_t>(limit));
     if (!sent) break;
   }

@@ -71,6 +71,7 @@ Result<void> Session::add_prepared(const std::string& name, Prepared prepared) {
                           fmt::format("a session can have at most {} prepared statements", kPreparedMax),
                           "Release some with DEALLOCATE.");
   }
+  WEIR_CHECK(reserve(name, prepared, prepared.description));
   prepared.prepare_time_us = now_us();
   prepared_.insert_or_assign(name, std::move(prepared));
   return {};

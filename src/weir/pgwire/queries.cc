@@ -236,6 +236,7 @@ Task<Result<Session::Outcome>> Session::declare(std::string_view text) {
   (*rows)->suspend();
   Portal portal{.description = (*rows)->columns(), .outcomes = Outcomes(), .is_holdable = declared.is_holdable};
   portal.outcomes->push_back({.tag = "SELECT {}", .rows = std::move(*rows)});
+  WEIR_CO_CHECK(reserve(declared.name, portal, portal.description));
   portals_.insert_or_assign(declared.name, std::move(portal));
   co_return Outcome{.tag = "DECLARE CURSOR"};
 }

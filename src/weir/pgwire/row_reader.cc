@@ -2,6 +2,7 @@
 
 #include "weir/base/sql_state.h"
 #include "weir/pgwire/session_scheduler.h"
+#include "weir/streams/batch_bytes.h"
 
 namespace weir::pgwire {
 
@@ -69,6 +70,12 @@ size_t RowReader::row_cost() const {
   size_t bytes = 0;
   for (const columnar::ColumnPtr& column : batch().columns) bytes += column->ends.empty() ? 0 : column->text(row_).size();
   return bytes / SessionScheduler::kValueBytesPerTextByte;
+}
+
+size_t RowReader::fetched_bytes() const {
+  size_t bytes = 0;
+  for (const columnar::Batch& fetched : fetched_.batches) bytes += streams::memory_bytes(fetched);
+  return bytes;
 }
 
 void RowReader::advance() {

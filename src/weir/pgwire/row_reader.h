@@ -42,6 +42,7 @@ class RowReader {
   uint32_t row() const { return row_; }
   // The work of formatting the current row, in bytes of SQL text (see SessionScheduler).
   size_t row_cost() const;
+  size_t fetched_bytes() const;
   void advance();
   // The number of rows read so far.
   uint64_t count() const { return count_; }

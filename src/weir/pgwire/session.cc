@@ -84,7 +84,11 @@ Task<void> Session::handle_messages() {
                             : Error(SqlState::kIdleSessionTimeout, "terminating connection due to idle-session timeout"));
     }
     if (!message || message->type == static_cast<char>(Request::kTerminate)) break;
-    if (message->type == static_cast<char>(Request::kQuery)) {
+    const bool is_query = message->type == static_cast<char>(Request::kQuery);
+    if (is_query && !message->admitted) {
+      send_error(message->admitted.error());
+      handled = co_await send_ready_for_query();
+    } else if (is_query) {
       Reader reader(message->fields);
       handled = co_await query(read_cstring(reader));
     } else {
@@ -160,6 +164,7 @@ Task<Result<void>> Session::send_ready_for_query() {
         out_.parameter_status(name, value.value_or(""));
     }
     reported_settings_ = transaction_.settings();
+    if (status == TransactionStatus::kNone) (void)settings_memory_.resize(settings_bytes(0));
     constexpr size_t kNameBytesMax = 63;  // as in PostgreSQL
     entry_.set_application_name(settings().find("application_name").value_or("").substr(0, kNameBytesMax));
   }

@@ -77,6 +77,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
     std::optional<StatementKind> kind = {};         // nullopt for an empty text
     std::shared_ptr<const Bindable> bindable = {};  // created on first use, and again after types have been inferred
     std::shared_ptr<PlanCounts> counts = std::make_shared<PlanCounts>();
+    std::shared_ptr<FairMemory::Reservation> memory = {};
   };
   struct Portal {
     std::shared_ptr<const Bindable> statement = {};  // null for a cursor
@@ -86,6 +87,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
     std::optional<Outcomes> outcomes = {};  // set once executed
     bool is_holdable = false;               // WITH HOLD: the portal outlives the transaction
     bool is_described_by_execute = false;   // the response to its Describe is still due
+    FairMemory::Reservation memory = {};
   };
   // The settings that every statement needs.
   struct ParsedSettings {
@@ -157,6 +159,13 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Result<void> assign(const std::vector<SettingAssignment>& assignments, bool is_local);
   Result<void> end_transaction_block(const EndTransactionCommand& end);
   Result<void> run_savepoint_command(const SavepointCommand& savepoint, std::string_view tag);
+  // session_memory.cc
+  //
+  // These reserve the memory of a statement or portal that is to have `description`. Errors: 53200.
+  Result<void> reserve(std::string_view name, Prepared& prepared, const DescribedColumns& description);
+  Result<void> reserve(std::string_view name, Portal& portal, const DescribedColumns& description);
+  // What to reserve for the settings once they have grown by `added` bytes.
+  size_t settings_bytes(size_t added) const;
   // prepared_statements.cc
   Result<void> add_prepared(const std::string& name, Prepared prepared);
   // Infers the types of `parameters` that are unknown.
@@ -165,10 +174,11 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   Task<Result<Outcomes>> execute_prepared(std::string_view text);
   // extended.cc
   Task<Result<void>> handle_extended_message(const Message* message);
+  Task<Result<void>> fail_until_sync(const Error& error);
   Task<Result<void>> parse(Reader* fields);
   Task<Result<void>> bind(Reader* fields);
   Task<Result<void>> describe(Reader* fields);
-  Task<Result<void>> describe_statement(Prepared* prepared);
+  Task<Result<void>> describe_statement(std::string_view name, Prepared* prepared);
   Task<Result<DescribedColumns>> describe_portal(const Portal* portal);
   Result<void> send_description(const columnar::Schema* columns, const std::vector<Format>& formats);
   Task<Result<void>> execute(Reader* fields);
@@ -184,6 +194,7 @@ class Session final : private engine::SignalTarget, private CallContextSource {
   SessionScheduler& scheduler_;
   engine::SessionRegistry::Entry entry_;
   TransactionState transaction_;
+  FairMemory::Reservation settings_memory_ = connection_.new_reservation();
   std::shared_ptr<const Settings> reported_settings_;  // the settings last reported to the client
   bool ignore_until_sync_ = false;
   std::shared_ptr<engine::OwnWrites> own_writes_;  // null until the first write

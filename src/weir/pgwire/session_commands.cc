@@ -38,6 +38,8 @@ Result<void> erase_named(auto& entries, const std::optional<std::string>& name, 
 
 Result<void> Session::assign(const std::vector<SettingAssignment>& assignments, bool is_local) {
   for (const auto& [name, value] : assignments) {
+    const size_t bytes = value ? settings_bytes(name.size() + value->size()) : 0;
+    if (bytes > settings_memory_.bytes()) WEIR_CHECK(reserve_session_memory(settings_memory_, bytes));
     WEIR_TRY(const std::string warning,
              transaction_.set(name, value, is_local ? Settings::Scope::kLocal : Settings::Scope::kSession));
     warn(warning);
@@ -68,7 +70,8 @@ Result<void> Session::run_savepoint_command(const SavepointCommand& savepoint, s
     warn(message, SqlState::kNoActiveSqlTransaction);
     return {};
   }
-  if (savepoint.action == SavepointCommand::Action::kCreate) return transaction_.create_savepoint(savepoint.name);
+  if (savepoint.action == SavepointCommand::Action::kCreate)
+    return transaction_.create_savepoint(savepoint.name, connection_.new_reservation());
   if (savepoint.action == SavepointCommand::Action::kRelease) return transaction_.release_savepoint(savepoint.name);
   WEIR_TRY(const std::string warning, transaction_.roll_back_to(savepoint.name));
   warn(warning);

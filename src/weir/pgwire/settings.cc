@@ -154,6 +154,15 @@ void Settings::reset_all() {
   std::erase_if(local_, [](const auto& setting) { return !is_among(kTransactionModes, setting.first); });
 }
 
+size_t Settings::bytes() const {
+  constexpr size_t kEntryBytes = 128;
+  size_t total = sizeof(Settings);
+  for (const Values* layer : {&startup_, &session_, &local_}) {
+    for (const auto& [name, value] : *layer) total += kEntryBytes + name.size() + value.size();
+  }
+  return total;
+}
+
 void Settings::begin_transaction() {
   for (const std::string_view mode : kTransactionModes) {
     if (std::optional<std::string> value = find(mode)) local_.insert_or_assign(std::string(mode), std::move(*value));

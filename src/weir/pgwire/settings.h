@@ -44,6 +44,8 @@ class Settings {
   Values overrides() const;
   // The value of statement_timeout or another timeout; Duration::max() if it is disabled.
   Duration timeout(std::string_view name) const;
+  // An estimate of the memory of this copy.
+  size_t bytes() const;
   bool is_read_only() const { return find("transaction_read_only") == "on"; }
 
   // The settings sent in ParameterStatus at startup and after each change, in PostgreSQL's spelling.

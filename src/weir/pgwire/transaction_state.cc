@@ -61,10 +61,13 @@ std::string TransactionState::end(bool commits) {
   return warning;
 }
 
-Result<void> TransactionState::create_savepoint(std::string name) {
+Result<void> TransactionState::create_savepoint(std::string name, FairMemory::Reservation memory) {
   if (savepoints_.size() >= kSavepointsMax)
     return fail(SqlState::kProgramLimitExceeded, fmt::format("a transaction can have at most {} savepoints", kSavepointsMax));
-  savepoints_.push_back({std::move(name), current_});
+  const bool shares_settings = !savepoints_.empty() && savepoints_.back().snapshot.settings == current_.settings;
+  WEIR_CHECK(
+      reserve_session_memory(memory, sizeof(Savepoint) + name.size() + (shares_settings ? 0 : current_.settings->bytes())));
+  savepoints_.push_back({std::move(name), current_, std::move(memory)});
   return {};
 }
 

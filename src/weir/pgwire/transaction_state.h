@@ -5,12 +5,13 @@
 // Member functions that return a string return a warning for the client, or an empty string if there is none.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "weir/pgwire/messages.h"
+#include "weir/pgwire/session_memory.h"
 #include "weir/pgwire/settings.h"
 
 namespace weir::pgwire {
@@ -37,8 +38,8 @@ class TransactionState {
   void begin();
   // Ends the block, or the implicit transaction. A block that has failed is rolled back.
   std::string end(bool commits);
-  // Valid only in a transaction block. Errors: 54000 (too many savepoints), 3B001 (the savepoint does not exist).
-  Result<void> create_savepoint(std::string name);
+  // Valid only in a transaction block. Errors: 54000 (too many savepoints), 53200, 3B001 (the savepoint does not exist).
+  Result<void> create_savepoint(std::string name, FairMemory::Reservation memory = {});
   Result<void> release_savepoint(std::string_view name);
   Result<std::string> roll_back_to(std::string_view name);
 
@@ -50,6 +51,7 @@ class TransactionState {
   struct Savepoint {
     std::string name;
     Snapshot snapshot;
+    FairMemory::Reservation memory;
   };
 
   Result<size_t> find_savepoint(std::string_view name) const;
@@ -58,7 +60,7 @@ class TransactionState {
   TransactionStatus status_ = TransactionStatus::kNone;
   Snapshot current_;
   Snapshot initial_snapshot_;  // the state when the transaction began
-  std::vector<Savepoint> savepoints_;
+  std::deque<Savepoint> savepoints_;
   bool has_queried_ = false;
 };
 

@@ -41,6 +41,8 @@ EngineHost::~EngineHost() {
 Task<Result<void>> EngineHost::start(engine::EngineOptions options, client::ClientOptions client,
                                      std::optional<tls::Settings> tls) {
   runtime::Executor& executor = caller_shard_.executor();
+  session_memory_.raise_limit(options.budget_bytes == 0 ? UINT64_MAX
+                                                        : options.budget_bytes / pgwire::kSessionMemoryBudgetDivisor);
   const MonoTime give_up = executor.now() + lock_wait_;
   Result<void> opened;
   for (;;) {

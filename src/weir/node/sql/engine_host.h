@@ -10,6 +10,7 @@
 #include "weir/client/cluster.h"
 #include "weir/engine/engine.h"
 #include "weir/engine/session_registry.h"
+#include "weir/pgwire/session_memory.h"
 #include "weir/pgwire/session_scheduler.h"
 #include "weir/runtime/event.h"
 #include "weir/runtime/shard.h"
@@ -51,6 +52,7 @@ class EngineHost {
   Task<void> scan_text(std::string user, std::string_view text, FunctionRef<void()> work);
   // The sessions connected to the engine. Unlike the engine, the registry belongs to `caller_shard`.
   engine::SessionRegistry& sessions() { return sessions_; }
+  FairMemory& session_memory() { return session_memory_; }
   runtime::Shard& engine_shard() { return engine_shard_; }
   int64_t wall_ms() const { return environment_.clock.wall_ms(); }
   // A deadline on the engine's clock.
@@ -67,6 +69,7 @@ class EngineHost {
   runtime::Environment& environment_;
   const Duration lock_wait_;
   engine::SessionRegistry sessions_;
+  FairMemory session_memory_{pgwire::kSessionMemoryMin, pgwire::kSessionMemoryUserPercent};
   pgwire::SessionScheduler long_texts_{environment_};  // on `engine_shard`
   std::unique_ptr<Running> running_;
   engine::Engine* engine_ = nullptr;  // null unless the engine is running

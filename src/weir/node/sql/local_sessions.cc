@@ -57,6 +57,7 @@ class EngineBackend final : public pgwire::Backend {
 
 Task<void> LocalSessions::serve_session(pgwire::Connection* connection, pgwire::SessionStart start) {
   auto backend = std::make_unique<EngineBackend>(host_, CallerEngine(host_, guard_, start.caller));
+  connection->limit_memory({&host_.session_memory(), start.pool_user()});
   pgwire::Session session(environment_, *connection, std::move(start), std::move(backend), host_.sessions(), scheduler_);
   co_await session.serve();
 }

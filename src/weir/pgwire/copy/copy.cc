@@ -89,6 +89,7 @@ Task<Result<bool>> Session::receive_copy_data(std::string* piece) {
       terminate(message.error().with(SqlState::kProtocolViolation));
     WEIR_CO_CHECK(calls_.check());
     if (!message) co_return fail(message.error());
+    WEIR_CO_CHECK(message->admitted);
     Reader fields(message->fields);
     switch (static_cast<Request>(message->type)) {
       case Request::kCopyData: *piece += as_text(message->fields); break;
