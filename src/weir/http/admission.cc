@@ -15,6 +15,14 @@ int64_t streams_max(const Limits& limits) { return std::min(limits.streams, limi
 
 }  // namespace
 
+Result<void> reserve_body(const Request& request, uint64_t bytes) {
+  constexpr uint64_t kCopies = 2;  // while the buffer grows, or is converted
+  FairMemory::Reservation* const memory = request.body_memory;
+  if (memory == nullptr || bytes <= Admission::kSmallBodyBytesMax) return {};
+  if (memory->resize(std::max(memory->bytes(), kCopies * bytes))) return {};
+  return fail(ErrorCode::kUnavailable, "out of memory for uploads; send fewer at once, or raise weir.http.max.upload.memory");
+}
+
 Admission::Admission(runtime::Executor& executor, const Limits& limits)
     : executor_(executor),
       connections_(limits, limits.connections, "busy connections", "weir.http.max.connections"),
@@ -22,7 +30,8 @@ Admission::Admission(runtime::Executor& executor, const Limits& limits)
                streams_max(limits) < limits.streams ? connections_.option : "weir.http.max.streams"),
       requests_(limits, limits.requests, "requests in progress", "weir.http.max.requests"),
       uploads_(limits, limits.uploads, "uploads in progress", "weir.http.max.uploads"),
-      metrics_(limits, kMetricsRequestsMax, "requests for metrics", "") {}
+      metrics_(limits, kMetricsRequestsMax, "requests for metrics", ""),
+      upload_memory_(limits.upload_bytes, static_cast<uint64_t>(limits.user_percent)) {}
 
 std::unexpected<Error> Admission::Pool::exhausted() const {
   const bool is_full = permits.available() == 0;
@@ -37,7 +46,7 @@ Admission::Pool& Admission::pool_for(const Request& request, RequestKind kind) {
   return request.body_bytes.value_or(UINT64_MAX) > kSmallBodyBytesMax ? uploads_ : requests_;
 }
 
-runtime::Task<Result<std::shared_ptr<void>>> Admission::admit(const Request* request, RequestKind kind, std::string user) {
+runtime::Task<Result<std::shared_ptr<void>>> Admission::admit(Request* request, RequestKind kind, std::string user) {
   auto held = std::make_shared<Permits>();
   if (kind != RequestKind::kMetrics) {
     held->of_connection = connections_.permits.try_acquire(user);
@@ -47,6 +56,8 @@ runtime::Task<Result<std::shared_ptr<void>>> Admission::admit(const Request* req
   held->of_pool = pool.permits.try_acquire(user);
   if (held->of_pool == nullptr && kind == RequestKind::kFinite) held->of_pool = co_await wait(&pool, user, request->gone);
   if (held->of_pool == nullptr) co_return pool.exhausted();
+  held->body_memory = {&upload_memory_, user};
+  request->body_memory = &held->body_memory;
   held->user = std::move(user);
   held->connection = request->connection;
   if (request->reader != nullptr && request->connection != nullptr) pool.with_body.push_back(*held);

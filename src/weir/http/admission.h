@@ -20,6 +20,10 @@ namespace weir::http {
 
 enum class RequestKind { kFinite, kLive, kMetrics };
 
+// Call before buffering `bytes` of the request's body. The largest amount stays reserved until the response has been sent.
+// Errors: kUnavailable.
+Result<void> reserve_body(const Request& request, uint64_t bytes);
+
 class Admission {
  public:
   static constexpr Duration kWaitMax = 10s;
@@ -28,7 +32,7 @@ class Admission {
   Admission(runtime::Executor& executor, const Limits& limits);
 
   // Returns the value for Response::permits. `user` is empty without authentication. Errors: kUnavailable.
-  runtime::Task<Result<std::shared_ptr<void>>> admit(const Request* request, RequestKind kind, std::string user);
+  runtime::Task<Result<std::shared_ptr<void>>> admit(Request* request, RequestKind kind, std::string user);
   void request_stop() { stop_.request_stop(); }
 
  private:
@@ -37,6 +41,7 @@ class Admission {
     Evictable* connection = nullptr;
     runtime::FairSemaphore::Permit of_connection;
     runtime::FairSemaphore::Permit of_pool;
+    FairMemory::Reservation body_memory;
   };
   struct Pool {
     Pool(const Limits& limits, int64_t size, std::string_view noun, std::string_view option)
@@ -61,6 +66,7 @@ class Admission {
   Pool requests_;
   Pool uploads_;
   Pool metrics_;
+  FairMemory upload_memory_;
   runtime::StopSource stop_;
 };
 

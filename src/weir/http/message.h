@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "weir/base/fair_memory.h"
 #include "weir/runtime/network.h"
 #include "weir/runtime/stop.h"
 
@@ -60,6 +61,7 @@ struct Request {
   std::string base_path = {};  // "/weir" if a reverse proxy publishes the server below that path; not part of `target`
   std::optional<uint64_t> body_bytes = 0;  // nullopt if the body is chunked or compressed
   Evictable* connection = nullptr;         // outlives the response
+  FairMemory::Reservation* body_memory = nullptr;  // set by Admission; see reserve_body()
 
   // The target without its query.
   std::string_view path() const { return std::string_view(target).substr(0, target.find('?')); }

@@ -10,6 +10,7 @@
 #include "weir/client/admin.h"
 #include "weir/client/find_topic.h"
 #include "weir/codec/csv_converter.h"
+#include "weir/http/admission.h"
 #include "weir/http/json_response.h"
 #include "weir/http/text.h"
 #include "weir/intake/delivery_tracker.h"
@@ -194,6 +195,8 @@ struct IngestRequest {
   std::optional<Error> topic_error = {};
   bool knows_written_dates = false;
   ParsedStep step = {};
+  size_t buffered_bytes = 0;  // received since the last record was sent
+  bool has_sent = false;
 
   client::Patience patience() const { return {Deadline::at(executor.now() + kSendTimeout), {}}; }
 
@@ -205,6 +208,15 @@ struct IngestRequest {
     }
     if (!created) deliveries.reject_next(created.error());
     has_topic = created.has_value();
+  }
+
+  Task<Result<std::string>> receive(http::Request* request) {
+    WEIR_CO_TRY(std::string piece, co_await http::next_piece(*request));
+    buffered_bytes = std::min(buffered_bytes + piece.size(), RecordSplitter::kRecordBytesMax);
+    const Result<void> reserved = http::reserve_body(*request, buffered_bytes);
+    if (reserved) co_return piece;
+    // After 503, a client would send the stored records again.
+    co_return fail(has_sent ? ErrorCode::kMessageTooLarge : reserved.error().code(), std::string(reserved.error().message()));
   }
 
   // Sends every record that `piece` completes, up to the first failure. An empty piece ends the body.
@@ -250,6 +262,8 @@ struct IngestRequest {
       const client::OutRecord out = out_record_of(record, topic, headers);
       if (!has_topic) co_await create_topic(out.value ? out.value->size() : 0);
       if (!has_topic) co_return false;
+      buffered_bytes = 0;
+      has_sent = true;
       Result<client::Delivery> delivery = co_await producer.send(out, patience());
       if (delivery)
         deliveries.add_in_flight(std::move(*delivery));
@@ -312,7 +326,7 @@ Task<http::Response> Intake::produce(http::Request request) {
                        .has_topic = found.has_value()};
   bool is_empty = true;
   for (bool is_over = false; !is_over && !ingest.deliveries.has_failed();) {
-    const Result<std::string> piece = co_await http::next_piece(request);
+    const Result<std::string> piece = co_await ingest.receive(&request);
     is_over = piece && piece->empty();
     is_empty = is_empty && is_over;
     if (piece)

@@ -41,6 +41,8 @@ inline constexpr ConfigOption kWeirRows[] = {
      kHonoured, "Maximum number of HTTP requests in progress, other than live streams and uploads; further requests wait."},
     {"weir.http.max.streams", kInt, "10000", at_least(1), kRestart,
      kHonoured, "Maximum number of live streams; at most two thirds of the HTTP connections."},
+    {"weir.http.max.upload.memory", kLong, "-1", at_least(-1), kRestart,
+     kHonoured, "Maximum bytes that all HTTP uploads may buffer. -1 means an eighth of the memory, but at least 128 MiB; 0 means no limit."},
     {"weir.http.max.uploads", kInt, "256", at_least(1), kRestart,
      kHonoured, "Maximum number of HTTP requests in progress whose body is chunked, compressed or above 64 KiB; further requests wait."},
     {"weir.http.max.user.percent", kInt, "75", between(1, 100), kRestart,

@@ -68,11 +68,19 @@ class ServiceListenerChooser {
         problem_at(where_set(settings_, option), fmt::format("invalid value \"{}\" for {}: {}", value, option, reason)));
   }
 
+  uint64_t upload_memory_bytes() const {
+    constexpr uint64_t kMemoryDivisor = 8;
+    const int64_t bytes = number_of(settings_, "weir.http.max.upload.memory");
+    if (bytes < 0) return std::max(http::Limits().upload_bytes, input_.memory_bytes / kMemoryDivisor);
+    return bytes == 0 ? UINT64_MAX : static_cast<uint64_t>(bytes);
+  }
+
   http::Limits http_limits() const {
     return {.connections = number_of(settings_, "weir.http.max.connections"),
             .streams = number_of(settings_, "weir.http.max.streams"),
             .requests = number_of(settings_, "weir.http.max.requests"),
             .uploads = number_of(settings_, "weir.http.max.uploads"),
+            .upload_bytes = upload_memory_bytes(),
             .user_percent = number_of(settings_, "weir.http.max.user.percent")};
   }
 

@@ -182,6 +182,7 @@ Task<Result<void>> AuthHandler::read_body(http::Request* request) {
   for (;;) {
     WEIR_CO_TRY(const std::string piece, co_await request->reader->next());
     if (piece.empty()) break;
+    WEIR_CO_CHECK(http::reserve_body(*request, request->body.size() + piece.size()));
     request->body += piece;
   }
   request->reader = nullptr;
