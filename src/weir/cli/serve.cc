@@ -13,6 +13,7 @@
 #include "weir/command/command.h"
 #include "weir/command/own_process.h"
 #include "weir/command/report.h"
+#include "weir/node/http/descriptor_share.h"
 #include "weir/node/node.h"
 #include "weir/runtime/real/process.h"
 #include "weir/runtime/real/sync_policy.h"
@@ -81,15 +82,6 @@ runtime::Task<Result<void>> run_node(runtime::RealProcess* process, const node::
   co_return co_await node.run(stop);
 }
 
-// HTTP's descriptors come from the cache of log files, which works at any size. Returns how many `files` remain.
-uint64_t reserve_http_descriptors(http::Limits& limits, uint64_t files) {
-  constexpr uint64_t kFilesMin = 2048;
-  const uint64_t kept = std::min(files, kFilesMin);
-  const auto available = static_cast<int64_t>((files - kept) / 8 * 9);  // the cache lends an eighth more
-  limits.fit_descriptors(available);
-  return kept + static_cast<uint64_t>(std::max<int64_t>(0, available - limits.descriptors(limits.connections + http::Limits::kSpareConnections))) / 9 * 8;
-}
-
 // Log files and connections share the descriptors, so that neither can take the other's: a log that cannot open its file cannot
 // acknowledge. What is left over is for pages, directories, the runtime, and files that answers to slow clients still hold.
 void share_descriptors(node::NodeOptions& options, size_t shards, uint64_t limit) {
@@ -97,8 +89,11 @@ void share_descriptors(node::NodeOptions& options, size_t shards, uint64_t limit
   constexpr uint64_t kPerShard = 3;
   const uint64_t files = limit / 8 * 5;
   const uint64_t others = std::min<uint64_t>(256, limit / 8) + storage::FileCache::lend_max(files) + kPerShard * (shards - 1);
-  const uint64_t cached = options.http ? reserve_http_descriptors(options.http->limits, files) : files;
-  options.logs.open_files_max = std::clamp<size_t>(cached, 1, options.logs.open_files_max);
+  if (options.http) {
+    options.http->shared_descriptors = static_cast<int64_t>(files);
+    options.http->limits.fit_descriptors(node::DescriptorShare::available_to_http(options.http->shared_descriptors));
+  }
+  options.logs.open_files_max = std::clamp<size_t>(files, 1, options.logs.open_files_max);
   options.server.connections_possible = limit > files + others ? limit - files - others : 1;
 }
 

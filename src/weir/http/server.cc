@@ -10,8 +10,8 @@ namespace {
 constexpr Duration kAcceptPause = 50ms;  // after running out of descriptors
 }
 
-Server::Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards, size_t connections_max)
-    : environment_(environment), handler_(handler), shards_(shards), connections_max_(connections_max),
+Server::Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards, size_t connections_max, ConnectionObserver* observer)
+    : environment_(environment), handler_(handler), shards_(shards), connections_max_(connections_max), observer_(observer),
       connections_(environment.executor) {}
 
 Server::~Server() = default;
@@ -61,7 +61,9 @@ bool Server::make_room() {
 Task<void> Server::serve_connection(Server* server, std::unique_ptr<runtime::Stream> stream) {
   Connection connection(*server, std::move(stream));
   server->open_.push_back(connection);
+  if (server->observer_ != nullptr) server->observer_->on_connection_count(server->connections_.size());
   if (!server->stopping_) co_await connection.serve();
+  if (server->observer_ != nullptr) server->observer_->on_connection_count(server->connections_.size() - 1);
 }
 
 }  // namespace weir::http

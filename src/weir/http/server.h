@@ -24,6 +24,13 @@ namespace weir::http {
 
 class Connection;
 
+class ConnectionObserver {
+ public:
+  virtual ~ConnectionObserver() = default;
+  // Called when a connection begins or ends.
+  virtual void on_connection_count(size_t open) = 0;
+};
+
 class Server {
  public:
   // Of all requests that have not reached the handler. Above it, the connection that began its request first is closed.
@@ -34,9 +41,9 @@ class Server {
   // connections remain.
   static constexpr Duration kIdleMin = 1s;
 
-  // `handler` and `environment` outlive the server, and so do the `shards`, if any, which decompress large bodies.
+  // `handler`, `environment` and `observer` outlive the server, and so do the `shards`, if any, which decompress large bodies.
   Server(runtime::Environment& environment, Handler& handler, runtime::ShardPool* shards = nullptr,
-         size_t connections_max = Limits::kBaseConnections);
+         size_t connections_max = Limits::kBaseConnections, ConnectionObserver* observer = nullptr);
   ~Server();
 
   // Opens the port. Errors: those of Network::listen.
@@ -60,6 +67,7 @@ class Server {
   Handler& handler_;
   runtime::ShardPool* shards_;
   const size_t connections_max_;
+  ConnectionObserver* observer_;
   ConnectionsByTime idle_;
   ConnectionsByTime partial_;  // those that have received part of a request
   size_t partial_bytes_ = 0;

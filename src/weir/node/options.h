@@ -68,6 +68,7 @@ struct HttpOptions {
   std::string told_host = {};   // by which people reach it, where it is not that of `bind`
   http::ProxyOptions proxy = {};
   http::Limits limits = {};
+  int64_t shared_descriptors = 0;  // with the cache of log files; 0: unknown
 };
 
 // Where views and alerts run: on a shard of their own, so that a heavy query does not hold up sessions.

@@ -38,6 +38,12 @@ std::shared_ptr<runtime::File> FileCache::lend(std::shared_ptr<runtime::File> fi
           }};
 }
 
+void FileCache::set_limit(size_t files) {
+  WEIR_ASSERT(files > 0);
+  limit_ = files;
+  while (open_count_ > limit_) open_.front().close();
+}
+
 void FileCache::close_idle() {
   ++period_;
   while (!open_.empty() && open_.front().used_in_ + 2 < period_) open_.front().close();
@@ -52,7 +58,7 @@ runtime::Task<Result<std::shared_ptr<runtime::File>>> FileCache::get(Handle& han
   }
   WEIR_CO_TRY(std::unique_ptr<runtime::File> opened, std::move(tried));
   if (auto file = try_get(handle)) co_return file;   // somebody else opened it meanwhile
-  while (open_count_ >= open_max_) open_.front().close();
+  while (open_count_ >= std::min(open_max_, limit_)) open_.front().close();
   handle.cache_ = this;
   handle.used_in_ = period_;
   handle.file_ = std::move(opened);

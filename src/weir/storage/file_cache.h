@@ -44,8 +44,11 @@ class FileCache {
   // The same file for somebody who may keep it for long, such as an answer to a slow client: the cache does not wait for it.
   // nullptr when lend_max() files are lent already. `loan` is let go with it.
   std::shared_ptr<runtime::File> lend(std::shared_ptr<runtime::File> file, std::shared_ptr<const void> loan = nullptr);
-  size_t lend_max() const { return lend_max(open_max_); }
+  size_t lend_max() const { return lend_max(std::min(open_max_, limit_)); }
   static size_t lend_max(size_t open_max) { return std::max(kLeast, open_max / 8); }
+
+  // Keeps at most `files` open until the next call, so that others can use the descriptors.
+  void set_limit(size_t files);
 
   // Begins another period, and closes what was not used in the two before.
   void close_idle();
@@ -58,6 +61,7 @@ class FileCache {
 
   runtime::Disk& disk_;
   size_t open_max_;
+  size_t limit_ = SIZE_MAX;
   size_t open_count_ = 0;
   uint64_t period_ = 0;
   std::shared_ptr<size_t> lent_ = std::make_shared<size_t>(0);   // outlives the cache with what is lent

@@ -41,7 +41,8 @@ HttpService::HttpService(runtime::Environment environment, const HttpServiceOpti
       owner_start_gate_(start_gate_for(options, owner_handler_)),
       registry_errors_(start_gate_ ? static_cast<http::Handler&>(*start_gate_) : auth_handler_),
       proxied_(options.proxy, registry_errors_),
-      server_(listener_environment_, proxied_, options.shards, static_cast<size_t>(options.limits.connections)),
+      server_(listener_environment_, proxied_, options.shards, static_cast<size_t>(options.limits.connections),
+              options.connection_observer),
       serving_(environment.executor) {}
 
 console::AuthenticatedHandler& HttpService::authenticated_handler(server::Services* quotas) {

@@ -39,6 +39,7 @@ struct HttpServiceOptions {
   console::SingleSignOn* sign_on = nullptr;
   runtime::ShardPool* shards = nullptr;  // they decompress and parse large bodies
   http::Limits limits = {};
+  http::ConnectionObserver* connection_observer = nullptr;
 };
 
 class HttpService {

@@ -4,6 +4,7 @@
 
 #include "weir/node/auth/oidc_client.h"
 #include "weir/node/http/caller_transport.h"
+#include "weir/node/http/descriptor_share.h"
 #include "weir/node/inter_broker_listener.h"
 #include "weir/node/sql/sql_service.h"
 #include "weir/node/version.h"
@@ -57,6 +58,8 @@ Task<Result<void>> Web::open() {
   const auto tls_network = [this](const HttpOptions& listener) {
     return listener.is_encrypted ? security_.encryption.service_network() : nullptr;
   };
+  if (const int64_t files = options.http->shared_descriptors; files > 0)
+    descriptor_share_ = std::make_unique<DescriptorShare>(directories_.logs().services().files, files, options.http->limits);
   http_service_ = std::make_unique<HttpService>(context_.named("http", context_.to_brokers),
                                                 HttpServiceOptions{.access_control = security_.access_control,
                                                                    .backends = *this,
@@ -75,7 +78,8 @@ Task<Result<void>> Web::open() {
                                                                    .registry = &*registry_,
                                                                    .sign_on = sign_on_.get(),
                                                                    .shards = options.server.shards,
-                                                                   .limits = options.http->limits});
+                                                                   .limits = options.http->limits,
+                                                                   .connection_observer = descriptor_share_.get()});
   WEIR_CO_CHECK(co_await http_service_->listen(*options.http));
   if (options.registry)
     WEIR_CO_CHECK(co_await http_service_->listen_for_registry(options.registry->bind, tls_network(*options.registry)));

@@ -53,6 +53,7 @@ class Web final : public Component, public console::NodeInfoSource, console::Use
   std::optional<LoopbackTransport> registry_transport_;
   std::optional<client::Cluster> registry_cluster_;
   std::optional<registry::Registry> registry_;
+  std::unique_ptr<http::ConnectionObserver> descriptor_share_;
   std::unique_ptr<HttpService> http_service_;
 };
 
