@@ -16,7 +16,7 @@ struct Limits {
   int64_t connections = 20'000;
   int64_t streams = 10'000;
   int64_t requests = 512;
-  int64_t uploads = 256;
+  int64_t uploads = 384;
   uint64_t upload_bytes = 128 << 20;
   int64_t user_percent = 75;
   bool lacks_descriptors = false;  // fit_descriptors() has lowered `connections`

@@ -27,7 +27,7 @@ class Startup;
 
 class Server {
  public:
-  static constexpr size_t kConnectionsMax = 500;
+  static constexpr size_t kConnectionsMax = 600;
   static constexpr size_t kUnauthenticatedMax = kConnectionsMax / 4;
   static constexpr Duration kAuthenticationTimeout = 30s;
 
