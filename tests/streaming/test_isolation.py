@@ -44,7 +44,7 @@ class IsolationTest(NodeTest):
         self.eventually(lambda: self.node.query(active), [str(count)])
 
     def busy_workers(self):
-        tasks = Path(f"/proc/{self.node.sql_pid}/task").glob("*/stat")
+        tasks = Path(f"/proc/{self.node.children()[0]}/task").glob("*/stat")
         return sum(bool(re.search(r"\(sql-worker\S*\) R", task.read_text())) for task in tasks)
 
     def test_other_users_continue(self):
@@ -96,7 +96,15 @@ class IsolationTest(NodeTest):
         self.node.query("INSERT INTO other VALUES (7)", "REFRESH MATERIALIZED VIEW total")
         self.assertEqual(self.node.query("SELECT * FROM total"), ["1"])
         self.assertNotIn("has stopped", self.node.log)
-        self.node.kill()
+
+    def test_results_from_workers(self):
+        """Property: a sink and an alert whose graphs run apart from them lose and repeat no row, also after a retraction."""
+        query = "SELECT i % 3 AS k, count(*) AS n FROM t WHERE i::text ~ '7$' GROUP BY 1"
+        self.node.query("CREATE TABLE t (i int PRIMARY KEY)", f"CREATE SINK counts AS {query}", f"CREATE ALERT a AS {query} KEY (k)")
+        self.node.query("INSERT INTO t SELECT generate_series(1, 30000)")
+        self.eventually(lambda: len(self.node.firings("a")), 3)
+        self.node.query("DELETE FROM t WHERE i > 300 OR i % 3 = 0")
+        self.eventually(lambda: [row.split(", ")[-1] for row in self.node.sink_rows("counts")], ['"n": 10}'] * 2)
 
     def test_slow_backtests_and_writes(self):
         """Property: they can be canceled in the middle of a batch, and then write nothing."""

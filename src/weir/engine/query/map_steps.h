@@ -14,7 +14,7 @@ Result<columnar::Batch> apply_map_steps(const streams::PlanNode& plan, columnar:
 // The same error, for the output of any step.
 Result<void> check_failed_rows(const streams::Output& output);
 
-// Whether the plan only filters and projects, with few operations that compare text but compute none.
+// Whether the plan only filters and projects, with fast expressions (streams/plan_cost.h).
 bool has_cheap_steps(const streams::PlanNode& plan);
 
 }  // namespace weir::engine
