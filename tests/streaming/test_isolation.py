@@ -97,15 +97,6 @@ class IsolationTest(NodeTest):
         self.assertEqual(self.node.query("SELECT * FROM total"), ["1"])
         self.assertNotIn("has stopped", self.node.log)
 
-    def test_results_from_workers(self):
-        """Property: a sink and an alert whose graphs run apart from them lose and repeat no row, also after a retraction."""
-        query = "SELECT i % 3 AS k, count(*) AS n FROM t WHERE i::text ~ '7$' GROUP BY 1"
-        self.node.query("CREATE TABLE t (i int PRIMARY KEY)", f"CREATE SINK counts AS {query}", f"CREATE ALERT a AS {query} KEY (k)")
-        self.node.query("INSERT INTO t SELECT generate_series(1, 30000)")
-        self.eventually(lambda: len(self.node.firings("a")), 3)
-        self.node.query("DELETE FROM t WHERE i > 300 OR i % 3 = 0")
-        self.eventually(lambda: [row.split(", ")[-1] for row in self.node.sink_rows("counts")], ['"n": 10}'] * 2)
-
     def test_slow_backtests_and_writes(self):
         """Property: they can be canceled in the middle of a batch, and then write nothing."""
         self.node.query("CREATE TABLE t (i int PRIMARY KEY)", "INSERT INTO t SELECT generate_series(1, 2000)")
@@ -145,3 +136,15 @@ class IsolationTest(NodeTest):
                 said = self.ask(sql)
                 self.assertIn("permission denied", said)
                 self.assertNotIn("pepper", said)
+
+
+class WorkerResultsTest(NodeTest):
+    def test_results_from_workers(self):
+        """Property: a sink and an alert whose graphs run apart from them lose and repeat no row, also after a retraction."""
+        self.node = self.start_node()
+        query = "SELECT i % 3 AS k, count(*) AS n FROM t WHERE i::text ~ '7$' GROUP BY 1"
+        self.node.query("CREATE TABLE t (i int PRIMARY KEY)", f"CREATE SINK counts AS {query}", f"CREATE ALERT a AS {query} KEY (k)")
+        self.node.query("INSERT INTO t SELECT generate_series(1, 30000)")
+        self.eventually(lambda: len(self.node.firings("a")), 3)
+        self.node.query("DELETE FROM t WHERE i > 300 OR i % 3 = 0")
+        self.eventually(lambda: [row.split(", ")[-1] for row in self.node.sink_rows("counts")], ['"n": 10}'] * 2)

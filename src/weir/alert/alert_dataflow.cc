@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -177,6 +178,12 @@ bool AlertDataflow::reads_column(size_t input, size_t column) const {
   return is_view(input) || std::ranges::binary_search(columns_read(*definition_.plan, inputs_[input].name), column);
 }
 
+// change() and feed_chunk() also evaluate the plan's expressions outside the graph.
+streams::WorkerCalls AlertDataflow::worker_calls() const {
+  if (!graph_.may_compute_long()) return streams::WorkerCalls::kNone;
+  return stage_ == Stage::kChunk ? streams::WorkerCalls::kChangeAndFinish : streams::WorkerCalls::kChange;
+}
+
 Step AlertDataflow::change(size_t input, const streams::Batch& delta) {
   if (delta.rows > 0 && !is_view(input)) clock_.on_records_read();
   const streams::Batch rows = filter_.apply(delta);
@@ -226,7 +233,8 @@ Step AlertDataflow::finish_epoch(const Frontier& at) {
     case Stage::kBegin:
       if (begin_tick()) return Step::kMoreOutput;
       break;
-    case Stage::kRows: feed_rows(); return Step::kMoreOutput;
+    case Stage::kRows: take_chunk(); return Step::kMoreOutput;
+    case Stage::kChunk: feed_chunk(); return Step::kMoreOutput;
     case Stage::kGraph: finish_graph_epoch(at); return Step::kMoreOutput;
     case Stage::kKeys: apply_key_changes(at); return Step::kMoreOutput;
     case Stage::kTimers: fire_due_timers(at); return Step::kMoreOutput;
@@ -314,23 +322,25 @@ bool AlertDataflow::begin_tick() {
   return true;
 }
 
-void AlertDataflow::feed_rows() {
-  if (!chunk_ && view_tick_ == tick_) {
+void AlertDataflow::take_chunk() {
+  for (const auto& [key, record] : std::exchange(new_evidence_, {})) evidence_.add(key, record);
+  if (view_tick_ == tick_) {
     chunk_ = view_rows_.take();
     if (!chunk_) view_tick_.reset();
     if (is_view_tick_live_) live_tick_ = tick_;
   }
-  if (!chunk_) {
-    chunk_ = rows_.take(tick_);
-    if (!chunk_) chunk_ = cut_rows_.take(tick_);
-    if (chunk_ && !is_view(chunk_->input)) evidence_.add(*chunk_, tick_);
-    if (chunk_ && is_view(chunk_->input) && is_view_tick_live_) live_tick_ = tick_;
-  }
-  if (!chunk_) {
-    stage_ = Stage::kGraph;
-  } else if (graph_.change(chunk_->input, chunk_->rows) == Step::kDone) {
-    chunk_.reset();
-  }
+  if (!chunk_) chunk_ = rows_.take(tick_);
+  if (!chunk_) chunk_ = cut_rows_.take(tick_);
+  if (chunk_ && is_view(chunk_->input) && is_view_tick_live_) live_tick_ = tick_;
+  stage_ = chunk_ ? Stage::kChunk : Stage::kGraph;
+}
+
+void AlertDataflow::feed_chunk() {
+  WEIR_ASSERT(chunk_);
+  if (graph_.change(chunk_->input, chunk_->rows) == Step::kMoreOutput) return;
+  if (!is_view(chunk_->input)) new_evidence_ = evidence_.select(*chunk_, tick_);
+  chunk_.reset();
+  stage_ = Stage::kRows;
 }
 
 void AlertDataflow::finish_graph_epoch(const Frontier& at) {

@@ -72,10 +72,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   streams::IdleDefault idle_default() const override { return streams::IdleDefault::kAlert; }
   const std::vector<std::string>& inputs() const override { return graph_.inputs(); }
   bool reads_column(size_t input, size_t column) const override;
-  // change() evaluates the RowFilter.
-  streams::WorkerCalls worker_calls() const override {
-    return graph_.may_compute_long() ? streams::WorkerCalls::kChange : streams::WorkerCalls::kNone;
-  }
+  streams::WorkerCalls worker_calls() const override;
   streams::Step change(size_t input, const streams::Batch& delta) override;
   streams::Step finish_epoch(const streams::Frontier& at) override;
   const std::vector<streams::Batch>& changes() const override { return no_changes_; }
@@ -103,7 +100,7 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
 
  private:
   // The stages of processing one tick.
-  enum class Stage : uint8_t { kBegin, kRows, kGraph, kKeys, kTimers };
+  enum class Stage : uint8_t { kBegin, kRows, kChunk, kGraph, kKeys, kTimers };
 
   bool is_view(size_t input) const { return inputs_[input].topic.empty(); }
   std::optional<int64_t> clock_offset_for(const AlertDataflow& successor) const;
@@ -114,7 +111,8 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   // The tick in which the result of the plan next changes without input.
   TimestampUs graph_timer_tick() const;
   bool begin_tick();
-  void feed_rows();
+  void take_chunk();
+  void feed_chunk();
   void finish_graph_epoch(const streams::Frontier& at);
   void apply_key_changes(const streams::Frontier& at);
   void fire_due_timers(const streams::Frontier& at);
@@ -144,6 +142,8 @@ class AlertDataflow final : public streams::Dataflow, public streams::BufferedIn
   Notifier notifier_;
   PeriodStore periods_{definition_, has_event_time_, tracker_, firings_, metadata_};
   const std::vector<streams::Batch> no_changes_;
+
+  std::vector<EvidenceStore::KeyedRecord> new_evidence_;  // of the last chunk
 
   Stage stage_ = Stage::kBegin;
   std::optional<TickRows::Chunk> chunk_;        // the input that the plan has not finished

@@ -86,13 +86,16 @@ EvidenceStore::EvidenceStore(const Definition& definition, const std::vector<str
   }
 }
 
-void EvidenceStore::add(const TickRows::Chunk& chunk, TimestampUs tick) {
+std::vector<EvidenceStore::KeyedRecord> EvidenceStore::select(const TickRows::Chunk& chunk, TimestampUs tick) const {
+  std::vector<KeyedRecord> found;
   for (const Origin& origin : origins_) {
-    if (origin.input == chunk.input) add(origin, chunk.rows, tick);
+    if (origin.input == chunk.input) select(origin, chunk.rows, tick, found);
   }
+  return found;
 }
 
-void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick) {
+void EvidenceStore::select(const Origin& origin, const columnar::Batch& rows, TimestampUs tick,
+                           std::vector<KeyedRecord>& found) const {
   std::vector<uint32_t> wanted = rows_meeting(origin.lineage.conditions, rows);
   if (wanted.empty()) return;
   // Without key values, all rows have the same key.
@@ -105,12 +108,11 @@ void EvidenceStore::add(const Origin& origin, const columnar::Batch& rows, Times
   const columnar::Column& partitions = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kPartition)];
   const columnar::Column& offsets = *rows.columns[TickRows::hidden_column(source, streams::HiddenColumn::kOffset)];
   const columnar::Column& times = *rows.columns[TickRows::time_column(source)];
-  std::string key;
   for (const uint32_t row : wanted) {
-    key = origin.prefix;
+    std::string key = origin.prefix;
     for (const columnar::ColumnPtr& value : values) append_key(key, *value, row);
-    add(key, {PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
-              times.is_null(row) ? tick : times.get<TimestampUs>(row)});
+    found.emplace_back(std::move(key), Evidence{PartitionIndex(partitions.get<int32_t>(row)), Offset(offsets.get<int64_t>(row)),
+                                                times.is_null(row) ? tick : times.get<TimestampUs>(row)});
   }
 }
 

@@ -23,8 +23,13 @@ class EvidenceStore {
   // `inputs` are the plan's inputs, by index. `definition` and `inputs` must outlive this object.
   EvidenceStore(const Definition& definition, const std::vector<streams::SourceDefinition>& inputs, streams::Table& metadata);
 
-  // `chunk` comes from a source. `tick` is used for records without an event time.
-  void add(const TickRows::Chunk& chunk, TimestampUs tick);
+  struct KeyedRecord {
+    std::string key;
+    Evidence record;
+  };
+  // `chunk` comes from a source. `tick` is used for records without an event time. Reads no table, so any thread may call it.
+  std::vector<KeyedRecord> select(const TickRows::Chunk& chunk, TimestampUs tick) const;
+  void add(std::string_view key, const Evidence& record);
   // Returns the evidence oldest first. `row` is an encoded row with this key (columnar/row.h).
   std::vector<Evidence> find(std::string_view key, std::string_view row) const;
   // The topic names that Evidence::topic indexes.
@@ -38,8 +43,7 @@ class EvidenceStore {
     uint32_t topic;
     std::string prefix;  // the prefix of this origin's table keys
   };
-  void add(const Origin& origin, const columnar::Batch& rows, TimestampUs tick);
-  void add(std::string_view key, const Evidence& record);
+  void select(const Origin& origin, const columnar::Batch& rows, TimestampUs tick, std::vector<KeyedRecord>& found) const;
   std::vector<Evidence> stored(std::string_view key) const;
 
   const Definition& definition_;

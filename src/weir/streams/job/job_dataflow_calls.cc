@@ -33,24 +33,22 @@ constexpr Duration kSnapshotStatisticsAgeMax = 200ms;
 // Below the time after which the process is aborted, so that only the dataflow stops.
 constexpr Duration kJobStepTimeMax = 20s;
 
-class StepTimeLimit {
- public:
-  // Without a clock, there is no limit.
-  StepTimeLimit(const runtime::WorkerPool* clock, MonoTime began) : clock_(clock), checked_(began) {}
-
-  bool has_time() {
-    constexpr Duration kIntervalMax = 5s;  // the process may have been suspended
-    if (clock_ == nullptr) return true;
-    const MonoTime now = clock_->precise_now();
-    spent_ += std::min<Duration>(now - std::exchange(checked_, now), kIntervalMax);
-    return spent_ < kJobStepTimeMax;
-  }
-
- private:
-  const runtime::WorkerPool* clock_;
-  MonoTime checked_;
-  Duration spent_ = {};
-};
+// Without a clock, there is no limit. Throws StepLimitExceeded.
+void run_with_time_limit(const runtime::WorkerPool* clock, MonoTime checked, FunctionRef<void()> step) {
+  constexpr Duration kIntervalMax = 5s;  // the process may have been suspended
+  Duration spent = {};
+  const auto has_time = [&](uint64_t) {
+    if (clock == nullptr) return true;
+    const MonoTime now = clock->precise_now();
+    spent += std::min(now - std::exchange(checked, now), Duration(kIntervalMax));
+    return spent < kJobStepTimeMax;
+  };
+  const WorkScope work(has_time);
+  step();
+  if (work.is_interrupted())
+    throw StepLimitExceeded(
+        fmt::format("its expressions take more than {} s to compute for one batch of rows", kJobStepTimeMax / 1s));
+}
 
 // Whether the time of its recent calls says nothing about the next one, so that it must never compute on the shard.
 bool needs_worker(Dataflow& dataflow) {
@@ -145,25 +143,21 @@ Duration JobDataflows::make_step() {
   const Call call = calls_.front();
   Member& member = members_[call.dataflow];
   const MonoTime began = workers_ != nullptr ? workers_->precise_now() : MonoTime();
-  StepTimeLimit limit(workers_, began);
-  const auto has_time = [&limit](uint64_t) { return limit.has_time(); };
-  const WorkScope work(has_time);
   Graph* const graph = member.dataflow->graph();
   if (graph != nullptr) graph->defer_calls(workers_ != nullptr && !is_on_worker_ && graph->may_compute_long());
   const bool is_deferred = graph != nullptr && graph->has_deferred_call();
   Step step = Step::kMoreOutput;
-  if (is_deferred) {
-    graph->step_deferred_call();
-  } else if (call.rows != nullptr) {
-    step = member.dataflow->change(call.input, *call.rows);
-  } else {
-    finishing_.watermark = member.watermarks.watermark;
-    finishing_.inputs = member.watermarks.inputs;
-    step = member.dataflow->finish_epoch(finishing_);
-  }
-  if (work.is_interrupted())
-    throw StepLimitExceeded(
-        fmt::format("its expressions take more than {} s to compute for one batch of rows", kJobStepTimeMax / 1s));
+  run_with_time_limit(workers_, began, [&] {
+    if (is_deferred) {
+      graph->step_deferred_call();
+    } else if (call.rows != nullptr) {
+      step = member.dataflow->change(call.input, *call.rows);
+    } else {
+      finishing_.watermark = member.watermarks.watermark;
+      finishing_.inputs = member.watermarks.inputs;
+      step = member.dataflow->finish_epoch(finishing_);
+    }
+  });
   const Duration took = workers_ != nullptr ? workers_->precise_now() - began : Duration();
   call_time_ += took;
   Duration& recent = call.rows != nullptr ? member.change_time : member.finish_time;
@@ -226,6 +220,11 @@ Task<void> JobDataflows::run_slice_on_worker() {
     if (std::exchange(member.has_run, false)) member.memory->update();
   }
   if (deferred_overrun_) on_overrun(*deferred_overrun_);
+}
+
+Result<void> JobDataflows::run_limited_step(FunctionRef<void()> step) const {
+  const MonoTime began = workers_ != nullptr ? workers_->precise_now() : MonoTime();
+  return catch_spill_failure([&] { run_with_time_limit(workers_, began, step); });
 }
 
 void JobDataflows::run_slice(Slice& slice) {

@@ -78,6 +78,8 @@ class JobDataflows {
   // Loads the start of what an epoch needs into the CPU cache.
   void prefetch() const;
   runtime::Task<void> finish_epoch(const Frontier* at);
+  // Runs other work on the tables, such as their conversion, on the shard and under the time limit of a call.
+  Result<void> run_limited_step(FunctionRef<void()> step) const;
   void publish(const Frontier& at);
   void on_durable(uint64_t epoch);
   // Moves rows to disk if memory is short. Call it at the end of an epoch.

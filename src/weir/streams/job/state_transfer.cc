@@ -83,7 +83,8 @@ Task<Result<void>> Job::State::convert_tables(const StateTransfer* transfer, siz
   slice.restart();
   for (Result<Step> step = Step::kMoreOutput; *step == Step::kMoreOutput;) {
     if (stop.stop_requested()) co_return fail(ErrorCode::kCancelled);
-    if (const Result<void> called = catch_spill_failure([&] { step = converter->step(); }); !called) step = fail(called.error());
+    if (const Result<void> called = dataflows.run_limited_step([&] { step = converter->step(); }); !called)
+      step = fail(called.error());
     if (!step) {
       co_return fail(ErrorCode::kInvalidArgument,
                      fmt::format("the state of \"{}\" cannot be converted: {}", next.name(), step.error().message()));
