@@ -3,14 +3,15 @@
 import base64
 import contextlib
 import http.client
+import itertools
 import re
 import resource
 import select
 import socket
 from pathlib import Path
 
-from support.node import IS_LONG, NodeTest
-from support.secure_node import OwnedNode
+from support.node import IS_LONG, Node, NodeTest
+from support.secure_node import AuthenticatingNode, OwnedNode
 from support.waiting import WAIT_SECONDS
 
 LIVE = "/api/live?panel=p%3D~about"
@@ -42,23 +43,43 @@ def has_input(clients):
     return bool(poll.poll(0))
 
 
+def many_addresses():
+    return (f"127.1.{n // 250}.{n % 250 + 1}" for n in itertools.count())
+
+
+class FewDescriptorsNode(Node):
+    def command_line(self):
+        return ["prlimit", "--nofile=6400", *super().command_line()]
+
+
 class HttpLimits(NodeTest):
     def setUp(self):
+        self.addresses = itertools.repeat("127.0.0.1")
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
 
     def start(self, **limits):
         self.node = self.start_node(*(f"weir.http.max.{name}={value}" for name, value in limits.items()))
 
-    def connect(self):
-        return self.enterContext(socket.create_connection(("127.0.0.1", self.node.port + 2), WAIT_SECONDS))
+    def start_with_users(self, users, *overrides):
+        self.node = self.start_node(*overrides, node_class=AuthenticatingNode)
+        (self.node.work / "password").write_text(PASSWORD)
+        for user in users:
+            self.node.command("user", "add", user, "--password-file", self.node.work / "password")
+        for operation in ("read", "write"):
+            self.node.command("acl", "allow", "*", operation, "topic", "*")
+        self.node.create_topic("u")
 
-    def send(self, path, body=None, user=None, fields=()):
+    def connect(self):
+        source = (next(self.addresses), 0)
+        return self.enterContext(socket.create_connection(("127.0.0.1", self.node.port + 2), WAIT_SECONDS, source))
+
+    def send(self, path, body=None, user=None, fields=(), client=None):
         lines = [f"{'GET' if body is None else 'POST'} {path} HTTP/1.1", "Host: localhost", *fields]
         if body:
             lines.append(f"Content-Length: {len(body)}")
         if user:
             lines.append("Authorization: Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode())
-        client = self.connect()
+        client = client or self.connect()
         client.sendall("\r\n".join([*lines, "", body or ""]).encode())
         return client
 
@@ -160,6 +181,52 @@ class HttpLimits(NodeTest):
         self.eventually(lambda: has_input(clients[:1]))
         self.assertFalse(has_input([idle, clients[-1]]))
 
+    def test_probes_succeed_during_logins(self):
+        """Property: a probe replaces a pending login. Fails if delayed logins can keep all spare connections."""
+        self.start_with_users([], "weir.http.max.connections=2")
+        self.addresses = many_addresses()
+        for _ in range(2 * SPARE_CONNECTIONS):
+            self.send("/views", user="unknown")
+            self.assertEqual([self.ask(path)[0] for path in ("/healthz", "/readyz")], [200] * 2)
+
+    def test_uploads_have_bounded_memory(self):
+        """Property: incomplete records count against their user. Fails if sent records count, or memory is not returned."""
+        self.start_with_users(["ann", "bob"], "weir.http.max.upload.memory=2000000")
+        record = f'"{"x" * 150_000}"\n'
+        self.assertEqual(self.ask("/topics/u", record * 20, "ann")[0], 200)
+        self.assertEqual(self.ask("/topics/u", f'{record}"{"x" * 900_000}"', "ann")[0], 413)
+        uploads = [self.begin_body("/topics/u", "Content-Length: 900000", "ann") for _ in range(2)]
+        for upload in uploads:
+            upload.sendall(b'"' + b"x" * 700_000)
+        self.eventually(lambda: has_input(uploads))
+        status, text = response_of(next(upload for upload in uploads if has_input([upload])))
+        self.assertEqual(status, 503)
+        self.assertIn("weir.http.max.upload.memory", text)
+        self.assertEqual(self.ask("/topics/u", record, "bob")[0], 200)
+        for upload in uploads:
+            upload.close()
+        self.eventually(lambda: self.ask("/topics/u", f'"{"x" * 700_000}"', "ann")[0], 200)
+
+    def test_log_files_yield_only_to_open_connections(self):
+        """Property: the file cache follows the number of connections. Fails if HTTP's share is reserved, or not returned."""
+        partitions = 2300
+        self.node = self.start_node(node_class=FewDescriptorsNode)
+        self.node.create_topic("t", partitions)
+
+        def open_files():
+            return sum(path.is_file() for path in Path(f"/proc/{self.node.process.pid}/fd").iterdir())
+
+        def open_files_after_writes():
+            self.ask("/topics/t?envelope=true", "".join(f'{{"partition":{n},"value":1}}\n' for n in range(partitions)))
+            return open_files()
+
+        self.eventually(lambda: open_files_after_writes() >= partitions)
+        clients = [self.watch() for _ in range(400)] + [self.connect() for _ in range(380)]
+        self.eventually(lambda: open_files_after_writes() < partitions)
+        for client in clients:
+            client.close()
+        self.eventually(lambda: open_files_after_writes() >= partitions)
+
     def resident_kib(self):
         pids = {self.node.process.pid, *self.node.children()}
         return sum(int(re.search(r"VmRSS:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) for pid in pids)
@@ -175,22 +242,34 @@ class HttpLimits(NodeTest):
 
     def test_defaults(self):
         """Property: many producers and viewers are served at once. Fails if one is closed, or keeps a large buffer."""
-        count = 5000 if IS_LONG else 300
         self.start()
         self.node.create_topic("u")
-        self.node.sql("CREATE TABLE t (id int); CREATE MATERIALIZED VIEW v AS SELECT sum(id) AS total FROM t")
+        self.serve_many(itertools.repeat(None))
+        self.assert_probes_succeed()
+
+    def test_defaults_with_many_users_and_addresses(self):
+        """Property: the same with authentication. Fails if each user and address has its own sockets to the SQL process."""
+        users = [f"user{n}" for n in range(100 if IS_LONG else 4)]
+        self.start_with_users(users)
+        self.addresses = many_addresses()
+        self.serve_many(itertools.cycle(users))
+        [child] = self.node.children()
+        self.eventually(lambda: len(list(Path(f"/proc/{child}/fd").iterdir())) < 200)
+
+    def serve_many(self, users):
+        count = 5000 if IS_LONG else 400
+        self.node.query("CREATE TABLE t (id int); CREATE MATERIALIZED VIEW v AS SELECT sum(id) AS total FROM t")
 
         def post():
-            client = self.send("/topics/u", " " * 20_000)  # blank, so that the log's cache is not measured
+            client = self.send("/topics/u", " " * 20_000, next(users))  # blank, so that the log's cache is not measured
             self.assertEqual(response_of(client)[0], 400)
             return client
 
-        viewers = self.open_many("live streams", count, lambda: self.watch("/api/live?panel=p%3Dv"))
+        viewers = self.open_many("live streams", count, lambda: self.watch("/api/live?panel=p%3Dv", next(users)))
         producers = self.open_many("idle connections", count, post)
-        self.node.sql("INSERT INTO t VALUES (42)")
+        self.node.query("INSERT INTO t VALUES (42)")
         for viewer in viewers:
             read_until(viewer, b'"total":42')
-        self.assert_probes_succeed()
         for client in producers:
-            client.sendall(b"POST /topics/u HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{}")
+            self.send("/topics/u", "{}", next(users), client=client)
         self.assertEqual({response_of(client)[0] for client in producers}, {200})

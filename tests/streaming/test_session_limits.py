@@ -10,13 +10,14 @@ import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from sql.wire import Connection, parse_message
+from sql.wire import Connection, message, parse_message
 from support.node import Node, NodeTest
 from support.secure_node import AuthenticatingNode
 from support.waiting import WAIT_SECONDS
 
 PASSWORD = "a long password"
 TWO_SESSIONS = "weir.postgres.max.connections.per.user=2"
+SMALL_BUDGET = f"weir.sql.memory.budget={256 << 20}"
 # One predicate that takes minutes for one record of random a and b.
 SLOW_CONDITION = "greatest(" + ", ".join(f"_value ~ 'a[ab]{{{n}}}[ab]{{200}}c'" for n in range(100, 250)) + ")"
 
@@ -123,6 +124,43 @@ class SessionLimits(NodeTest):
         session = self.connect(self.start_node())
         states = [session.run(f"SET a.b{n} = '{'x' * 65_000}'").state for n in range(65)]
         self.assertEqual(states, [""] * 64 + ["54000"])
+
+    def test_sessions_have_bounded_memory(self):
+        """Each kind of state fails at the limit, the session stays in step with its client, and the memory is returned."""
+        node = self.start_node(SMALL_BUDGET)
+        holder, session = self.connect(node), self.connect(node)
+        padding = "x" * 1_000_000
+
+        def exhaust(step):
+            self.assertEqual(next((state for n in range(200) if (state := step(n).state)), ""), "53200")
+
+        holder.run("BEGIN")
+        holder.sync(parse_message(f"SELECT 1 --{padding}"))
+        exhaust(lambda n: holder.sync(message(b"B", f"p{n}".encode() + bytes(8))))
+        large = f"SELECT 1 --{padding * 3}"
+        self.assertEqual([session.run(large).state, session.run_with(large, []).state], ["53200"] * 2)
+        exhaust(lambda n: session.run(f"SET a.b{n} = '{padding[:60_000]}'"))
+        session.run("RESET ALL")
+        exhaust(lambda n: session.sync(parse_message(large[:60_000], name=f"s{n}")))
+        self.assertEqual(session.run_with("DEALLOCATE ALL", []).state, "")
+        holder.close()
+        self.eventually(lambda: session.run(large).rows, [("1",)])
+
+    def test_a_user_has_a_share_of_the_session_memory(self):
+        """Each savepoint keeps a copy of the settings. Fails if those are free, or one user can take all memory."""
+        node = self.start_with_users(SMALL_BUDGET)
+        options = {"env": node.environment | {"PGPASSWORD": PASSWORD}, "text": True, "stderr": subprocess.STDOUT}
+
+        def hold_savepoints(user, count):
+            script = f"BEGIN; SET a.a = '{'x' * 60_000}';" + "SET a.b=1;SAVEPOINT s;" * count + "SELECT 1"
+            command = Node.psql_command(node, "-U", user, "-q", "-v", "ON_ERROR_STOP=0", "-c", script, "-f", "-")
+            psql = self.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, **options))
+            return psql.stdout.readline()
+
+        self.eventually(lambda: hold_savepoints("bob", 1), "1\n")
+        self.assertIn("out of memory for the sessions of this user", hold_savepoints("ann", 2800))
+        self.assertIn("out of memory for the sessions of this user", hold_savepoints("ann", 100))
+        self.assertEqual(hold_savepoints("bob", 100), "1\n")
 
     def begin_search(self, node, user, where):
         client = http.client.HTTPConnection("127.0.0.1", node.port + 2, timeout=WAIT_SECONDS)
