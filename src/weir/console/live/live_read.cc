@@ -13,9 +13,9 @@ constexpr Duration kChangePace = 10ms;
 constexpr Duration kHealthPace = 250ms;
 // Each user and address reads for itself, so the intervals grow with their number.
 constexpr Duration kChangePacePerWatcher = 500us;
-constexpr Duration kHealthPacePerWatcher = 2ms;
-constexpr Duration kEngineRetryDelay = 500ms;  // while the engine is unavailable
-constexpr int kReadTimeDivisor = 5;            // reading takes at most 1/5 of the time
+constexpr Duration kPollPacePerWatcher = 10ms;  // of the status, and of rereading unchanged panels
+constexpr Duration kEngineRetryDelay = 500ms;   // while the engine is unavailable
+constexpr int kReadTimeDivisor = 5;             // reading takes at most 1/5 of the time
 
 // The earliest start of the next read, given when the last one began.
 MonoTime next_read(MonoTime began, MonoTime now) {
@@ -36,7 +36,7 @@ Task<void> Live::watch_engine(Live* self) {
     const MonoTime began = executor.now();
     const std::shared_ptr<const void> watchers = self->engine_.watcher_token();
     const Duration change_pace = std::max(kChangePace, kChangePacePerWatcher * watchers.use_count());
-    const Duration health_pace = std::max(kHealthPace, kHealthPacePerWatcher * watchers.use_count());
+    const Duration health_pace = std::max(kHealthPace, kPollPacePerWatcher * watchers.use_count());
     // If the status is stale, refresh it soon, even if nothing else changes.
     const bool is_health_stale = self->health_change_ < self->engine_change_;
     const Duration within =
@@ -73,8 +73,9 @@ Task<void> Live::read_health() {
 }
 
 bool Live::is_stale(const Subscription& subscription) const {
+  const Duration recheck = std::max(kPermissionRecheckInterval, kPollPacePerWatcher * engine_.watcher_token().use_count());
   return subscription.change < engine_change_ ||
-         (user_.has_revocable_permissions() && env_.executor.now() - subscription.read >= kPermissionRecheckInterval);
+         (user_.has_revocable_permissions() && env_.executor.now() - subscription.read >= recheck);
 }
 
 std::vector<Live::SubscriptionPtr> Live::views_to_read() const {
