@@ -1,5 +1,6 @@
 """Classifies the outcomes of a call with extreme values."""
 
+import math
 import re
 from collections.abc import Callable
 from enum import StrEnum
@@ -44,12 +45,39 @@ def differ_by_one(theirs: Outcome, ours: Outcome) -> bool:
     return len(values) == 2 and int(values[0]) == int(values[1]) + 1
 
 
+def are_close(theirs: Outcome, ours: Outcome) -> bool:
+    """All numbers agree in their first 12 digits."""
+    left, right = ([cell or "nan" for row in sorted(one.rows) for cell in row] for one in (theirs, ours))
+    return len(left) == len(right) and all(
+        a == b or math.isclose(float(a), float(b), rel_tol=1e-12) for a, b in zip(left, right, strict=True)
+    )
+
+
+def both_are_finite(theirs: Outcome, ours: Outcome) -> bool:
+    """The rows that differ have only finite numbers."""
+    different = set(theirs.rows) ^ set(ours.rows)
+    return both_succeed(theirs, ours) and all(cell and math.isfinite(float(cell)) for row in different for cell in row)
+
+
+def differ_in_sign_of_zero(theirs: Outcome, ours: Outcome) -> bool:
+    """The rows are equal if -0 is read as 0."""
+    left, right = (sorted(str(row).replace("-0", "0") for row in one.rows) for one in (theirs, ours))
+    return left == right
+
+
+def postgres_truncates(theirs: Outcome, ours: Outcome) -> bool:
+    """PostgreSQL's text is the start of Weir's."""
+    return len(theirs.rows) == len(ours.rows) == 1 and str(ours.rows[0][-1]).startswith(str(theirs.rows[0][-1]))
+
+
 def always(_theirs: Outcome, _ours: Outcome) -> bool:
     """The statement alone identifies the difference."""
     return True
 
 
 STATISTICS = r"\b(corr|covar_\w+|regr_\w+|var\w+|stddev\w*)\("
+FROM_TEXT = r"(?i)to_(date|timestamp)\((?=.*::text)"
+EXACT = "a result that PostgreSQL rejects as out of range"
 # In addition to those of verdict.py. manual_coverage checks that the manual has each phrase.
 EXTREME_DIFFERENCES = [
     Difference("also in intermediate results", "", rejected("22003", "value overflows numeric format")),
@@ -76,51 +104,42 @@ EXTREME_DIFFERENCES = [
     Difference("the flag `g` in `regexp_match`", r"regexp_.*'g'::text\)", only_postgres_fails("22023")),
     Difference("`width_bucket` just below its upper bound", r"width_bucket.*(e\d+|\d{19})'::float8", differ_by_one),
     Difference("NULL in a JSON path", r"::jsonb \?[&|] .*NULL", both_succeed),
+    Difference("a date after the latest timestamp", r" [<=>]+ | RANGE ", rejected("22008", "date out of range for timestamp")),
+    Difference("a malformed date or interval", r"'[%.\\][^']*'::text AS interval", rejected("22007")),
+    Difference("May differ in the last digits", STATISTICS, are_close),
+    Difference("where large terms cancel", r"\b(corr|covar_\w+|regr_\w+)\(.*(\de\d|\d{5}|FROM t)", both_are_finite),
+    Difference("if another input is NaN or infinite", STATISTICS + ".*(NaN|Infinity)", only_postgres_fails("22003")),
+    Difference(EXACT, r"overlay\(.*'214748364\d'|radians\('-?5e-324", only_postgres_fails("22003")),
+    Difference(EXACT, r"generate_series.*::interval|(date_trunc.*|CAST\()'4714-", only_postgres_fails("22008")),
+    Difference(EXACT, r"(?i)to_char.*::(int\d|numeric), '.*(rn|v)", only_postgres_fails("22003")),
+    Difference("an interval as a time zone", r"timezone\('[^']*seconds", always),
+    Difference("an invalid `ESCAPE` string", r"NULL::text LIKE|LIKE text_", only_postgres_fails("22025")),
+    Difference("`-0` in an array column", r"_float\d_\d", differ_in_sign_of_zero),
+    Difference("calendar fields in `to_char` of an interval", r"to_char.*::interval", rejected("22007", "for an interval")),
+    Difference("`TZM` in `to_char` of an interval", r"(?i)to_char.*::interval.*tzm", only_postgres_fails("22007")),
+    Difference("a year without the comma", FROM_TEXT + ".*y,yyy", only_postgres_fails("22007")),
+    Difference("ISO and Gregorian fields", FROM_TEXT, lambda theirs, _: "combination of date conventions" in theirs.message),
+    Difference("`AM` in `to_char` from the 24th hour on", r"(?i)to_char.*(25 hours|807 micro).*[ap]\.?m", both_succeed),
+    Difference("a negative offset in `RANGE`", r" RANGE .*-\d.* (PRECEDING|FOLLOWING)", rejected("22013")),
+    Difference("a frame that ends before it starts", r"\b0 (PRECEDING|FOLLOWING)", rejected("42P20")),
+    Difference("Counted in UTC", r"BY timestamptz_.* RANGE .*1 month -28.*'2026-03-29", both_succeed),
+    Difference("the smallest interval", r"'-9223372036854775808 \w+'::text AS interval", rejected("22007")),
+    Difference("`TH` without a digit", r"(?i)to_char.*th", only_postgres_fails("22P02")),
+    Difference("`EEEE` with `FM`", r"(?i)to_char.*eeee", only_postgres_fails("42601")),
+    Difference("positions that get no digit", r"(?i)to_char.*(\d|numeric), '.*([.d]|sg)", postgres_truncates),
+    Difference("invalid or contradictory fields", FROM_TEXT, rejected("22008", "field value out of range")),
+    Difference("invalid or contradictory fields", FROM_TEXT, rejected("22007", 'conflicting|"J"')),
+    Difference("a fraction with more digits than its field", FROM_TEXT + r".*\d{4}.*(ms|us|ff)", only_postgres_fails("22008")),
 ]
-# Weir is wrong in these cases. Each run reports them, but they do not fail it. A fix changes the rows of stored views, so it
-# needs a rule in sql/planner_rules.h.
+# Weir is wrong in these cases. Each run reports them, but they do not fail it. A fix that changes the rows of stored views needs
+# a rule in sql/planner_rules.h.
 KNOWN_DEFECTS = [
     Difference(
-        "a date after the latest timestamp cannot be compared with one",
-        r" [<=>]+ ",
-        rejected("22008", "date out of range for timestamp"),
+        "a cast between the timestamp types returns infinity if the session's zone moves it past the latest timestamp",
+        r"'294247-[^']*'::timestamp",
+        lambda _, ours: ours.rows == [("infinity",)],
     ),
-    Difference("statistics of floats differ in overflow, infinity and rounding", STATISTICS, lambda _, ours: not ours.state),
-    Difference("to_char formats a bigint as a float8", r"to_char\('-?\d{16,}'::int8", both_succeed),
-    Difference("to_char differs for NaN and infinity", r"to_char\('(NaN|-?Infinity)'", both_succeed),
-    Difference(
-        "to_char of a number differs for EEEE, RN, TH, V and long patterns",
-        r"(?i)to_char.*::(int\d|float\d|numeric), '.*(eeee|rn|th|v|\d{38})",
-        always,
-    ),
-    Difference(
-        "to_char accepts other fields of an interval", r"to_char.*::interval", lambda *both: any(one.state for one in both)
-    ),
-    Difference("to_date and to_timestamp read unusual fields differently", r"to_(date|timestamp)\('.*'::text", always),
-    Difference(
-        "results at the ends of the timestamp range are not checked",
-        r"(date_trunc|AS timestamp).*'(4714|294247)-|'(4714|294247)-.* AS timestamp",
-        lambda _, ours: not ours.state,
-    ),
-    Difference("an overflow or underflow is not an error", r"\b(overlay|radians|degrees)\(", only_postgres_fails("22003")),
-    Difference("an interval as a time zone keeps fractions of a second", r"timezone\('[^']*seconds", always),
-    Difference(
-        "a table stores -0 in an array as 0",
-        r"_float\d_\d",
-        lambda theirs, ours: bool(ours.rows and "-0" in str(theirs)),
-    ),
-    Difference(
-        "RANGE differs if its bound overflows or its offset has mixed signs",
-        r" RANGE .*(::numeric|29424|5874897|4714-|1 month -28|214748364\d (months|days)|9223372036854775\d* mi)",
-        always,
-    ),
-    Difference(
-        "some extreme spellings of times and intervals are rejected", r"'::text AS (date|time|interval)", rejected("22007")
-    ),
-    Difference("a numeric series ends where a value needs over 38 digits", r"generate_series\(.*\d{19}'::numeric", both_succeed),
-    Difference("LIKE does not check the escape string for NULL", r"NULL::text LIKE|LIKE text_", only_postgres_fails("22025")),
-    Difference("a series of times ends without an error at an overflow", "generate_series", only_postgres_fails("22008")),
-    Difference("parse_ident accepts invalid names", r"parse_ident", lambda _, ours: not ours.state),
+    Difference("a RANGE bound after the latest timestamp includes infinity", r" RANGE (?=.*'infinity').*'29424", both_succeed),
 ]
 
 
