@@ -12,7 +12,8 @@ constexpr Duration kChangeWait = 500ms;  // bounds the delay at shutdown
 constexpr Duration kChangePace = 10ms;
 constexpr Duration kHealthPace = 250ms;
 // Each user and address reads for itself, so the intervals grow with their number.
-constexpr Duration kChangePacePerWatcher = 500us;
+constexpr int64_t kUnpacedWatchersMax = 256;
+constexpr Duration kChangePacePerWatcher = 2ms;
 constexpr Duration kPollPacePerWatcher = 10ms;  // of the status, and of rereading unchanged panels
 constexpr Duration kEngineRetryDelay = 500ms;   // while the engine is unavailable
 constexpr int kReadTimeDivisor = 5;             // reading takes at most 1/5 of the time
@@ -35,7 +36,7 @@ Task<void> Live::watch_engine(Live* self) {
     }
     const MonoTime began = executor.now();
     const std::shared_ptr<const void> watchers = self->engine_.watcher_token();
-    const Duration change_pace = std::max(kChangePace, kChangePacePerWatcher * watchers.use_count());
+    const Duration change_pace = std::max(kChangePace, kChangePacePerWatcher * (watchers.use_count() - kUnpacedWatchersMax));
     const Duration health_pace = std::max(kHealthPace, kPollPacePerWatcher * watchers.use_count());
     // If the status is stale, refresh it soon, even if nothing else changes.
     const bool is_health_stale = self->health_change_ < self->engine_change_;
