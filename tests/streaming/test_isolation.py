@@ -147,4 +147,5 @@ class WorkerResultsTest(NodeTest):
         self.node.query("INSERT INTO t SELECT generate_series(1, 30000)")
         self.eventually(lambda: len(self.node.firings("a")), 3)
         self.node.query("DELETE FROM t WHERE i > 300 OR i % 3 = 0")
-        self.eventually(lambda: [row.split(", ")[-1] for row in self.node.sink_rows("counts")], ['"n": 10}'] * 2)
+        rows = {"1": '{"k":1,"n":10}', "2": '{"k":2,"n":10}'}
+        self.eventually(lambda: dict(self.node.sink_records("counts")), {"0": None} | rows)
