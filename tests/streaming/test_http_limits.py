@@ -8,6 +8,7 @@ import re
 import resource
 import select
 import socket
+import subprocess
 from pathlib import Path
 
 from support.node import IS_LONG, Node, NodeTest
@@ -110,6 +111,18 @@ class HttpLimits(NodeTest):
         self.assertEqual(self.ask("/api/query", "INSERT INTO t VALUES (1) RETURNING id")[0], 200)
         streams[0].close()
         self.eventually(lambda: b"200 OK" in self.send(LIVE).recv(100))
+
+    def test_long_values_arrive_in_pieces(self):
+        """Property: a long text is not escaped in one step, and arrives unchanged."""
+        self.start()
+        sql = "SELECT repeat('é' || chr(1), 500000), 'end'"
+        row = ["é\x01" * 500000, "end"]
+        self.assertTrue(self.node.sql(sql)["rows"] == [row])
+        for path in ("/sql", "/api/query"):
+            command = ["curl", "-s", "--noproxy", "*", "--raw", "--data-binary", sql, self.node.url + path]
+            chunks = subprocess.run(command, capture_output=True, check=True).stdout.split(b"\r\n")[1::2]
+            self.assertLess(max(map(len, chunks)), 1 << 20)
+            self.assertEqual(b"".join(chunks).decode().count("é\\u0001"), 500000)
 
     def test_all_connections_are_busy(self):
         """Property: probes succeed, and rejected requests have no effect and are not logged. Fails if admission comes late."""

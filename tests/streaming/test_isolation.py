@@ -143,7 +143,9 @@ class WorkerResultsTest(NodeTest):
         """Property: a sink and an alert whose graphs run apart from them lose and repeat no row, also after a retraction."""
         self.node = self.start_node()
         query = "SELECT i % 3 AS k, count(*) AS n FROM t WHERE i::text ~ '7$' GROUP BY 1"
-        self.node.query("CREATE TABLE t (i int PRIMARY KEY)", f"CREATE SINK counts AS {query}", f"CREATE ALERT a AS {query} KEY (k)")
+        self.node.query(
+            "CREATE TABLE t (i int PRIMARY KEY)", f"CREATE SINK counts AS {query}", f"CREATE ALERT a AS {query} KEY (k)"
+        )
         self.node.query("INSERT INTO t SELECT generate_series(1, 30000)")
         self.eventually(lambda: len(self.node.firings("a")), 3)
         self.node.query("DELETE FROM t WHERE i > 300 OR i % 3 = 0")

@@ -8,13 +8,13 @@
 
 #include "weir/codec/json.h"
 #include "weir/console/json.h"
+#include "weir/console/result_text.h"
 #include "weir/console/sql_parameters.h"
 #include "weir/http/json_response.h"
 
 namespace weir::console {
 namespace {
 
-constexpr size_t kResultPieceBytes = 64 << 10;
 // A response up to this size is sent as a whole, which keeps the connection open.
 constexpr size_t kWholeResultBytesMax = 1 << 20;
 
@@ -37,34 +37,47 @@ std::string result_suffix(const engine::StatementResult& result) {
 class ResultsBody final : public http::BodySource {
  public:
   ResultsBody(std::vector<engine::StatementResult> results, bool is_dry_run)
-      : results_(std::move(results)), is_dry_run_(is_dry_run) {}
+      : results_(std::move(results)), is_dry_run_(is_dry_run) {
+    text_.append("{\"results\":[");
+  }
 
   runtime::Task<std::string> next(runtime::StopToken gone) override {
-    if (!is_over_ && fill(kResultPieceBytes)) text_ += '\n';
-    co_return take();
+    if (!is_over_ && fill(ResultText::kPieceBytes)) text_.append("\n");
+    co_return text_.take();
   }
   // Formats until the text has at least `bytes`. Returns true when the response is complete.
   bool fill(size_t bytes) {
     while (text_.size() < bytes && result_ < results_.size()) add_piece(results_[result_]);
     is_over_ = result_ == results_.size();
     if (!is_over_) return false;
-    text_ += "]}";
-    append_fields(text_, changes_json(results_, is_dry_run_));
+    std::string end = "]}";
+    append_fields(end, changes_json(results_, is_dry_run_));
+    text_.append(end);
     return true;
   }
-  std::string take() { return std::exchange(text_, {}); }
+  std::string take_all() {
+    std::string all = text_.take();
+    while (text_.size() > 0) all += text_.take();
+    return all;
+  }
 
  private:
   void add_piece(engine::StatementResult& result) {
     if (!std::exchange(is_in_result_, true)) {
-      text_ += (result_ == 0 ? "" : ",") + result_prefix(result);
+      text_.append((result_ == 0 ? "" : ",") + result_prefix(result));
     } else if (result.rows && row_ < result.rows->rows.size()) {
-      text_ += row_ == 0 ? "\n[" : ",\n[";
-      const std::vector<columnar::Value> row = std::move(result.rows->rows[row_++]);
-      for (size_t i = 0; i < row.size(); ++i) (text_ += i == 0 ? "" : ",") += columnar::json_of(row[i]);
-      text_ += ']';
+      text_.append(row_ == 0 ? "\n[" : ",\n[");
+      std::vector<columnar::Value> row = std::move(result.rows->rows[row_++]);
+      for (size_t i = 0; i < row.size(); ++i) {
+        if (i > 0) text_.append(",");
+        if (row[i].type.kind == columnar::TypeKind::kText && !row[i].is_null())
+          text_.append_string(std::get<std::string>(std::move(row[i].datum)));
+        else
+          text_.append(columnar::json_of(row[i]));
+      }
+      text_.append("]");
     } else {
-      text_ += result_suffix(result);
+      text_.append(result_suffix(result));
       is_in_result_ = false;
       row_ = 0;
       ++result_;
@@ -73,7 +86,7 @@ class ResultsBody final : public http::BodySource {
 
   std::vector<engine::StatementResult> results_;
   bool is_dry_run_;
-  std::string text_ = "{\"results\":[";  // formatted but not yet sent
+  ResultText text_;
   size_t result_ = 0;
   size_t row_ = 0;
   bool is_in_result_ = false;
@@ -84,7 +97,7 @@ class ResultsBody final : public http::BodySource {
 
 http::Response results_response(std::vector<engine::StatementResult> results, bool is_dry_run) {
   auto body = std::make_unique<ResultsBody>(std::move(results), is_dry_run);
-  if (body->fill(kWholeResultBytesMax)) return http::json_response(body->take());
+  if (body->fill(kWholeResultBytesMax)) return http::json_response(body->take_all());
   return {.content_type = "application/json", .fields = {}, .body = {}, .source = std::move(body)};
 }
 

@@ -73,34 +73,40 @@ void QueryLines::add(const Error& error) {
   parts_.emplace_back(json.end_object().take_line());
 }
 
-void QueryLines::take_rows(std::string& out, const columnar::Batch& batch) {
-  out += "{\"rows\":[";
-  for (const char* between = ""; row_ < batch.rows && out.size() < kChunkBytes; between = ",") {
-    out.append(between).append("[");
+void QueryLines::take_rows(const columnar::Batch& batch) {
+  text_.append("{\"rows\":[");
+  for (const char* opening = "["; row_ < batch.rows && text_.size() < ResultText::kPieceBytes; opening = ",[") {
+    text_.append(opening);
     for (size_t column = 0; column < batch.columns.size(); ++column) {
-      if (column > 0) out += ',';
-      engine::append_json_cell(out, batch.columns[column]->value(row_));
+      if (column > 0) text_.append(",");
+      columnar::Value value = batch.columns[column]->value(row_);
+      if (value.type.kind == columnar::TypeKind::kText && !value.is_null()) {
+        text_.append_string(std::get<std::string>(std::move(value.datum)));
+      } else {
+        std::string cell;
+        engine::append_json_cell(cell, value);
+        text_.append(cell);
+      }
     }
-    out += ']';
+    text_.append("]");
     ++row_;
   }
-  out += "]}\n";
+  text_.append("]}\n");
 }
 
 std::string QueryLines::take() {
-  std::string out;
-  while (!parts_.empty() && out.size() < kChunkBytes) {
+  while (!parts_.empty() && text_.size() < ResultText::kPieceBytes) {
     if (const auto* const line = std::get_if<std::string>(&parts_.front())) {
-      out += *line;
+      text_.append(*line);
     } else {
       const auto& batch = std::get<columnar::Batch>(parts_.front());
-      if (row_ < batch.rows) take_rows(out, batch);
+      if (row_ < batch.rows) take_rows(batch);
       if (row_ < batch.rows) break;
       row_ = 0;
     }
     parts_.pop_front();
   }
-  return out;
+  return text_.take();
 }
 
 }  // namespace weir::console

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "weir/base/error.h"
+#include "weir/console/result_text.h"
 #include "weir/engine/result_chunk.h"
 #include "weir/engine/statement_result.h"
 
@@ -25,19 +26,18 @@ class QueryLines {
   void add(engine::StatementResult result);
   void add(const Error& error);
 
-  // Returns about kPieceBytes of lines, or an empty string if none are pending.
+  // Returns the next piece of the lines, or an empty string if none are pending.
   std::string take();
 
  private:
-  static constexpr size_t kChunkBytes = 64 << 10;
-
   void add_columns(const columnar::Schema& schema);
   void add_end(std::string_view tag, std::string_view text, const engine::Warnings& warnings,
                const engine::Warnings& notices = {});
-  // Formats rows of `batch`, from row_ on, until `out` is full.
-  void take_rows(std::string& out, const columnar::Batch& batch);
+  // Formats rows of `batch`, from row_ on, until text_ has a piece.
+  void take_rows(const columnar::Batch& batch);
 
   std::deque<std::variant<std::string, columnar::Batch>> parts_;
+  ResultText text_;
   uint32_t row_ = 0;  // the next row of the first part
   uint64_t rows_ = 0;
   bool has_columns_ = false;
