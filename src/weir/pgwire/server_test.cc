@@ -127,7 +127,10 @@ TEST_F(PgStartup, closes_idle_unauthenticated_connections) {
   EXPECT_TRUE(silent->is_closed);
 
   std::vector<std::shared_ptr<Exchange>> idle;
-  for (size_t i = 0; i < Server::kUnauthenticatedMax + 5; ++i) idle.push_back(exchange({}));
+  for (size_t i = 0; i < Server::kUnauthenticatedMax + 5; ++i) {
+    idle.push_back(exchange({}));
+    world_.run_for(1ms);  // the listener's backlog is smaller
+  }
   world_.run_for(1s);
   EXPECT_EQ(std::ranges::count(idle, true, [](const auto& one) { return one->is_closed; }), 5);
 }
