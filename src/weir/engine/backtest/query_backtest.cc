@@ -104,18 +104,18 @@ struct BacktestState {
     if (made == streams::Step::kDone) running.pop_front();
   }
 
-  // Computes while the records arrive. An error also ends their reading.
+  // Computes while the records arrive. After an error, the remaining ones are discarded.
   static Task<void> follow(BacktestState* self, runtime::Executor* executor) {
     while (self->is_reading && self->followed) {
       if (self->queued.empty()) (void)co_await self->changed.wait(*executor, Deadline::never(), self->control.token());
       self->followed = co_await self->compute();
     }
-    if (!self->followed) self->control.cancel();
+    if (!self->followed) self->queued.clear();
     self->changed.notify_all();
   }
 
   void add(BacktestCall call) {
-    if (!control.is_stopped()) queued.push_back(std::move(call));
+    if (followed && !control.is_stopped()) queued.push_back(std::move(call));
     changed.notify_all();
   }
 
@@ -292,12 +292,11 @@ Task<Result<void>> replay_backtest_records(EngineContext* context, QueryRun* que
   computing.spawn(&BacktestState::follow, state, &context->env.executor);
   const Result<void> read =
       co_await query->read(&context->cluster, &context->schemas, state->sources, std::make_unique<BacktestInput>(*state));
-  const bool has_failed_first = !read && state->followed;
-  if (!read) state->control.cancel();
+  if (!read) state->queued.clear();
   state->is_reading = false;
   state->changed.notify_all();
   (void)co_await computing.join();
-  co_return has_failed_first ? read : state->followed;
+  co_return read ? state->followed : read;
 }
 
 }  // namespace
