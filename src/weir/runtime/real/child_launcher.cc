@@ -6,7 +6,6 @@
 #include <spawn.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -195,20 +194,6 @@ std::unique_ptr<ProcessLink> link_to_parent(RealLoop& loop) {
   SharedCounter counter = map_child_counter(STDIN_FILENO);
   WEIR_ASSERT(counter != nullptr, errno);
   return std::make_unique<RealProcessLink>(loop, ::fcntl(kChildLinkFd, F_DUPFD_CLOEXEC, 0), std::move(counter));
-}
-
-void limit_heap_growth(uint64_t bytes) {
-#if !__has_feature(address_sanitizer) && !__has_feature(thread_sanitizer)
-  constexpr std::string_view kField = "VmData:";
-  const OwnedFd file(::open("/proc/self/status", O_RDONLY | O_CLOEXEC));
-  const std::string status = read_to_end(file.get());
-  const size_t at = status.find(kField);
-  const uint64_t used = at == std::string::npos ? 0 : std::strtoull(status.c_str() + at + kField.size(), nullptr, 10) * 1024;
-  rlimit limit{};
-  if (::getrlimit(RLIMIT_DATA, &limit) != 0) return;
-  limit.rlim_cur = std::min<rlim_t>(limit.rlim_cur, used + bytes);
-  ::setrlimit(RLIMIT_DATA, &limit);
-#endif
 }
 
 }  // namespace weir::runtime

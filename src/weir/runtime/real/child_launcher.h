@@ -39,7 +39,4 @@ std::optional<Bytes> attach_to_parent(const char* name);
 // The child's side of the link, once for each shard.
 std::unique_ptr<ProcessLink> link_to_parent(RealLoop& loop);
 
-// Lets this process allocate `bytes` more than it has now (RLIMIT_DATA). No effect under sanitizers, which map terabytes.
-void limit_heap_growth(uint64_t bytes);
-
 }  // namespace weir::runtime

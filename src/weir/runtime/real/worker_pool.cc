@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -24,6 +25,8 @@ constexpr Duration kWorkerCheckInterval = 50ms;
 // Work that two checks have seen running is slow. The pool has an additional thread for each piece of it, up to this number.
 constexpr size_t kSlowWorkersMax = 64;
 constexpr size_t kWorkerSignalStackBytes = 256 << 10;
+// A shard serves all users, so it gets five times the processor time of a worker that competes with it.
+constexpr int kWorkerNiceIncrement = 7;
 
 constinit thread_local RealLoop* loop_of_worker = nullptr;
 
@@ -78,6 +81,9 @@ class RealWorkerPool final : public WorkerPool, private Timer {
     static thread_local const WorkerSignalStack signal_stack;
     // RealOffload runs the work on the shard if its queue is full.
     loop_of_worker = ::pthread_equal(::pthread_self(), shard_thread_) != 0 ? nullptr : &loop_;
+    if (loop_of_worker != nullptr) {
+      [[maybe_unused]] static thread_local const int niceness = ::nice(kWorkerNiceIncrement);  // per thread on Linux
+    }
     state.thread = ::pthread_self();
     state.is_running = true;
     work();

@@ -1,0 +1,26 @@
+// Limits the memory that this process may allocate (RLIMIT_DATA). No effect under sanitizers, which map terabytes.
+//
+// The kernel also counts address space whose pages jemalloc has returned, so the limit follows the size of that space.
+#pragma once
+
+#include <cstdint>
+
+#include "weir/runtime/executor.h"
+
+namespace weir::runtime {
+
+class HeapLimit final : private Timer {
+ public:
+  // Allows `bytes` more than the process has now. 0: no limit.
+  HeapLimit(Executor& executor, uint64_t bytes);
+
+ private:
+  void on_fire() override;
+
+  Executor& shard_;
+  uint64_t bytes_ = 0;
+  uint64_t inherited_bytes_ = 0;  // the limit with which the process was started
+  uint64_t applied_bytes_ = 0;
+};
+
+}  // namespace weir::runtime
