@@ -71,3 +71,8 @@ SELECT ntile(n) OVER () FROM (VALUES (1)) AS t (n);
 --> error: this argument of ntile must be a constant
 SELECT lag(n, n) OVER () FROM (VALUES (1)) AS t (n);
 --> error: this argument of lag must be a constant
+-- NULLIF keeps the type of a date that it compares with a timestamp.
+SELECT nullif(DATE '1969-12-31', TIMESTAMP '2026-03-29 02:30'), nullif(DATE '2026-03-29', TIMESTAMP '2026-03-29');
+--> 1969-12-31|NULL
+SELECT count(*) OVER (ROWS -0 PRECEDING) FROM (VALUES (1)) AS t (n);
+--> 1

@@ -109,6 +109,13 @@ EXTREME_DIFFERENCES = [
     Difference("May differ in the last digits", STATISTICS, are_close),
     Difference("where large terms cancel", r"\b(corr|covar_\w+|regr_\w+)\(.*(\de\d|\d{5}|FROM t)", both_are_finite),
     Difference("if another input is NaN or infinite", STATISTICS + ".*(NaN|Infinity)", only_postgres_fails("22003")),
+    Difference(
+        "if another input is NaN or infinite",
+        STATISTICS,
+        lambda theirs, ours: theirs.state == "22003" and "NaN" in str(ours.rows),
+    ),
+    Difference("a `jsonb` key in `jsonb_object_agg`", r"jsonb_object_agg\(jsonb", only_postgres_fails("22023")),
+    Difference("Keeps its spelling", r"\de-?\d{6,}'::text AS jsonb", only_postgres_fails("22003")),
     Difference(EXACT, r"overlay\(.*'214748364\d'|radians\('-?5e-324", only_postgres_fails("22003")),
     Difference(EXACT, r"generate_series.*::interval|(date_trunc.*|CAST\()'4714-", only_postgres_fails("22008")),
     Difference(EXACT, r"(?i)to_char.*::(int\d|numeric), '.*(rn|v)", only_postgres_fails("22003")),

@@ -12,6 +12,7 @@
 #include "weir/columnar/expression/parameter.h"
 #include "weir/columnar/expression/special_form.h"
 #include "weir/columnar/functions/comparison.h"
+#include "weir/columnar/time/session_zone.h"
 
 namespace weir::columnar {
 namespace {
@@ -209,7 +210,9 @@ Result<ExpressionPtr> make_nullif(std::string_view, std::vector<ExpressionPtr> a
   const Type first = arguments[0]->type();
   // The result has the type of the left operand of =.
   const Type type = common->kind == TypeKind::kFloat4 && is_number(first.kind) ? Type{TypeKind::kFloat8} : *common;
-  if (!(is_integer(first.kind) && is_integer(type.kind)) && first.kind != TypeKind::kFloat4 && first.kind != type.kind) {
+  const bool has_mixed_operator = (is_integer(first.kind) && is_integer(type.kind)) || first.kind == TypeKind::kFloat4 ||
+                                  (has_date(first.kind) && handles_edge_cases());
+  if (!has_mixed_operator && first.kind != type.kind) {
     WEIR_TRY(arguments[0], make_cast(std::move(arguments[0]), without_modifiers(type), true));
   }
   WEIR_TRY(ExpressionPtr equal, make_call("=", arguments));

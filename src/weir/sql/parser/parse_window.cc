@@ -16,7 +16,9 @@ Result<std::optional<int64_t>> parse_frame_bound(TokenStream& in, bool is_begin)
     return std::optional<int64_t>();
   }
   if (in.is_at_symbol("-") && in.peek(1).kind == TokenKind::kNumber) {
-    return in.error_at(in.peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
+    if (parse_integer<int64_t>(in.peek(1).text).value_or(1) != 0)
+      return in.error_at(in.peek(), SqlState::kInvalidPrecedingOrFollowingSize, "frame offset must not be negative");
+    in.take();
   }
   if (in.is_at("null")) return in.error_at(in.peek(), SqlState::kNullValueNotAllowed, "frame offset must not be null");
   const auto rows = parse_integer<int64_t>(in.peek().text);
